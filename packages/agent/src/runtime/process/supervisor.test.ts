@@ -166,3 +166,17 @@ it('keeps the log within its limit', async () => {
     .toBeGreaterThan(2000);
   await expect.poll(() => tailOfLog(files.logPath, 10), { timeout: 20_000 }).toEqual([]); // emptied after the copy
 });
+
+it('tells of its node as soon as the disk takes again what it had refused', async () => {
+  await service().prepare();
+  await start();
+  const { mainPid } = await status();
+  const inTheWay = join(files.folder, '.state.json.tmp');
+  await mkdir(inTheWay); // every write of its state fails, as on a full disk
+  process.kill(mainPid ?? 0, 'SIGKILL');
+  await expect.poll(() => readFile(files.supervisorLogPath, 'utf8')).toMatch(/#watch /); // of the node that came back
+
+  await rm(inTheWay, { recursive: true });
+
+  await expect.poll(status).toMatchObject({ state: 'running', restarts: 1 });
+});

@@ -22,7 +22,8 @@ export class Supervisor {
   /** What the last stop signal was for: given once, since what a node starts while it closes must not be hit. */
   #signalledFor = '';
   #ending = false;
-  #written = false;
+  /** What the state's file holds: a write that the disk refused is made up for at the next look. */
+  #written = '';
   /** The node is our own child: its end comes as an event. */
   #isParent = false;
   #turn: Promise<void> = Promise.resolve();
@@ -212,11 +213,11 @@ export class Supervisor {
   }
 
   #note(change: Partial<SupervisorState>): void {
-    const next = { ...this.#state, ...change };
-    if (JSON.stringify(next) === JSON.stringify(this.#state) && this.#written) return;
-    this.#state = next;
-    this.#files.writeState(next);
-    this.#written = true;
+    this.#state = { ...this.#state, ...change };
+    const text = JSON.stringify(this.#state);
+    if (text === this.#written) return;
+    this.#files.writeState(this.#state);
+    this.#written = text;
   }
 }
 
