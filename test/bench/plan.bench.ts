@@ -123,7 +123,7 @@ async function firstPage(api: ApiFixture, id: string): Promise<void> {
 function sourcesOf(api: ApiFixture) {
   return {
     chains: new ChainFiles(() => api.configDir),
-    renderConfigs: renderForNodes(api.database.db, new GoTemplateRenderer()),
+    renderConfigs: renderForNodes(new GoTemplateRenderer()),
   };
 }
 

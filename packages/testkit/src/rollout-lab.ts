@@ -147,7 +147,7 @@ export class RolloutLab {
         heightMetric: async () => 'height',
         stableMs: async () => null,
       },
-      renderConfigs: async (_: unknown, nodeIds: readonly string[]) =>
+      renderConfigs: async (_db, _rollout, nodeIds) =>
         new Map(nodeIds.map((nodeId) => [nodeId, this.script.configs?.(nodeId) ?? []])),
     };
   }

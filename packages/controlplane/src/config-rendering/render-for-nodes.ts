@@ -5,13 +5,14 @@ import { parseConfigChanges } from './stored-config-change.ts';
 
 /** Renders a rollout's config changes for many nodes. */
 export type RenderForNodes = (
+  db: Db,
   rollout: RenderedRollout,
   nodeIds: readonly string[],
 ) => Promise<Map<string, readonly RenderedConfig[]>>;
 
 /** Renders by node id; without config changes nothing is read or rendered, and every list is empty. */
-export function renderForNodes(db: Db, renderer: TemplateRenderer): RenderForNodes {
-  return async (rollout, nodeIds) => {
+export function renderForNodes(renderer: TemplateRenderer): RenderForNodes {
+  return async (db, rollout, nodeIds) => {
     if (parseConfigChanges(rollout.config_changes).length === 0) return new Map(nodeIds.map((id) => [id, []]));
     const nodes = await db
       .selectFrom('nodes')

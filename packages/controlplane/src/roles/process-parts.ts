@@ -46,7 +46,7 @@ export async function openProcessParts(config: Config, log: Logger): Promise<Pro
     engine: engine.client,
     chainHealth: chainHealthSource(chains),
     eventPublisher,
-    targets: { chains, renderConfigs: renderForNodes(db, renderer), payloads: payloadCipher(config.payloadKeys) },
+    targets: { chains, renderConfigs: renderForNodes(renderer), payloads: payloadCipher(config.payloadKeys) },
     plans: { renderer, probeArtifact: probeArtifactByHead() },
     ready: async () => {
       await sql`select 1`.execute(db);

@@ -108,7 +108,7 @@ describe('a saved plan', () => {
     const chains = new ChainFiles(() => api.configDir);
     const { db } = api.database;
     const renderer = new GoTemplateRenderer();
-    await resolveTargets(db, { chains, renderConfigs: renderForNodes(db, renderer) }, body.id);
+    await resolveTargets(db, { chains, renderConfigs: renderForNodes(renderer) }, body.id);
     await renderer.close();
     const rows = await db
       .selectFrom('rollout_nodes')

@@ -1,4 +1,5 @@
 import type { ChainRuntime } from '@hoodcloud/contracts/files/chain-profile';
+import type { Db } from '../db/database.ts';
 import type { ChainLimits } from './load-rollout-snapshot.ts';
 
 /** What the engine asks of a chain's files. */
@@ -28,8 +29,12 @@ export interface ConfigChangesOf {
   readonly config_changes: unknown;
 }
 
-/** Renders a rollout's config changes for nodes (spec "Config Rendering Pipeline"); by node id, empty lists without changes. */
+/**
+ * Renders a rollout's config changes for nodes (spec "Config Rendering Pipeline"); by node id, empty lists without changes.
+ * @param db the caller's transaction: as many callers as the pool has connections would wait for a second one for ever
+ */
 export type RenderConfigs = (
+  db: Db,
   rollout: ConfigChangesOf,
   nodeIds: readonly string[],
 ) => Promise<ReadonlyMap<string, readonly RenderedConfig[]>>;

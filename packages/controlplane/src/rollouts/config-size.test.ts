@@ -7,8 +7,7 @@ const config = (path: string, bytes: number) => ({ path, content: new Uint8Array
 async function problemsOf(nodes: Readonly<Record<string, ReturnType<typeof config>[]>>, changes = 1) {
   const largest = new LargestConfigs();
   const render = largest.watching(async () => new Map(Object.entries(nodes)));
-  const rollout = { id: '', chain_profile_id: '', binary_name: '', target_version: '', config_changes: [] };
-  expect([...(await render(rollout, Object.keys(nodes))).keys()]).toEqual(Object.keys(nodes));
+  expect([...(await render()).keys()]).toEqual(Object.keys(nodes));
   return largest.problems(changes).map(({ field, code, message }) => [field, code, message]);
 }
 

@@ -13,9 +13,9 @@ export class LargestConfigs {
   }
 
   /** Renders as before, and looks at what comes out. */
-  watching(render: RenderConfigs): RenderConfigs {
-    return async (rollout, nodeIds) => {
-      const rendered = await render(rollout, nodeIds);
+  watching<Asked extends unknown[]>(render: (...asked: Asked) => ReturnType<RenderConfigs>): typeof render {
+    return async (...asked) => {
+      const rendered = await render(...asked);
       this.#all = rendered;
       for (const configs of rendered.values()) {
         if (totalBytes(configs) > totalBytes(this.#configs)) this.#configs = configs;

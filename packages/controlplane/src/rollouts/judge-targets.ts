@@ -60,7 +60,7 @@ export async function judgeTargets(
     ? await loadInstalledFrom(db, spec.binary_name, nodeIds)
     : new Map<string, InstalledFrom>();
   const runtime = await sources.chains.runtime(spec.chain_profile_id);
-  const configs = await sources.renderConfigs(spec, nodeIds);
+  const configs = await sources.renderConfigs(db, spec, nodeIds);
   const judged = [...fleet.values()].map((facts) => {
     const target: RolloutTargetFacts = {
       rolloutId: spec.id,

@@ -193,7 +193,7 @@ async function configsFor(
   { rollout, row }: Attempt,
 ): Promise<CommandConfig[]> {
   if (row.attempt_direction === 'rollback') return configsToRestore(tx, sources.payloads ?? PLAIN_PAYLOADS, row);
-  const rendered = (await sources.renderConfigs(rollout, [ref.nodeId])).get(ref.nodeId) ?? [];
+  const rendered = (await sources.renderConfigs(tx, rollout, [ref.nodeId])).get(ref.nodeId) ?? [];
   return rendered.map(({ path, content }) => ({ path, content }));
 }
 

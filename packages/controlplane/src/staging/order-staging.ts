@@ -136,7 +136,7 @@ async function tell(tx: Db, sources: NodeStepSources, { rollout, node, goal, now
   const attempt = attemptId(rollout.id, node.node_id, node.attempt_count + 1);
   const runtime = await sources.chains.runtime(rollout.chain_profile_id);
   const target = artifactFor(targetArtifacts(rollout), node.platform);
-  const configs = (await sources.renderConfigs(rollout, [node.node_id])).get(node.node_id) ?? [];
+  const configs = (await sources.renderConfigs(tx, rollout, [node.node_id])).get(node.node_id) ?? [];
   const payload = upgradePayload({
     attemptId: attempt,
     operation,

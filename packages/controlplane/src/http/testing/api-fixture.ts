@@ -140,7 +140,7 @@ function featuresOf({ database: { db }, configDir, notifications, log, manifestK
   const chains = new ChainFiles(() => configDir, manifestKeys);
   const manifests = new FileReader(() => configDir, manifestKeys);
   const renderer = new GoTemplateRenderer();
-  const targets = { chains, renderConfigs: renderForNodes(db, renderer) };
+  const targets = { chains, renderConfigs: renderForNodes(renderer) };
   const plans = { renderer, probeArtifact: probeHere };
   const sources = { files: { chains, manifests }, targets, plans };
   return [
