@@ -58,11 +58,17 @@ ${environment}END
 systemctl start ${AGENT_ON_HOST.unit}`);
   }
 
-  /** The agent's process when it stands at its point; null when it doesn't. */
+  /**
+   * The agent's process when it stands at its point; null when it doesn't. Its line can be read while it still waits for the
+   * disk: told to go on then, it would stop afterwards, for ever.
+   */
   async agentAtPoint(): Promise<number | null> {
-    const file = join((await this.view()).root, FAULT_FILE);
+    const view = await this.view();
+    const file = join(view.root, FAULT_FILE);
     const line = existsSync(file) ? (await readFile(file, 'utf8')).trim() : '';
-    return line === '' ? null : Number(line.split(' ').at(-1));
+    if (line === '') return null;
+    const pid = Number(line.split(' ').at(-1));
+    return /^State:\s+T/m.test(await view.read(`/proc/${pid}/status`)) ? pid : null;
   }
 
   async signalAgent(signal: 'KILL' | 'CONT', pid: number): Promise<void> {
