@@ -2,6 +2,7 @@ import { currentBatch } from './decide-upgrade.ts';
 import { wantsAttempt } from './rollout-rows.ts';
 import type { RolloutSnapshot } from './rollout-snapshot.ts';
 import { STRATEGIES } from './rollout-strategy/strategies.ts';
+import { roomInWave } from './wave.ts';
 
 /** A snapshot before anything is known of its fleet. */
 export type FleetlessSnapshot = Pick<RolloutSnapshot, 'rollout' | 'nodes'>;
@@ -15,7 +16,7 @@ export type FleetlessSnapshot = Pick<RolloutSnapshot, 'rollout' | 'nodes'>;
 export function askedNodes(snapshot: FleetlessSnapshot, now: number): ReadonlySet<string> {
   const { rollout, nodes } = snapshot;
   if (rollout.stage) return new Set(nodes.map(({ nodeId }) => nodeId));
-  const batch = currentBatch({ snapshot, now }, new Set());
+  const batch = roomInWave(nodes, now) > 0 ? currentBatch({ snapshot, now }, new Set()) : null;
   const { hasCanaries } = STRATEGIES[rollout.strategy];
   const asked = nodes.filter((row) => {
     if (hasCanaries && row.batchIndex === 0) return true;

@@ -10,6 +10,7 @@ import { STRATEGIES } from './rollout-strategy/strategies.ts';
 import { standingPause } from './standing-pause.ts';
 import type { StartCandidate } from './start-gates/start-gate.ts';
 import { type GateSelection, selectStarts } from './start-gates/start-gates.ts';
+import { NEXT_WAVE_MS, roomInWave } from './wave.ts';
 
 const NOTHING: GateSelection = { chosen: [], waiting: [], stop: null, until: null };
 
@@ -58,7 +59,9 @@ function takeTurn(context: DecisionContext, retries: GateSelection): Turn {
   if (verdict.kind !== 'go') return { verdict, selection: NOTHING };
   const rows = startable(context, (row) => row.status === 'pending' && row.batchIndex === batch);
   const candidates = rows.map((row): StartCandidate => ({ row, purpose: 'first' }));
-  return { verdict, selection: selectStarts(candidates, context, retries.chosen) };
+  const room = roomInWave(context.snapshot.nodes, context.now);
+  if (room === 0 && rows.length > 0) return { verdict, selection: { ...NOTHING, until: context.now + NEXT_WAVE_MS } };
+  return { verdict, selection: selectStarts(candidates, context, retries.chosen, room) };
 }
 
 /** Pauses that mean "this release fails here"; a person's pause and a halted chain do not. */

@@ -1,6 +1,7 @@
 import { reason } from '../reasons.ts';
-import type { ChainFacts, RolloutFacts } from '../rollout-snapshot.ts';
+import type { ChainFacts, RolloutFacts, RolloutSnapshot } from '../rollout-snapshot.ts';
 import { awaitsStage } from '../staging.ts';
+import { onceAQuestion } from './once-a-question.ts';
 import { OPEN, type StartGate, wait } from './start-gate.ts';
 
 /** An answer that nobody told the rollout of is seen after so long, in milliseconds. */
@@ -12,9 +13,13 @@ const LOOK_AGAIN_MS = 15_000;
  * time it holds nobody either: then what is not ready yet is done late rather than not at all.
  */
 export const stagingAhead: StartGate = ({ purpose }, { snapshot, now }) => {
-  const { rollout, nodes, fleet, chain } = snapshot;
+  const { rollout, chain } = snapshot;
   if (!rollout.stage || purpose !== 'first') return OPEN;
   if (isDue(rollout, chain, now)) return OPEN;
+  return untilAllHaveSaid(snapshot, now);
+};
+
+const untilAllHaveSaid = onceAQuestion(({ nodes, fleet }: RolloutSnapshot, now) => {
   const rows = nodes.filter(({ status }) => status === 'pending');
   const awaited = rows.filter((row) => awaitsStage(row) && fleet.get(row.nodeId)?.online);
   if (awaited.length === 0) return OPEN;
@@ -26,7 +31,7 @@ export const stagingAhead: StartGate = ({ purpose }, { snapshot, now }) => {
     until: now + LOOK_AGAIN_MS,
     rule: { name: 'staging', persons: 1 },
   });
-};
+});
 
 /** Whether the moment has come that the rollout was made for. */
 function isDue({ startAtHeight, startAt }: RolloutFacts, { bestHeight }: ChainFacts, now: number): boolean {

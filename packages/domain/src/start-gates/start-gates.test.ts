@@ -1,7 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import { decideNext } from '../decide-next.ts';
 import { told } from '../testing/decision-line.ts';
-import { aControl, aNode, aRow, aSnapshot, ended, inFlight } from '../testing/snapshot-builder.ts';
+import {
+  aControl,
+  aNode,
+  aRelease,
+  aRow,
+  aSnapshot,
+  ended,
+  inFlight,
+  type SnapshotParts,
+} from '../testing/snapshot-builder.ts';
 
 const now = 10_000;
 
@@ -107,10 +116,22 @@ describe('start gates', () => {
     });
   });
 
-  test('an answer holds at most 500 nodes', () => {
-    const nodes = Array.from({ length: 1_200 }, (_, index) => aRow(`n${index}`));
-    const decision = decideNext(aSnapshot({ rollout: { strategy: 'all_at_once' }, nodes }), now);
-    expect(decision).toMatchObject({ kind: 'run' });
-    expect(decision.kind === 'run' && decision.nodes.length).toBe(500);
+  test.each([
+    ['make ready', { rollout: { stage: true } }],
+    ['are armed', { rollout: { activation: 'height', startAtHeight: 500 } }],
+    ['wait for a signed release', { trust: aRelease({ signatureRequired: true }) }],
+  ] as const)('twice the nodes that %s are twice the work, not four times', (_, parts: SnapshotParts) => {
+    const looksAt = (length: number) => {
+      let looks = 0;
+      const rows = Array.from({ length }, (_, index) => aRow(`n${index}`));
+      const get = (...asked: Parameters<typeof Reflect.get>) => {
+        looks += 1;
+        return Reflect.get(...asked);
+      };
+      const nodes = rows.map((row) => new Proxy<typeof row>(row, { get }));
+      expect(decideNext(aSnapshot({ ...parts, nodes }), now).kind).toBe('wait');
+      return looks;
+    };
+    expect(looksAt(400) / looksAt(200)).toBeLessThan(2.1);
   });
 });

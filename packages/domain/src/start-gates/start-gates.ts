@@ -136,20 +136,20 @@ class HeldNodes {
 }
 
 /**
- * Picks, in the given order, the candidates that may start now, at most `MAX_NODES_PER_ANSWER` with those that were chosen
- * `before`.
+ * Picks, in the given order, the candidates that may start now, at `most` so many with those that were chosen `before`.
  */
 export function selectStarts(
   candidates: readonly StartCandidate[],
   context: DecisionContext,
   before: readonly NodeToRun[] = [],
+  most = MAX_NODES_PER_ANSWER,
 ): GateSelection {
   const chosen: NodeToRun[] = [];
   const chosenIds = before.map(({ nodeId }) => nodeId);
   const held = new HeldNodes();
   let stopped: Reason | null = null;
   for (const candidate of candidates) {
-    if (chosenIds.length >= MAX_NODES_PER_ANSWER) break;
+    if (chosenIds.length >= most) break;
     const underway = context.inFlight.length + context.offered.length + chosenIds.length;
     const { holds, stop } = askGates(candidate, { ...context, underway, chosen: chosenIds });
     const { nodeId } = candidate.row;

@@ -3,6 +3,7 @@ import { type Reason, reason } from '../reasons.ts';
 import type { RolloutSnapshot } from '../rollout-snapshot.ts';
 import { isOverridden, type RuleOverride } from '../rule-override.ts';
 import { ageStart, cooldownEnd, foreignArtifacts, isSignerUntrusted, type TrustFacts } from '../trust/trust-rules.ts';
+import { onceAQuestion } from './once-a-question.ts';
 import { type Hold, OPEN, type StartGate, wait } from './start-gate.ts';
 
 const HOUR_MS = 3_600_000;
@@ -11,10 +12,13 @@ const HOUR_MS = 3_600_000;
  * The chain's trust rules, asked again before the first node of a rollout: they may be stricter than when it was created,
  * and a release grows old enough meanwhile. Once a node has begun they are not asked, nor on the way back.
  */
-export const trust: StartGate = ({ purpose }, { snapshot, now }) => {
+export const trust: StartGate = ({ purpose }, { snapshot, now }) =>
+  purpose === 'rollback' ? OPEN : beforeTheFirst(snapshot, now);
+
+const beforeTheFirst = onceAQuestion((snapshot: RolloutSnapshot, now) => {
   const facts = snapshot.trust ?? null;
-  return facts === null || hasBegun(snapshot) || purpose === 'rollback' ? OPEN : wait(...trustHolds(facts, now));
-};
+  return facts === null || hasBegun(snapshot) ? OPEN : wait(...trustHolds(facts, now));
+});
 
 /** Whether the rollout stands before its first node and still misses the word of a second person. */
 export function startApprovalDue(snapshot: RolloutSnapshot): boolean {
