@@ -37,6 +37,7 @@ create table agent_commands (
   heartbeat_forwarded_at timestamp with time zone,
   result_taken_at timestamp with time zone,
   action_since timestamp with time zone,
+  heartbeat_timeout_ms integer default 30000,
   constraint agent_commands_pkey PRIMARY KEY (id),
   constraint agent_commands_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id),
   constraint agent_commands_rollout_id_fkey FOREIGN KEY (rollout_id) REFERENCES rollouts(id),
@@ -48,6 +49,7 @@ create table agent_commands (
 CREATE UNIQUE INDEX agent_commands_attempt_id_operation_key ON public.agent_commands USING btree (attempt_id, operation) WHERE ((operation)::text = ANY ((ARRAY['UPGRADE'::character varying, 'COMPENSATE'::character varying, 'CONFIRM'::character varying])::text[]));
 CREATE INDEX agent_commands_by_end ON public.agent_commands USING btree (ended_at) WHERE ((ended_at IS NOT NULL) AND (((operation)::text <> 'UPGRADE'::text) OR ((outcome)::text IS DISTINCT FROM 'completed'::text)));
 CREATE INDEX agent_commands_by_rollout ON public.agent_commands USING btree (rollout_id, created_at);
+CREATE INDEX agent_commands_by_rollout_node ON public.agent_commands USING btree (rollout_node_id, created_at);
 CREATE INDEX agent_commands_deadline ON public.agent_commands USING btree (deadline_at) WHERE ((status)::text = ANY ((ARRAY['pending'::character varying, 'delivered'::character varying, 'acknowledged'::character varying])::text[]));
 CREATE INDEX agent_commands_of_staging ON public.agent_commands USING btree (ended_at) WHERE (((operation)::text = ANY ((ARRAY['STAGE'::character varying, 'UNSTAGE'::character varying])::text[])) AND (result_taken_at IS NULL));
 CREATE INDEX agent_commands_open ON public.agent_commands USING btree (node_id) WHERE ((status)::text = ANY ((ARRAY['pending'::character varying, 'delivered'::character varying, 'acknowledged'::character varying])::text[]));
@@ -176,6 +178,8 @@ create table health_validations (
   created_at timestamp with time zone default now() not null,
   ended_at timestamp with time zone,
   result_taken_at timestamp with time zone,
+  heartbeat_timeout_ms integer default 30000 not null,
+  heartbeat_forwarded_at timestamp with time zone,
   constraint health_validations_attempt_id_key UNIQUE (attempt_id),
   constraint health_validations_pkey PRIMARY KEY (id),
   constraint health_validations_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id),
@@ -184,6 +188,7 @@ create table health_validations (
   constraint health_validations_status_check CHECK (((status)::text = ANY ((ARRAY['open'::character varying, 'passed'::character varying, 'failed'::character varying])::text[])))
 );
 CREATE INDEX health_validations_by_end ON public.health_validations USING btree (ended_at) WHERE (ended_at IS NOT NULL);
+CREATE INDEX health_validations_by_rollout_node ON public.health_validations USING btree (rollout_node_id, created_at);
 CREATE INDEX health_validations_open ON public.health_validations USING btree (created_at) WHERE ((status)::text = 'open'::text);
 CREATE INDEX health_validations_untaken ON public.health_validations USING btree (ended_at) WHERE ((result_taken_at IS NULL) AND (ended_at IS NOT NULL));
 
@@ -503,6 +508,11 @@ create table rollout_nodes (
   constraint rollout_nodes_upgrade_phase_check CHECK (((upgrade_phase)::text = ANY ((ARRAY['PREPARING'::character varying, 'STOPPED'::character varying, 'MUTATING'::character varying, 'STARTING'::character varying, 'VERIFYING'::character varying, 'COMPLETED'::character varying, 'ROLLBACKING'::character varying, 'ROLLED_BACK'::character varying, 'FAILED_ROLLBACK'::character varying])::text[])))
 );
 CREATE UNIQUE INDEX one_change_per_node ON public.rollout_nodes USING btree (node_id) WHERE ((status)::text = ANY ((ARRAY['in_progress'::character varying, 'validating'::character varying])::text[]));
+CREATE INDEX rollout_nodes_as_listed ON public.rollout_nodes USING btree (rollout_id, (
+CASE
+    WHEN (batch_index < 0) THEN 2147483647
+    ELSE batch_index
+END));
 CREATE INDEX rollout_nodes_by_batch ON public.rollout_nodes USING btree (rollout_id, batch_index);
 CREATE INDEX rollout_nodes_by_node ON public.rollout_nodes USING btree (node_id, created_at DESC);
 CREATE INDEX rollout_nodes_of_stage_command ON public.rollout_nodes USING btree (stage_command_id) WHERE (stage_command_id IS NOT NULL);

@@ -1,7 +1,9 @@
-import { sql } from 'kysely';
+import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { GroupControlSignal } from '../workflows/activity-types.ts';
 import { groupWorkflowId, nodeWorkflowId, rolloutWorkflowId } from '../workflows/workflow-ids.ts';
+
+const FEW_IN_FLIGHT = 10;
 
 /** Signals of `RolloutWorkflow`: the specification's names, and `wake` for what no person ordered (C7a). */
 export type RolloutSignal = 'pause' | 'resume' | 'cancel' | 'force' | 'approve_canary' | 'wake';
@@ -16,6 +18,21 @@ export async function wakeRollout(
   signal: RolloutSignal = 'wake',
   afterMs = 0,
 ): Promise<void> {
+  await wakeRolloutAt(db, rolloutId, signal, sql`now() + make_interval(secs => ${afterMs / 1000})`);
+}
+
+/**
+ * For news that can wait a second. While many nodes of the rollout are in flight it falls due at the next full second, where
+ * the relay makes one signal of all; the last nodes of a batch wake the rollout at once.
+ */
+export async function wakeRolloutWithOthers(db: Db, rolloutId: string): Promise<void> {
+  const many = sql`exists (select from rollout_nodes
+    where rollout_id = ${rolloutId} and status in ('in_progress', 'validating') offset ${sql.lit(FEW_IN_FLIGHT)})`;
+  const at = sql<Date>`case when ${many} then date_trunc('second', now()) + interval '1 second' else now() end`;
+  await wakeRolloutAt(db, rolloutId, 'wake', at);
+}
+
+async function wakeRolloutAt(db: Db, rolloutId: string, signal: RolloutSignal, at: RawBuilder<Date>): Promise<void> {
   await db
     .insertInto('engine_messages')
     .values({
@@ -24,7 +41,7 @@ export async function wakeRollout(
       signal,
       activity_id: null,
       last_error: null,
-      next_attempt_at: sql<Date>`now() + make_interval(secs => ${afterMs / 1000})`,
+      next_attempt_at: at,
     })
     .execute();
 }

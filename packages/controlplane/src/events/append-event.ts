@@ -4,6 +4,9 @@ import { REASONS, type Reason, type ReasonSeverity } from '@hoodcloud/domain/rea
 import type { Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
 
+/** A statement takes 65,535 parameters, and an event has ten. */
+const MOST_PER_STATEMENT = 1_000;
+
 export interface NewEvent<Kind extends EventKind> {
   readonly kind: Kind;
   readonly subjectType: SubjectType;
@@ -24,10 +27,12 @@ export async function appendEvent<Kind extends EventKind>(db: Db, event: NewEven
   await appendEvents(db, [event]);
 }
 
-/** The same for any number, in their order, by one statement. */
+/** The same for any number, in their order, by few statements. */
 export async function appendEvents<Kind extends EventKind>(db: Db, events: readonly NewEvent<Kind>[]): Promise<void> {
-  if (events.length === 0) return;
-  await db.insertInto('events').values(events.map(rowOf)).execute();
+  for (let start = 0; start < events.length; start += MOST_PER_STATEMENT) {
+    const rows = events.slice(start, start + MOST_PER_STATEMENT).map(rowOf);
+    await db.insertInto('events').values(rows).execute();
+  }
 }
 
 function rowOf<Kind extends EventKind>(event: NewEvent<Kind>) {

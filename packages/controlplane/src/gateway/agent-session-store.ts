@@ -1,6 +1,7 @@
 import type { Hello } from '@hoodcloud/contracts/wire/agent-v1';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
+import { dropMissingComponents, upsertComponents } from '../health/component-store.ts';
 import { type AuthenticatedNode, revokedSentence } from './authenticate-agent.ts';
 import { NotAuthenticatedError } from './gateway-error.ts';
 import { quarantineClone } from './identity-quarantine.ts';
@@ -30,8 +31,8 @@ export type OpenedSession =
   { readonly sessionId: string; readonly openedAt: number } | { readonly quarantined: true };
 
 /**
- * Opens the node's session; a session that was open is superseded, on whatever gateway it is (half-open connections are
- * normal, B3). Refused while the node is quarantined, and when this very session betrays a cloned machine.
+ * Opens the node's session and stores its components; a session that was open is superseded, on whatever gateway it is
+ * (half-open connections are normal, B3). Refused while the node is quarantined, and when this very session betrays a cloned machine.
  * @throws NotAuthenticatedError when the credential was revoked meanwhile
  */
 export async function openSession(
@@ -59,6 +60,9 @@ export async function openSession(
       await closeStreamsOfNode(tx, node.nodeId, 'quarantined');
       return { quarantined: true };
     }
+    const report = { nodeId: node.nodeId, components: hello.components };
+    await upsertComponents(tx, [report]);
+    await dropMissingComponents(tx, report);
     await notifyGateways(tx, { nodeId: node.nodeId, keepSessionId: session.sessionId, reason: 'superseded' });
     return session;
   });

@@ -45,7 +45,7 @@ export async function recordResult(db: Database, nodeId: string, result: Command
   return db.transaction().execute(async (tx) => {
     const command = await tx
       .selectFrom('agent_commands')
-      .select(['id', 'status', 'attempt_id', 'operation', 'workflow_id', 'outcome'])
+      .select(['id', 'status', 'attempt_id', 'operation', 'workflow_id', 'outcome', 'heartbeat_timeout_ms'])
       .where('id', '=', result.commandId)
       .where('node_id', '=', nodeId)
       .forUpdate()
@@ -69,7 +69,12 @@ export async function recordResult(db: Database, nodeId: string, result: Command
 
 async function endCommand(
   tx: Db,
-  command: { id: string; workflow_id: string; operation: AgentOperation | StagingOperation },
+  command: {
+    id: string;
+    workflow_id: string;
+    operation: AgentOperation | StagingOperation;
+    heartbeat_timeout_ms: number | null;
+  },
   outcome: OperationOutcome,
   result: CommandResult,
 ): Promise<void> {
@@ -85,6 +90,7 @@ async function endCommand(
     })
     .where('id', '=', command.id)
     .execute();
+  if (command.heartbeat_timeout_ms === null) return; // a confirmation that nobody waits for
   // no workflow waits for staging: the staging loop reads its rows
   if (isOfAttempt(command.operation)) await completeActivity(tx, command.workflow_id, command.id);
 }

@@ -47,7 +47,9 @@ export async function takeDeliverable(db: Db, gatewayId: string, scope: Delivery
 function scopeCondition(scope: DeliveryScope) {
   switch (scope.kind) {
     case 'nodes':
-      return sql`c.node_id = any(${scope.nodeIds}::uuid[]) and c.status = 'pending'`;
+      // said of both: a gateway that the statistics don't know yet seems to hold one session, and all of its would be walked
+      return sql`c.node_id = any(${scope.nodeIds}::uuid[]) and s.node_id = any(${scope.nodeIds}::uuid[])
+        and c.status = 'pending'`;
     case 'hello':
       return sql`c.node_id = ${scope.nodeId}`;
     case 'stale':

@@ -1,6 +1,5 @@
 import { create } from '@bufbuild/protobuf';
 import { type ConnectRequest, type Hello, WelcomeSchema } from '@hoodcloud/contracts/wire/agent-v1';
-import { dropMissingComponents, upsertComponents } from '../health/component-store.ts';
 import { endSession, openSession } from './agent-session-store.ts';
 import { AgentStream, type GrpcStream, QUARANTINED, SUPERSEDED, sendGoAway } from './agent-stream.ts';
 import type { AuthenticatedNode } from './authenticate-agent.ts';
@@ -103,13 +102,8 @@ export class ConnectSession {
   }
 
   async #welcome(hello: Hello): Promise<void> {
-    const { db, judges, fleet, delivery, heartbeatIntervalMs } = this.#parts;
+    const { judges, fleet, delivery, heartbeatIntervalMs } = this.#parts;
     const chain = await judges.of(this.#node.chainProfileId);
-    const report = { nodeId: this.#node.nodeId, components: hello.components };
-    await db.transaction().execute(async (tx) => {
-      await upsertComponents(tx, [report]);
-      await dropMissingComponents(tx, report);
-    });
     this.#stream.welcome(
       create(WelcomeSchema, {
         sessionId: this.#stream.sessionId,

@@ -1,4 +1,5 @@
-import { readdir, readFile, stat } from 'node:fs/promises';
+import { statSync } from 'node:fs';
+import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DomainError } from '@hoodcloud/domain/errors';
 
@@ -49,10 +50,13 @@ export async function listConfigFolder(configDir: string, folder: string): Promi
   }
 }
 
-/** Changes whenever the file's content may have; null when it is not there. */
+/**
+ * Changes whenever the file's content may have; null when it is not there. Asked a dozen times for each node that is upgraded,
+ * where the way through the thread pool costs many times what the kernel's answer does.
+ */
 export async function fileStamp(configDir: string, file: string): Promise<string | null> {
   try {
-    const { ino, size, mtimeNs } = await stat(join(configDir, file), { bigint: true });
+    const { ino, size, mtimeNs } = statSync(join(configDir, file), { bigint: true });
     return `${configDir}:${ino}:${size}:${mtimeNs}`;
   } catch (error) {
     if (isMissing(error)) return null;

@@ -1,6 +1,7 @@
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/agent-binary';
 import { type Eligibility, judgeEligibility, type RolloutTargetFacts } from '@hoodcloud/domain/eligibility';
 import { artifactFor, type TargetArtifact } from '@hoodcloud/domain/target-artifact';
+import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { PayloadCipher } from '../db/payload-cipher.ts';
 import type { ChainFiles, RenderConfigs } from './chain-facts.ts';
@@ -28,17 +29,20 @@ export interface TargetSources {
   readonly payloads?: PayloadCipher;
 }
 
+/** The nodes a rollout is about, as `n`. */
+export function selectTargets(db: Db, spec: TargetSpec) {
+  const nodes = db.selectFrom('nodes as n');
+  if (spec.node_ids !== null) return nodes.where('n.id', '=', sql<string>`any(${spec.node_ids}::uuid[])`);
+  return nodes
+    .where('n.chain_profile_id', '=', spec.chain_profile_id)
+    .where('n.node_type', '=', spec.node_type)
+    .where('n.state', 'not in', ['terminated', 'failed']);
+}
+
 /** Ids of the nodes a rollout is about, before anything is judged. */
 export async function targetNodeIds(db: Db, spec: TargetSpec): Promise<string[]> {
   if (spec.node_ids !== null) return [...new Set(spec.node_ids)];
-  const rows = await db
-    .selectFrom('nodes')
-    .select('id')
-    .where('chain_profile_id', '=', spec.chain_profile_id)
-    .where('node_type', '=', spec.node_type)
-    .where('state', 'not in', ['terminated', 'failed'])
-    .orderBy('id')
-    .execute();
+  const rows = await selectTargets(db, spec).select('n.id').orderBy('n.id').execute();
   return rows.map((row) => row.id);
 }
 

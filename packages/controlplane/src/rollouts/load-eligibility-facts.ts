@@ -1,5 +1,4 @@
 import type { ComponentFacts, ConfigHashes, FailedVersion, NodeEligibilityFacts } from '@hoodcloud/domain/eligibility';
-import type { NodeState } from '@hoodcloud/domain/node-state';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { isOnline } from '../nodes/liveness.ts';
@@ -43,15 +42,26 @@ export async function loadEligibilityFacts(
     .execute();
   const pins = await loadPins(db, query.binaryName, query.nodeIds);
   const failedVersions = await loadFailedVersions(db, query);
+  const now = new Date(query.now);
   return new Map(
-    rows.map((row) => {
-      const beside = {
+    rows.map((row): [string, NodeEligibilityFacts] => [
+      row.id,
+      {
+        nodeId: row.id,
+        nodeType: row.node_type,
+        state: row.state,
+        maintenanceOwner: row.maintenance_owner,
+        joined: row.joined,
+        online: isOnline(row.last_heartbeat_at, now),
+        lastHeartbeatAt: row.last_heartbeat_at?.getTime() ?? null,
+        quarantined: row.quarantined,
+        platform: row.platform,
+        component: componentFacts(row),
         failedBefore: failedBefore.get(row.id) ?? null,
         failedVersion: failedVersions.get(row.id) ?? null,
         pin: pins.get(row.id) ?? null,
-      };
-      return [row.id, { ...eligibilityFacts(row, query.now), ...beside }];
-    }),
+      },
+    ]),
   );
 }
 
@@ -139,36 +149,13 @@ export async function loadInstalledFrom(
   );
 }
 
-interface NodeRow {
-  readonly id: string;
-  readonly node_type: string;
-  readonly state: NodeState;
-  readonly maintenance_owner: string | null;
-  readonly last_heartbeat_at: Date | null;
-  readonly joined: boolean;
-  readonly quarantined: boolean;
-  readonly platform: string | null;
+interface ComponentRow {
   readonly runtime_type: string | null;
   readonly running_checksum: string | null;
   readonly config_checksums: unknown;
 }
 
-function eligibilityFacts(row: NodeRow, now: number): NodeEligibilityFacts {
-  return {
-    nodeId: row.id,
-    nodeType: row.node_type,
-    state: row.state,
-    maintenanceOwner: row.maintenance_owner,
-    joined: row.joined,
-    online: isOnline(row.last_heartbeat_at, new Date(now)),
-    lastHeartbeatAt: row.last_heartbeat_at?.getTime() ?? null,
-    quarantined: row.quarantined,
-    platform: row.platform,
-    component: componentFacts(row),
-  };
-}
-
-function componentFacts(row: NodeRow): ComponentFacts | null {
+function componentFacts(row: ComponentRow): ComponentFacts | null {
   if (row.runtime_type === null) return null;
   return {
     runtimeType: row.runtime_type,

@@ -14,10 +14,11 @@ import { VOTING_POWER } from '../nodes/voting-power.ts';
 import { loadBudgets } from '../policies/load-budgets.ts';
 import { loadPolicies } from '../policies/load-policies.ts';
 import { loadQuorum } from '../policies/load-quorum.ts';
-import { loadNodeFacts } from './load-node-facts.ts';
+import { loadFactsOfStart, loadNodeFacts } from './load-node-facts.ts';
 import { loadTrust } from './release-trust.ts';
 import { rolloutFacts } from './rollout-facts.ts';
 import { loadStartApproval } from './start-approval.ts';
+import { watchedNodeFacts } from './watched-node-facts.ts';
 
 /** What the snapshot needs to know of a chain's files. */
 export interface ChainLimits {
@@ -37,10 +38,7 @@ export type SnapshotScope =
   | { readonly asked: readonly string[] }
   /** Every node of the rollout, for who asks the gates about each. */
   | 'whole'
-  /**
-   * The one whose start is asked for: of the rows too only those in flight and one that was begun, so that 10,000 begins don't each
-   * read 10,000 rows.
-   */
+  /** The one whose start is asked for, and of the rows too only what its gates ask. */
   | { readonly only: string };
 
 /** For who asks `decideNext` or `controlVerdict` alone. */
@@ -69,7 +67,7 @@ export async function loadRolloutSnapshot(
   const only = onlyOf(scope);
   const own = {
     rollout: { ...rolloutFacts(rollout), groupFailurePolicy: rollout.failure_policy },
-    nodes: await loadNodeFacts(db, rolloutId, only),
+    nodes: await loadRows(db, rollout, only),
     controls: await loadControls(db, rolloutId),
   };
   const { chain_profile_id: chainId } = rollout;
@@ -92,13 +90,19 @@ export async function loadRolloutSnapshot(
   };
 }
 
+/** What is decided in a transaction rests on that transaction's own reading alone. */
+function loadRows(db: Db, rollout: Selectable<RolloutsTable>, only: string | null): Promise<RolloutSnapshot['nodes']> {
+  if (only !== null) return loadFactsOfStart(db, rollout, only);
+  return db.isTransaction ? loadNodeFacts(db, rollout.id) : watchedNodeFacts(db, rollout.id);
+}
+
 function onlyOf(scope: SnapshotScope): string | null {
   return scope !== 'whole' && 'only' in scope ? scope.only : null;
 }
 
-/** Ids of the nodes that the fleet is asked about; null: all of the rollout. */
-function fleetOf(scope: SnapshotScope, own: FleetlessSnapshot, now: Date): readonly string[] | null {
-  if (scope === 'whole') return null;
+/** Ids of the nodes that the fleet is asked about. */
+function fleetOf(scope: SnapshotScope, own: FleetlessSnapshot, now: Date): readonly string[] {
+  if (scope === 'whole') return own.nodes.map(({ nodeId }) => nodeId);
   if ('only' in scope) return [scope.only];
   return [...new Set([...askedNodes(own, now.getTime()), ...scope.asked])];
 }
@@ -155,6 +159,7 @@ async function withDuties(
   names: readonly string[],
   fleet: Map<string, FleetNodeFacts>,
 ): Promise<Map<string, FleetNodeFacts>> {
+  if (names.length === 0) return fleet;
   const duties = await loadDuties(db, names, [...fleet.keys()]);
   return new Map([...fleet].map(([id, node]) => [id, { ...node, duties: duties.get(id) ?? [] }]));
 }
@@ -163,18 +168,11 @@ async function loadFleet(
   db: Db,
   rolloutId: string,
   now: Date,
-  nodeIds: readonly string[] | null,
+  nodeIds: readonly string[],
 ): Promise<Map<string, FleetNodeFacts>> {
-  if (nodeIds?.length === 0) return new Map();
+  if (nodeIds.length === 0) return new Map();
   const rows = await db
-    .selectFrom('rollout_nodes as mine')
-    .innerJoin('nodes as n', 'n.id', 'mine.node_id')
-    .leftJoin('rollout_nodes as other', (join) =>
-      join
-        .onRef('other.node_id', '=', 'mine.node_id')
-        .onRef('other.rollout_id', '<>', 'mine.rollout_id')
-        .on('other.status', 'in', ['in_progress', 'validating']),
-    )
+    .selectFrom('nodes as n')
     .select([
       'n.id',
       'n.name',
@@ -184,11 +182,17 @@ async function loadFleet(
       'n.state',
       'n.last_heartbeat_at',
       'n.quarantined_at',
-      'other.rollout_id as busy',
     ])
     .select(VOTING_POWER.as('power'))
-    .where('mine.rollout_id', '=', rolloutId)
-    .$if(nodeIds !== null, (query) => query.where('mine.node_id', '=', sql<string>`any(${nodeIds}::uuid[])`))
+    .select(({ selectFrom }) =>
+      selectFrom('rollout_nodes as other') // one at most (C2a)
+        .select('other.rollout_id')
+        .whereRef('other.node_id', '=', 'n.id')
+        .where('other.rollout_id', '<>', rolloutId)
+        .where('other.status', 'in', ['in_progress', 'validating'])
+        .as('busy'),
+    )
+    .where('n.id', '=', sql<string>`any(${nodeIds}::uuid[])`)
     .execute();
   const holds = await loadHolds(
     db,

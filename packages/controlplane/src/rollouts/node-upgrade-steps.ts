@@ -9,9 +9,9 @@ import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
 import { type PayloadCipher, PLAIN_PAYLOADS } from '../db/payload-cipher.ts';
-import { wakeRollout } from '../engine/engine-outbox.ts';
+import { wakeRolloutWithOthers } from '../engine/engine-outbox.ts';
+import { heartbeatTimeoutMs } from '../engine/heartbeat-timeout.ts';
 import { appendEvent } from '../events/append-event.ts';
-import { OPEN_COMMAND_STATUSES } from '../gateway/command-store.ts';
 import { enterMaintenance, leaveMaintenance } from '../nodes/node-transition.ts';
 import type { AttemptRef, NextProof, SentCommand } from '../workflows/activity-types.ts';
 import { nodeWorkflowId } from '../workflows/workflow-ids.ts';
@@ -34,9 +34,6 @@ import { commandBudgetMs, upgradePayload, wantedVersion } from './upgrade-comman
 const ACTOR = 'system:rollout';
 /** The engine waits so much longer than the row's own deadline, so that the row always decides first (B5). */
 const ROW_DECIDES_MARGIN_MS = 300_000;
-/** Spec: 30 s; longer when thousands are in flight, since each heartbeat is a write in the engine (B4a). */
-const HEARTBEAT_TIMEOUT_MS = 30_000;
-const HEARTBEATS_PER_SECOND = 50;
 
 const BEGUN: readonly NodeUpgradeStatus[] = ['in_progress', 'validating', 'succeeded', 'failed', 'rolled_back'];
 
@@ -133,11 +130,11 @@ export async function sendUpgradeCommand(
     const sent = await findCommand(tx, ref, operation);
     if (!sent && hasEnded(attempt)) throw new AttemptNotUnderWayError(ref);
     const command = sent ?? (await writeCommand(tx, sources, ref, operation, attempt));
-    const { now, open } = await openCommands(tx);
+    const now = sent ? await databaseNow(tx) : command.created_at.getTime();
     return {
       commandId: command.id,
-      scheduleToCloseMs: Math.max(command.deadline_at.getTime() - now.getTime(), 0) + ROW_DECIDES_MARGIN_MS,
-      heartbeatTimeoutMs: heartbeatTimeoutMs(open),
+      scheduleToCloseMs: Math.max(command.deadline_at.getTime() - now, 0) + ROW_DECIDES_MARGIN_MS,
+      heartbeatTimeoutMs: command.heartbeat_timeout_ms ?? 0,
       ...(isAwaited(operation, attempt) && { isAwaited: true }),
     };
   });
@@ -166,7 +163,7 @@ async function writeCommand(
     configs: operation === 'UPGRADE' ? await configsFor(tx, sources, ref, { rollout, row }) : [],
     lastWritten: await lastWrittenChecksums(tx, ref.nodeId, rollout.binary_name),
   });
-  const now = await databaseNow(tx);
+  const budgetMs = commandBudgetMs(operation, runtime, storedHooks(rollout));
   const command = await tx
     .insertInto('agent_commands')
     .values({
@@ -177,7 +174,9 @@ async function writeCommand(
       operation,
       payload: (sources.payloads ?? PLAIN_PAYLOADS).seal(payload),
       workflow_id: nodeWorkflowId(ref.rolloutId, ref.nodeId),
-      deadline_at: new Date(now + commandBudgetMs(operation, runtime, storedHooks(rollout))),
+      deadline_at: sql<Date>`clock_timestamp() + make_interval(secs => ${budgetMs / 1000})`,
+      heartbeat_timeout_ms:
+        operation !== 'CONFIRM' || isAwaited(operation, { rollout, row }) ? heartbeatTimeoutMs() : null,
     })
     .returningAll()
     .executeTakeFirstOrThrow();
@@ -227,19 +226,6 @@ async function showRollingBack(tx: Db, ref: AttemptRef, row: RolloutNodeRow): Pr
     actor: ACTOR,
     data: { from: row.upgrade_phase, to: 'ROLLBACKING', phase: 'ROLLBACKING' },
   });
-}
-
-/** How many commands the fleet has open, and the database's clock. */
-async function openCommands(db: Db): Promise<{ readonly open: number; readonly now: Date }> {
-  return db
-    .selectFrom('agent_commands')
-    .select((eb) => [eb.fn.countAll<number>().as('open'), sql<Date>`clock_timestamp()`.as('now')])
-    .where('status', 'in', OPEN_COMMAND_STATUSES)
-    .executeTakeFirstOrThrow();
-}
-
-function heartbeatTimeoutMs(open: number): number {
-  return Math.max(HEARTBEAT_TIMEOUT_MS, Math.ceil((open / HEARTBEATS_PER_SECOND) * 3) * 1000);
 }
 
 /**
@@ -343,6 +329,7 @@ async function openValidation(
         health_wait_ms: rollout.health_wait_ms,
         workflow_id: nodeWorkflowId(ref.rolloutId, ref.nodeId),
         since,
+        heartbeat_timeout_ms: heartbeatTimeoutMs(),
       })
       .returningAll()
       .executeTakeFirstOrThrow());
@@ -350,6 +337,7 @@ async function openValidation(
     kind: 'validate',
     validationId: opened.id,
     scheduleToCloseMs: rollout.health_wait_ms + ROW_DECIDES_MARGIN_MS,
+    heartbeatTimeoutMs: opened.heartbeat_timeout_ms,
   };
 }
 
@@ -374,6 +362,6 @@ export async function markNodeUpgradeSucceeded(db: Database, ref: AttemptRef): P
       actor: ACTOR,
       ...(upgraded && row.started_at && { facts: { duration_ms: (await databaseNow(tx)) - row.started_at.getTime() } }),
     });
-    await wakeRollout(tx, ref.rolloutId);
+    await wakeRolloutWithOthers(tx, ref.rolloutId);
   });
 }

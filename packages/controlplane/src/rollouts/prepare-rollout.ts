@@ -5,7 +5,6 @@ import type { Eligibility } from '@hoodcloud/domain/eligibility';
 import { covers, type ScopedNode } from '@hoodcloud/domain/policy-scope';
 import { sentenceOf } from '@hoodcloud/domain/reasons';
 import { checkRolloutRules } from '@hoodcloud/domain/rollout-rules';
-import { sql } from 'kysely';
 import type { TemplateRenderer } from '../config-rendering/render-configs.ts';
 import type { Db } from '../db/database.ts';
 import { isOnline } from '../nodes/liveness.ts';
@@ -14,7 +13,7 @@ import { batchOrderOf } from './batch-order-of.ts';
 import type { RenderedConfig } from './chain-facts.ts';
 import { LargestConfigs } from './config-size.ts';
 import { databaseNow } from './database-clock.ts';
-import { judgeTargets, type TargetSources, type TargetSpec, targetNodeIds } from './judge-targets.ts';
+import { judgeTargets, selectTargets, type TargetSources, type TargetSpec } from './judge-targets.ts';
 import { nameNodesIn } from './name-nodes.ts';
 import type { ProbeArtifact } from './plan/artifact-checks.ts';
 import { type ChainPower, loadChainPower, unacknowledgedShare } from './plan/power-shares.ts';
@@ -102,9 +101,9 @@ async function plannedNodes(db: Db, sources: TargetSources, draft: RolloutDraft,
   if (draft.upgrade.binary_name === null) return [];
   const spec = targetSpecOf(draft, id);
   const now = await databaseNow(db);
-  const nodeIds = await targetNodeIds(db, spec);
+  const rows = await nodeFacts(db, spec);
+  const nodeIds = rows.map((row) => row.id);
   const judged = await named(db, await judgeTargets(db, sources, spec, nodeIds, now));
-  const rows = await nodeFacts(db, spec.binary_name, nodeIds);
   return rows.flatMap((row) => {
     const eligibility = judged.get(row.id);
     if (!eligibility) return [];
@@ -164,11 +163,10 @@ export function targetSpecOf(
   };
 }
 
-function nodeFacts(db: Db, binaryName: string, nodeIds: readonly string[]) {
-  return db
-    .selectFrom('nodes as n')
+function nodeFacts(db: Db, spec: TargetSpec) {
+  return selectTargets(db, spec)
     .leftJoin('node_config_state as s', (join) =>
-      join.onRef('s.node_id', '=', 'n.id').on('s.binary_name', '=', binaryName),
+      join.onRef('s.node_id', '=', 'n.id').on('s.binary_name', '=', spec.binary_name),
     )
     .select([
       'n.id',
@@ -179,7 +177,6 @@ function nodeFacts(db: Db, binaryName: string, nodeIds: readonly string[]) {
       'n.last_heartbeat_at',
       's.binary_version',
     ])
-    .where('n.id', '=', sql<string>`any(${[...nodeIds]}::uuid[])`)
     .orderBy('n.name')
     .execute();
 }

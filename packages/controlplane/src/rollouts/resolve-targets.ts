@@ -20,6 +20,7 @@ const PREVIOUS = [
 ] as const;
 /** Batch of a node that was left out at the start: it belongs to none. */
 const NO_BATCH = -1;
+const MANY_ROWS = 500;
 
 /**
  * Spec `ResolveRolloutTargets`: writes one row a node with its batch, ineligible ones as `skipped` with their reason.
@@ -44,6 +45,7 @@ export async function resolveTargets(db: Database, sources: TargetSources, rollo
       ...(order !== null && { facts: await scopedNodes(tx, eligible) }),
     });
     await insertRows(tx, rollout, [...judged.keys()], batches);
+    if (judged.size >= MANY_ROWS) await tellPlanner(tx);
     for (const [nodeId, eligibility] of judged) {
       if (eligibility.kind === 'skipped') await skipNode(tx, rolloutId, nodeId, eligibility.reason);
     }
@@ -53,6 +55,14 @@ export async function resolveTargets(db: Database, sources: TargetSources, rollo
       .where('id', '=', rolloutId)
       .execute();
   });
+}
+
+/**
+ * Postgres takes a rollout that its statistics don't know for one of a few rows, and may walk all of them to find one. By
+ * itself it counts again only when a tenth of the table has changed.
+ */
+async function tellPlanner(db: Db): Promise<void> {
+  await sql`analyze (skip_locked) rollout_nodes (rollout_id, batch_index, status, attempt_count)`.execute(db);
 }
 
 /** Leaves a node out, with the reason. */

@@ -1,4 +1,5 @@
 import type { ActivityOptions, LocalActivityOptions } from '@temporalio/workflow';
+import type { OpenedProof } from './activity-types.ts';
 
 /** Errors that another try can't cure: a rule was broken, an input is wrong. Mapped once, in engine/activity-errors.ts. */
 const NON_RETRYABLE = ['DomainError', 'FileFormatError', 'ConfigRenderError'];
@@ -43,14 +44,11 @@ export function ProfileUpgradeDefault(command: {
 }
 
 /** Spec `ProfileHealthValidation`: its duration is configured, one try of the work. */
-export function ProfileHealthValidation(validation: {
-  readonly validationId: string;
-  readonly scheduleToCloseMs: number;
-}): ActivityOptions {
+export function ProfileHealthValidation(validation: OpenedProof): ActivityOptions {
   return {
     activityId: validation.validationId,
     scheduleToCloseTimeout: validation.scheduleToCloseMs,
-    heartbeatTimeout: '30s',
+    heartbeatTimeout: validation.heartbeatTimeoutMs ?? '30s',
     retry: WITHOUT_LIMIT,
   };
 }

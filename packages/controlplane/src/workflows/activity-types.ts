@@ -91,6 +91,7 @@ export interface SentCommand {
   readonly commandId: string;
   /** Until the command's deadline and a margin, so that the row always decides first (B5). */
   readonly scheduleToCloseMs: number;
+  /** 0 for a confirmation that nobody waits for. */
   readonly heartbeatTimeoutMs: number;
   /** Of a confirmation that runs steps of the vendor: its end decides. Absent in histories of earlier builds. */
   readonly isAwaited?: boolean;
@@ -99,10 +100,17 @@ export interface SentCommand {
 /** How the agent's part ended; the details are in the row. */
 export type CommandEnd = 'completed' | 'not_completed';
 
+/** A proof of health as the workflow needs it. */
+export interface OpenedProof {
+  readonly kind: 'validate';
+  readonly validationId: string;
+  readonly scheduleToCloseMs: number;
+  /** Absent in histories of earlier builds. */
+  readonly heartbeatTimeoutMs?: number;
+}
+
 /** What follows the agent's success: a proof of health, or none. */
-export type NextProof =
-  | { readonly kind: 'validate'; readonly validationId: string; readonly scheduleToCloseMs: number }
-  | { readonly kind: 'skip'; readonly why: 'skip_validation' | 'left_stopped' };
+export type NextProof = OpenedProof | { readonly kind: 'skip'; readonly why: 'skip_validation' | 'left_stopped' };
 
 export type ValidationEnd = 'passed' | 'failed';
 

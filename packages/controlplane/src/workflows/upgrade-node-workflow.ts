@@ -11,7 +11,7 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import { ProfileDatabaseStep, ProfileHealthValidation, ProfileUpgradeDefault } from './activity-profiles.ts';
-import type { AttemptRef, CommandEnd, NodeActivities, SentCommand } from './activity-types.ts';
+import type { AttemptRef, CommandEnd, NodeActivities, OpenedProof, SentCommand } from './activity-types.ts';
 import { incurable } from './incurable-error.ts';
 import { CORRELATION_ID } from './search-attributes.ts';
 import { onNewBuild } from './versioning-behavior.ts';
@@ -99,10 +99,7 @@ async function waitForCommand(command: SentCommand): Promise<CommandEnd> {
   return await untilRowEnds(() => WaitForCommandCompletion({ commandId: command.commandId }));
 }
 
-async function waitForValidation(validation: {
-  readonly validationId: string;
-  readonly scheduleToCloseMs: number;
-}): Promise<'passed' | 'failed'> {
+async function waitForValidation(validation: OpenedProof): Promise<'passed' | 'failed'> {
   const { WaitForHealthValidation } = proxyActivities<NodeActivities>(ProfileHealthValidation(validation));
   return await untilRowEnds(() => WaitForHealthValidation({ validationId: validation.validationId }));
 }

@@ -36,6 +36,7 @@ export interface AgentCommandsTable {
   heartbeat_forwarded_at: Date | null;
   result_taken_at: Date | null;
   action_since: Date | null;
+  heartbeat_timeout_ms: Generated<number | null>;
 }
 
 export interface AgentCredentialsTable {
@@ -129,6 +130,8 @@ export interface HealthValidationsTable {
   created_at: Generated<Date>;
   ended_at: Date | null;
   result_taken_at: Date | null;
+  heartbeat_timeout_ms: Generated<number>;
+  heartbeat_forwarded_at: Date | null;
 }
 
 export interface IdempotencyKeysTable {
