@@ -18,7 +18,8 @@ export interface EvaluatedNode {
   readonly applicationHealth: ApplicationHealth;
   readonly syncStatus: SyncStatus;
   readonly running: boolean | null;
-  readonly sessionId: string | null;
+  /** Its open session when that itself was silent for too long: a new one doesn't answer for the silence before it. */
+  readonly silentSessionId: string | null;
 }
 
 interface Row extends EvaluatedNode {
@@ -61,7 +62,10 @@ export class ChangedNodes {
     const { rows } = await sql<Row>`
       with changed as (
         select n.id, n.name, n.state, n.chain_profile_id, n.last_heartbeat_at, n.application_health, n.sync_status,
-               n.updated_at, (select s.id from agent_sessions s where s.node_id = n.id and s.ended_at is null) as session_id
+               n.updated_at,
+               (select s.id from agent_sessions s
+                 where s.node_id = n.id and s.ended_at is null and n.last_heartbeat_at < ${silentSince}
+                   and s.connected_at < ${silentSince}) as session_id
           from nodes n
          where n.state not in ('maintenance', 'terminating', 'terminated', 'failed')
            and (n.last_heartbeat_at > ${heard} or n.updated_at > ${updated} or n.last_heartbeat_at < ${silentSince})
@@ -71,7 +75,7 @@ export class ChangedNodes {
              extract(epoch from n.updated_at)::float8 * 1000 as "updatedAt",
              n.application_health as "applicationHealth", n.sync_status as "syncStatus",
              (select bool_and(active and coalesce(main_pid, 0) > 0) from node_components where node_id = n.id) as running,
-             n.session_id as "sessionId"
+             n.session_id as "silentSessionId"
         from changed n
        where n.last_heartbeat_at is null or n.last_heartbeat_at >= ${silentSince}
           or n.state <> 'down' or n.session_id is not null`.execute(this.#db);

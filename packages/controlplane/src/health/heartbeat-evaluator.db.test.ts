@@ -79,6 +79,24 @@ describe('silence', () => {
     expect(session).toMatchObject({ end_reason: 'heartbeat_timeout' });
   });
 
+  it('gives an agent that comes back after a long silence its own 30 s for a first heartbeat (B6)', async () => {
+    const { db } = fixture;
+    const { nodeId, sessionId } = await fixture.node();
+    await heard(nodeId, { at: 0 });
+    await db
+      .updateTable('agent_sessions')
+      .set({ connected_at: fixture.at(50) })
+      .where('id', '=', sessionId)
+      .execute();
+    const session = db.selectFrom('agent_sessions').select('end_reason').where('id', '=', sessionId);
+
+    await evaluator.run(fixture.at(51));
+    expect(await session.execute()).toEqual([{ end_reason: null }]);
+
+    await evaluator.run(fixture.at(81));
+    expect(await session.execute()).toEqual([{ end_reason: 'heartbeat_timeout' }]);
+  });
+
   it('is not told by a host clock that is hours off (field-case 119)', async () => {
     const { nodeId } = await fixture.node({ clock_skew_ms: -7_200_000 });
     await heard(nodeId, { at: 0 });

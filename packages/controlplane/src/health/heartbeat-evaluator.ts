@@ -39,7 +39,7 @@ export function heartbeatEvaluator({ db, log }: Services, judges: ChainJudges): 
         const facts = factsOf(node, now, (await judges.of(node.chainProfileId)) !== null);
         const next = judgeNodeState(facts);
         const offline = isOffline(facts);
-        if (offline && node.sessionId) await endSession(db, node.sessionId, 'heartbeat_timeout');
+        if (node.silentSessionId) await endSession(db, node.silentSessionId, 'heartbeat_timeout');
         if (!isCertain(suspicions, node, next, offline)) continue;
         if (await move(db, node, next, offline)) changed += 1;
       }

@@ -78,7 +78,7 @@ export class HealthFixture {
     const names = { gateway_id: 'g', instance_nonce: 'n', boot_id: 'b', agent_version: '1', hostname: 'h' };
     await this.db
       .insertInto('agent_sessions')
-      .values({ id, node_id: nodeId, ...names, os: 'linux', arch: 'amd64' })
+      .values({ id, node_id: nodeId, ...names, os: 'linux', arch: 'amd64', connected_at: this.at(0) })
       .execute();
     return id;
   }
