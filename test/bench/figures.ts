@@ -58,6 +58,11 @@ export function median(values: readonly number[]): number {
   return (upper + lower) / 2;
 }
 
+/** The least and the greatest of some runs. */
+export function spreadOf(values: readonly number[]): [least: number, greatest: number] {
+  return [round(Math.min(...values)), round(Math.max(...values))];
+}
+
 /** The value below which that share of them lies, by nearest rank. @param share above 0, up to 1 */
 export function percentile(values: readonly number[], share: number): number {
   const sorted = [...values].sort((one, other) => one - other);

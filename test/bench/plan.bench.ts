@@ -7,11 +7,12 @@ import { resolveTargets } from '@hoodcloud/controlplane/rollouts/resolve-targets
 import { insertFleet } from '@hoodcloud/testkit/fleet-simulator/insert-fleet';
 import { startTestPostgres } from '@hoodcloud/testkit/postgres';
 import { checksumOf } from '@hoodcloud/testkit/rows';
-import { type Figure, median, percentile, printFigures } from './figures.ts';
+import { type Figure, median, percentile, printFigures, spreadOf } from './figures.ts';
 
 /**
  * What a rollout over a large fleet costs before its first node: the plan, the creation, the rows of its targets, and the
- * first page of its nodes; through the whole API over real Postgres, without a socket.
+ * first page of its nodes, when nobody has looked for a while and while it is watched;
+ * through the whole API over real Postgres, without a socket.
  * `npm run bench -- plan [RUNS] [TARGETS…]`: 5 runs of 1000, 10000 and 100000 unless said otherwise.
  */
 const RUNS = Number(process.argv[2] ?? 5);
@@ -62,6 +63,7 @@ async function measure(targets: number): Promise<Figure[]> {
     await api.writeConfig('testchain/profile.yaml', TEST_PROFILE);
     await api.writeConfig('upgrades/testchain/v2.yaml', MANIFEST);
     const [plans, creates, resolves, pages]: [number[], number[], number[], number[]] = [[], [], [], []];
+    const firstLooks: number[] = [];
     for (let run = 0; run < RUNS; run += 1) {
       await api.database.pool.query('update nodes set last_heartbeat_at = now()');
       plans.push(await clocked(() => plan(api, targets)));
@@ -69,8 +71,12 @@ async function measure(targets: number): Promise<Figure[]> {
       creates.push(ms);
       await api.database.pool.query('update nodes set last_heartbeat_at = now()');
       resolves.push(await clocked(() => resolveTargets(api.database.db, sourcesOf(api), id)));
-      await api.database.pool.query('analyze rollout_nodes');
-      for (let page = 0; page < PAGES / RUNS; page += 1) pages.push(await clocked(() => firstPage(api, id)));
+      await api.database.pool.query("update rollouts set status = 'running', started_at = now()");
+      firstLooks.push(await clocked(() => firstPage(api, id)));
+      for (let page = 0; page < PAGES / RUNS; page += 1) {
+        await endSomeNodes(api);
+        pages.push(await clocked(() => firstPage(api, id)));
+      }
       await api.database.pool.query('truncate active_chains; delete from rollout_nodes; delete from rollouts');
     }
     const whole = plans.map((ms, run) => ms + (creates[run] ?? 0) + (resolves[run] ?? 0));
@@ -81,7 +87,20 @@ async function measure(targets: number): Promise<Figure[]> {
       { ...of, name: `plan_${targets}`, value: median(plans) },
       { ...of, name: `create_${targets}`, value: median(creates) },
       { ...of, name: `resolve_targets_${targets}`, value: median(resolves) },
-      { ...of, name: `plan_and_create_${targets}`, value: median(whole), ...(goal !== undefined && { goal }) },
+      {
+        ...of,
+        name: `plan_and_create_${targets}`,
+        value: median(whole),
+        spread: spreadOf(whole),
+        ...(goal !== undefined && { goal }),
+      },
+      {
+        ...of,
+        name: `first_page_unwatched_${targets}`,
+        value: median(firstLooks),
+        spread: spreadOf(firstLooks),
+        ...(pageGoal !== undefined && { goal: pageGoal }),
+      },
       {
         ...of,
         name: `first_page_p95_${targets}`,
@@ -110,6 +129,14 @@ async function create(api: ApiFixture): Promise<{ id: string; ms: number }> {
     id = body.id;
   });
   return { id, ms };
+}
+
+/** Rows change between two looks. Those of the page stay pending, which is dearest to explain. */
+async function endSomeNodes(api: ApiFixture): Promise<void> {
+  await api.database.pool.query(
+    `update rollout_nodes set status = 'succeeded', attempt_count = 1, started_at = now(), ended_at = now()
+      where id in (select id from rollout_nodes where status = 'pending' and batch_index > 0 limit 20)`,
+  );
 }
 
 async function firstPage(api: ApiFixture, id: string): Promise<void> {

@@ -1,15 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FleetProcess } from '@hoodcloud/testkit/fleet-simulator/fleet-process';
-import { type Figure, median, printFigures } from './figures.ts';
+import { type Figure, median, printFigures, spreadOf } from './figures.ts';
 import { GatewayStand } from './gateway/gateway-stand.ts';
 
 /**
  * A gateway with ten thousand agents over mTLS is killed and started again: how soon all are back, how even their coming is,
  * and how long the gateway's event loop ever stood still meanwhile.
- * `npm run bench -- reconnect [AGENTS] [KILLS]`: 10000 agents and 2 kills unless said otherwise.
+ * `npm run bench -- reconnect [AGENTS] [KILLS]`: 10000 agents and 5 kills unless said otherwise.
  */
 const AGENTS = Number(process.argv[2] ?? 10_000);
-const KILLS = Number(process.argv[3] ?? 2);
+const KILLS = Number(process.argv[3] ?? 5);
 const CONNECTS_PER_SECOND = 200;
 const PATIENCE_S = 240;
 
@@ -37,6 +37,7 @@ try {
     better: 'lower',
     agents: AGENTS,
     runs: KILLS,
+    spread: spreadOf(returns.map(of)),
   });
   printFigures([
     figure('reconnect_all_back', ({ allBackS }) => allBackS, 's', 90),

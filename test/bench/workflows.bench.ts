@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { createApiKey } from '@hoodcloud/controlplane/auth/api-keys';
 import { openPool } from '@hoodcloud/controlplane/db/database';
 import { runBareWorkflows } from '@hoodcloud/testkit/bare-engine/bare-engine';
@@ -12,49 +13,38 @@ import { OwnStores } from '../e2e/stack/stores.ts';
 import { BINARY, NODE_TYPE } from '../e2e/stack/tiny-host.ts';
 import { releaseOf } from '../faults/fleet.ts';
 import { OperatorApi } from '../faults/operator-api.ts';
-import { type Figure, median, printFigures } from './figures.ts';
+import { printFigures } from './figures.ts';
 import { cpuSeconds, treeCpuSeconds } from './process-cost.ts';
+import { type Round, type Size, workflowFigures } from './workflows/workflow-figures.ts';
 
 /**
  * `all_at_once` over a simulated fleet, all roles and stores on this machine: until every agent has its command, and until
  * every node has ended; beside bare Temporal workflows with as many steps of the same kinds on the same server, in turns.
- * And what a node costs: processor time of the roles, rows and bytes in Postgres.
- * `npm run bench -- workflows [ROUNDS] [NODES…]`: 3 rounds of 100, 300 and 1000 nodes unless said otherwise.
+ * And what a node costs, beyond what its agent costs while nothing happens: processor time, rows and bytes in Postgres.
+ * `npm run bench -- workflows [ROUNDS] [NODES[:ROUNDS]…]`: 5 rounds of 100 and 1000 nodes, and one of 10000, unless said otherwise.
  */
-const ROUNDS = Number(process.argv[2] ?? 3);
-const SIZES = process.argv.length > 3 ? process.argv.slice(3).map(Number) : [100, 300, 1000];
+const ROUNDS = Number(process.argv[2] ?? 5);
+const SIZES = process.argv.length > 3 ? process.argv.slice(3) : ['100', '1000', '10000:1'];
 const BEFORE = releaseOf(0);
-
-interface Run {
-  readonly allCommandedS: number;
-  readonly allEndedS: number;
-  readonly cpuMsPerNode: number;
-  readonly storesCpuMsPerNode: number;
-  readonly rowsPerNode: number;
-  readonly bytesPerNode: number;
-}
+/** Bare workflows of one round: more tell nothing new of their rate. */
+const MOST_BARE = 1_000;
+/** Seldom enough for two cores to play ten thousand hosts too, and well within the 30 s after which one is offline. */
+const HEARTBEAT_MS = 20_000;
 
 const programs = await bundlePrograms();
-const figures: Figure[] = [];
 try {
-  for (const size of SIZES) figures.push(...(await measure(size)));
-  const [smallest, largest] = [Math.min(...SIZES), Math.max(...SIZES)];
-  const cost = (size: number) => figures.find(({ name }) => name === `cpu_ms_per_node_${size}`)?.value ?? Number.NaN;
-  const growth = {
-    value: cost(largest) / cost(smallest),
-    unit: '×',
-    better: 'lower',
-    goal: 1.2,
-    from: smallest,
-  } as const;
-  if (SIZES.length > 1) figures.push({ ...growth, name: 'cost_growth', to: largest });
-  printFigures(figures);
+  const sizes: Size[] = [];
+  for (const size of SIZES) {
+    const [nodes = 0, rounds = ROUNDS] = size.split(':').map(Number);
+    sizes.push(await measure(nodes, rounds));
+  }
+  printFigures(workflowFigures(sizes));
 } finally {
   programs.dispose();
 }
 
 /** On stores of its own, so that no size pays for the rows of another. */
-async function measure(nodes: number): Promise<Figure[]> {
+async function measure(nodes: number, rounds: number): Promise<Size> {
   const stores = await OwnStores.start();
   const { databaseUrl, temporalAddress } = stores;
   const env = { HOODCLOUD_API_REQUESTS_PER_MINUTE: '100000' };
@@ -64,7 +54,7 @@ async function measure(nodes: number): Promise<Figure[]> {
   try {
     const { key } = await createApiKey(plane.db, { name: 'bench', createdBy: 'test' });
     const api = new OperatorApi(plane.url, key);
-    const releases = Array.from({ length: ROUNDS + 1 }, (_, round) => releaseOf(round));
+    const releases = Array.from({ length: rounds + 1 }, (_, round) => releaseOf(round));
     writeChain(plane.configDir, 'bench', { known: releases });
     for (const release of releases.slice(1)) {
       writeManifest(plane.configDir, manifestFor('bench', release, `https://releases.example.org/${release.version}`));
@@ -79,21 +69,20 @@ async function measure(nodes: number): Promise<Figure[]> {
       binaryName: BINARY,
       running: BEFORE.checksum,
       heightMetric: 'tiny_height',
-      heartbeatMs: 5_000,
+      heartbeatMs: HEARTBEAT_MS,
       script: ALL_GOOD,
       connectsPerSecond: 200,
     });
     const agents = fleet;
     await until('all agents to be connected', async () => (await agents.counts()).connected === nodes);
-    const [ours, bare]: [Run[], { allCommandedS: number; allEndedS: number }[]] = [[], []];
-    for (let round = 1; round <= ROUNDS; round += 1) {
-      ours.push(await upgradeAll({ plane, stores, pool, api }, agents, { nodes, version: releaseOf(round).version }));
-      bare.push(await runBareWorkflows(temporalAddress, nodes));
-      console.log(
-        `${nodes} nodes, round ${round}: ${JSON.stringify(ours.at(-1))}, bare ${JSON.stringify(bare.at(-1))}`,
-      );
+    const stand = { plane, stores, pool, api, idle: await idleCost(plane, stores) };
+    const taken: Round[] = [];
+    for (let round = 1; round <= rounds; round += 1) {
+      const ours = await upgradeAll(stand, agents, { nodes, version: releaseOf(round).version });
+      taken.push({ ours, bare: await atBareRate(temporalAddress, nodes) });
+      console.log(`${nodes} nodes, round ${round}: ${JSON.stringify(taken.at(-1))}`);
     }
-    return figuresOf(nodes, ours, bare);
+    return { nodes, rounds: taken };
   } finally {
     await fleet?.stop();
     await pool.end();
@@ -107,24 +96,53 @@ interface Stand {
   readonly stores: OwnStores;
   readonly pool: ReturnType<typeof openPool>;
   readonly api: OperatorApi;
+  /** Cores that the connected fleet takes without a rollout. */
+  readonly idle: { readonly roles: number; readonly stores: number };
+}
+
+async function idleCost(plane: ControlPlane, stores: OwnStores): Promise<Stand['idle']> {
+  await sleep(HEARTBEAT_MS); // every agent has had its first heartbeat, and the roles their start
+  const [roles, ofStores, seconds] = [cpuOfRoles(plane), cpuOfStores(stores), HEARTBEAT_MS / 1000];
+  await sleep(HEARTBEAT_MS);
+  const idle = { roles: (cpuOfRoles(plane) - roles) / seconds, stores: (cpuOfStores(stores) - ofStores) / seconds };
+  console.log(`cores while idle: ${JSON.stringify(idle)}`);
+  return idle;
+}
+
+async function atBareRate(temporalAddress: string, nodes: number): Promise<Round['bare']> {
+  const count = Math.min(nodes, MOST_BARE);
+  const { allCommandedS, allEndedS } = await runBareWorkflows(temporalAddress, count);
+  return { allCommandedS: (allCommandedS * nodes) / count, allEndedS: (allEndedS * nodes) / count };
+}
+
+/** Tells of each thousand nodes. @throws when the rollout stops otherwise, or no node ends for minutes */
+async function untilCompleted(pool: Stand['pool'], id: string): Promise<void> {
+  for (let seen = 0; ; ) {
+    const { status, succeeded } = await until(`more than ${seen} nodes to have succeeded`, async () => {
+      const { rows } = await pool.query('select status, succeeded_nodes as succeeded from rollouts where id = $1', [
+        id,
+      ]);
+      return rows.find((row) => row.status !== 'running' || row.succeeded > seen);
+    });
+    if (status === 'completed') return;
+    if (status !== 'running') throw new Error(`the rollout is ${status}`);
+    if (Math.floor(succeeded / 1000) > Math.floor(seen / 1000)) console.log(`  ${succeeded} nodes have succeeded`);
+    seen = succeeded;
+  }
 }
 
 async function upgradeAll(
-  { plane, stores, pool, api }: Stand,
+  { plane, stores, pool, api, idle }: Stand,
   fleet: FleetProcess,
   { nodes, version }: { readonly nodes: number; readonly version: string },
-): Promise<Run> {
+): Promise<Round['ours']> {
   const wanted = { chain_profile_id: 'bench', node_type: NODE_TYPE, upgrade_id: version, strategy: 'all_at_once' };
   const { id } = await api.post<{ id: string }>('/rollouts', { ...wanted, skip_validation: true });
   await fleet.takeSamples();
   const [cpuBefore, storesBefore, sizeBefore] = [cpuOfRoles(plane), cpuOfStores(stores), await sizeOf(pool)];
   const began = Date.now();
   await api.post(`/rollouts/${id}/start`, {});
-  await until('all nodes to have ended', async () => {
-    const { rows } = await pool.query("select status from rollouts where id = $1 and status <> 'running'", [id]);
-    if (rows.length > 0 && rows[0].status !== 'completed') throw new Error(`the rollout is ${rows[0].status}`);
-    return rows.length > 0;
-  });
+  await untilCompleted(pool, id);
   const allEndedS = (Date.now() - began) / 1000;
   // an UPGRADE and a CONFIRM for each: the last UPGRADE is what all were waiting for
   const { rows } = await pool.query("select id from agent_commands where rollout_id = $1 and operation = 'UPGRADE'", [
@@ -138,8 +156,8 @@ async function upgradeAll(
   return {
     allCommandedS: (Math.max(...arrivals) - began) / 1000,
     allEndedS,
-    cpuMsPerNode: ((cpuOfRoles(plane) - cpuBefore) * 1000) / nodes,
-    storesCpuMsPerNode: ((cpuOfStores(stores) - storesBefore) * 1000) / nodes,
+    cpuMsPerNode: ((cpuOfRoles(plane) - cpuBefore - idle.roles * allEndedS) * 1000) / nodes,
+    storesCpuMsPerNode: ((cpuOfStores(stores) - storesBefore - idle.stores * allEndedS) * 1000) / nodes,
     rowsPerNode: (sizeAfter.rows - sizeBefore.rows) / nodes,
     bytesPerNode: (sizeAfter.bytes - sizeBefore.bytes) / nodes,
   };
@@ -161,57 +179,4 @@ async function sizeOf(pool: ReturnType<typeof openPool>): Promise<{ rows: number
        from pg_stat_user_tables where relname <> 'node_heartbeats'`,
   );
   return rows[0];
-}
-
-function figuresOf(
-  nodes: number,
-  ours: readonly Run[],
-  bare: readonly { readonly allCommandedS: number; readonly allEndedS: number }[],
-): Figure[] {
-  const of = { nodes, runs: ours.length } as const;
-  const rate = nodes / median(ours.map(({ allEndedS }) => allEndedS));
-  const bareRate = nodes / median(bare.map(({ allEndedS }) => allEndedS));
-  const commandedS = median(ours.map(({ allCommandedS }) => allCommandedS));
-  const bareCommandedS = median(bare.map(({ allCommandedS }) => allCommandedS));
-  const isLargest = nodes === Math.max(...SIZES);
-  const lower = { ...of, better: 'lower' } as const;
-  return [
-    {
-      ...of,
-      name: `nodes_per_second_${nodes}`,
-      value: rate,
-      unit: '1/s',
-      better: 'higher',
-      floor: Math.round(bareRate),
-    },
-    ...(isLargest
-      ? ([
-          {
-            ...of,
-            name: 'node_workflows_ratio_to_bare',
-            value: rate / bareRate,
-            unit: '×',
-            better: 'higher',
-            goal: 0.85,
-          },
-          { ...lower, name: 'all_at_once_ratio_to_bare', value: commandedS / bareCommandedS, unit: '×', goal: 1.25 },
-        ] as const)
-      : []),
-    {
-      ...lower,
-      name: `all_commanded_${nodes}`,
-      value: commandedS,
-      unit: 's',
-      floor: Number(bareCommandedS.toFixed(1)),
-    },
-    { ...lower, name: `cpu_ms_per_node_${nodes}`, value: median(ours.map((run) => run.cpuMsPerNode)), unit: 'ms' },
-    {
-      ...lower,
-      name: `stores_cpu_ms_per_node_${nodes}`,
-      value: median(ours.map((run) => run.storesCpuMsPerNode)),
-      unit: 'ms',
-    },
-    { ...lower, name: `rows_per_node_${nodes}`, value: median(ours.map((run) => run.rowsPerNode)), unit: 'rows' },
-    { ...lower, name: `bytes_per_node_${nodes}`, value: median(ours.map((run) => run.bytesPerNode)), unit: 'bytes' },
-  ];
 }

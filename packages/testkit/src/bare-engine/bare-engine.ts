@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url';
-import { Client, Connection } from '@temporalio/client';
+import { Client, Connection, type WorkflowHandle } from '@temporalio/client';
 import { DefaultLogger, NativeConnection, Runtime, Worker } from '@temporalio/worker';
+import { until } from '../until.ts';
 
 export interface BareActivities {
   step(): Promise<void>;
@@ -14,6 +15,8 @@ export interface BareRun {
 }
 
 const AT_ONCE = 100;
+/** Of `BareWorkflow`. */
+const LOCAL_STEPS = 7;
 
 Runtime.install({ logger: new DefaultLogger('WARN') });
 
@@ -26,9 +29,12 @@ export async function runBareWorkflows(address: string, count: number): Promise<
   const native = await NativeConnection.connect({ address });
   const connection = await Connection.connect({ address });
   const client = new Client({ connection });
+  let steps = 0;
   let commandedAt = 0;
   const activities: BareActivities = {
-    step: async () => undefined,
+    step: async () => {
+      steps += 1;
+    },
     command: async () => {
       commandedAt = performance.now();
     },
@@ -38,15 +44,16 @@ export async function runBareWorkflows(address: string, count: number): Promise<
   const running = worker.run();
   try {
     const began = performance.now();
-    const results: Promise<unknown>[] = [];
+    let latest: WorkflowHandle[] = [];
     for (let start = 0; start < count; start += AT_ONCE) {
       const ids = Array.from({ length: Math.min(AT_ONCE, count - start) }, (_, at) => `${taskQueue}-${start + at}`);
-      const handles = await Promise.all(
+      latest = await Promise.all(
         ids.map((workflowId) => client.workflow.start('BareWorkflow', { taskQueue, workflowId })),
       );
-      results.push(...handles.map((handle) => handle.result()));
     }
-    await Promise.all(results);
+    // counted here: a long poll for each result would be work that the floor alone has
+    await until('the last step of every bare workflow', async () => steps >= count * LOCAL_STEPS, count * 1000);
+    await Promise.all(latest.slice(-1).map((handle) => handle.result()));
     return { allCommandedS: (commandedAt - began) / 1000, allEndedS: (performance.now() - began) / 1000 };
   } finally {
     worker.shutdown();

@@ -1,6 +1,6 @@
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2';
 import type { Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
+import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { agentGatewayService } from '@hoodcloud/contracts/wire/agent-gateway-service';
 import { ConnectRequestSchema, type ConnectResponse } from '@hoodcloud/contracts/wire/agent-v1';
@@ -17,6 +17,19 @@ export interface AgentTls {
   readonly authority: string;
   readonly key: string;
   readonly certificate: string;
+}
+
+/** Node's own first choice. Named, so that figures compare: where OpenSSL is set to prefer P-384 a handshake costs twice as much. */
+const KEY_EXCHANGE = 'X25519';
+const contexts = new WeakMap<AgentTls, SecureContext>();
+
+/** One for a whole fleet: reading the keys costs more than the handshake, and on real hosts not the gateway's processors. */
+function contextOf(tls: AgentTls): SecureContext {
+  const context =
+    contexts.get(tls) ??
+    createSecureContext({ ca: tls.authority, key: tls.key, cert: tls.certificate, ecdhCurve: KEY_EXCHANGE });
+  contexts.set(tls, context);
+  return context;
 }
 
 export interface AgentSessionParts {
@@ -47,9 +60,7 @@ export class AgentSession {
         createConnection: () =>
           connectTls({
             ...hostAndPort(parts.gateway),
-            ca: tls.authority,
-            key: tls.key,
-            cert: tls.certificate,
+            secureContext: contextOf(tls),
             ALPNProtocols: ['h2'],
           }),
       }),

@@ -148,7 +148,7 @@ export class SimulatedAgent {
         this.#windowMs = message.value.reconnectWindowMs;
         this.#parts.watch.welcomed();
         const every = this.#parts.heartbeatMs ?? message.value.heartbeatIntervalMs;
-        this.#beat = setTimeout(() => this.#heartbeat(every), Math.random() * every);
+        this.#heartbeat(every, Math.random() * every); // at once, as the real one does
         for (const value of this.#results.values()) this.#session?.send({ case: 'commandResult', value });
         break;
       }
@@ -173,15 +173,20 @@ export class SimulatedAgent {
     else this.#failures += 1;
     this.#welcomed = false;
     this.#session = null;
+    // Ten thousand connections that end at once keep this process busy for seconds. The wait begins after that: all whose
+    // moment came meanwhile would dial together, which hosts of their own don't.
+    const delayMs = reconnectDelayMs(this.#failures, this.#windowMs, Math.random());
     if (this.#stopped) return;
-    this.#redial = setTimeout(() => this.start(), reconnectDelayMs(this.#failures, this.#windowMs, Math.random()));
+    this.#redial = setTimeout(() => {
+      this.#redial = setTimeout(() => this.start(), delayMs);
+    });
   }
 
-  #heartbeat(everyMs: number): void {
+  #heartbeat(everyMs: number, nextInMs = everyMs): void {
     this.#height += 1;
     this.#session?.send({ case: 'heartbeat', value: { components: [this.#report()] } });
     this.#session?.ping(this.#parts.watch.roundTrip);
-    this.#beat = setTimeout(() => this.#heartbeat(everyMs), everyMs);
+    this.#beat = setTimeout(() => this.#heartbeat(everyMs), nextInMs);
   }
 
   #take(command: Command): void {
