@@ -56,17 +56,14 @@ goals:
   - what: node workflows per second ÷ a bare Temporal workflow of the same eight steps
     goal: ≥ 0.85
     bench: workflows
-    figures: [node_workflows_ratio_to_bare]
+    figures: [node_workflows_ratio_to_bare_1000]
     missed: |
-      Profiled at 100 and 400 nodes with `pg_stat_statements`, processor profiles and the time of each thread. A node costs 150-180 ms of processor time in all: worker 55 (30 on its main thread, of which a
-      quarter are statements, 17 in the workflow sandbox), Temporal 40, Postgres 35 (a third is planning), gateway and reconciler 10 each; the bare workflows cost some 55. So a ratio of 0.85 would take
-      two thirds of it away. Mended: what grew with the fleet (numbering events walked the history, the heartbeat evaluator read every node, metrics counted all nodes after each event), and 162 statements
-      a node became 127. In single runs beside each other 0.25 became 0.37; kept is what the last run of the day showed. What it would take: the steps before the command in one transaction, prepared statements (their plans would be as old as the statistics),
-      a step's events written with it by the database. At the pace measured a batch of 100 takes ten seconds, against minutes of the nodes' own work.
-  - what: "`all_at_once` over simulated agents, until all are commanded ÷ the bare rate (asked: 10,000 agents; taken at 400)"
+      Profiled at 1,000 nodes: a node costs 180 ms of processor time (worker 63, Temporal 50, Postgres 46, gateway and reconciler 10 each) and 120 statements. Mended: offers that lapsed in the
+      engine's queue and what grew with the nodes in flight (ADR 0054). It would take the steps of many nodes in one transaction.
+  - what: "`all_at_once` over 10,000 simulated agents, until all are commanded ÷ the bare rate"
     goal: ≤ 1.25
     bench: workflows
-    figures: [all_at_once_ratio_to_bare]
+    figures: [all_at_once_ratio_to_bare_10000]
     missed: |
       As above: the bare rate is that of workflows whose steps before the command do nothing.
   - what: gateway with 10,000 mTLS agents at 30 s, RSS ÷ bare grpc-js
@@ -93,7 +90,7 @@ goals:
     bench: sse
     figures: [progress_to_watcher_p95, progress_to_watcher_p99]
     missed: |
-      Kept from a noisy machine; in five runs of the same day p95 was 140, 178, 194, 285 and 453 ms with one page, and 245 and 288 with a hundred. Gateway, relay, API, Postgres and the thousand agents share two cores.
+      Why the kept run is slower was not examined; in five runs of 2026-12-01 p95 was 140, 178, 194, 285 and 453 ms with one page, and 245 and 288 with a hundred. Gateway, relay, API, Postgres and the thousand agents share two cores.
       Each event goes from the gateway's row by the relay, which numbers it, to the API: two notifications and three statements. It would take numbering in the transaction that writes it.
   - what: gateway killed with 10,000 mTLS agents, until all are back
     goal: ≤ 90 s
@@ -125,18 +122,18 @@ goals:
     figures: [plan_and_create_10000, plan_and_create_100000]
     missed: |
       Reading and judging the targets happens three times (plan, creation, resolution), and each time most of it is bringing 10,000 rows from Postgres into objects; of the insert a third or more are
-      checks of foreign keys. Plan and creation alone, without the rows of targets, which the workflow writes afterwards, are 0.6 to 0.9 s and 7.1 s; kept on a noisy machine (1.06 s and 1.12 s before). Mended: the rows are written in one statement (resolution 711 to 416 ms on a busy machine), what isn't asked isn't read. It would take one query for eligibility and names.
+      checks of foreign keys. Plan and creation alone, without the rows of targets, which the workflow writes afterwards, are 0.74 s and 7.6 s; kept on a noisy machine (1.06 s and 1.12 s before). Mended: the rows are written in one statement (resolution 711 to 416 ms on a busy machine), what isn't asked isn't read. It would take one query for eligibility and names.
   - what: first page of a 10,000-node rollout from the API, p95
     goal: ≤ 50 ms
     bench: plan
-    figures: [first_page_p95_10000]
+    figures: [first_page_p95_10000, first_page_unwatched_10000]
     missed: |
-      It was 237 ms: the fleet is now asked only about the nodes of the decision (ADR 0048). What is left are the 10,000 rows of the rollout, read by the detail and by the page of nodes. Tried: rows that are
-      alike sent as one, which was slower in Node than it was faster in Postgres. It would take counts kept with each change of a row, and a decision that reads the current batch alone.
-  - what: "cost per node (CPU in all roles) of the largest rollout ÷ the smallest (asked: 10,000 to 100 nodes; taken at 400)"
+      A page that is watched reads only the rows that changed (ADR 0055); left are some thirty statements and two decisions over 10,000 rows. The first look in 30 s reads all rows.
+      It would take a decision that reads the current batch alone.
+  - what: "cost per node beyond its idle agent, at 10,000 nodes ÷ at 100"
     goal: ≤ 1.2
     bench: workflows
-    figures: [cost_growth]
+    figures: [growth_of_cpu_ms_per_node, growth_of_rows_per_node, growth_of_bytes_per_node]
   - what: agent, RSS
     goal: ≤ 80 MB
     bench: agent-footprint
@@ -172,7 +169,8 @@ goals:
     figures: [soak_double_commands, soak_lost_events, soak_rows_that_disagree]
 # What nobody has measured, and what it would take.
 open: |
-  - `all_at_once` and the cost per node at 10,000: the bench takes them by an argument; at ten nodes a second on two cores a round takes half an hour.
+  - More than one round at 10,000 nodes (twenty minutes each), and thousands in flight at once: the agents of `workflows` answer at once, skip validation and report every 20 s, where real ones do every 10 s at least.
+  - `reconnect` and `gateway` with the simulator as it is now.
   - An hour of soak without kills, for slopes under work: `npm run bench -- soak 60 1 quiet`. What an idle fleet holds over an hour is measured (`idle`).
 # A line a series over what its names end with (`plan_1000`, `plan_10000` …), both axes logarithmic.
 plots:
