@@ -7,9 +7,9 @@ import type { Database } from '@hoodcloud/controlplane/db/database';
 import { json } from '@hoodcloud/controlplane/db/json';
 import { activityHeartbeats } from '@hoodcloud/controlplane/engine/activity-heartbeats';
 import { commandExpiry } from '@hoodcloud/controlplane/engine/command-expiry';
-import { installEngineLogger } from '@hoodcloud/controlplane/engine/engine-logger';
 import { completeActivity, startNodeUpgrade, wakeRollout } from '@hoodcloud/controlplane/engine/engine-outbox';
 import { engineRelay } from '@hoodcloud/controlplane/engine/engine-relay';
+import { installEngineRuntime } from '@hoodcloud/controlplane/engine/engine-runtime';
 import { type EngineWorker, startEngineWorker } from '@hoodcloud/controlplane/engine/engine-worker';
 import { openEngineClient } from '@hoodcloud/controlplane/engine/temporal-connection';
 import { loadWorkflowBundle } from '@hoodcloud/controlplane/engine/workflow-bundle';
@@ -110,7 +110,7 @@ export class RolloutLab {
    */
   static async open(options: { readonly temporalAddress?: string; readonly log?: Logger } = {}): Promise<RolloutLab> {
     const { log = SILENT_LOG } = options;
-    installEngineLogger(log);
+    installEngineRuntime(log);
     const lab = new RolloutLab(
       await createMigratedDatabase(),
       `lab-${randomUUID()}`,

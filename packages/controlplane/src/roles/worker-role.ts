@@ -1,5 +1,5 @@
 import { composeFeatures } from '../compose.ts';
-import { installEngineLogger } from '../engine/engine-logger.ts';
+import { installEngineRuntime } from '../engine/engine-runtime.ts';
 import { startEngineWorker } from '../engine/engine-worker.ts';
 import { loadWorkflowBundle } from '../engine/workflow-bundle.ts';
 import type { ProcessParts } from './process-parts.ts';
@@ -8,7 +8,7 @@ import type { RunningRole } from './role.ts';
 /** A Temporal worker with the workflows and the activities of every feature. @throws when the engine can't be reached */
 export async function startWorkerRole(parts: ProcessParts, bundleCache?: string): Promise<RunningRole> {
   const { config, log } = parts;
-  installEngineLogger(log);
+  installEngineRuntime(log);
   const activities = Object.assign({}, ...composeFeatures(parts).map((feature) => feature.activities ?? {}));
   const worker = await startEngineWorker({
     ...config.engine,

@@ -3,11 +3,13 @@ import type { Logger } from '../feature.ts';
 
 let installed = false;
 
-/** Sends what the Temporal SDK says to the product's log, from warnings on. The SDK takes one logger a process. */
-export function installEngineLogger(log: Logger): void {
+/** Sends what the Temporal SDK says to the product's log, from warnings on. The SDK has one runtime a process. */
+export function installEngineRuntime(log: Logger): void {
   if (installed) return;
   installed = true;
   Runtime.install({
+    // The process stops its roles itself. The SDK would stop the worker at SIGQUIT and SIGUSR2 too, and the rest would live on.
+    shutdownSignals: [],
     logger: new DefaultLogger('WARN', ({ level, message, meta }: LogEntry) => {
       if (level === 'ERROR') log.error({ ...meta }, message);
       else log.warn({ ...meta }, message);

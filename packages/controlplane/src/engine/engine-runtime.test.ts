@@ -1,0 +1,12 @@
+import { Runtime } from '@temporalio/worker';
+import { expect, it } from 'vitest';
+import { installEngineRuntime } from './engine-runtime.ts';
+
+it('no signal stops the worker behind the back of its process', async () => {
+  const listeners = () => ['SIGINT', 'SIGTERM', 'SIGQUIT', 'SIGUSR2'].map((signal) => process.listenerCount(signal));
+  const before = listeners();
+  installEngineRuntime({ info: () => undefined, warn: () => undefined, error: () => undefined });
+  const after = listeners();
+  await Runtime.instance().shutdown();
+  expect(after).toEqual(before);
+});
