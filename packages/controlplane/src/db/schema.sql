@@ -515,6 +515,7 @@ CASE
 END));
 CREATE INDEX rollout_nodes_by_batch ON public.rollout_nodes USING btree (rollout_id, batch_index);
 CREATE INDEX rollout_nodes_by_node ON public.rollout_nodes USING btree (node_id, created_at DESC);
+CREATE INDEX rollout_nodes_by_running_checksum ON public.rollout_nodes USING btree (running_checksum, ended_at) WHERE ((status)::text = 'succeeded'::text);
 CREATE INDEX rollout_nodes_of_stage_command ON public.rollout_nodes USING btree (stage_command_id) WHERE (stage_command_id IS NOT NULL);
 CREATE INDEX rollout_nodes_outcomes ON public.rollout_nodes USING btree (node_id, upgrade_outcome_at) WHERE (upgrade_outcome_at IS NOT NULL);
 CREATE INDEX rollout_nodes_staged ON public.rollout_nodes USING btree (rollout_id) WHERE ((stage_goal)::text = ANY ((ARRAY['staged'::character varying, 'armed'::character varying])::text[]));

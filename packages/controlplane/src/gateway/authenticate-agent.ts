@@ -1,5 +1,6 @@
 import type { Db } from '../db/database.ts';
 import { hashAgentSecret, sameHash } from './agent-secret.ts';
+import { batched } from './batched.ts';
 import { NotAuthenticatedError } from './gateway-error.ts';
 
 /** Who a credential speaks for. */
@@ -12,13 +13,20 @@ export interface AuthenticatedNode {
   readonly credentialCreatedAt: Date;
 }
 
-/**
- * The node of a credential (B3).
- * @throws NotAuthenticatedError when it is unknown or revoked, or the node is no more
- */
-export async function authenticateAgent(db: Db, secret: string): Promise<AuthenticatedNode> {
-  const hash = hashAgentSecret(secret);
-  const row = await db
+/** The node of a credential (B3). @throws NotAuthenticatedError when it is unknown or revoked, or the node is no more */
+export type AuthenticateAgent = (secret: string) => Promise<AuthenticatedNode>;
+
+/** Agents that dial within so many milliseconds go through all statements of a connect together. */
+const REST_MS = 100;
+
+/** Looks up the credentials of many agents by one statement. */
+export function agentAuthenticator(db: Db): AuthenticateAgent {
+  const find = batched((hashes: Buffer[]) => findCredentials(db, hashes), { restMs: REST_MS });
+  return async (secret) => nodeOf(await find(hashAgentSecret(secret)));
+}
+
+async function findCredentials(db: Db, hashes: readonly Buffer[]) {
+  const rows = await db
     .selectFrom('agent_credentials')
     .innerJoin('nodes', 'nodes.id', 'agent_credentials.node_id')
     .select([
@@ -31,9 +39,13 @@ export async function authenticateAgent(db: Db, secret: string): Promise<Authent
       'agent_credentials.created_at',
       'agent_credentials.revoked_at',
     ])
-    .where('secret_hash', '=', hash)
-    .executeTakeFirst();
-  if (!row || !sameHash(row.secret_hash, hash)) throw new NotAuthenticatedError(`the credential is unknown: ${REJOIN}`);
+    .where('secret_hash', 'in', hashes)
+    .execute();
+  return hashes.map((hash) => rows.find((row) => sameHash(row.secret_hash, hash)));
+}
+
+function nodeOf(row: Awaited<ReturnType<typeof findCredentials>>[number]): AuthenticatedNode {
+  if (!row) throw new NotAuthenticatedError(`the credential is unknown: ${REJOIN}`);
   if (row.revoked_at) throw new NotAuthenticatedError(revokedSentence(row.name));
   if (row.state === 'terminated' || row.state === 'failed') {
     throw new NotAuthenticatedError(`node ${row.name} is ${row.state}: its agent has nothing to do any more`);

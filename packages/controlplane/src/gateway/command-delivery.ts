@@ -12,6 +12,7 @@ import { decodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-
 import type { Database } from '../db/database.ts';
 import type { Logger } from '../feature.ts';
 import type { AgentStream } from './agent-stream.ts';
+import { batched } from './batched.ts';
 import { recordResult } from './command-result.ts';
 import { type DeliverableCommand, type DeliveryScope, takeDeliverable } from './command-store.ts';
 import { countDelivery } from './gateway-metrics.ts';
@@ -34,8 +35,7 @@ export interface CommandDeliveryOptions {
 /** Sends command rows to the streams this gateway holds (B1). Many wake-ups become one query. */
 export class CommandDelivery {
   readonly #options: CommandDeliveryOptions;
-  readonly #due = new Set<string>();
-  #running: Promise<void> | null = null;
+  readonly #deliverDue = batched((nodeIds: string[]) => this.#tryToDeliver(nodeIds));
 
   constructor(options: CommandDeliveryOptions) {
     this.#options = options;
@@ -43,36 +43,26 @@ export class CommandDelivery {
 
   /** A command was written for the node; nothing happens when another gateway holds its stream. */
   wake(nodeId: string): void {
-    if (!this.#options.streams.ofNode(nodeId)) return;
-    this.#due.add(nodeId);
-    this.#running ??= this.#deliverDue().finally(() => {
-      this.#running = null;
-    });
+    if (this.#options.streams.ofNode(nodeId)) void this.#deliverDue(nodeId);
   }
 
   /** Everything that is open goes to a stream that is new. */
-  deliverAll(nodeId: string): Promise<void> {
-    return this.#deliver({ kind: 'hello', nodeId });
-  }
+  readonly deliverAll = batched((nodeIds: string[]) => this.#deliver({ kind: 'hello', nodeIds }));
 
   /** What was not acknowledged, and what a lost notification has left. */
   deliverStale(): Promise<void> {
     return this.#deliver({ kind: 'stale', unacknowledgedForMs: this.#options.redeliverAfterMs });
   }
 
-  async #deliverDue(): Promise<void> {
-    while (this.#due.size > 0) {
-      const nodeIds = [...this.#due];
-      this.#due.clear();
-      try {
-        await this.#deliver({ kind: 'nodes', nodeIds });
-      } catch (error) {
-        // The stale sweep finds the same rows again.
-        this.#options.log.warn(
-          { err: error, nodes: nodeIds.length },
-          'commands could not be read; the sweep tries again',
-        );
-      }
+  async #tryToDeliver(nodeIds: readonly string[]): Promise<void> {
+    try {
+      await this.#deliver({ kind: 'nodes', nodeIds });
+    } catch (error) {
+      // The stale sweep finds the same rows again.
+      this.#options.log.warn(
+        { err: error, nodes: nodeIds.length },
+        'commands could not be read; the sweep tries again',
+      );
     }
   }
 

@@ -155,3 +155,20 @@ it('phases of many nodes in one tick cost as many statements as those of one', a
   };
   expect(await statements(20)).toBe(await statements(1));
 });
+
+it('progress that is being written is waited for like that which is not yet, so a result can’t overtake it', async () => {
+  const { nodeId } = await fixture.joinedNode();
+  const { commandId, attemptId } = await fixture.command(nodeId);
+  const buffer = new ProgressBuffer(fixture.db, fixture.log.log);
+  buffer.add(nodeId, create(CommandProgressSchema, { commandId, attemptId, phase: 'STOPPED' }));
+  await fixture.db.transaction().execute(async (tx) => {
+    await tx.selectFrom('agent_commands').select('id').where('id', '=', commandId).forUpdate().execute();
+    void buffer.flush();
+    const waiting = `select from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'`;
+    await eventually(async () => expect((await fixture.database.pool.query(waiting)).rowCount).toBe(1));
+    expect(buffer.has(commandId)).toBe(true);
+  });
+  await buffer.flush();
+  expect(await phasesToldOf(nodeId)).toEqual(['STOPPED']);
+  expect(buffer.has(commandId)).toBe(false);
+});

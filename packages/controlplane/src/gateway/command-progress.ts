@@ -5,6 +5,7 @@ import { MAX_STEP_NAME } from '@hoodcloud/domain/vendor-hook';
 import type { Database, Db } from '../db/database.ts';
 import { appendEvents, type NewEvent } from '../events/append-event.ts';
 import type { Logger } from '../feature.ts';
+import { batched } from './batched.ts';
 import { lockPhases, type OpenCommand, type PendingProgress, writePhases, writeProgress } from './progress-rows.ts';
 import { storableText } from './storable-json.ts';
 
@@ -24,7 +25,9 @@ export function isLaterPhase(from: UpgradePhase, to: UpgradePhase): boolean {
 export class ProgressBuffer {
   readonly #db: Database;
   readonly #log: Logger;
+  readonly #writeInTurn = batched<void>(() => this.#write());
   #pending = new Map<string, PendingProgress>();
+  #writing = new Map<string, PendingProgress>();
 
   constructor(db: Database, log: Logger) {
     this.#db = db;
@@ -41,14 +44,21 @@ export class ProgressBuffer {
     this.#pending.set(progress.commandId, pending);
   }
 
+  /** Whether something of the command is not stored yet. */
   has(commandId: string): boolean {
-    return this.#pending.has(commandId);
+    return this.#pending.has(commandId) || this.#writing.has(commandId);
   }
 
-  /** Writes what was gathered. Progress is for people: when the database is away it is dropped, the next one tells more. */
+  /** Writes what was gathered, after what is being written: side by side a later phase could overtake an earlier one. */
   async flush(): Promise<void> {
+    if (this.#pending.size + this.#writing.size > 0) await this.#writeInTurn();
+  }
+
+  /** Progress is for people: when the database is away it is dropped, the next one tells more. */
+  async #write(): Promise<void> {
     if (this.#pending.size === 0) return;
     const batch = this.#pending;
+    this.#writing = batch;
     this.#pending = new Map();
     try {
       await this.#db.transaction().execute(async (tx) => {
@@ -58,6 +68,8 @@ export class ProgressBuffer {
       });
     } catch (error) {
       this.#log.warn({ err: error, commands: batch.size }, 'progress could not be stored');
+    } finally {
+      this.#writing = new Map();
     }
   }
 

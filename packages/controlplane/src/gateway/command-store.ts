@@ -22,8 +22,7 @@ export interface DeliverableCommand {
  * not acknowledged for `unacknowledgedForMs`, and such whose notification was lost.
  */
 export type DeliveryScope =
-  | { readonly kind: 'nodes'; readonly nodeIds: readonly string[] }
-  | { readonly kind: 'hello'; readonly nodeId: string }
+  | { readonly kind: 'nodes' | 'hello'; readonly nodeIds: readonly string[] }
   | { readonly kind: 'stale'; readonly unacknowledgedForMs: number };
 
 /**
@@ -47,15 +46,18 @@ export async function takeDeliverable(db: Db, gatewayId: string, scope: Delivery
 function scopeCondition(scope: DeliveryScope) {
   switch (scope.kind) {
     case 'nodes':
-      // said of both: a gateway that the statistics don't know yet seems to hold one session, and all of its would be walked
-      return sql`c.node_id = any(${scope.nodeIds}::uuid[]) and s.node_id = any(${scope.nodeIds}::uuid[])
-        and c.status = 'pending'`;
+      return sql`${ofNodes(scope.nodeIds)} and c.status = 'pending'`;
     case 'hello':
-      return sql`c.node_id = ${scope.nodeId}`;
+      return ofNodes(scope.nodeIds);
     case 'stale':
       return sql`(c.status = 'pending' or (c.status = 'delivered'
         and c.delivered_at < clock_timestamp() - make_interval(secs => ${scope.unacknowledgedForMs / 1000})))`;
   }
+}
+
+/** Said of both: a gateway that the statistics don't know yet seems to hold one session, and all of its would be walked. */
+function ofNodes(nodeIds: readonly string[]) {
+  return sql`c.node_id = any(${nodeIds}::uuid[]) and s.node_id = any(${nodeIds}::uuid[])`;
 }
 
 /** The agent has the command safe on its disk. A command that has ended, or another node's, stays as it is. */

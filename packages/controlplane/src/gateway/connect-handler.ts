@@ -3,7 +3,7 @@ import type { ConnectRequest, Hello } from '@hoodcloud/contracts/wire/agent-v1';
 import { GoAway_Reason } from '@hoodcloud/contracts/wire/agent-v1';
 import { bearerSecret } from './agent-secret.ts';
 import { type Departure, type GrpcStream, sendError, sendGoAway } from './agent-stream.ts';
-import { type AuthenticatedNode, authenticateAgent } from './authenticate-agent.ts';
+import type { AuthenticatedNode } from './authenticate-agent.ts';
 import { ConnectSession } from './connect-session.ts';
 import { BadMessageError, GatewayError, NotAuthenticatedError } from './gateway-error.ts';
 import { countRefusedStream } from './gateway-metrics.ts';
@@ -63,7 +63,7 @@ async function authenticate(parts: GatewayParts, call: GrpcStream): Promise<Auth
   if (!secret) {
     throw new NotAuthenticatedError('the stream carries no credential: metadata `authorization: Bearer <credential>`');
   }
-  return authenticateAgent(parts.db, secret);
+  return parts.sessions.authenticate(secret);
 }
 
 function helloOf({ message }: ConnectRequest): Hello {

@@ -1,11 +1,10 @@
 import { create } from '@bufbuild/protobuf';
 import { type ConnectRequest, type Hello, WelcomeSchema } from '@hoodcloud/contracts/wire/agent-v1';
-import { endSession, openSession } from './agent-session-store.ts';
 import { AgentStream, type GrpcStream, QUARANTINED, SUPERSEDED, sendGoAway } from './agent-stream.ts';
-import type { AuthenticatedNode } from './authenticate-agent.ts';
+import { type AuthenticatedNode, revokedSentence } from './authenticate-agent.ts';
 import { recordResult } from './command-result.ts';
 import { acknowledgeCommand } from './command-store.ts';
-import { BadMessageError } from './gateway-error.ts';
+import { BadMessageError, NotAuthenticatedError } from './gateway-error.ts';
 import { connectedAgents, countResult } from './gateway-metrics.ts';
 import type { GatewayParts } from './gateway-parts.ts';
 import { ChecksumWatch } from './heartbeat-buffer.ts';
@@ -27,6 +26,7 @@ export class ConnectSession {
   /**
    * Opens the session and says welcome; every open command follows.
    * @returns null when the node is quarantined: the agent was told to go
+   * @throws NotAuthenticatedError when the credential was revoked meanwhile
    */
   static async open(
     parts: GatewayParts,
@@ -34,8 +34,9 @@ export class ConnectSession {
     node: AuthenticatedNode,
     hello: Hello,
   ): Promise<ConnectSession | null> {
-    const opened = await openSession(parts.db, parts.gatewayId, node, hello);
-    if ('quarantined' in opened) {
+    const opened = await parts.sessions.open({ node, hello });
+    if (opened === 'credential_revoked') throw new NotAuthenticatedError(revokedSentence(node.nodeName));
+    if (opened === 'quarantined') {
       sendGoAway(call, QUARANTINED, parts.fleet.reconnectWindowMs());
       return null;
     }
@@ -92,9 +93,9 @@ export class ConnectSession {
   async close(reason: 'closed_by_agent' | 'bad_message'): Promise<void> {
     this.#parts.streams.remove(this.#stream);
     connectedAgents.dec();
-    const { db, log } = this.#parts;
+    const { sessions, log } = this.#parts;
     try {
-      await endSession(db, this.#stream.sessionId, this.#stream.departure?.sessionEnd ?? reason);
+      await sessions.end({ sessionId: this.#stream.sessionId, reason: this.#stream.departure?.sessionEnd ?? reason });
     } catch (error) {
       // The row stays open until the agent's next session supersedes it or its heartbeats are missed.
       log.warn({ err: error, session_id: this.#stream.sessionId }, 'the end of a session could not be stored');

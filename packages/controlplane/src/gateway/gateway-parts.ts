@@ -5,6 +5,7 @@ import type { CommandDelivery } from './command-delivery.ts';
 import type { ProgressBuffer } from './command-progress.ts';
 import type { FleetSize } from './fleet-size.ts';
 import type { ChecksumSeen, HeartbeatBuffer } from './heartbeat-buffer.ts';
+import type { SessionBatches } from './session-batches.ts';
 import type { StreamRegistry } from './stream-registry.ts';
 
 /** What the sessions of one gateway share. */
@@ -13,6 +14,7 @@ export interface GatewayParts {
   readonly db: Database;
   readonly log: Logger;
   readonly judges: ChainJudges;
+  readonly sessions: SessionBatches;
   readonly streams: StreamRegistry;
   readonly delivery: CommandDelivery;
   readonly heartbeats: HeartbeatBuffer;

@@ -13,6 +13,7 @@ import { FleetSize } from './fleet-size.ts';
 import type { GatewayParts } from './gateway-parts.ts';
 import { GatewayServer, type GatewayTls } from './gateway-server.ts';
 import { type ChecksumSeen, HeartbeatBuffer } from './heartbeat-buffer.ts';
+import { sessionBatches } from './session-batches.ts';
 import { StreamRegistry } from './stream-registry.ts';
 
 export interface GatewayOptions {
@@ -109,6 +110,7 @@ function assemble(options: GatewayOptions): GatewayParts {
     judges,
     streams,
     fleet,
+    sessions: sessionBatches(db, gatewayId),
     delivery: new CommandDelivery({
       db,
       log,

@@ -1,8 +1,10 @@
 import type { ComponentReport } from '@hoodcloud/contracts/wire/agent-v1';
+import pg from 'pg';
 import type { Database } from '../db/database.ts';
 import type { Logger } from '../feature.ts';
 import type { ChainJudges } from '../health/chain-judges.ts';
 import { type ReceivedHeartbeat, storeHeartbeats } from '../health/heartbeat-ingest.ts';
+import { batched } from './batched.ts';
 import { countHeartbeats } from './gateway-metrics.ts';
 
 /** Beyond so many the oldest are dropped: the database has been away for long, and newer ones say more. */
@@ -23,7 +25,7 @@ export interface HeartbeatBufferOptions {
 export class HeartbeatBuffer {
   readonly #options: HeartbeatBufferOptions;
   #waiting: ReceivedHeartbeat[] = [];
-  #flushing: Promise<void> = Promise.resolve();
+  #storing: ReceivedHeartbeat[] = [];
 
   constructor(options: HeartbeatBufferOptions) {
     this.#options = options;
@@ -33,19 +35,18 @@ export class HeartbeatBuffer {
     this.#waiting.push(heartbeat);
   }
 
+  /** Whether a heartbeat of the node is not stored yet. */
   hasOf(nodeId: string): boolean {
-    return this.#waiting.some((heartbeat) => heartbeat.nodeId === nodeId);
+    return [this.#waiting, this.#storing].some((batch) => batch.some((heartbeat) => heartbeat.nodeId === nodeId));
   }
 
   /** Stores what has come; what can't be stored now is kept for the next tick. Flushes never overlap. */
-  flush(): Promise<void> {
-    this.#flushing = this.#flushing.then(() => this.#flushOnce());
-    return this.#flushing;
-  }
+  readonly flush = batched<void>(() => this.#flushOnce());
 
   async #flushOnce(): Promise<void> {
     const batch = this.#waiting;
     if (batch.length === 0) return;
+    this.#storing = batch;
     this.#waiting = [];
     const { db, log, judges, onClosedSession } = this.#options;
     try {
@@ -55,10 +56,25 @@ export class HeartbeatBuffer {
       countHeartbeats('stored', batch.length - late.length);
       countHeartbeats('session_over', late.length);
     } catch (error) {
+      if (isRefusalOfData(error)) {
+        // kept, they would be refused with every later heartbeat, and the whole fleet would seem down
+        log.error(
+          { err: error, heartbeats: batch.length },
+          'the database refuses what a heartbeat says; this tick is dropped',
+        );
+        return;
+      }
       log.warn({ err: error, heartbeats: batch.length }, 'heartbeats could not be stored; the next tick tries again');
       this.#waiting = [...batch, ...this.#waiting].slice(-MOST_WAITING);
+    } finally {
+      this.#storing = [];
     }
   }
+}
+
+/** SQLSTATE classes 22 (data exception) and 23 (constraint violation). */
+function isRefusalOfData(error: unknown): boolean {
+  return error instanceof pg.DatabaseError && /^2[23]/.test(error.code ?? '');
 }
 
 /** Tells of running checksums that are new on a stream. */

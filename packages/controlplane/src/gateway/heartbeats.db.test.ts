@@ -248,3 +248,32 @@ it('a component that the agent no longer has is dropped at its next hello (A17)'
     expect(rows).toEqual([{ binary_name: 'signer' }]);
   });
 });
+
+it.each([
+  ['a version that is cut in the middle of a character', { reportedVersion: `${'v'.repeat(49)}🚀` }],
+  ['NUL in the name of a file', { configChecksums: { 'a\0b': 'sha256:0' } }],
+  ['a kind of artifact that only a newer agent knows', { artifactKind: Number(99) }],
+])('one agent’s odd report costs the others no heartbeat: %s', async (_, odd) => {
+  const own = await fixture.gateway();
+  const [strange, plain] = [await fixture.joinedNode(), await fixture.joinedNode()];
+  (await fixture.agent(own.address, strange.credential)).heartbeat(componentReport(odd));
+  (await fixture.agent(own.address, plain.credential)).heartbeat();
+  await stored(plain.nodeId, 1);
+  await stored(strange.nodeId, 1);
+});
+
+it('a heartbeat that the database refuses is not kept to spoil the later ones', async () => {
+  await fixture.database.pool.query(`alter table node_components add check (binary_name <> 'refused')`);
+  const own = await fixture.gateway();
+  const { nodeId, credential } = await fixture.joinedNode();
+  const agent = await fixture.agent(own.address, credential);
+  agent.heartbeat(componentReport({ binaryName: 'refused' }));
+  const told = await eventually(() => {
+    const line = fixture.log.lines.find(({ fields }) => 'err' in fields && /check constraint/.test(String(fields.err)));
+    expect(line).toBeDefined();
+    return line;
+  });
+  expect(told?.level).toBe('error');
+  agent.heartbeat();
+  await stored(nodeId, 1);
+});

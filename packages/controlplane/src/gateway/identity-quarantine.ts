@@ -10,6 +10,16 @@ import { storableText } from './storable-json.ts';
 const ACTOR = 'system:gateway';
 
 /**
+ * Whether an instance comes back after another one took its place (A, B, A). A restarted agent makes a new nonce, so
+ * only two hosts that are alive with one identity can do that (B3, field-case 118).
+ * @param earlier nonces of the node's sessions, newest first
+ */
+export function alternates(earlier: readonly string[], nonce: string): boolean {
+  const lastOther = earlier.findIndex((one) => one !== nonce);
+  return lastOther >= 0 && earlier.slice(lastOther).includes(nonce);
+}
+
+/**
  * Two hosts speak with one node's credential: neither may be upgraded until an operator says which is the node, by
  * joining that one with a new token (B3, field-case 118). Raises one incident however often it is seen.
  */

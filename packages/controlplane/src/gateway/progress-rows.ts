@@ -59,6 +59,7 @@ export async function writeProgress(tx: Db, batch: ReadonlyMap<string, PendingPr
     progress_pct: Math.min(latest.progressPct, 100),
     progress_note: storableText(latest.note, 500),
   }));
+  // The ids are said twice: by statistics from before a rollout no command is open, and each would be held against each report.
   const result = await sql<OpenCommand>`
     update agent_commands c
        set action_index = p.action_index, action_name = p.action_name, progress_pct = p.progress_pct,
@@ -68,7 +69,7 @@ export async function writeProgress(tx: Db, batch: ReadonlyMap<string, PendingPr
       from jsonb_to_recordset(${storableJson(rows)}::jsonb) as p(id uuid, node_id uuid, attempt_id text,
            action_index int, action_name text, progress_pct int, progress_note text)
      where c.id = p.id and c.node_id = p.node_id and c.attempt_id = p.attempt_id
-       and c.status in ('pending', 'delivered', 'acknowledged')
+       and c.id = any(${[...batch.keys()]}::uuid[]) and c.status in ('pending', 'delivered', 'acknowledged')
     returning c.id, c.node_id as "nodeId", c.rollout_id as "rolloutId", c.rollout_node_id as "rolloutNodeId"`.execute(
     tx,
   );

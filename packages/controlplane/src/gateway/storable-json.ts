@@ -1,9 +1,12 @@
+/** As JSON.stringify writes NUL and half a surrogate pair; a backslash is matched so that what follows it is taken as text. */
+const UNSTORABLE = /(\\\\)|\\u(?:0000|d[89a-f]..)/g;
+
 /**
- * JSON text that Postgres takes as jsonb: NUL, which it refuses in text, becomes U+FFFD. What a crashing node writes to
- * its log ends up in results, and one odd byte in it must not lose the result.
+ * JSON text that Postgres takes as jsonb: NUL and halves of characters, which it refuses in keys and values, become U+FFFD.
+ * What a crashing node writes to its log ends up in results, and one odd byte must not lose a result, or a whole batch.
  */
 export function storableJson(value: unknown): string {
-  return JSON.stringify(value, (_, part: unknown) => (typeof part === 'string' ? storableText(part) : part));
+  return JSON.stringify(value).replace(UNSTORABLE, (_, backslash?: string) => backslash ?? '\uFFFD');
 }
 
 /** Text that Postgres takes, cut to the column's length in characters. */

@@ -13,12 +13,6 @@ export const RUNTIME_NAMES: Readonly<Record<RuntimeType, 'systemd' | 'docker' | 
   [RuntimeType.PROCESS]: 'process',
 };
 
-const KIND_NAMES: Readonly<Record<ArtifactKind, 'file' | 'image'>> = {
-  [ArtifactKind.UNSPECIFIED]: 'file',
-  [ArtifactKind.FILE]: 'file',
-  [ArtifactKind.IMAGE]: 'image',
-};
-
 /** A node and what its agent says of its components. */
 export interface NodeComponents {
   readonly nodeId: string;
@@ -51,10 +45,17 @@ export async function upsertComponents(tx: Db, reports: readonly NodeComponents[
 }
 
 /** A component that the agent's own file no longer has is gone (A17: that file is the truth). */
-export async function dropMissingComponents(tx: Db, { nodeId, components }: NodeComponents): Promise<void> {
-  if (components.length === 0) return;
-  const names = components.map((component) => component.binaryName);
-  await tx.deleteFrom('node_components').where('node_id', '=', nodeId).where('binary_name', 'not in', names).execute();
+export async function dropMissingComponents(tx: Db, reports: readonly NodeComponents[]): Promise<void> {
+  const kept = reports.flatMap(({ nodeId, components }) =>
+    components.map(({ binaryName }) => ({ nodeId, binaryName })),
+  );
+  const nodeIds = sql`${kept.map(({ nodeId }) => nodeId)}::uuid[]`;
+  const names = sql`${kept.map(({ binaryName }) => binaryName)}::text[]`;
+  await sql`
+    delete from node_components
+     where node_id = any(${nodeIds}) and (node_id, binary_name) not in (select * from unnest(${nodeIds}, ${names}))`.execute(
+    tx,
+  );
 }
 
 function componentRow(nodeId: string, report: ComponentReport) {
@@ -62,7 +63,7 @@ function componentRow(nodeId: string, report: ComponentReport) {
     node_id: nodeId,
     binary_name: report.binaryName,
     runtime_type: RUNTIME_NAMES[report.runtimeType],
-    artifact_kind: KIND_NAMES[report.artifactKind],
+    artifact_kind: report.artifactKind === ArtifactKind.IMAGE ? 'image' : 'file',
     active: report.active,
     main_pid: report.mainPid === 0 ? null : Math.min(report.mainPid, MAX_INT4),
     main_pid_started_at:

@@ -206,6 +206,14 @@ it('judges 500 open validations in one tick', async () => {
   expect(await validator.run(fixture.at(31))).toBe(500);
 });
 
+it('thousands that wait hide no later node’s crash loop (D3)', async () => {
+  await addCopies((await upgradedNode()).id, 2_100);
+  const { node, id } = await upgradedNode();
+  await addCopies(id, 49); // their ids are random, so they lie on every page
+  await fixture.beats(node, 5, 15, (at) => ({ component: { restarts: at / 2.5, mainPid: 100 + at } }));
+  expect(await validator.run(fixture.at(16))).toBe(50);
+});
+
 /** More validations of the same node: their attempts differ. */
 function addCopies(id: string, copies: number): Promise<unknown> {
   return fixture.database.pool.query(

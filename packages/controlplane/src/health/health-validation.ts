@@ -10,17 +10,16 @@ import { storableJson } from '../gateway/storable-json.ts';
 import { openIncident } from '../incidents/open-incident.ts';
 import type { ChainJudges, KnownChain } from './chain-judges.ts';
 import { maxBlockIntervalMs, PROOF_READINGS } from './heartbeat-ingest.ts';
-import { loadOpenValidations, type OpenValidation } from './open-validations.ts';
+import { type OpenValidation, openValidations } from './open-validations.ts';
 
 const ACTOR = 'system:health-validation';
-const MOST_PER_RUN = 2_000;
 const INTERVAL_MS = 1_000;
 /** However many heartbeats come, all open proofs are judged no oftener, and in no more than a fifth of the time. */
 const REST_MS = 100;
 const REST_TO_WORK = 4;
 
 /**
- * Judges every open proof of health in one query a tick and completes the waiting activities (B4a), so that a killed
+ * Judges every open proof of health each tick and completes the waiting activities (B4a), so that a killed
  * worker fails no healthy node. While a proof is open its row says what is still missing.
  */
 export function healthValidation({ db, log }: Services, judges: ChainJudges): Reconciler {
@@ -39,11 +38,10 @@ export function healthValidation({ db, log }: Services, judges: ChainJudges): Re
     runs: 'leader',
     run: async (now) => {
       const began = performance.now();
-      const open = await loadOpenValidations(db, MOST_PER_RUN);
       const waiting: { id: string; reasons: readonly Reason[] }[] = [];
       let ended = 0;
       nextMs = INTERVAL_MS;
-      for (const validation of open) {
+      for await (const validation of openValidations(db)) {
         const input = inputOf(validation, await judges.of(validation.chainProfileId), now);
         const verdict = judgeHealth(input);
         if (verdict.kind === 'wait') {

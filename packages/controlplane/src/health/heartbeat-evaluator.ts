@@ -3,7 +3,7 @@ import type { NodeState } from '@hoodcloud/domain/node-state';
 import { type Reason, reason } from '@hoodcloud/domain/reasons';
 import type { Database } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature.ts';
-import { endSession } from '../gateway/agent-session-store.ts';
+import { endSessions } from '../gateway/agent-session-store.ts';
 import { OFFLINE_AFTER_MS } from '../nodes/liveness.ts';
 import { transitionNode } from '../nodes/node-transition.ts';
 import type { ChainJudges } from './chain-judges.ts';
@@ -39,7 +39,7 @@ export function heartbeatEvaluator({ db, log }: Services, judges: ChainJudges): 
         const facts = factsOf(node, now, (await judges.of(node.chainProfileId)) !== null);
         const next = judgeNodeState(facts);
         const offline = isOffline(facts);
-        if (node.silentSessionId) await endSession(db, node.silentSessionId, 'heartbeat_timeout');
+        if (node.silentSessionId) await endSessions(db, [node.silentSessionId], 'heartbeat_timeout');
         if (!isCertain(suspicions, node, next, offline)) continue;
         if (await move(db, node, next, offline)) changed += 1;
       }

@@ -41,11 +41,23 @@ interface StoredReading {
   };
 }
 
+/** So many are in memory at a time, with all their heartbeats. */
+const PAGE = 1_000;
+
 /**
- * Every open validation with the raw heartbeats of its component since the command's result, in one query (B4a, D2).
- * A heartbeat without the component is no reading of it.
+ * Every open validation with the raw heartbeats of its component since the command's result, a thousand by one query
+ * (B4a, D2). A heartbeat without the component is no reading of it.
  */
-export async function loadOpenValidations(db: Db, limit: number): Promise<OpenValidation[]> {
+export async function* openValidations(db: Db): AsyncGenerator<OpenValidation> {
+  let after: string | undefined;
+  do {
+    const page = await pageAfter(db, after);
+    yield* page;
+    after = page[PAGE - 1]?.id;
+  } while (after);
+}
+
+async function pageAfter(db: Db, id: string | undefined): Promise<OpenValidation[]> {
   const { rows } = await sql<Omit<OpenValidation, 'readings'> & { readings: StoredReading[] | null }>`
     select v.id, v.node_id as "nodeId", n.name as "nodeName", v.rollout_id as "rolloutId",
            v.attempt_id as "attemptId", v.workflow_id as "workflowId", n.chain_profile_id as "chainProfileId",
@@ -54,7 +66,8 @@ export async function loadOpenValidations(db: Db, limit: number): Promise<OpenVa
            c.best_height as "bestHeight", extract(epoch from c.grew_at)::float8 * 1000 as "heightGrewAt",
            (select (a.result ->> 'restarts')::int from agent_commands a
              where a.attempt_id = v.attempt_id and a.operation = 'UPGRADE') as "restartsAtStart", r.readings
-      from health_validations v
+      from (select * from health_validations where status = 'open' and ${id ? sql`id > ${id}` : sql`true`}
+             order by id limit ${PAGE}) v
       join nodes n on n.id = v.node_id
       left join agent_sessions s on s.node_id = v.node_id and s.ended_at is null
       left join chain_heights c on c.chain_profile_id = n.chain_profile_id
@@ -67,9 +80,7 @@ export async function loadOpenValidations(db: Db, limit: number): Promise<OpenVa
           from node_heartbeats h, jsonb_array_elements(h.components) as part
          where h.node_id = v.node_id and h.received_at > v.since and part.value ->> 'binary_name' = v.binary_name
       ) r on true
-     where v.status = 'open'
-     order by v.created_at
-     limit ${limit}`.execute(db);
+     order by v.id`.execute(db);
   return rows.map((row) => ({ ...row, readings: (row.readings ?? []).map(toReading) }));
 }
 

@@ -70,25 +70,26 @@ export async function findRollout(db: Db, sources: RolloutReadSources, id: strin
     attempted_nodes: failures.attempted,
     counted_failures: failures.failed,
     threshold_ignored: isForced({ snapshot, controls }),
-    legal_controls: ROLLOUT_CONTROLS.filter((kind) => isLegal(kind, snapshot, newer)),
+    legal_controls: legalControls(snapshot, newer),
     manifest_drift: await manifestDrift(sources, row),
   };
 }
 
-/** Whether a person may order it now; `retry` and `skip` when there is a node for them. */
-function isLegal(
-  kind: RolloutControlKind,
+/** What a person may order now; `retry` and `skip` when there is a node for them. */
+function legalControls(
   snapshot: RolloutSnapshot,
   newer: { readonly rollout: string | null; readonly node: string | null },
-): boolean {
+): RolloutControlKind[] {
   const wanted: Partial<Record<RolloutControlKind, readonly string[]>> = {
     retry: ['failed', 'rolled_back'],
     skip: ['pending'],
   };
-  const statuses = wanted[kind];
-  const node = statuses && snapshot.nodes.find(({ status }) => statuses.includes(status));
-  if (statuses && !node) return false;
-  return controlVerdict(kind, controlFacts(snapshot, newer, node?.nodeId ?? null)).legal;
+  const withoutNode = controlFacts(snapshot, newer);
+  return ROLLOUT_CONTROLS.filter((kind) => {
+    const statuses = wanted[kind];
+    const node = statuses && snapshot.nodes.find(({ status }) => statuses.includes(status));
+    return controlVerdict(kind, node ? controlFacts(snapshot, newer, node.nodeId) : withoutNode).legal;
+  });
 }
 
 async function manifestDrift(

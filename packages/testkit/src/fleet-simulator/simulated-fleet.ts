@@ -79,7 +79,7 @@ export class SimulatedFleet {
   }
 
   counts(): FleetCounts {
-    const done = this.agents.flatMap((agent) => [...agent.done.values()]);
+    const done = this.agents.filter(({ done }) => done.size > 0).flatMap((agent) => [...agent.done.values()]);
     return {
       connected: this.#connected,
       commands: this.#seen.size,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { alternates } from './agent-session-store.ts';
+import { alternates } from './identity-quarantine.ts';
 
 it.each([
   ['', 'a', false],

@@ -1,0 +1,31 @@
+import type { Database } from '../db/database.ts';
+import { endSessions, type SessionEnd } from './agent-session-store.ts';
+import { type AuthenticateAgent, agentAuthenticator } from './authenticate-agent.ts';
+import { batched } from './batched.ts';
+import { type Arrival, type OpenedSession, openSessions } from './open-sessions.ts';
+
+interface Ending {
+  readonly sessionId: string;
+  readonly reason: SessionEnd;
+}
+
+/** What one stream asks of the database when it begins and ends. */
+export interface SessionBatches {
+  readonly authenticate: AuthenticateAgent;
+  readonly open: (arrival: Arrival) => Promise<OpenedSession>;
+  readonly end: (ending: Ending) => Promise<void>;
+}
+
+/** Agents come and go by thousands when a gateway or a network does: those of one moment share their statements (ADR 0056). */
+export function sessionBatches(db: Database, gatewayId: string): SessionBatches {
+  return {
+    authenticate: agentAuthenticator(db),
+    open: batched((arrivals: Arrival[]) => openSessions(db, gatewayId, arrivals), { keyOf: ({ node }) => node.nodeId }),
+    end: batched(async (endings: Ending[]) => {
+      for (const reason of new Set(endings.map((ending) => ending.reason))) {
+        const ids = endings.filter((ending) => ending.reason === reason).map(({ sessionId }) => sessionId);
+        await endSessions(db, ids, reason);
+      }
+    }),
+  };
+}
