@@ -63,6 +63,17 @@ export function spreadOf(values: readonly number[]): [least: number, greatest: n
   return [round(Math.min(...values)), round(Math.max(...values))];
 }
 
+/** Of each figure that several runs have taken, the median and the spread. */
+export function medianFigures(runs: readonly (readonly Figure[])[]): Figure[] {
+  return (runs[0] ?? []).map((figure) => {
+    const values = runs
+      .flat()
+      .filter(({ name }) => name === figure.name)
+      .map(({ value }) => value);
+    return { ...figure, value: median(values), runs: values.length, spread: spreadOf(values) };
+  });
+}
+
 /** The value below which that share of them lies, by nearest rank. @param share above 0, up to 1 */
 export function percentile(values: readonly number[], share: number): number {
   const sorted = [...values].sort((one, other) => one - other);

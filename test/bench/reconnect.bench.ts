@@ -65,6 +65,8 @@ async function killAndWait(fleet: FleetProcess): Promise<Return> {
     connects.push(...welcomesAt, ...awaysAt);
     welcomes.push(...welcomesAt);
     const { connected } = await fleet.counts();
+    if (stalls.length % 10 === 0)
+      console.log(`  ${connected} are back, ${connects.length - welcomes.length} were sent away`);
     if (connected === AGENTS) break;
     if (Date.now() - killed > PATIENCE_S * 1000) throw new Error(`${connected} of ${AGENTS} agents are back`);
   }

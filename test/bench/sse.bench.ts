@@ -11,16 +11,17 @@ import { until } from '@hoodcloud/testkit/until';
 import { ControlPlane } from '../e2e/stack/control-plane.ts';
 import { bundlePrograms } from '../e2e/stack/programs.ts';
 import { OwnStores } from '../e2e/stack/stores.ts';
-import { type Figure, percentile, printFigures } from './figures.ts';
+import { type Figure, medianFigures, percentile, printFigures } from './figures.ts';
 import { insertRolloutNodes, type RolloutNode, writeCommands } from './gateway/command-rows.ts';
 import { cpuSeconds } from './process-cost.ts';
 
 /**
  * How soon a page that follows events hears that a node has come to its next phase, from the moment its agent said so, with
  * a thousand nodes under way: the production build of all roles; once with one such page and once with a hundred.
- * `npm run bench -- sse [SECONDS] [WATCHERS…]`: 30 s each, 1 and 100 unless said otherwise.
+ * `npm run bench -- sse [SECONDS] [WATCHERS…]`: five runs of 20 s each, 1 and 100 unless said otherwise.
  */
-const SECONDS = Number(process.argv[2] ?? 30);
+const SECONDS = Number(process.argv[2] ?? 20);
+const RUNS = 5;
 const WATCHERS = process.argv.length > 3 ? process.argv.slice(3).map(Number) : [1, 100];
 const PER_SECOND = 100;
 const UPGRADE_S = 10;
@@ -53,11 +54,15 @@ try {
   await until('all agents to be connected', async () => (await agents.counts()).connected === NODES);
   const queue: RolloutNode[] = [];
   const ids = identities.map(({ nodeId }) => nodeId);
-  const rounds = Math.ceil(((SECONDS + UPGRADE_S) * WATCHERS.length) / UPGRADE_S) + 1;
+  const rounds = Math.ceil(((SECONDS + UPGRADE_S + 3) * RUNS * WATCHERS.length) / UPGRADE_S) + 1;
   for (let round = 0; round < rounds; round += 1) queue.push(...(await insertRolloutNodes(rows, ids)));
   await pool.query('analyze');
   const figures: Figure[] = [];
-  for (const watchers of WATCHERS) figures.push(...(await measure(agents, key, queue, watchers)));
+  for (const watchers of WATCHERS) {
+    const runs: Figure[][] = [];
+    for (let run = 0; run < RUNS; run += 1) runs.push(await measure(agents, key, queue, watchers));
+    figures.push(...medianFigures(runs));
+  }
   printFigures(figures);
 } finally {
   await fleet?.stop();
@@ -96,7 +101,7 @@ async function measure(agents: FleetProcess, key: string, queue: RolloutNode[], 
     return heard === undefined ? [] : [heard - at];
   });
   await expectHeard(said.flatMap(({ phase }) => (heardAt.has(phase) ? [] : [phase])));
-  const of = { unit: 'ms', better: 'lower', runs: took.length, nodes: NODES, watchers } as const;
+  const of = { unit: 'ms', better: 'lower', samples: took.length, nodes: NODES, watchers } as const;
   const name = watchers === 1 ? 'progress_to_watcher' : `progress_to_${watchers}_watchers`;
   return [
     { ...of, name: `${name}_p50`, value: percentile(took, 0.5) },

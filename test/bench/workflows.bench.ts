@@ -1,20 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createApiKey } from '@hoodcloud/controlplane/auth/api-keys';
-import { openPool } from '@hoodcloud/controlplane/db/database';
+import type { openPool } from '@hoodcloud/controlplane/db/database';
 import { runBareWorkflows } from '@hoodcloud/testkit/bare-engine/bare-engine';
-import { FleetProcess } from '@hoodcloud/testkit/fleet-simulator/fleet-process';
-import { insertFleet } from '@hoodcloud/testkit/fleet-simulator/insert-fleet';
-import { ALL_GOOD } from '@hoodcloud/testkit/fleet-simulator/upgrade-script';
-import { until } from '@hoodcloud/testkit/until';
-import { manifestFor, writeChain, writeManifest } from '../e2e/stack/chain-folder.ts';
-import { ControlPlane, ROLES } from '../e2e/stack/control-plane.ts';
+import { type ControlPlane, ROLES } from '../e2e/stack/control-plane.ts';
 import { bundlePrograms } from '../e2e/stack/programs.ts';
-import { OwnStores } from '../e2e/stack/stores.ts';
-import { BINARY, NODE_TYPE } from '../e2e/stack/tiny-host.ts';
-import { releaseOf } from '../faults/fleet.ts';
-import { OperatorApi } from '../faults/operator-api.ts';
+import type { OwnStores } from '../e2e/stack/stores.ts';
 import { printFigures } from './figures.ts';
 import { cpuSeconds, treeCpuSeconds } from './process-cost.ts';
+import { createRollout, onRolloutStand, type RolloutStand, untilCompleted } from './workflows/rollout-stand.ts';
 import { type Round, type Size, workflowFigures } from './workflows/workflow-figures.ts';
 
 /**
@@ -25,7 +17,6 @@ import { type Round, type Size, workflowFigures } from './workflows/workflow-fig
  */
 const ROUNDS = Number(process.argv[2] ?? 5);
 const SIZES = process.argv.length > 3 ? process.argv.slice(3) : ['100', '1000', '10000:1'];
-const BEFORE = releaseOf(0);
 /** Bare workflows of one round: more tell nothing new of their rate. */
 const MOST_BARE = 1_000;
 /** Seldom enough for two cores to play ten thousand hosts too, and well within the 30 s after which one is offline. */
@@ -43,59 +34,20 @@ try {
   programs.dispose();
 }
 
-/** On stores of its own, so that no size pays for the rows of another. */
-async function measure(nodes: number, rounds: number): Promise<Size> {
-  const stores = await OwnStores.start();
-  const { databaseUrl, temporalAddress } = stores;
-  const env = { HOODCLOUD_API_REQUESTS_PER_MINUTE: '100000' };
-  const plane = await ControlPlane.start({ programs, databaseUrl, temporalAddress, env });
-  const pool = openPool(databaseUrl, { max: 2, onIdleError: () => undefined });
-  let fleet: FleetProcess | undefined;
-  try {
-    const { key } = await createApiKey(plane.db, { name: 'bench', createdBy: 'test' });
-    const api = new OperatorApi(plane.url, key);
-    const releases = Array.from({ length: rounds + 1 }, (_, round) => releaseOf(round));
-    writeChain(plane.configDir, 'bench', { known: releases });
-    for (const release of releases.slice(1)) {
-      writeManifest(plane.configDir, manifestFor('bench', release, `https://releases.example.org/${release.version}`));
-    }
-    const rows = { chainProfileId: 'bench', nodeType: NODE_TYPE, binaryName: BINARY, version: BEFORE.version };
-    const identities = await insertFleet(pool, { ...rows, nodes, running: BEFORE.checksum, namePrefix: 'bench' });
-    await pool.query('analyze');
-    fleet = await FleetProcess.start({
-      identities,
-      gateways: [plane.gateway],
-      tls: null,
-      binaryName: BINARY,
-      running: BEFORE.checksum,
-      heightMetric: 'tiny_height',
-      heartbeatMs: HEARTBEAT_MS,
-      script: ALL_GOOD,
-      connectsPerSecond: 200,
-    });
-    const agents = fleet;
-    await until('all agents to be connected', async () => (await agents.counts()).connected === nodes);
-    const stand = { plane, stores, pool, api, idle: await idleCost(plane, stores) };
+function measure(nodes: number, rounds: number): Promise<Size> {
+  return onRolloutStand({ programs, nodes, rounds, heartbeatMs: HEARTBEAT_MS }, async (stand) => {
+    const idle = await idleCost(stand.plane, stand.stores);
     const taken: Round[] = [];
     for (let round = 1; round <= rounds; round += 1) {
-      const ours = await upgradeAll(stand, agents, { nodes, version: releaseOf(round).version });
-      taken.push({ ours, bare: await atBareRate(temporalAddress, nodes) });
+      const ours = await upgradeAll({ ...stand, idle }, nodes, round);
+      taken.push({ ours, bare: await atBareRate(stand.stores.temporalAddress, nodes) });
       console.log(`${nodes} nodes, round ${round}: ${JSON.stringify(taken.at(-1))}`);
     }
     return { nodes, rounds: taken };
-  } finally {
-    await fleet?.stop();
-    await pool.end();
-    await plane.dispose();
-    await stores.dispose();
-  }
+  });
 }
 
-interface Stand {
-  readonly plane: ControlPlane;
-  readonly stores: OwnStores;
-  readonly pool: ReturnType<typeof openPool>;
-  readonly api: OperatorApi;
+interface Stand extends RolloutStand {
   /** Cores that the connected fleet takes without a rollout. */
   readonly idle: { readonly roles: number; readonly stores: number };
 }
@@ -115,29 +67,12 @@ async function atBareRate(temporalAddress: string, nodes: number): Promise<Round
   return { allCommandedS: (allCommandedS * nodes) / count, allEndedS: (allEndedS * nodes) / count };
 }
 
-/** Tells of each thousand nodes. @throws when the rollout stops otherwise, or no node ends for minutes */
-async function untilCompleted(pool: Stand['pool'], id: string): Promise<void> {
-  for (let seen = 0; ; ) {
-    const { status, succeeded } = await until(`more than ${seen} nodes to have succeeded`, async () => {
-      const { rows } = await pool.query('select status, succeeded_nodes as succeeded from rollouts where id = $1', [
-        id,
-      ]);
-      return rows.find((row) => row.status !== 'running' || row.succeeded > seen);
-    });
-    if (status === 'completed') return;
-    if (status !== 'running') throw new Error(`the rollout is ${status}`);
-    if (Math.floor(succeeded / 1000) > Math.floor(seen / 1000)) console.log(`  ${succeeded} nodes have succeeded`);
-    seen = succeeded;
-  }
-}
-
 async function upgradeAll(
-  { plane, stores, pool, api, idle }: Stand,
-  fleet: FleetProcess,
-  { nodes, version }: { readonly nodes: number; readonly version: string },
+  { plane, stores, pool, api, fleet, idle }: Stand,
+  nodes: number,
+  round: number,
 ): Promise<Round['ours']> {
-  const wanted = { chain_profile_id: 'bench', node_type: NODE_TYPE, upgrade_id: version, strategy: 'all_at_once' };
-  const { id } = await api.post<{ id: string }>('/rollouts', { ...wanted, skip_validation: true });
+  const id = await createRollout(api, round, { skip_validation: true });
   await fleet.takeSamples();
   const [cpuBefore, storesBefore, sizeBefore] = [cpuOfRoles(plane), cpuOfStores(stores), await sizeOf(pool)];
   const began = Date.now();

@@ -1,0 +1,103 @@
+import { createApiKey } from '@hoodcloud/controlplane/auth/api-keys';
+import { openPool } from '@hoodcloud/controlplane/db/database';
+import { FleetProcess } from '@hoodcloud/testkit/fleet-simulator/fleet-process';
+import { insertFleet } from '@hoodcloud/testkit/fleet-simulator/insert-fleet';
+import { ALL_GOOD } from '@hoodcloud/testkit/fleet-simulator/upgrade-script';
+import { until } from '@hoodcloud/testkit/until';
+import { manifestFor, writeChain, writeManifest } from '../../e2e/stack/chain-folder.ts';
+import { ControlPlane } from '../../e2e/stack/control-plane.ts';
+import type { Programs } from '../../e2e/stack/programs.ts';
+import { OwnStores } from '../../e2e/stack/stores.ts';
+import { BINARY, NODE_TYPE } from '../../e2e/stack/tiny-host.ts';
+import { releaseOf } from '../../faults/fleet.ts';
+import { OperatorApi } from '../../faults/operator-api.ts';
+
+const BEFORE = releaseOf(0);
+
+/** All roles and stores on this machine, and a simulated fleet that is connected. */
+export interface RolloutStand {
+  readonly plane: ControlPlane;
+  readonly stores: OwnStores;
+  readonly pool: ReturnType<typeof openPool>;
+  readonly api: OperatorApi;
+  readonly fleet: FleetProcess;
+}
+
+interface StandOptions {
+  readonly programs: Programs;
+  readonly nodes: number;
+  /** There is a release for each. */
+  readonly rounds: number;
+  readonly heartbeatMs: number;
+}
+
+/** On stores of its own, so that no fleet pays for the rows of another; all is gone afterwards. */
+export async function onRolloutStand<Result>(
+  { programs, nodes, rounds, heartbeatMs }: StandOptions,
+  work: (stand: RolloutStand) => Promise<Result>,
+): Promise<Result> {
+  const stores = await OwnStores.start();
+  const { databaseUrl, temporalAddress } = stores;
+  const env = { HOODCLOUD_API_REQUESTS_PER_MINUTE: '100000' };
+  const plane = await ControlPlane.start({ programs, databaseUrl, temporalAddress, env });
+  const pool = openPool(databaseUrl, { max: 2, onIdleError: () => undefined });
+  let fleet: FleetProcess | undefined;
+  try {
+    const { key } = await createApiKey(plane.db, { name: 'bench', createdBy: 'test' });
+    const api = new OperatorApi(plane.url, key);
+    const releases = Array.from({ length: rounds + 1 }, (_, round) => releaseOf(round));
+    writeChain(plane.configDir, 'bench', { known: releases });
+    for (const release of releases.slice(1)) {
+      writeManifest(plane.configDir, manifestFor('bench', release, `https://releases.example.org/${release.version}`));
+    }
+    const rows = { chainProfileId: 'bench', nodeType: NODE_TYPE, binaryName: BINARY, version: BEFORE.version };
+    const identities = await insertFleet(pool, { ...rows, nodes, running: BEFORE.checksum, namePrefix: 'bench' });
+    await pool.query('analyze');
+    fleet = await FleetProcess.start({
+      identities,
+      gateways: [plane.gateway],
+      tls: null,
+      binaryName: BINARY,
+      running: BEFORE.checksum,
+      heightMetric: 'tiny_height',
+      heartbeatMs,
+      script: ALL_GOOD,
+      connectsPerSecond: 200,
+    });
+    const agents = fleet;
+    await until('all agents to be connected', async () => (await agents.counts()).connected === nodes);
+    return await work({ plane, stores, pool, api, fleet });
+  } finally {
+    await fleet?.stop();
+    await pool.end();
+    await plane.dispose();
+    await stores.dispose();
+  }
+}
+
+/** An `all_at_once` of the whole fleet to the release of a round, from 1 on. @returns its id; it isn't started */
+export async function createRollout(api: OperatorApi, round: number, fields: object): Promise<string> {
+  const wanted = {
+    chain_profile_id: 'bench',
+    node_type: NODE_TYPE,
+    upgrade_id: releaseOf(round).version,
+    strategy: 'all_at_once',
+  };
+  return (await api.post<{ id: string }>('/rollouts', { ...wanted, ...fields })).id;
+}
+
+/** Tells of each thousand nodes. @throws when the rollout stops otherwise, or no node ends for minutes */
+export async function untilCompleted(pool: RolloutStand['pool'], id: string): Promise<void> {
+  for (let seen = 0; ; ) {
+    const { status, succeeded } = await until(`more than ${seen} nodes to have succeeded`, async () => {
+      const { rows } = await pool.query('select status, succeeded_nodes as succeeded from rollouts where id = $1', [
+        id,
+      ]);
+      return rows.find((row) => row.status !== 'running' || row.succeeded > seen);
+    });
+    if (status === 'completed') return;
+    if (status !== 'running') throw new Error(`the rollout is ${status}`);
+    if (Math.floor(succeeded / 1000) > Math.floor(seen / 1000)) console.log(`  ${succeeded} nodes have succeeded`);
+    seen = succeeded;
+  }
+}
