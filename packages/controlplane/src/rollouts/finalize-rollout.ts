@@ -4,7 +4,7 @@ import { canTransition } from '@hoodcloud/domain/transition';
 import type { Database, Db } from '../db/database.ts';
 import { loadControls } from './load-rollout-snapshot.ts';
 import { recountRollout } from './recount-rollout.ts';
-import { skipNode } from './resolve-targets.ts';
+import { skipNodes } from './resolve-targets.ts';
 import { actorOf, reasonToRun } from './rollout-progress.ts';
 import { lockRollout } from './rollout-row.ts';
 import { transitionRollout } from './rollout-transition.ts';
@@ -44,5 +44,5 @@ async function leaveOutPending(db: Db, rolloutId: string, reason: Reason): Promi
     .where('rollout_id', '=', rolloutId)
     .where('status', '=', 'pending')
     .execute();
-  for (const { node_id } of rows) await skipNode(db, rolloutId, node_id, reason, actorOf(reason));
+  await skipNodes(db, rolloutId, new Map(rows.map(({ node_id }) => [node_id, reason])), actorOf(reason));
 }

@@ -1,8 +1,10 @@
+import { reason } from '@hoodcloud/domain/reasons';
+import { countedDatabase } from '@hoodcloud/testkit/counted-database';
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
-import { checksumOf, insertNode, insertRollout } from '@hoodcloud/testkit/rows';
+import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { json } from '../db/json.ts';
-import { insertRows } from './resolve-targets.ts';
+import { insertRows, skipNodes } from './resolve-targets.ts';
 import { lockRollout } from './rollout-row.ts';
 
 let database: MigratedDatabase;
@@ -86,4 +88,28 @@ describe('the rows of a rollout', () => {
     expect(row(bare)).toMatchObject({ ...nothing, batch_index: -1 });
     expect(row(other)).toMatchObject({ ...nothing, batch_index: -1 });
   });
+});
+
+it('many nodes are left out by two statements, each with its own reason and event; one that has begun stays (C11)', async () => {
+  const { db, pool, url } = database;
+  const id = await insertRollout(db, { status: 'completed' });
+  const nodes = await Promise.all(Array.from({ length: 20 }, () => insertNode(db)));
+  for (const [index, node] of nodes.entries())
+    await insertRolloutNode(db, id, node, { status: index === 0 ? 'in_progress' : 'pending' });
+  const counted = countedDatabase(url);
+  await skipNodes(counted.db, id, new Map(nodes.map((node) => [node, reason('node_quarantined', { node })])));
+  await counted.dispose();
+  expect(counted.statements()).toBe(2);
+  const { rows } = await pool.query(
+    `select node_id, status, status_reason, status_reason_params as stored, reason_params as told
+       from rollout_nodes join events using (rollout_id, node_id) where rollout_id = $1 order by node_id`,
+    [id],
+  );
+  const skipped = { status: 'skipped', status_reason: 'node_quarantined' };
+  expect(rows).toEqual(
+    nodes
+      .slice(1)
+      .sort()
+      .map((node) => ({ ...skipped, node_id: node, stored: { node }, told: { node } })),
+  );
 });

@@ -6,7 +6,7 @@ import { json } from '../db/json.ts';
 import { scopedNodes, storedBatchOrder } from './batch-order-of.ts';
 import { databaseNow } from './database-clock.ts';
 import { judgeTargets, type TargetSources, targetNodeIds } from './judge-targets.ts';
-import { transitionRolloutNode } from './rollout-node-transition.ts';
+import { transitionRolloutNode, transitionRolloutNodes } from './rollout-node-transition.ts';
 import { lockRollout, type RolloutRow } from './rollout-row.ts';
 
 /** Columns of a row that tell the way back. */
@@ -46,9 +46,8 @@ export async function resolveTargets(db: Database, sources: TargetSources, rollo
     });
     await insertRows(tx, rollout, [...judged.keys()], batches);
     if (judged.size >= MANY_ROWS) await tellPlanner(tx);
-    for (const [nodeId, eligibility] of judged) {
-      if (eligibility.kind === 'skipped') await skipNode(tx, rolloutId, nodeId, eligibility.reason);
-    }
+    const skipped = [...judged].flatMap(([id, one]) => (one.kind === 'skipped' ? [[id, one.reason] as const] : []));
+    await skipNodes(tx, rolloutId, new Map(skipped));
     await tx
       .updateTable('rollouts')
       .set({ targets_resolved_at: new Date(now), total_nodes: judged.size, updated_at: new Date(now) })
@@ -74,6 +73,16 @@ export async function skipNode(
   actor = 'system:rollout',
 ): Promise<boolean> {
   return transitionRolloutNode(db, { rolloutId, nodeId, from: 'pending', to: 'skipped', reason, actor });
+}
+
+/** The same for a whole fleet, within an activity's time. @param reasons by node id */
+export async function skipNodes(
+  db: Db,
+  rolloutId: string,
+  reasons: ReadonlyMap<string, Reason>,
+  actor = 'system:rollout',
+): Promise<void> {
+  if (reasons.size > 0) await transitionRolloutNodes(db, { rolloutId, from: 'pending', to: 'skipped', actor }, reasons);
 }
 
 /** Writes a pending row for each node, with what is on it now, in one statement. Nodes without a batch belong to none. */

@@ -7,7 +7,7 @@ import { sql, type Updateable } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { RolloutNodesTable } from '../db/generated/tables.ts';
 import { json } from '../db/json.ts';
-import { appendEvent } from '../events/append-event.ts';
+import { appendEvents } from '../events/append-event.ts';
 
 export interface RolloutNodeTransition {
   readonly rolloutId: string;
@@ -24,22 +24,37 @@ export interface RolloutNodeTransition {
   >;
 }
 
+/** `transitionRolloutNodes` for one. @returns false when somebody else moved it first; nothing is written then */
+export async function transitionRolloutNode(
+  db: Db,
+  { nodeId, reason, ...change }: RolloutNodeTransition,
+): Promise<boolean> {
+  return (await transitionRolloutNodes(db, change, new Map([[nodeId.toLowerCase(), reason]]))) === 1;
+}
+
 /**
- * The one writer of `rollout_nodes.status` (C11): checks the edge, writes where the status is still `from`, appends the event.
- * @returns false when somebody else moved it first; nothing is written then
+ * The one writer of `rollout_nodes.status` (C11): checks the edge, writes where the status is still `from`, appends the events.
+ * @param reasons by id of each node to move, in lower case as Postgres writes it
+ * @returns how many were moved
  * @throws IllegalTransitionError; a unique violation of `one_change_per_node` when another attempt is under way (C2a)
  */
-export async function transitionRolloutNode(db: Db, change: RolloutNodeTransition): Promise<boolean> {
+export async function transitionRolloutNodes(
+  db: Db,
+  change: Omit<RolloutNodeTransition, 'nodeId' | 'reason'>,
+  reasons: ReadonlyMap<string, Reason>,
+): Promise<number> {
   assertTransition('node upgrade', NODE_UPGRADE_TRANSITIONS, change.from, change.to);
   // The database's clock: rules compare these times with those of controls, which it stamps.
   const now = sql<Date>`clock_timestamp()`;
-  const row = await db
+  const nodeIds = [...reasons.keys()];
+  const reason = sql`${json(Object.fromEntries(reasons))} -> node_id::text`;
+  const rows = await db
     .updateTable('rollout_nodes')
     .set({
       ...change.facts,
       status: change.to,
-      status_reason: change.reason.code,
-      status_reason_params: json(change.reason.params),
+      status_reason: sql`${reason} ->> 'code'`,
+      status_reason_params: sql`${reason} -> 'params'`,
       ...(change.phase && { upgrade_phase: change.phase, phase_changed_at: now }),
       ...(change.to === 'in_progress' && {
         started_at: now,
@@ -53,28 +68,30 @@ export async function transitionRolloutNode(db: Db, change: RolloutNodeTransitio
       updated_at: now,
     })
     .where('rollout_id', '=', change.rolloutId)
-    .where('node_id', '=', change.nodeId)
+    .where('node_id', '=', sql<string>`any(${nodeIds}::uuid[])`)
     .where('status', '=', change.from)
-    .returning(['attempt_count', 'attempt_direction'])
-    .executeTakeFirst();
-  if (!row) return false;
-  await appendEvent(db, {
-    kind: eventKind(change.to),
-    subjectType: 'node',
-    subjectId: change.nodeId,
-    rolloutId: change.rolloutId,
-    nodeId: change.nodeId,
-    reason: change.reason,
-    actor: change.actor,
-    data: {
-      from: change.from,
-      to: change.to,
-      phase: change.phase ?? null,
-      attempt: row.attempt_count,
-      direction: row.attempt_direction,
-    },
-  });
-  return true;
+    .returning(['node_id', 'attempt_count', 'attempt_direction'])
+    .execute();
+  await appendEvents(
+    db,
+    rows.map((row) => ({
+      kind: eventKind(change.to),
+      subjectType: 'node',
+      subjectId: row.node_id,
+      rolloutId: change.rolloutId,
+      nodeId: row.node_id,
+      reason: reasons.get(row.node_id) ?? null,
+      actor: change.actor,
+      data: {
+        from: change.from,
+        to: change.to,
+        phase: change.phase ?? null,
+        attempt: row.attempt_count,
+        direction: row.attempt_direction,
+      },
+    })),
+  );
+  return rows.length;
 }
 
 /**
