@@ -3,7 +3,6 @@ import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventRelay } from '@hoodcloud/controlplane/events/event-relay';
 import { ProgressBuffer } from '@hoodcloud/controlplane/gateway/command-progress';
-import { PROGRESS_MS } from '@hoodcloud/controlplane/gateway/gateway';
 import { ApiFixture } from '@hoodcloud/controlplane/http/testing/api-fixture';
 import { ReconcilerRunner } from '@hoodcloud/controlplane/reconciler-runner';
 import { startTestPostgres } from '@hoodcloud/testkit/postgres';
@@ -107,7 +106,6 @@ async function firstPaints(page: Page, place: string) {
 /** From the gateway's taking of an agent's progress to the frame that shows it, both by this machine's clock. */
 async function lateness(page: Page, { rolloutId, underway }: LargeRollout, { events }: { events: boolean }) {
   const progress = new ProgressBuffer(db, log);
-  const flushing = setInterval(() => void progress.flush(), PROGRESS_MS);
   const stop = new AbortController();
   const night = events ? bringEvents(rolloutId, Number.POSITIVE_INFINITY, stop.signal) : Promise.resolve();
   const late: number[] = [];
@@ -142,7 +140,7 @@ async function lateness(page: Page, { rolloutId, underway }: LargeRollout, { eve
   }
   stop.abort();
   await night;
-  clearInterval(flushing);
+  await progress.flush();
   return late;
 }
 

@@ -9,6 +9,9 @@ import { batched } from './batched.ts';
 import { lockPhases, type OpenCommand, type PendingProgress, writePhases, writeProgress } from './progress-rows.ts';
 import { storableText } from './storable-json.ts';
 
+/** Progress is what people watch: written at once, and what comes meanwhile together after so many milliseconds. */
+const REST_MS = 10;
+
 /** Phases an agent may report; the others tell what the control plane finds out (validation, the end). */
 const AGENT_PHASES: readonly UpgradePhase[] = ['PREPARING', 'STOPPED', 'MUTATING', 'STARTING', 'ROLLBACKING'];
 
@@ -21,11 +24,11 @@ export function isLaterPhase(from: UpgradePhase, to: UpgradePhase): boolean {
   return UPGRADE_PHASE_TRANSITIONS[from].some((next) => isLaterPhase(next, to));
 }
 
-/** Gathers progress and writes the newest of each command in one statement a tick (B4a). */
+/** Gathers progress and writes the newest of each command in one statement (B4a). */
 export class ProgressBuffer {
   readonly #db: Database;
   readonly #log: Logger;
-  readonly #writeInTurn = batched<void>(() => this.#write());
+  readonly #writeInTurn = batched<void>(() => this.#write(), { restMs: REST_MS });
   #pending = new Map<string, PendingProgress>();
   #writing = new Map<string, PendingProgress>();
 
@@ -35,6 +38,7 @@ export class ProgressBuffer {
   }
 
   add(nodeId: string, progress: CommandProgress): void {
+    if (this.#pending.size === 0) void this.#writeInTurn();
     const pending = this.#pending.get(progress.commandId) ?? { nodeId, latest: progress, phases: [] };
     pending.latest = progress;
     const phase = AGENT_PHASES.find((one) => one === progress.phase);

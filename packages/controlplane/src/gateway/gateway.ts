@@ -49,8 +49,6 @@ export interface Gateway {
 
 /** Heartbeats are stored so often. */
 const HEARTBEATS_MS = 250;
-/** Progress is what people watch: soon, though the reports of one moment still share a statement. */
-export const PROGRESS_MS = 20;
 const SWEEP_MS = 1_000;
 const COUNT_MS = 10_000;
 
@@ -75,7 +73,6 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   ]);
   const timers = [
     repeat(HEARTBEATS_MS, () => heartbeats.flush(), log),
-    repeat(PROGRESS_MS, () => progress.flush(), log),
     repeat(SWEEP_MS, () => (streams.size > 0 ? delivery.deliverStale() : Promise.resolve()), log),
     repeat(COUNT_MS, () => fleet.refresh(), log),
   ];

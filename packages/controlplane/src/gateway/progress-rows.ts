@@ -1,4 +1,5 @@
 import type { CommandProgress } from '@hoodcloud/contracts/wire/agent-v1';
+import { isInFlight } from '@hoodcloud/domain/node-upgrade-status';
 import type { UpgradePhase } from '@hoodcloud/domain/upgrade-phase';
 import { MAX_STEP_NAME } from '@hoodcloud/domain/vendor-hook';
 import { sql } from 'kysely';
@@ -17,17 +18,18 @@ export interface PendingProgress {
 export async function lockPhases(tx: Db, commands: readonly OpenCommand[]): Promise<Map<string, UpgradePhase | null>> {
   const rows = await tx
     .selectFrom('rollout_nodes')
-    .select(['id', 'upgrade_phase'])
+    .select(['id', 'status', 'upgrade_phase'])
     .where(
       'id',
       'in',
       commands.map(({ rolloutNodeId }) => rolloutNodeId),
     )
-    .where('status', 'in', ['in_progress', 'validating'])
     .orderBy('id')
     .forUpdate()
     .execute();
-  return new Map(rows.map(({ id, upgrade_phase }) => [id, upgrade_phase]));
+  // Not in the query: statistics from before the rollout would have it walk the index of all nodes in flight.
+  const inFlight = rows.filter(({ status }) => isInFlight(status));
+  return new Map(inFlight.map(({ id, upgrade_phase }) => [id, upgrade_phase]));
 }
 
 /** By id of the rollout's node. */
@@ -37,7 +39,7 @@ export async function writePhases(tx: Db, phases: ReadonlyMap<string, UpgradePha
     update rollout_nodes r
        set upgrade_phase = p.phase, phase_changed_at = clock_timestamp(), updated_at = now()
       from jsonb_to_recordset(${storableJson(rows)}::jsonb) as p(id uuid, phase text)
-     where r.id = p.id`.execute(tx);
+     where r.id = p.id and r.id = any(${[...phases.keys()]}::uuid[])`.execute(tx);
 }
 
 /** A command that may still tell of progress. */
