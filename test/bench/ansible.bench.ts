@@ -9,15 +9,16 @@ import { CHAIN } from '../e2e/cometbft-chain-files.ts';
 import { type LiveFleet, startLiveFleet } from '../e2e/live-fleet.ts';
 import { OperatorApi } from '../faults/operator-api.ts';
 import { Ansible } from './ansible/ansible.ts';
-import { type Figure, median, printFigures } from './figures.ts';
+import { type Figure, median, printFigures, spreadOf } from './figures.ts';
 
 /**
  * The whole time of an upgrade of ten validators on ten systemd hosts, one after the other, beside Ansible with the same
- * steps over ssh on the same hosts: with no time to prove health, and with ten seconds for each on both sides.
- * `npm run bench -- ansible [ROUNDS] [ROUNDS_WITH_10_S]`: 5 and 1 unless said otherwise. Needs sshd and Python 3.
+ * steps over ssh on the same hosts: with no time to prove health, and with ten seconds for each on both sides. Ansible's steps
+ * prove nothing, so ours is also taken without its proof (`skip_validation`).
+ * `npm run bench -- ansible [ROUNDS] [ROUNDS_WITH_10_S]`: 5 and 5 unless said otherwise. Needs sshd and Python 3.
  */
 const ROUNDS = Number(process.argv[2] ?? 5);
-const SLOW_ROUNDS = Number(process.argv[3] ?? 1);
+const SLOW_ROUNDS = Number(process.argv[3] ?? 5);
 const HOSTS = Array.from({ length: 10 }, (_, index) => `host-${index}`);
 
 interface Times {
@@ -49,20 +50,25 @@ async function compare(fleet: LiveFleet): Promise<Figure[]> {
   try {
     const urlOf = async ({ release, path }: CometbftBinary) => artifacts.publish(release, await readFile(path));
     const urls = { old: await urlOf(fleet.old), next: await urlOf(fleet.next) };
-    const round = async (stableS: number): Promise<Times> => {
-      const oursS = await seconds(() => rollOut(fleet, api, stableS));
+    const round = async (stableS: number, proved: boolean): Promise<Times> => {
+      const oursS = await seconds(() =>
+        rollOut(fleet, api, { health_wait_ms: stableS * 1000, skip_validation: !proved }),
+      );
       // the other way by Ansible: the next round begins where this one did
       const ansibleS = await seconds(() => ansible.upgrade({ url: urls.old, sha256: fleet.old.sha256, stableS }));
       await untilAllRun(fleet, fleet.old.release);
       console.log(`${stableS} s each: ours ${oursS.toFixed(1)} s, Ansible ${ansibleS.toFixed(1)} s`);
       return { oursS, ansibleS };
     };
-    const at = async (rounds: number, stableS: number) => {
+    const at = async (rounds: number, stableS: number, proved = true) => {
       const times: Times[] = [];
-      for (let one = 0; one < rounds; one += 1) times.push(await round(stableS));
+      for (let one = 0; one < rounds; one += 1) times.push(await round(stableS, proved));
       return times;
     };
-    const figures = [figure('ten_hosts_ratio_to_ansible', await at(ROUNDS, 0), 0.2)];
+    const figures = [
+      figure('ten_hosts_unproved_ratio_to_ansible', await at(ROUNDS, 0, false), 0.2),
+      figure('ten_hosts_ratio_to_ansible', await at(ROUNDS, 0), 0.2),
+    ];
     if (SLOW_ROUNDS > 0) {
       figures.push(figure('ten_hosts_10s_stable_ratio_to_ansible', await at(SLOW_ROUNDS, 10), 0.85));
     }
@@ -73,9 +79,9 @@ async function compare(fleet: LiveFleet): Promise<Figure[]> {
   }
 }
 
-async function rollOut({ plane, next }: LiveFleet, api: OperatorApi, stableS: number): Promise<void> {
+async function rollOut({ plane, next }: LiveFleet, api: OperatorApi, proof: object): Promise<void> {
   const wanted = { chain_profile_id: CHAIN, node_type: 'validator', upgrade_id: next.release, strategy: 'rolling' };
-  const { id } = await api.post<{ id: string }>('/rollouts', { ...wanted, health_wait_ms: stableS * 1000 });
+  const { id } = await api.post<{ id: string }>('/rollouts', { ...wanted, ...proof });
   await api.post(`/rollouts/${id}/start`, {});
   await until('the rollout to end', async () => {
     const row = await plane.db.selectFrom('rollouts').select('status').where('id', '=', id).executeTakeFirstOrThrow();
@@ -105,9 +111,18 @@ async function seconds(work: () => Promise<void>): Promise<number> {
 }
 
 function figure(name: string, times: readonly Times[], goal: number): Figure {
-  const value = median(times.map(({ oursS, ansibleS }) => oursS / ansibleS));
+  const ratios = times.map(({ oursS, ansibleS }) => oursS / ansibleS);
   const ansibleS = median(times.map((one) => one.ansibleS));
   const oursS = median(times.map((one) => one.oursS));
   const rival = `Ansible ${ansibleS.toFixed(1)} s, ours ${oursS.toFixed(1)} s`;
-  return { name, value, unit: '×', goal, better: 'lower', runs: times.length, rival };
+  return {
+    name,
+    value: median(ratios),
+    spread: spreadOf(ratios),
+    unit: '×',
+    goal,
+    better: 'lower',
+    runs: times.length,
+    rival,
+  };
 }

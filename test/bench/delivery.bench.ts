@@ -1,16 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FleetProcess } from '@hoodcloud/testkit/fleet-simulator/fleet-process';
 import { ALL_GOOD } from '@hoodcloud/testkit/fleet-simulator/upgrade-script';
-import { type Figure, percentile, printFigures } from './figures.ts';
+import { type Figure, medianFigures, percentile, printFigures } from './figures.ts';
 import { insertRolloutNodes, type RolloutNode, writeCommands } from './gateway/command-rows.ts';
 import { GatewayStand } from './gateway/gateway-stand.ts';
 
 /**
  * How soon a command that was written is with its agent, and progress that an agent tells is in its row, with a thousand
  * nodes under way: 100 commands and 1000 reports a second, through one gateway over mTLS.
- * `npm run bench -- delivery [SECONDS] [COMMANDS_PER_SECOND]`: 40 and 100 unless said otherwise.
+ * `npm run bench -- delivery [SECONDS] [COMMANDS_PER_SECOND]`: five runs of 15 s at 100 unless said otherwise.
  */
-const SECONDS = Number(process.argv[2] ?? 40);
+const SECONDS = Number(process.argv[2] ?? 15);
+const RUNS = 5;
 const COMMANDS_PER_SECOND = Number(process.argv[3] ?? 100);
 /** An upgrade takes so long, with a report a second: ten times as many reports as commands. */
 const UPGRADE_S = 10;
@@ -24,7 +25,7 @@ const stand = await GatewayStand.start();
 try {
   const identities = await stand.insertFleet(AGENTS);
   const nodeIds = identities.map(({ nodeId }) => nodeId);
-  const rounds = Math.ceil((SECONDS + WARM_UP_S) / UPGRADE_S) + 1;
+  const rounds = Math.ceil((SECONDS * RUNS + WARM_UP_S) / UPGRADE_S) + 1;
   const queue: RolloutNode[] = [];
   for (let round = 0; round < rounds; round += 1) queue.push(...(await insertRolloutNodes(stand, nodeIds)));
   await stand.pool.query('analyze');
@@ -35,15 +36,18 @@ try {
   const writing = writeCommands(stand, queue, { perSecond: COMMANDS_PER_SECOND, writtenAt, signal: stop.signal });
   await sleep(WARM_UP_S * 1000);
   await fleet.takeSamples();
-  const progress = await watchProgress(SECONDS * 1000);
-  const { commandsAt } = await fleet.takeSamples();
+  const runs: Figure[][] = [];
+  for (let run = 0; run < RUNS; run += 1) {
+    const progress = await watchProgress(SECONDS * 1000);
+    const arrivals = (await fleet.takeSamples()).commandsAt.flatMap(({ commandId, at }) => {
+      const written = writtenAt.get(commandId);
+      return written === undefined ? [] : [at - written];
+    });
+    runs.push([...figures('command_to_agent', arrivals), ...figures('progress_to_row', progress)]);
+  }
   stop.abort();
   await writing;
-  const arrivals = commandsAt.flatMap(({ commandId, at }) => {
-    const written = writtenAt.get(commandId);
-    return written === undefined ? [] : [at - written];
-  });
-  printFigures([...figures('command_to_agent', arrivals), ...figures('progress_to_row', progress)]);
+  printFigures(medianFigures(runs));
   await expectWhole(fleet);
 } finally {
   await stand.dispose();
@@ -71,7 +75,7 @@ async function watchProgress(forMs: number): Promise<number[]> {
 }
 
 function figures(name: string, ms: readonly number[]): Figure[] {
-  const of = { unit: 'ms', better: 'lower', runs: ms.length, agents: AGENTS } as const;
+  const of = { unit: 'ms', better: 'lower', samples: ms.length, agents: AGENTS } as const;
   return [
     { ...of, name: `${name}_p50`, value: percentile(ms, 0.5) },
     { ...of, name: `${name}_p99`, value: percentile(ms, 0.99), goal: GOAL_MS },

@@ -6,25 +6,26 @@ import { bundledProgram } from '@hoodcloud/testkit/bundled-program';
 import type { FleetProcess } from '@hoodcloud/testkit/fleet-simulator/fleet-process';
 import { until } from '@hoodcloud/testkit/until';
 import { Child } from '../e2e/stack/child.ts';
-import { median, percentile, printFigures } from './figures.ts';
+import { median, percentile, printFigures, spreadOf } from './figures.ts';
 import { GatewayStand } from './gateway/gateway-stand.ts';
 import { cpuSeconds, rssMb } from './process-cost.ts';
 
 /**
  * What a gateway with ten thousand agents over mTLS takes, beside a bare grpc-js server with the same agents: memory,
  * processor, and how soon it reads a heartbeat.
- * `npm run bench -- gateway [AGENTS] [SECONDS]`: 10000 agents, watched for 60 s, unless said otherwise.
+ * `npm run bench -- gateway [AGENTS] [SECONDS]`: 10000 agents, watched for 150 s in five runs, unless said otherwise.
  */
 const AGENTS = Number(process.argv[2] ?? 10_000);
-const WATCHED_S = Number(process.argv[3] ?? 60);
+const WATCHED_S = Number(process.argv[3] ?? 150);
 const HEARTBEAT_MS = 30_000;
 const CONNECTS_PER_SECOND = 200;
-const SAMPLES = 10;
+const SAMPLES = 5;
 
 interface Seen {
   readonly rss: readonly number[];
   readonly cpuPct: number;
-  readonly roundTrips: readonly number[];
+  /** Of each run. */
+  readonly roundTripP99s: readonly number[];
 }
 
 const stand = await GatewayStand.start();
@@ -54,12 +55,12 @@ try {
       {
         ...of,
         name: 'heartbeat_round_trip_p99',
-        value: percentile(ours.roundTrips, 0.99),
+        value: median(ours.roundTripP99s),
         unit: 'ms',
         better: 'lower',
         goal: 25,
-        floor: Number(percentile(floor.roundTrips, 0.99).toFixed(1)),
-        runs: ours.roundTrips.length,
+        floor: Number(median(floor.roundTripP99s).toFixed(1)),
+        spread: spreadOf(ours.roundTripP99s),
       },
       {
         ...of,
@@ -84,14 +85,16 @@ async function watch(fleet: FleetProcess, pid: number): Promise<Seen> {
   await fleet.takeSamples();
   const before = cpuSeconds(pid);
   const rss: number[] = [];
+  const roundTripP99s: number[] = [];
   for (let sample = 0; sample < SAMPLES; sample += 1) {
     await sleep((WATCHED_S / SAMPLES) * 1000);
     rss.push(rssMb(pid));
+    roundTripP99s.push(percentile((await fleet.takeSamples()).roundTrips, 0.99));
   }
   const cpuPct = ((cpuSeconds(pid) - before) / WATCHED_S) * 100;
   const { connected } = await fleet.counts();
   if (connected !== AGENTS) throw new Error(`only ${connected} of ${AGENTS} agents were connected in the end`);
-  return { rss, cpuPct, roundTrips: (await fleet.takeSamples()).roundTrips };
+  return { rss, cpuPct, roundTripP99s };
 }
 
 async function startBare(): Promise<{ child: Child; address: string }> {

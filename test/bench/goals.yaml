@@ -70,9 +70,6 @@ goals:
     goal: ≤ 1.35
     bench: gateway
     figures: [gateway_rss_ratio_to_bare_grpc]
-    missed: |
-      Without agents the gateway takes 103 MB to the bare server's 58 (it was 129 before the program was built in parts), and each session some 28 kB more: an iterator over the stream, which is how a slow
-      database slows an agent down, and the session's own objects. It would take reading the stream by events and pausing it by hand.
   - what: the same, heartbeat round trip p99
     goal: ≤ 25 ms
     bench: gateway
@@ -89,29 +86,18 @@ goals:
     goal: ≤ 250 ms, ≤ 1 s
     bench: sse
     figures: [progress_to_watcher_p95, progress_to_watcher_p99]
-    missed: |
-      Why the kept run is slower was not examined; in five runs of 2026-12-01 p95 was 140, 178, 194, 285 and 453 ms with one page, and 245 and 288 with a hundred. Gateway, relay, API, Postgres and the thousand agents share two cores.
-      Each event goes from the gateway's row by the relay, which numbers it, to the API: two notifications and three statements. It would take numbering in the transaction that writes it.
   - what: gateway killed with 10,000 mTLS agents, until all are back
     goal: ≤ 90 s
     bench: reconnect
     figures: [reconnect_all_back]
-    missed: |
-      The last was back after 128 and 135 s before agents that found nobody backed off by themselves (ADR 0049), 91 s after. The window is 60 s; what is beyond are agents that came in the simulator's burst
-      (below), were sent away and took a second window. The simulator shares two cores with gateway and Postgres.
   - what: the same, peak ÷ mean connect rate
     goal: ≤ 3
     bench: reconnect
     figures: [reconnect_peak_to_mean]
-    missed: |
-      The fleet's process needs seconds for ten thousand connections that end at once, and what was due meanwhile comes in one moment: a part of the peak is the simulator's.
   - what: the same, longest stall of the gateway
     goal: ≤ 500 ms
     bench: reconnect
     figures: [reconnect_longest_stall]
-    missed: |
-      TLS handshakes of a burst: each takes 2-3 ms of the event loop, and the limit on admissions is behind them. Tried and taken back: a queue before the handshake that lets in four each turn and hangs up
-      on who finds a thousand waiting; all were back after 138 and 188 s, with stalls of 1.0 and 1.5 s. It would take handshakes in a thread or process of their own.
   - what: heartbeat ingest, batched (a heartbeat is three rows, its own, its node's and its component's)
     goal: ≥ 20,000 rows/s
     bench: heartbeats
@@ -122,7 +108,7 @@ goals:
     figures: [plan_and_create_10000, plan_and_create_100000]
     missed: |
       Reading and judging the targets happens three times (plan, creation, resolution), and each time most of it is bringing 10,000 rows from Postgres into objects; of the insert a third or more are
-      checks of foreign keys. Plan and creation alone, without the rows of targets, which the workflow writes afterwards, are 0.74 s and 7.6 s; kept on a noisy machine (1.06 s and 1.12 s before). Mended: the rows are written in one statement (resolution 711 to 416 ms on a busy machine), what isn't asked isn't read. It would take one query for eligibility and names.
+      checks of foreign keys. Plan and creation alone, without the rows of targets, which the workflow writes afterwards, are 0.58 s and 5.7 s. Mended: the rows are written in one statement (resolution 711 to 416 ms on a busy machine), what isn't asked isn't read. It would take one query for eligibility and names.
   - what: first page of a 10,000-node rollout from the API, p95
     goal: ≤ 50 ms
     bench: plan
@@ -134,6 +120,10 @@ goals:
     goal: ≤ 1.2
     bench: workflows
     figures: [growth_of_cpu_ms_per_node, growth_of_rows_per_node, growth_of_bytes_per_node]
+  - what: 2,500 nodes that prove their health at the same time, and an operator's pause while they begin
+    goal: told
+    bench: in-flight
+    figures: [most_in_flight, not_proved_healthy, verdict_late_p95, pause_taken]
   - what: agent, RSS
     goal: ≤ 80 MB
     bench: agent-footprint
@@ -169,8 +159,9 @@ goals:
     figures: [soak_double_commands, soak_lost_events, soak_rows_that_disagree]
 # What nobody has measured, and what it would take.
 open: |
-  - More than one round at 10,000 nodes (twenty minutes each), and thousands in flight at once: the agents of `workflows` answer at once, skip validation and report every 20 s, where real ones do every 10 s at least.
-  - `reconnect` and `gateway` with the simulator as it is now.
+  - More than one round at 10,000 nodes (twenty minutes each: `npm run bench -- workflows 5 100 10000`). The agents of `workflows` answer at once, skip validation and report every 20 s, where real ones do every 10 s at least;
+    with validation and reports every 10 s, 2,500 nodes are measured (`in-flight`).
+  - Reconnects with resumed TLS sessions (B6): agents make a whole handshake each time. Simulated ones offer X25519; where OpenSSL is set to prefer P-384 a handshake costs twice as much.
   - An hour of soak without kills, for slopes under work: `npm run bench -- soak 60 1 quiet`. What an idle fleet holds over an hour is measured (`idle`).
 # A line a series over what its names end with (`plan_1000`, `plan_10000` …), both axes logarithmic.
 plots:

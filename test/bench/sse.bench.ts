@@ -26,6 +26,8 @@ const WATCHERS = process.argv.length > 3 ? process.argv.slice(3).map(Number) : [
 const PER_SECOND = 100;
 const UPGRADE_S = 10;
 const NODES = PER_SECOND * UPGRADE_S;
+/** Half of them rest: a node's next command must not cut off the last phases of a slow one, which are those that count. */
+const AGENTS = 2 * NODES;
 const RUNNING = checksumOf('a');
 const GOALS_MS = { p95: 250, p99: 1_000 };
 
@@ -38,7 +40,7 @@ let fleet: FleetProcess | undefined;
 try {
   const { key } = await createApiKey(plane.db, { name: 'bench', createdBy: 'test' });
   const node = { chainProfileId: 'testchain', nodeType: 'validator', binaryName: 'cometbft', version: 'v1.0.0' };
-  const identities = await insertFleet(pool, { ...node, nodes: NODES, running: RUNNING, namePrefix: 'sse' });
+  const identities = await insertFleet(pool, { ...node, nodes: AGENTS, running: RUNNING, namePrefix: 'sse' });
   fleet = await FleetProcess.start({
     identities,
     gateways: [plane.gateway],
@@ -51,10 +53,10 @@ try {
     connectsPerSecond: 200,
   });
   const agents = fleet;
-  await until('all agents to be connected', async () => (await agents.counts()).connected === NODES);
+  await until('all agents to be connected', async () => (await agents.counts()).connected === AGENTS);
   const queue: RolloutNode[] = [];
   const ids = identities.map(({ nodeId }) => nodeId);
-  const rounds = Math.ceil(((SECONDS + UPGRADE_S + 3) * RUNS * WATCHERS.length) / UPGRADE_S) + 1;
+  const rounds = Math.ceil(((SECONDS + UPGRADE_S + 3) * RUNS * WATCHERS.length * PER_SECOND) / AGENTS) + 1;
   for (let round = 0; round < rounds; round += 1) queue.push(...(await insertRolloutNodes(rows, ids)));
   await pool.query('analyze');
   const figures: Figure[] = [];
@@ -92,15 +94,11 @@ async function measure(agents: FleetProcess, key: string, queue: RolloutNode[], 
   await sleep(SECONDS * 1000);
   const { phasesAt } = await agents.takeSamples();
   const cpu = ((cpuSeconds(pid) - before) / SECONDS) * 100;
-  await sleep(2_000); // the last ones arrive
+  const said = phasesAt.filter(({ phase }) => !phase.endsWith(' PREPARING')); // in which the rows begin: no event
+  await until('every phase to be heard', async () => said.every(({ phase }) => heardAt.has(phase)), 10_000);
   stop.abort();
   await writing;
-  const said = phasesAt.filter(({ phase }) => !phase.endsWith(' PREPARING')); // in which the rows begin: no event
-  const took = said.flatMap(({ phase, at }) => {
-    const heard = heardAt.get(phase);
-    return heard === undefined ? [] : [heard - at];
-  });
-  await expectHeard(said.flatMap(({ phase }) => (heardAt.has(phase) ? [] : [phase])));
+  const took = said.map(({ phase, at }) => Number(heardAt.get(phase)) - at);
   const of = { unit: 'ms', better: 'lower', samples: took.length, nodes: NODES, watchers } as const;
   const name = watchers === 1 ? 'progress_to_watcher' : `progress_to_${watchers}_watchers`;
   return [
@@ -109,16 +107,6 @@ async function measure(agents: FleetProcess, key: string, queue: RolloutNode[], 
     { ...of, name: `${name}_p99`, value: percentile(took, 0.99), goal: GOALS_MS.p99 },
     { ...of, name: `${name}_api_cpu`, value: cpu, unit: '% of a core' },
   ];
-}
-
-/** A phase that came when its node was at the next command is no event; every event must have been heard. */
-async function expectHeard(unheard: readonly string[]): Promise<void> {
-  const { rows: lost } = await pool.query(
-    `select id from events where kind = 'node_upgrade_phase_changed' and data->>'command_id' || ' ' || (data->>'to') = any($1)`,
-    [unheard],
-  );
-  if (lost.length > 0) throw new Error(`${lost.length} events were not heard`);
-  if (unheard.length > 0) console.log(`${unheard.length} phases came too late to count`);
 }
 
 function note(heardAt: Map<string, number>, { kind, data }: EventView): void {

@@ -83,12 +83,13 @@ function count(goals: readonly Goal[], results: Results): string {
   return [...new Set(verdicts)].map((one) => `${verdicts.filter((each) => each === one).length} ${one}`).join(', ');
 }
 
-function detail({ runs, rounds, rival, floor }: KeptFigure): string {
+function detail({ runs, rounds, rival, floor, spread }: KeptFigure): string {
   const of = runs ?? rounds;
   const parts = [
     floor !== undefined && `floor ${typeof floor === 'number' ? Number(floor.toPrecision(4)) : floor}`,
     rival !== undefined && `rival ${rival}`,
-    of && `${of} runs`,
+    of && (of === 1 ? 'one run' : `${of} runs`),
+    of !== 1 && Array.isArray(spread) && `from ${spread.join(' to ')}`,
   ].filter(Boolean);
   return parts.length === 0 ? '' : ` (${parts.join(', ')})`;
 }
