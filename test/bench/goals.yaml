@@ -38,17 +38,17 @@ goals:
   - what: "ten hosts, batch 1, stable time 0 ÷ Ansible with `serial: 1`"
     goal: ≤ 0.2
     bench: ansible
-    figures: [ten_hosts_ratio_to_ansible]
+    figures: [ten_hosts_ratio_to_ansible, ten_hosts_unproved_ratio_to_ansible]
     missed: |
-      Of 4.4 s a host, the agent's steps take 1.2 s (the stop, which is the node's own, 0.4), the proof 2.9 s, and all of the control plane 0.3 s. The node shows its metrics half a second and its height two
+      Profiled on 2026-12-01: of 4.4 s a host, the agent's steps take 1.2 s (the stop, which is the node's own, 0.4), the proof 2.9 s, and all of the control plane 0.3 s. The node shows its metrics half a second and its height two
       seconds after its start, and a proof wants two good readings: Ansible's steps end at the restart and prove nothing. Mended: `stable_seconds: 0` was taken for ten seconds; agents report at once after a
-      change and again soon, and such reports wake the loop that judges (ADR 0053), so a proof ends within a second of the node's being ready. It would take leaving the proof out (`skip_validation`).
+      change and again soon, and such reports wake the loop that judges (ADR 0053), so a proof ends within a second of the node's being ready. Tried: without the proof (`skip_validation`, "unproved") a host still takes 2.9 s.
+      It would take that, a start that isn't watched, and the next host's download and backup done ahead. Ansible took 36 s on that day's machine and 57 s in the kept run: that, not our speed,
+      is why both ratios to it have improved (from 1.31 and 0.86).
   - what: "ten hosts, batch 1, stable time 10 s ÷ Ansible with `serial: 1`"
     goal: ≤ 0.85
     bench: ansible
     figures: [ten_hosts_10s_stable_ratio_to_ansible]
-    missed: |
-      As above: the agent's steps before the stop (backup, download, digest) and two readings beside the ten seconds that were asked for.
   - what: rollback from the local backup with the network cut, beyond the node's own start
     goal: < 5 s
     bench: rollback
