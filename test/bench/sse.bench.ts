@@ -48,7 +48,7 @@ try {
     binaryName: node.binaryName,
     running: RUNNING,
     heightMetric: 'height',
-    heartbeatMs: 30_000,
+    heartbeatMs: 10_000, // at 30 s the reconciler takes some for silent, and their commands wait for a new session
     script: { ...ALL_GOOD, upgradeMs: [UPGRADE_S * 900, UPGRADE_S * 900], reportEveryMs: 900 },
     connectsPerSecond: 200,
   });
@@ -95,8 +95,9 @@ async function measure(agents: FleetProcess, key: string, queue: RolloutNode[], 
   const { phasesAt } = await agents.takeSamples();
   const cpu = ((cpuSeconds(pid) - before) / SECONDS) * 100;
   const said = phasesAt.filter(({ phase }) => !phase.endsWith(' PREPARING')); // in which the rows begin: no event
-  await until('every phase to be heard', async () => said.every(({ phase }) => heardAt.has(phase)), 10_000);
-  stop.abort();
+  await until('every phase to be heard', async () => said.every(({ phase }) => heardAt.has(phase)), 10_000).finally(
+    () => stop.abort(),
+  );
   await writing;
   const took = said.map(({ phase, at }) => Number(heardAt.get(phase)) - at);
   const of = { unit: 'ms', better: 'lower', samples: took.length, nodes: NODES, watchers } as const;
