@@ -519,6 +519,7 @@ CREATE INDEX rollout_nodes_by_running_checksum ON public.rollout_nodes USING btr
 CREATE INDEX rollout_nodes_of_stage_command ON public.rollout_nodes USING btree (stage_command_id) WHERE (stage_command_id IS NOT NULL);
 CREATE INDEX rollout_nodes_outcomes ON public.rollout_nodes USING btree (node_id, upgrade_outcome_at) WHERE (upgrade_outcome_at IS NOT NULL);
 CREATE INDEX rollout_nodes_staged ON public.rollout_nodes USING btree (rollout_id) WHERE ((stage_goal)::text = ANY ((ARRAY['staged'::character varying, 'armed'::character varying])::text[]));
+CREATE INDEX rollout_nodes_unstaging ON public.rollout_nodes USING btree (rollout_id) WHERE (((stage_goal)::text = 'unstaged'::text) AND ((stage_state)::text <> ALL ((ARRAY['unstaged'::character varying, 'activated'::character varying])::text[])));
 CREATE INDEX rollout_nodes_with_log ON public.rollout_nodes USING btree (ended_at) WHERE (log_tail <> '[]'::jsonb);
 
 create table rollout_plans (
