@@ -4,7 +4,8 @@ import { z } from 'zod';
 /** RFC 3339 in UTC (C10c). */
 export const timestampSchema = z.iso.datetime();
 
-export const uuidSchema = z.uuid();
+/** Taken in either case (RFC 9562) and handed on as Postgres writes it: ids are compared as text, and name workflows. */
+export const uuidSchema = z.uuid().toLowerCase();
 
 const severities = ['info', 'warning', 'critical'] as const satisfies readonly ReasonSeverity[];
 export const severitySchema = z.enum(severities);
@@ -49,7 +50,7 @@ const UUID = '[0-9a-fA-F]{8}-[0-9a-fA-F]{4}-[1-8][0-9a-fA-F]{3}-[89abAB][0-9a-fA
 export const idListSchema = z
   .string()
   .regex(new RegExp(`^${UUID}(,${UUID}){0,99}$`), 'ids with commas between them, at most 100')
-  .transform((text) => text.split(','));
+  .transform((text) => text.toLowerCase().split(','));
 
 /** Why somebody does something; kept in the history beside who. */
 export const whySchema = z.string().trim().min(1).max(1000);

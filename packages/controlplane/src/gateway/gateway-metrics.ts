@@ -20,7 +20,7 @@ const refused = new Counter({
 
 const heartbeats = new Counter({
   name: 'hoodcloud_gateway_heartbeats_total',
-  help: 'Heartbeats by whether they were stored or came on a session that was over.',
+  help: 'Heartbeats by whether they were stored, came on a session that was over, or were refused by the database.',
   labelNames: ['result'],
   registers,
 });
@@ -42,7 +42,7 @@ export function countRefusedStream(status: string): void {
   refused.inc({ status });
 }
 
-export function countHeartbeats(result: 'stored' | 'session_over', count: number): void {
+export function countHeartbeats(result: 'stored' | 'session_over' | 'refused', count: number): void {
   if (count > 0) heartbeats.inc({ result }, count);
 }
 

@@ -1,22 +1,82 @@
-import { expect, it, onTestFinished } from 'vitest';
+import { create } from '@bufbuild/protobuf';
+import { ComponentReportSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import { afterEach, beforeEach, expect, it } from 'vitest';
 import { ChainJudges } from '../health/chain-judges.ts';
+import type { ReceivedHeartbeat } from '../health/heartbeat-ingest.ts';
+import type { Gateway } from './gateway.ts';
 import { HeartbeatBuffer } from './heartbeat-buffer.ts';
 import { GatewayFixture } from './testing/gateway-fixture.ts';
+import { componentReport } from './testing/wire-agent.ts';
 
-it('a heartbeat that is being stored is waited for, so that it can’t count as sent after a result (D1)', async () => {
-  const fixture = await GatewayFixture.create();
-  onTestFinished(() => fixture.dispose());
+let fixture: GatewayFixture;
+let gateway: Gateway;
+beforeEach(async () => {
+  fixture = await GatewayFixture.create();
+  gateway = await fixture.gateway();
+  await fixture.database.pool.query(`alter table node_components add check (binary_name <> 'refused')`);
+});
+afterEach(() => fixture.dispose());
+
+/** Of a new node with an open session. */
+async function heartbeatOf(binaryName: string): Promise<ReceivedHeartbeat> {
   const { nodeId, credential } = await fixture.joinedNode();
-  const agent = await fixture.agent((await fixture.gateway()).address, credential);
+  const { sessionId } = await (await fixture.agent(gateway.address, credential)).welcome();
+  const components = [create(ComponentReportSchema, componentReport({ binaryName }))];
+  return { nodeId, sessionId, components, clockSkewMs: null };
+}
+
+/** @param whileStoring called in the middle of the first transaction */
+function bufferWith(heartbeats: readonly ReceivedHeartbeat[], whileStoring?: () => void): HeartbeatBuffer {
   const { log } = fixture.log;
-  const seen: boolean[] = [];
-  // asked in the middle of the transaction
   const judges = new ChainJudges(async () => {
-    seen.push(buffer.hasOf(nodeId));
+    whileStoring?.();
     return null;
   }, log);
   const buffer = new HeartbeatBuffer({ db: fixture.db, log, judges, onClosedSession: () => undefined });
-  buffer.add({ nodeId, sessionId: (await agent.welcome()).sessionId, components: [], clockSkewMs: null });
+  for (const heartbeat of heartbeats) buffer.add(heartbeat);
+  return buffer;
+}
+
+async function storedNodes(): Promise<string[]> {
+  const rows = await fixture.db.selectFrom('node_heartbeats').select('node_id').orderBy('received_at').execute();
+  return rows.map((row) => row.node_id);
+}
+
+const refusals = () => fixture.log.lines.filter(({ level }) => level === 'error');
+
+it('a heartbeat that is being stored is waited for, so that it can’t count as sent after a result (D1)', async () => {
+  const heartbeat = await heartbeatOf('good');
+  const seen: boolean[] = [];
+  const buffer = bufferWith([heartbeat], () => seen.push(buffer.hasOf(heartbeat.nodeId)));
   await buffer.flush();
-  expect([...seen, buffer.hasOf(nodeId)]).toEqual([true, false]);
+  expect([...seen, buffer.hasOf(heartbeat.nodeId)]).toEqual([true, false]);
+});
+
+it('a refused heartbeat costs the others of its tick nothing, and its node is named', async () => {
+  const [before, bad, after] = await Promise.all([heartbeatOf('good'), heartbeatOf('refused'), heartbeatOf('good')]);
+  await bufferWith([before, bad, after]).flush();
+  expect(await storedNodes()).toEqual([before.nodeId, after.nodeId]);
+  expect(refusals()).toMatchObject([{ fields: { node_id: bad.nodeId } }]);
+});
+
+it('a tick that is refused throughout does not take a transaction for each heartbeat', async () => {
+  const bad = await heartbeatOf('refused');
+  const buffer = bufferWith(Array.from({ length: 200 }, () => bad));
+  await buffer.flush();
+  expect(refusals().length).toBeLessThan(50);
+  expect(buffer.hasOf(bad.nodeId)).toBe(false);
+});
+
+it('when the database fails amid a halved tick, the rest is kept and nothing is stored twice', async () => {
+  const [before, bad, after] = await Promise.all([heartbeatOf('good'), heartbeatOf('refused'), heartbeatOf('good')]);
+  await fixture.database.pool.query(`
+    create function disk_full() returns trigger language plpgsql as 'begin raise disk_full; end';
+    create trigger disk_full before update on nodes for each row when (new.id = '${after.nodeId}')
+      execute function disk_full()`);
+  const buffer = bufferWith([before, bad, after]);
+  await buffer.flush();
+  expect(await storedNodes()).toEqual([before.nodeId]);
+  await fixture.database.pool.query('drop trigger disk_full on nodes');
+  await buffer.flush();
+  expect(await storedNodes()).toEqual([before.nodeId, after.nodeId]);
 });

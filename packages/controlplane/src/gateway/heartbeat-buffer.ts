@@ -9,6 +9,8 @@ import { countHeartbeats } from './gateway-metrics.ts';
 
 /** Beyond so many the oldest are dropped: the database has been away for long, and newer ones say more. */
 const MOST_WAITING = 50_000;
+/** Halvings a tick: enough to single out a few heartbeats of thousands, without a transaction for each when all are refused. */
+const MOST_SPLITS = 32;
 
 /** Called when a component is seen to run something for the first time on its stream (B2): it may need a name. */
 export type ChecksumSeen = (nodeId: string, binaryName: string, runningChecksum: string) => Promise<void>;
@@ -48,32 +50,63 @@ export class HeartbeatBuffer {
     if (batch.length === 0) return;
     this.#storing = batch;
     this.#waiting = [];
-    const { db, log, judges, onClosedSession } = this.#options;
+    const parts = [batch];
     try {
-      const accepted = await storeHeartbeats(db, judges, batch);
-      const late = batch.filter(({ sessionId }) => !accepted.has(sessionId));
-      for (const { nodeId, sessionId } of late) onClosedSession(nodeId, sessionId);
-      countHeartbeats('stored', batch.length - late.length);
-      countHeartbeats('session_over', late.length);
+      await this.#storeParts(parts);
     } catch (error) {
-      if (isRefusalOfData(error)) {
-        // kept, they would be refused with every later heartbeat, and the whole fleet would seem down
-        log.error(
-          { err: error, heartbeats: batch.length },
-          'the database refuses what a heartbeat says; this tick is dropped',
-        );
-        return;
-      }
-      log.warn({ err: error, heartbeats: batch.length }, 'heartbeats could not be stored; the next tick tries again');
-      this.#waiting = [...batch, ...this.#waiting].slice(-MOST_WAITING);
+      const left = parts.flat();
+      this.#options.log.warn(
+        { err: error, heartbeats: left.length },
+        'heartbeats could not be stored; the next tick tries again',
+      );
+      this.#waiting = [...left, ...this.#waiting].slice(-MOST_WAITING);
     } finally {
       this.#storing = [];
+    }
+  }
+
+  /**
+   * A part that the database refuses is halved until what it refuses stands alone: agents beat in step, so the same neighbours
+   * would lose every heartbeat and seem down.
+   * @param parts emptied from the front; when this throws, they are what is not stored
+   */
+  async #storeParts(parts: ReceivedHeartbeat[][]): Promise<void> {
+    let splits = 0;
+    for (let part = parts[0]; part; part = parts[0]) {
+      const refusal = await this.#store(part);
+      parts.shift();
+      if (!refusal) continue;
+      if (part.length > 1 && splits < MOST_SPLITS) {
+        splits += 1;
+        const half = Math.ceil(part.length / 2);
+        parts.unshift(part.slice(0, half), part.slice(half));
+      } else {
+        countHeartbeats('refused', part.length);
+        const which = part.length === 1 ? { node_id: part[0]?.nodeId } : { heartbeats: part.length };
+        this.#options.log.error({ err: refusal, ...which }, 'the database refuses what a heartbeat says; dropped');
+      }
+    }
+  }
+
+  /** @returns the database's refusal of their data, if any: none of them is stored then */
+  async #store(heartbeats: readonly ReceivedHeartbeat[]): Promise<pg.DatabaseError | null> {
+    const { db, judges, onClosedSession } = this.#options;
+    try {
+      const accepted = await storeHeartbeats(db, judges, heartbeats);
+      const late = heartbeats.filter(({ sessionId }) => !accepted.has(sessionId));
+      for (const { nodeId, sessionId } of late) onClosedSession(nodeId, sessionId);
+      countHeartbeats('stored', heartbeats.length - late.length);
+      countHeartbeats('session_over', late.length);
+      return null;
+    } catch (error) {
+      if (isRefusalOfData(error)) return error;
+      throw error;
     }
   }
 }
 
 /** SQLSTATE classes 22 (data exception) and 23 (constraint violation). */
-function isRefusalOfData(error: unknown): boolean {
+function isRefusalOfData(error: unknown): error is pg.DatabaseError {
   return error instanceof pg.DatabaseError && /^2[23]/.test(error.code ?? '');
 }
 

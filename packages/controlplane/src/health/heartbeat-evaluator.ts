@@ -35,11 +35,13 @@ export function heartbeatEvaluator({ db, log }: Services, judges: ChainJudges): 
     runs: 'leader',
     run: async (now) => {
       let changed = 0;
-      for (const node of await changedNodes.next(now)) {
+      const nodes = await changedNodes.next(now);
+      const silent = nodes.flatMap(({ silentSessionId }) => silentSessionId ?? []);
+      if (silent.length > 0) await endSessions(db, silent, 'heartbeat_timeout');
+      for (const node of nodes) {
         const facts = factsOf(node, now, (await judges.of(node.chainProfileId)) !== null);
         const next = judgeNodeState(facts);
         const offline = isOffline(facts);
-        if (node.silentSessionId) await endSessions(db, [node.silentSessionId], 'heartbeat_timeout');
         if (!isCertain(suspicions, node, next, offline)) continue;
         if (await move(db, node, next, offline)) changed += 1;
       }

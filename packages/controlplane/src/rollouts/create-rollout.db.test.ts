@@ -351,3 +351,10 @@ describe('signatures that the chain demands', () => {
     await api.writeConfig('testchain/runtime.yaml', 'runtime: { type: process }\n');
   });
 });
+
+it('an id in upper case names the same node', async () => {
+  const id = await insertNode(api.database.db);
+  const { violations, batches } = await plan({ ...AUTO, node_ids: [id.toUpperCase()] });
+  expect(violations).toEqual([]);
+  expect(batches).toMatchObject([{ nodes: [{ node_id: id }] }]);
+});

@@ -4,7 +4,7 @@ import { canTransition } from '@hoodcloud/domain/transition';
 import type { Database, Db } from '../db/database.ts';
 import { loadControls } from './load-rollout-snapshot.ts';
 import { recountRollout } from './recount-rollout.ts';
-import { skipNodes } from './resolve-targets.ts';
+import { skipNodes } from './rollout-node-transition.ts';
 import { actorOf, reasonToRun } from './rollout-progress.ts';
 import { lockRollout } from './rollout-row.ts';
 import { transitionRollout } from './rollout-transition.ts';

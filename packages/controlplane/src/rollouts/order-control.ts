@@ -13,8 +13,8 @@ import type { TargetSources } from './judge-targets.ts';
 import { DECISION, loadRolloutSnapshot } from './load-rollout-snapshot.ts';
 import { newerRolloutOf, newerRolloutOfNode } from './newer-rollouts.ts';
 import type { RolloutSources } from './prepare-rollout.ts';
-import { skipNode } from './resolve-targets.ts';
 import { ControlRefusedError } from './rollout-errors.ts';
+import { skipNodes } from './rollout-node-transition.ts';
 import { lockRollout, lockRolloutNode, type RolloutRow } from './rollout-row.ts';
 import { transitionRollout } from './rollout-transition.ts';
 import { refuseWithoutTargets } from './start-targets.ts';
@@ -124,7 +124,7 @@ async function applyAtOnce(tx: Db, order: ControlOrder, rollout: RolloutRow): Pr
     await transitionRollout(tx, { rolloutId: rollout.id, from: 'pending', to: 'running', reason: why, actor });
   } else if (order.kind === 'skip' && nodeId) {
     const why = reason('skipped_by_operator', { actor, why: order.reason ?? 'no reason given' });
-    await skipNode(tx, rollout.id, nodeId, why, actor);
+    await skipNodes(tx, rollout.id, new Map([[nodeId, why]]), actor);
   } else if (order.kind === 'retry' && nodeId) {
     await requestRetry(tx, rollout, nodeId);
   }

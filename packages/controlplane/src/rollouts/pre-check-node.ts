@@ -12,9 +12,9 @@ import { databaseNow } from './database-clock.ts';
 import { judgeTargets, type TargetSources } from './judge-targets.ts';
 import { loadControls } from './load-rollout-snapshot.ts';
 import { reserveStart } from './reserve-start.ts';
-import { previousVersions, skipNode } from './resolve-targets.ts';
+import { previousVersions } from './resolve-targets.ts';
 import { nodeFacts, rolloutFacts } from './rollout-facts.ts';
-import { transitionRolloutNode } from './rollout-node-transition.ts';
+import { skipNodes, transitionRolloutNode } from './rollout-node-transition.ts';
 import { lockRolloutNode, type RolloutNodeRow, type RolloutRow, shareRollout } from './rollout-row.ts';
 import { targetArtifacts } from './target-artifacts.ts';
 
@@ -62,7 +62,7 @@ async function checkAndBegin(tx: Db, sources: TargetSources, ref: AttemptRef): P
   const found = await whyNot(tx, sources, rollout, row);
   const held = found?.code === 'already_at_target' && maySwapByItself(row.stage_state) ? null : found;
   if (held && row.status === 'pending' && held.code !== 'internal_error') {
-    await skipNode(tx, ref.rolloutId, ref.nodeId, held);
+    await skipNodes(tx, ref.rolloutId, new Map([[ref.nodeId, held]]));
     await wakeRollout(tx, ref.rolloutId);
     return { kind: 'nothing_to_do' };
   }

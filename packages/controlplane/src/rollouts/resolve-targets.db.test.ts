@@ -4,7 +4,8 @@ import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testki
 import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { json } from '../db/json.ts';
-import { insertRows, skipNodes } from './resolve-targets.ts';
+import { insertRows } from './resolve-targets.ts';
+import { skipNodes } from './rollout-node-transition.ts';
 import { lockRollout } from './rollout-row.ts';
 
 let database: MigratedDatabase;

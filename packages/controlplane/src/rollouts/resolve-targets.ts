@@ -1,12 +1,11 @@
 import { planBatches } from '@hoodcloud/domain/batch-plan';
-import type { Reason } from '@hoodcloud/domain/reasons';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
 import { scopedNodes, storedBatchOrder } from './batch-order-of.ts';
 import { databaseNow } from './database-clock.ts';
 import { judgeTargets, type TargetSources, targetNodeIds } from './judge-targets.ts';
-import { transitionRolloutNode, transitionRolloutNodes } from './rollout-node-transition.ts';
+import { skipNodes } from './rollout-node-transition.ts';
 import { lockRollout, type RolloutRow } from './rollout-row.ts';
 
 /** Columns of a row that tell the way back. */
@@ -62,27 +61,6 @@ export async function resolveTargets(db: Database, sources: TargetSources, rollo
  */
 async function tellPlanner(db: Db): Promise<void> {
   await sql`analyze (skip_locked) rollout_nodes (rollout_id, batch_index, status, attempt_count)`.execute(db);
-}
-
-/** Leaves a node out, with the reason. */
-export async function skipNode(
-  db: Db,
-  rolloutId: string,
-  nodeId: string,
-  reason: Reason,
-  actor = 'system:rollout',
-): Promise<boolean> {
-  return transitionRolloutNode(db, { rolloutId, nodeId, from: 'pending', to: 'skipped', reason, actor });
-}
-
-/** The same for a whole fleet, within an activity's time. @param reasons by node id */
-export async function skipNodes(
-  db: Db,
-  rolloutId: string,
-  reasons: ReadonlyMap<string, Reason>,
-  actor = 'system:rollout',
-): Promise<void> {
-  if (reasons.size > 0) await transitionRolloutNodes(db, { rolloutId, from: 'pending', to: 'skipped', actor }, reasons);
 }
 
 /** Writes a pending row for each node, with what is on it now, in one statement. Nodes without a batch belong to none. */

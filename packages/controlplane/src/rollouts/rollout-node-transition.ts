@@ -29,7 +29,17 @@ export async function transitionRolloutNode(
   db: Db,
   { nodeId, reason, ...change }: RolloutNodeTransition,
 ): Promise<boolean> {
-  return (await transitionRolloutNodes(db, change, new Map([[nodeId.toLowerCase(), reason]]))) === 1;
+  return (await transitionRolloutNodes(db, change, new Map([[nodeId, reason]]))) === 1;
+}
+
+/** Leaves pending nodes out. @param reasons by node id */
+export async function skipNodes(
+  db: Db,
+  rolloutId: string,
+  reasons: ReadonlyMap<string, Reason>,
+  actor = 'system:rollout',
+): Promise<void> {
+  if (reasons.size > 0) await transitionRolloutNodes(db, { rolloutId, from: 'pending', to: 'skipped', actor }, reasons);
 }
 
 /**
