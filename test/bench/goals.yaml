@@ -65,7 +65,8 @@ goals:
     bench: workflows
     figures: [all_at_once_ratio_to_bare_10000]
     missed: |
-      As above: the bare rate is that of workflows whose steps before the command do nothing.
+      As above: the bare rate is that of workflows whose steps before the command do nothing, taken from 1,000 of them after each round. At 10,000 nodes both cores are full; in % of one: worker 48,
+      Temporal 47, Postgres 39, gateway 19, reconciler 8, the simulated fleet 8.
   - what: gateway with 10,000 mTLS agents at 30 s, RSS ÷ bare grpc-js
     goal: ≤ 1.35
     bench: gateway
@@ -120,6 +121,14 @@ goals:
     goal: ≤ 1.2
     bench: workflows
     figures: [growth_of_cpu_ms_per_node, growth_of_rows_per_node, growth_of_bytes_per_node]
+  - what: the same for the processor time of Postgres and Temporal
+    goal: ≤ 1.2
+    bench: workflows
+    figures: [growth_of_stores_cpu_ms_per_node]
+    missed: |
+      The five rounds share their stores, and later ones cost more: 101, 105, 113, 130 and 142 ms a node (the roles: 70, 68, 73, 84, 90). Bare workflows slowed by about as much (31 % against our 36 %),
+      while Temporal's SQLite file grew to 1.4 GB; how much of it is the shared machine is not known. The statement seen most in the last round was the staging loop's scan of all past rollouts' rows:
+      it has an index since (migration 0033), which these figures don't show yet. To tell a fleet's size from its history it would take fresh stores for each round, and Temporal on Postgres.
   - what: 2,500 nodes that prove their health at the same time, and an operator's pause while they begin
     goal: told
     bench: in-flight
@@ -159,7 +168,7 @@ goals:
     figures: [soak_double_commands, soak_lost_events, soak_rows_that_disagree]
 # What nobody has measured, and what it would take.
 open: |
-  - More than one round at 10,000 nodes (twenty minutes each: `npm run bench -- workflows 5 100 10000`). The agents of `workflows` answer at once, skip validation and report every 20 s, where real ones do every 10 s at least;
+  - 10,000 nodes that prove their health. The agents of `workflows` answer at once, skip validation and report every 20 s, where real ones do every 10 s at least;
     with validation and reports every 10 s, 2,500 nodes are measured (`in-flight`).
   - Reconnects with resumed TLS sessions (B6): agents make a whole handshake each time. Simulated ones offer X25519; where OpenSSL is set to prefer P-384 a handshake costs twice as much.
   - An hour of soak without kills, for slopes under work: `npm run bench -- soak 60 1 quiet`. What an idle fleet holds over an hour is measured (`idle`).

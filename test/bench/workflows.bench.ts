@@ -14,6 +14,7 @@ import { type Round, type Size, workflowFigures } from './workflows/workflow-fig
  * every node has ended; beside bare Temporal workflows with as many steps of the same kinds on the same server, in turns.
  * And what a node costs, beyond what its agent costs while nothing happens: processor time, rows and bytes in Postgres.
  * `npm run bench -- workflows [ROUNDS] [NODES[:ROUNDS]…]`: 5 rounds of 100 and 1000 nodes, and one of 10000, unless said otherwise.
+ * The kept figures are of `5 100 1000 10000`, which takes over two hours.
  */
 const ROUNDS = Number(process.argv[2] ?? 5);
 const SIZES = process.argv.length > 3 ? process.argv.slice(3) : ['100', '1000', '10000:1'];
