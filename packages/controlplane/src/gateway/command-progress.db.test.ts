@@ -160,10 +160,10 @@ it('progress that is being written is waited for like that which is not yet, so 
   const { nodeId } = await fixture.joinedNode();
   const { commandId, attemptId } = await fixture.command(nodeId);
   const buffer = new ProgressBuffer(fixture.db, fixture.log.log);
-  buffer.add(nodeId, create(CommandProgressSchema, { commandId, attemptId, phase: 'STOPPED' }));
   await fixture.db.transaction().execute(async (tx) => {
     await tx.selectFrom('agent_commands').select('id').where('id', '=', commandId).forUpdate().execute();
-    void buffer.flush();
+    // only now: the write begins at once, and must find the row locked
+    buffer.add(nodeId, create(CommandProgressSchema, { commandId, attemptId, phase: 'STOPPED' }));
     const waiting = `select from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'`;
     await eventually(async () => expect((await fixture.database.pool.query(waiting)).rowCount).toBe(1));
     expect(buffer.has(commandId)).toBe(true);
