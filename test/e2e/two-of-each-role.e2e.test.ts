@@ -94,6 +94,8 @@ it('with two of each role, one of each is killed in the middle of a batch: agent
     return waiting.length === 0 && (await other.get<EventPage>('/events?limit=1000')).items;
   });
   await until('the page to have heard all', async () => page.heard.length >= stored.length);
-  expect(page.heard.map(({ seq }) => seq)).toEqual(stored.map(({ seq }) => seq));
+  // the fleet lives on: the page may have heard later events by now
+  const numbers = stored.map(({ seq }) => seq);
+  expect(page.heard.map(({ seq }) => seq).filter((seq) => numbers.includes(seq))).toEqual(numbers);
   page.stop();
 }, 300_000);
