@@ -95,7 +95,8 @@ it('with two of each role, one of each is killed in the middle of a batch: agent
   });
   await until('the page to have heard all', async () => page.heard.length >= stored.length);
   // the fleet lives on: the page may have heard later events by now
-  const numbers = stored.map(({ seq }) => seq);
-  expect(page.heard.map(({ seq }) => seq).filter((seq) => numbers.includes(seq))).toEqual(numbers);
+  const heard = page.heard.map(({ seq }) => seq);
+  expect(heard.slice(0, stored.length)).toEqual(stored.map(({ seq }) => seq));
+  expect(new Set(heard).size).toBe(heard.length);
   page.stop();
 }, 300_000);
