@@ -1,11 +1,9 @@
-/** How much a reason matters to the one who reads it. */
-export type ReasonSeverity = 'info' | 'warning' | 'critical';
+import { ATTEMPT_REASONS } from './attempt/attempt-reasons.ts';
+import { FORK_REASONS } from './fork/fork-reasons.ts';
+import { HEALTH_REASONS } from './health/health-reasons.ts';
+import type { ReasonDefinition } from './reason-definition.ts';
 
-interface ReasonDefinition {
-  readonly severity: ReasonSeverity;
-  /** One sentence for people; `{name}` is filled from the reason's parameters. */
-  readonly sentence: string;
-}
+export type { ReasonSeverity } from './reason-definition.ts';
 
 /** The closed list of reasons (C11): why something waits, stops, is skipped, fails or changed its status. */
 export const REASONS = {
@@ -101,22 +99,6 @@ export const REASONS = {
   frozen: { severity: 'info', sentence: 'Frozen until {until} ({freeze}): {why}' },
   outside_window: { severity: 'info', sentence: 'Outside its window ({window}), which opens {opens}.' },
   waiting_for_start_time: { severity: 'info', sentence: 'Waits for its time: nothing starts before {at}.' },
-  waiting_for_height: {
-    severity: 'info',
-    sentence: 'Waits for height {height}: the chain is at {best}, {left blocks} before it; {eta}.',
-  },
-  staging_nodes: {
-    severity: 'info',
-    sentence: 'Nodes make ready ahead: {ready} of {count nodes} are, {not_ready} can not yet.',
-  },
-  armed_for_height: {
-    severity: 'info',
-    sentence: 'The agents swap by themselves at height {height}: {armed} of {count nodes} are armed.',
-  },
-  chain_height_unknown: {
-    severity: 'warning',
-    sentence: "Waits for height {height}, and no node tells the chain's height.",
-  },
   release_too_young: {
     severity: 'info',
     sentence:
@@ -199,10 +181,6 @@ export const REASONS = {
     severity: 'info',
     sentence: 'All nodes have ended: {succeeded} succeeded, {failed} failed, {skipped} skipped.',
   },
-  height_passed_idle: {
-    severity: 'critical',
-    sentence: 'The chain reached height {height} at {since}, and no node of the rollout was begun: {why}',
-  },
   no_eligible_targets: { severity: 'warning', sentence: 'No node can be upgraded.' },
   rollback_completed: { severity: 'info', sentence: 'Back on the previous version: {count nodes}.' },
   rollback_incomplete: { severity: 'critical', sentence: 'Not rolled back: {count nodes}.' },
@@ -211,10 +189,6 @@ export const REASONS = {
   batch_started: { severity: 'info', sentence: 'Its turn has come (batch {batch}).' },
   agent_completed: { severity: 'info', sentence: 'The agent has installed and started {version}.' },
   health_passed: { severity: 'info', sentence: 'Proved healthy.' },
-  left_stopped: {
-    severity: 'warning',
-    sentence: 'The node was stopped before, so it was upgraded and left stopped; nothing is validated.',
-  },
   validation_skipped: { severity: 'warning', sentence: 'Health was not validated (skip_validation).' },
   already_at_target: { severity: 'info', sentence: 'It runs the target already.' },
   node_ineligible: { severity: 'info', sentence: 'The node is {state}.' },
@@ -230,36 +204,13 @@ export const REASONS = {
   },
   node_pinned: { severity: 'info', sentence: 'Pinned to {version} by {actor} until {until}: {why}' },
   never_joined: { severity: 'info', sentence: 'No agent has joined for this node yet.' },
-  upgrade_rolled_back: { severity: 'warning', sentence: 'The upgrade failed and was undone: {error}' },
-  upgrade_untouched: {
-    severity: 'warning',
-    sentence: 'The upgrade failed before the node was touched, so it went on as it was: {error}',
-  },
-  upgrade_refused: { severity: 'warning', sentence: 'The agent refused: {error}' },
   health_failed: { severity: 'warning', sentence: 'Health was not proved: {error}' },
-  failed_rollback: { severity: 'critical', sentence: 'The upgrade failed and could not be undone: {error}' },
   maintenance_released: { severity: 'info', sentence: 'Its attempt is over, so its maintenance ends.' },
   agent_unreachable: { severity: 'critical', sentence: 'The agent did not answer before the deadline.' },
   superseded: { severity: 'info', sentence: 'A newer attempt or rollout took its place.' },
-  // health criteria
-  no_fresh_heartbeat: { severity: 'warning', sentence: 'No heartbeat since the command ended.' },
-  wrong_version_running: { severity: 'warning', sentence: 'The running executable is {actual}, not {expected}.' },
-  application_critical: { severity: 'warning', sentence: 'application_health is critical.' },
-  sync_stalled: { severity: 'warning', sentence: 'sync_status is stalled at height {height}.' },
-  node_down: { severity: 'warning', sentence: 'The node is {state}.' },
-  crash_loop: { severity: 'warning', sentence: '{restarts restarts} since the upgrade.' },
-  no_main_process: { severity: 'warning', sentence: 'No main process for {seconds} s.' },
-  heartbeats_stopped: { severity: 'warning', sentence: 'The last heartbeat is {seconds} s old.' },
-  application_unknown: { severity: 'warning', sentence: 'application_health is unknown: its metrics are missing.' },
-  sync_unknown: { severity: 'warning', sentence: 'sync_status is unknown: its metrics are missing.' },
-  not_stable_yet: { severity: 'info', sentence: 'The process has shown life for {seconds} s of {wanted} s.' },
-  health_window: { severity: 'info', sentence: 'Health is watched until {until}.' },
-  health_observed: {
-    severity: 'info',
-    sentence: 'Its heartbeats show application_health {application_health} and sync_status {sync_status}.',
-  },
-  component_not_running: { severity: 'warning', sentence: 'A component of {node} does not run.' },
-  not_ready: { severity: 'warning', sentence: 'ready_expression is {ready}.' },
+  ...FORK_REASONS,
+  ...ATTEMPT_REASONS,
+  ...HEALTH_REASONS,
 } as const satisfies Readonly<Record<string, ReasonDefinition>>;
 
 export type ReasonCode = keyof typeof REASONS;

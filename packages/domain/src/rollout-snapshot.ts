@@ -156,4 +156,6 @@ export interface ChainFacts {
   readonly maxBlockIntervalMs: number | null;
   /** Average time between blocks as the fleet saw it, in milliseconds; null or left out: not known yet. */
   readonly blockIntervalMs?: number | null;
+  /** Height of the fork at which a node of the chain has announced that it stops; null or left out: none has. */
+  readonly haltNoticeHeight?: number | null;
 }

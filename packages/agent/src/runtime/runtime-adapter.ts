@@ -141,6 +141,12 @@ export interface RuntimeStatus {
   readonly runningChecksum: string | null;
   /** `sha256:<hex>` of the installed file or digest of the container's image; null when nothing is installed. */
   readonly installedChecksum: string | null;
+  /** It is `stopped` because it exited by itself, not because somebody stopped it. An upgrade starts it again. */
+  readonly crashed?: boolean;
+  /** Names of further instances of the service that are running, such as a backup container that somebody started. */
+  readonly otherInstances?: readonly string[];
+  /** The runtime's own health check; absent when the service has none. */
+  readonly healthCheck?: { readonly status: 'starting' | 'healthy' | 'unhealthy'; readonly startPeriodMs: number };
 }
 
 export interface StartOptions {

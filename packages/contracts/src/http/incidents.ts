@@ -8,6 +8,9 @@ export const INCIDENT_CATEGORIES = [
   'upgrade_stalled',
   'height_passed',
   'identity_cloned',
+  'stop_timed_out',
+  'duplicate_instance',
+  'version_drift',
 ] as const;
 /** Where the runbooks are when no setting names another place: in the source tree. */
 export const DEFAULT_RUNBOOKS = 'docs/runbooks';

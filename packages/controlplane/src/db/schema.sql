@@ -222,7 +222,7 @@ create table incidents (
   constraint incidents_pkey PRIMARY KEY (id),
   constraint incidents_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id),
   constraint incidents_rollout_id_fkey FOREIGN KEY (rollout_id) REFERENCES rollouts(id),
-  constraint incidents_category_check CHECK (((category)::text = ANY ((ARRAY['upgrade_failed'::character varying, 'upgrade_rollback_failed'::character varying, 'upgrade_stalled'::character varying, 'identity_cloned'::character varying, 'height_passed'::character varying])::text[]))),
+  constraint incidents_category_check CHECK (((category)::text = ANY ((ARRAY['upgrade_failed'::character varying, 'upgrade_rollback_failed'::character varying, 'upgrade_stalled'::character varying, 'identity_cloned'::character varying, 'height_passed'::character varying, 'stop_timed_out'::character varying, 'duplicate_instance'::character varying, 'version_drift'::character varying])::text[]))),
   constraint incidents_severity_check CHECK (((severity)::text = ANY ((ARRAY['info'::character varying, 'warning'::character varying, 'critical'::character varying])::text[]))),
   constraint incidents_status_check CHECK (((status)::text = ANY ((ARRAY['open'::character varying, 'acknowledged'::character varying, 'resolved'::character varying])::text[])))
 );

@@ -145,7 +145,7 @@ export interface IdempotencyKeysTable {
 
 export interface IncidentsTable {
   id: Generated<string>;
-  category: 'upgrade_failed' | 'upgrade_rollback_failed' | 'upgrade_stalled' | 'identity_cloned' | 'height_passed';
+  category: 'upgrade_failed' | 'upgrade_rollback_failed' | 'upgrade_stalled' | 'identity_cloned' | 'height_passed' | 'stop_timed_out' | 'duplicate_instance' | 'version_drift';
   severity: 'info' | 'warning' | 'critical';
   status: Generated<'open' | 'acknowledged' | 'resolved'>;
   node_id: string | null;

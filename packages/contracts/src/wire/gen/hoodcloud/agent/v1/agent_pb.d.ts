@@ -291,6 +291,13 @@ export declare type MetricsWanted = Message<"hoodcloud.agent.v1.MetricsWanted"> 
    * @generated from field: repeated string metric_names = 2;
    */
   metricNames: string[];
+
+  /**
+   * How long the agent waits for the metrics page. 0: the agent's default.
+   *
+   * @generated from field: uint32 probe_timeout_ms = 3;
+   */
+  probeTimeoutMs: number;
 };
 
 /**
@@ -476,6 +483,41 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
    * @generated from field: map<string, string> config_checksums = 13;
    */
   configChecksums: { [key: string]: string };
+
+  /**
+   * The service exited by itself and nobody has stopped or started it since.
+   *
+   * @generated from field: bool crashed = 14;
+   */
+  crashed: boolean;
+
+  /**
+   * Names of further instances of this component that are running. Any is a risk of double signing.
+   *
+   * @generated from field: repeated string other_instances = 15;
+   */
+  otherInstances: string[];
+
+  /**
+   * The result of the runtime's own health check, such as Docker's HEALTHCHECK.
+   *
+   * @generated from field: hoodcloud.agent.v1.RuntimeHealth runtime_health = 16;
+   */
+  runtimeHealth: RuntimeHealth;
+
+  /**
+   * The start period of that check; 0 when there is none.
+   *
+   * @generated from field: uint32 start_period_ms = 17;
+   */
+  startPeriodMs: number;
+
+  /**
+   * Absent unless the node has announced that it stops for a fork.
+   *
+   * @generated from field: hoodcloud.agent.v1.HaltNotice halt_notice = 18;
+   */
+  haltNotice?: HaltNotice | undefined;
 };
 
 /**
@@ -483,6 +525,34 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
  * Use `create(ComponentReportSchema)` to create a new message.
  */
 export declare const ComponentReportSchema: GenMessage<ComponentReport>;
+
+/**
+ * What a node wrote in its plan file or its log about stopping for a fork. A plan file may be written ahead of its height,
+ * so the reader compares the height with the node's own.
+ *
+ * @generated from message hoodcloud.agent.v1.HaltNotice
+ */
+export declare type HaltNotice = Message<"hoodcloud.agent.v1.HaltNotice"> & {
+  /**
+   * The height as announced.
+   *
+   * @generated from field: uint64 height = 1;
+   */
+  height: bigint;
+
+  /**
+   * Empty for a halt height.
+   *
+   * @generated from field: string plan_name = 2;
+   */
+  planName: string;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.HaltNotice.
+ * Use `create(HaltNoticeSchema)` to create a new message.
+ */
+export declare const HaltNoticeSchema: GenMessage<HaltNotice>;
 
 /**
  * @generated from message hoodcloud.agent.v1.MetricSample
@@ -1276,6 +1346,38 @@ export declare type ResultAck = Message<"hoodcloud.agent.v1.ResultAck"> & {
  * Use `create(ResultAckSchema)` to create a new message.
  */
 export declare const ResultAckSchema: GenMessage<ResultAck>;
+
+/**
+ * @generated from enum hoodcloud.agent.v1.RuntimeHealth
+ */
+export enum RuntimeHealth {
+  /**
+   * The service has no health check.
+   *
+   * @generated from enum value: RUNTIME_HEALTH_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * @generated from enum value: RUNTIME_HEALTH_STARTING = 1;
+   */
+  STARTING = 1,
+
+  /**
+   * @generated from enum value: RUNTIME_HEALTH_HEALTHY = 2;
+   */
+  HEALTHY = 2,
+
+  /**
+   * @generated from enum value: RUNTIME_HEALTH_UNHEALTHY = 3;
+   */
+  UNHEALTHY = 3,
+}
+
+/**
+ * Describes the enum hoodcloud.agent.v1.RuntimeHealth.
+ */
+export declare const RuntimeHealthSchema: GenEnum<RuntimeHealth>;
 
 /**
  * @generated from enum hoodcloud.agent.v1.RuntimeType

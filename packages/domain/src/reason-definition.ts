@@ -1,0 +1,8 @@
+/** How much a reason matters to the one who reads it. */
+export type ReasonSeverity = 'info' | 'warning' | 'critical';
+
+export interface ReasonDefinition {
+  readonly severity: ReasonSeverity;
+  /** One sentence for people; `{name}` is filled from the reason's parameters. */
+  readonly sentence: string;
+}
