@@ -1,4 +1,5 @@
 import { defineConfig } from 'vitest/config';
+import { leftOutFiles } from './tools/verbs/test/full-run.mjs';
 
 /** One project a tier; which files belong to which tier follows from their names (docs/testing.md). */
 const patient = { expect: { poll: { timeout: 20_000 } } }; // vitest's own second is nothing on a busy machine
@@ -6,7 +7,10 @@ const slow = { testTimeout: 120_000, hookTimeout: 180_000, ...patient };
 const source = ['packages/*/src/**', 'test/**', 'tools/**'];
 const postgres = './test/set-up/postgres.ts';
 const temporal = './test/set-up/temporal.ts';
-const named = (suffix: string) => source.map((glob) => `${glob}/*.${suffix}.ts`);
+const files = (suffix: string, otherTiers: string[] = []) => ({
+  include: source.map((glob) => `${glob}/*.${suffix}.ts`),
+  exclude: ['**/node_modules/**', ...otherTiers, ...leftOutFiles(process.env)],
+});
 
 export default defineConfig({
   test: {
@@ -16,15 +20,14 @@ export default defineConfig({
           name: 'unit',
           testTimeout: 30_000, // a busy machine is no failing test
           ...patient,
-          include: named('test'),
-          exclude: ['**/node_modules/**', '**/*.{db,workflow,host,crash,e2e,web}.test.ts'],
+          ...files('test', ['**/*.{db,workflow,host,crash,e2e,web}.test.ts']),
         },
       },
-      { test: { name: 'db', include: named('db.test'), globalSetup: [postgres], ...slow } },
+      { test: { name: 'db', ...files('db.test'), globalSetup: [postgres], ...slow } },
       {
         test: {
           name: 'workflow',
-          include: named('workflow.test'),
+          ...files('workflow.test'),
           globalSetup: [postgres, temporal],
           fileParallelism: false,
           ...slow,
@@ -33,7 +36,7 @@ export default defineConfig({
       {
         test: {
           name: 'host',
-          include: named('host.test'),
+          ...files('host.test'),
           globalSetup: [postgres, temporal],
           maxWorkers: 2, // each file has hosts of its own; most of its time it waits for them
           testTimeout: 600_000, // hosts that boot, engines that start: a busy machine takes minutes for what takes seconds
@@ -43,7 +46,7 @@ export default defineConfig({
       {
         test: {
           name: 'crash',
-          include: named('crash.test'),
+          ...files('crash.test'),
           globalSetup: [postgres],
           fileParallelism: false,
           ...slow,
@@ -52,7 +55,7 @@ export default defineConfig({
       {
         test: {
           name: 'e2e',
-          include: named('e2e.test'),
+          ...files('e2e.test'),
           globalSetup: [postgres, temporal],
           fileParallelism: false, // a whole control plane each: two at once need more than two cores
           ...slow,
@@ -62,7 +65,7 @@ export default defineConfig({
       {
         test: {
           name: 'web',
-          include: named('web.test'),
+          ...files('web.test'),
           globalSetup: [postgres, temporal, './test/set-up/dashboard.ts'],
           ...slow,
         },

@@ -9,6 +9,7 @@ needNode();
 /** Verb → the module that exports `run(args)` and answers the exit code. Imported late: only what is used is read. */
 const VERBS = {
   test: ['./verbs/test.mjs', 'run the tests: test [unit|db|workflow|host|crash|e2e|web …] [vitest arguments]'],
+  'test:full': ['./verbs/test-full.mjs', 'the same, with the long tests (*.full.*) and longer parameters'],
   crash: ['./verbs/crash.mjs', 'tear the agent, its host and its network out of upgrades: crash [--all]'],
   faults: ['./verbs/faults.mjs', 'ten rollouts at once while databases, engine, NATS and roles are killed'],
   'test:api': ['./verbs/test-api.mjs', 'a third-party API tester against the served OpenAPI: test:api [--all]'],

@@ -28,7 +28,7 @@ const program =
  */
 export const CHECKS = [
   { name: 'biome', what: 'format and lint', find: program('@biomejs/biome/bin/biome', 'check', '.') },
-  { name: 'types', what: 'tsc, strict', find: program('typescript/bin/tsc', '-p', 'tsconfig.json') },
+  { name: 'types', what: 'tsc, strict, over the source', find: program('typescript/bin/tsc', '-p', 'tsconfig.json') },
   {
     name: 'types-web',
     what: 'tsc over the dashboard, which runs in browsers',

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { runCollected } from '../bootstrap/run-command.mjs';
+import { envToRun } from '../verbs/test/full-run.mjs';
 
 /**
  * Runs the named test without and with the mutant's patch.
@@ -33,7 +34,7 @@ async function runTest({ tier, file, test }, copy) {
       ...['run', '--root', copy, '--project', tier, file, '--testNamePattern', escapeRegExp(test)],
       ...['--reporter=json', `--outputFile.json=${report}`],
     ],
-    { cwd: copy, env: { ...process.env, NO_COLOR: '1' } },
+    { cwd: copy, env: { ...process.env, ...envToRun([file]), NO_COLOR: '1' } },
   );
   if (!existsSync(report))
     return { status: 'absent', why: `left no report (vitest ended with ${code}: ${lastLine(output)})` };

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ROOT } from '../bootstrap/paths.mjs';
 import { runVisible } from '../bootstrap/run-command.mjs';
+import { envToRun } from '../verbs/test/full-run.mjs';
 import { brokenProofs, coverage, readProofs, specificationItems } from './proofs.mjs';
 
 const PAGE = 'docs/reference/spec-coverage.md';
@@ -61,7 +62,9 @@ export async function runProofs(tiers) {
       if (files.length === 0) continue;
       const report = join(folder, `${tier}.json`);
       const args = ['run', '--project', tier, '--reporter=default', '--reporter=json', `--outputFile.json=${report}`];
-      await runVisible(process.execPath, [join(ROOT, 'node_modules/vitest/vitest.mjs'), ...args, ...files]);
+      await runVisible(process.execPath, [join(ROOT, 'node_modules/vitest/vitest.mjs'), ...args, ...files], {
+        env: { ...process.env, ...envToRun(files) },
+      });
       const { testResults } = JSON.parse(readFileSync(report, 'utf8'));
       for (const { test, title } of proofs) {
         const found = testResults.filter(({ name }) => name === join(ROOT, test)).flatMap((it) => it.assertionResults);
