@@ -1,14 +1,14 @@
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 
 const run = promisify(execFile);
-/** A program that the Go proxy serves as source. */
+/** A program that the Go proxy serves as source, or whose sources are in this repository. */
 export interface GoProgram {
   /** Its name for people, and what the cached files are called after. */
   readonly name: string;
@@ -16,6 +16,8 @@ export interface GoProgram {
   readonly module: string;
   /** How long one build takes on two cores with a cold Go cache. */
   readonly buildSeconds: number;
+  /** Set for a program of this repository. Its releases differ only in their link flags. */
+  readonly local?: { readonly dir: string; readonly linkFlags: (release: string) => readonly string[] };
 }
 
 /** A release on this machine, known by its SHA-256: what a program says of its version may be wrong. */
@@ -67,7 +69,7 @@ export async function ensureBinary<Release extends string>(
   options: EnsureOptions = {},
 ): Promise<ChainBinary<Release>> {
   const { cacheDir = defaultCacheDir() } = options;
-  const path = join(cacheDir, `${program.name.toLowerCase()}-${release}`);
+  const path = join(cacheDir, await cachedName(program, release));
   const progress = progressReporter(program, release, options);
   if (await succeeds(path, ['version'])) progress('cached');
   else {
@@ -94,8 +96,17 @@ export async function ensureBinaries<Release extends string>(
   return Object.fromEntries(found) as Record<Release, ChainBinary<Release>>;
 }
 
+/** A published release never changes. Local sources do, so their hash is part of the name. */
+async function cachedName({ name, local }: GoProgram, release: string): Promise<string> {
+  const base = `${name.toLowerCase()}-${release}`;
+  if (local === undefined) return base;
+  const hash = createHash('sha256').update(local.linkFlags(release).join(' '));
+  for (const file of (await readdir(local.dir)).sort()) hash.update(await readFile(join(local.dir, file)));
+  return `${base}-${hash.digest('hex').slice(0, 12)}`;
+}
+
 async function build(
-  { name, module }: GoProgram,
+  { name, module, local }: GoProgram,
   release: string,
   cacheDir: string,
   path: string,
@@ -108,12 +119,15 @@ async function build(
   }
   await mkdir(cacheDir, { recursive: true });
   const bin = await mkdtemp(join(cacheDir, '.build-'));
-  const env = { ...process.env, GOBIN: bin, GOFLAGS: '-buildvcs=false', CGO_ENABLED: '0' };
+  const env = { ...process.env, GOBIN: bin, GOFLAGS: '-buildvcs=false', ...(!local && { CGO_ENABLED: '0' }) };
+  const target = local ? module : `${module}@${release}`;
+  const linkFlags = ['-s', '-w', ...(local?.linkFlags(release) ?? [])].join(' ');
   try {
-    const install = ['go', 'install', '-trimpath', '-ldflags=-s -w', `${module}@${release}`] as const;
+    const install = ['go', 'install', '-trimpath', `-ldflags=${linkFlags}`, target] as const;
     const [program, ...args] = inBackground ? (['nice', '-n', '19', ...install] as const) : install;
     await run(program, args, {
       env,
+      cwd: local?.dir,
       maxBuffer: 16 << 20,
       ...(signal && { signal }),
     });
@@ -121,7 +135,7 @@ async function build(
   } catch (cause) {
     if (signal?.aborted) throw cause;
     throw new BuildError(
-      `go install ${module}@${release} failed: ${lastLines(cause)} Check the network and GOPROXY, then run it again.`,
+      `go install ${target} failed: ${lastLines(cause)} Check the network and GOPROXY, then run it again.`,
       { cause },
     );
   } finally {

@@ -1,0 +1,84 @@
+// Command forkd is a Cosmos SDK chain for tests of forks. It has the modules that an upgrade proposal needs and no others.
+//
+// Releases differ only in the variables of release.go, which are set with -ldflags, so the sources are compiled once.
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"cosmossdk.io/depinject"
+	"cosmossdk.io/log/v2"
+	cometconfig "github.com/cometbft/cometbft/config"
+	"github.com/cosmos/cosmos-sdk/client"
+	"github.com/cosmos/cosmos-sdk/client/keys"
+	"github.com/cosmos/cosmos-sdk/codec"
+	codectypes "github.com/cosmos/cosmos-sdk/codec/types"
+	"github.com/cosmos/cosmos-sdk/server"
+	servercmd "github.com/cosmos/cosmos-sdk/server/cmd"
+	"github.com/cosmos/cosmos-sdk/types/module"
+	authtypes "github.com/cosmos/cosmos-sdk/x/auth/types"
+	"github.com/cosmos/cosmos-sdk/x/genutil"
+	genutilcli "github.com/cosmos/cosmos-sdk/x/genutil/client/cli"
+	genutiltypes "github.com/cosmos/cosmos-sdk/x/genutil/types"
+	govcli "github.com/cosmos/cosmos-sdk/x/gov/client/cli"
+	"github.com/spf13/cobra"
+)
+
+func main() {
+	if err := run(filepath.Join(os.Getenv("HOME"), ".forkd")); err != nil {
+		fmt.Fprintln(os.Stderr, "forkd:", err)
+		os.Exit(1)
+	}
+}
+
+func run(defaultHome string) error {
+	clientCtx, basics, err := newClient(defaultHome)
+	if err != nil {
+		return err
+	}
+	root := &cobra.Command{Use: "forkd", SilenceUsage: true, SilenceErrors: true}
+	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
+		cmd.SetOut(os.Stdout)
+		if err := client.SetCmdClientContextHandler(clientCtx.WithCmdContext(cmd.Context()), cmd); err != nil {
+			return err
+		}
+		return server.InterceptConfigsPreRunHandler(cmd, "", nil, cometconfig.DefaultConfig())
+	}
+	server.AddCommands(root, defaultHome, newApp, nil, func(*cobra.Command) {})
+	root.AddCommand(
+		genutilcli.InitCmd(basics, defaultHome),
+		genutilcli.Commands(clientCtx.TxConfig, basics, defaultHome),
+		govcli.NewTxCmd(nil),
+		keys.Commands(),
+	)
+	return servercmd.Execute(root, "FORKD", defaultHome)
+}
+
+// newClient builds what the commands need to encode a genesis file and to sign transactions.
+func newClient(home string) (client.Context, module.BasicManager, error) {
+	var (
+		basics     module.BasicManager
+		encoding   codec.Codec
+		interfaces codectypes.InterfaceRegistry
+		txConfig   client.TxConfig
+	)
+	// Without a validator for its messages, genutil cannot collect the genesis transactions.
+	overrides := map[string]module.AppModuleBasic{
+		genutiltypes.ModuleName: genutil.NewAppModuleBasic(genutiltypes.DefaultMessageValidator),
+	}
+	config := depinject.Configs(appConfig, depinject.Supply(log.NewNopLogger(), overrides))
+	if err := depinject.Inject(config, &basics, &encoding, &interfaces, &txConfig); err != nil {
+		return client.Context{}, nil, err
+	}
+	clientCtx := client.Context{}.
+		WithHomeDir(home).
+		WithViper("").
+		WithInput(os.Stdin).
+		WithCodec(encoding).
+		WithInterfaceRegistry(interfaces).
+		WithTxConfig(txConfig).
+		WithAccountRetriever(authtypes.AccountRetriever{})
+	return clientCtx, basics, nil
+}
