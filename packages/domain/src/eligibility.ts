@@ -33,6 +33,8 @@ export interface NodeEligibilityFacts {
   /** An agent has joined for the node. */
   readonly joined: boolean;
   readonly online: boolean;
+  /** An outage of the control plane explains its silence, so it does not count as offline yet. */
+  readonly reconnecting?: boolean;
   /** Epoch milliseconds by the server's clock. */
   readonly lastHeartbeatAt: number | null;
   readonly quarantined: boolean;
@@ -115,7 +117,7 @@ function whySkipped(node: NodeEligibilityFacts, target: RolloutTargetFacts): Rea
     const { rolloutId, at } = node.failedVersion;
     return reason('failed_this_version', { version: target.targetVersion, rollout: rolloutId, at: isoTime(at) });
   }
-  if (!node.online && target.offlinePolicy === 'skip') {
+  if (!node.online && !node.reconnecting && target.offlinePolicy === 'skip') {
     const since = node.lastHeartbeatAt;
     return reason('agent_offline', { node: nodeId, since: since === null ? 'ever' : isoTime(since) });
   }

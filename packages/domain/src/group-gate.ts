@@ -2,6 +2,7 @@ import type { BegunComponent, GroupContext } from './group-context.ts';
 import type { GateNodeFacts } from './group-snapshot.ts';
 import { isoTime } from './iso-time.ts';
 import { MAX_NAMED_NODES, type Reason, reason } from './reasons.ts';
+import { isReconnecting, OFFLINE_AFTER_MS } from './silence.ts';
 
 /** The gate is looked at again after this time: a node that gets well wakes nobody. */
 export const GATE_LOOK_MS = 2_000;
@@ -27,7 +28,7 @@ function holdsShut(node: GateNodeFacts, endedAt: number): string | null {
 /**
  * The health gate after a component (spec "RolloutGroupWorkflow"): the next one begins when every node that this one
  * upgraded is proved healthy by a heartbeat that came after its rollout ended. Its time counts from that end, or from the
- * last resume: waiting for a person uses up no deadline (C6).
+ * last resume: waiting for a person uses up no deadline (C6), and neither does an outage of the control plane.
  */
 export function judgeGate(context: GroupContext, { rollout, binaryName, gateNodes }: BegunComponent): GateVerdict {
   const { snapshot, now, controls } = context;
@@ -40,7 +41,10 @@ export function judgeGate(context: GroupContext, { rollout, binaryName, gateNode
   const more = shut.length > named.length ? [`${shut.length - named.length} more`] : [];
   const node = [...named, ...more].join(', ');
   const ids = shut.slice(0, MAX_NAMED_NODES).map(({ id }) => id);
-  const deadline = Math.max(rollout.statusChangedAt, controls.resume?.createdAt ?? 0) + snapshot.group.gateTimeoutMs;
+  const from = Math.max(rollout.statusChangedAt, controls.resume?.createdAt ?? 0, snapshot.silenceCountsFrom ?? 0);
+  const isAwaited = gateNodes.some((one) => isReconnecting(one, snapshot.silenceCountsFrom, now));
+  const reconnectedBy = isAwaited ? (snapshot.silenceCountsFrom ?? 0) + OFFLINE_AFTER_MS : 0;
+  const deadline = Math.max(from + snapshot.group.gateTimeoutMs, reconnectedBy);
   if (now >= deadline) {
     const seconds = Math.round(snapshot.group.gateTimeoutMs / 1000);
     return { kind: 'fail', reason: reason('component_unhealthy', { binary: binaryName, seconds, node }, ids) };

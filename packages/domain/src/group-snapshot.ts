@@ -11,6 +11,8 @@ export interface GroupSnapshot {
   readonly components: readonly GroupComponentFacts[];
   /** All controls of the group, oldest first. */
   readonly controls: readonly RolloutGroupControl[];
+  /** Silence before this moment is explained by an outage of the control plane; left out: no outage is known. */
+  readonly silenceCountsFrom?: number;
 }
 
 export interface GroupFacts {

@@ -74,6 +74,10 @@ export const REASONS = {
   // start gates
   max_in_flight_reached: { severity: 'info', sentence: 'In flight: {count} of at most {limit nodes}.' },
   agent_offline: { severity: 'warning', sentence: 'The agent of {node} is offline since {since}.' },
+  agent_reconnecting: {
+    severity: 'info',
+    sentence: 'Waiting for agents to reconnect: the control plane is or was unreachable.',
+  },
   quorum_at_risk: {
     severity: 'info',
     sentence:

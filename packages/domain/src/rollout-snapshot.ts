@@ -38,6 +38,8 @@ export interface RolloutSnapshot {
   readonly budgets: readonly BudgetFacts[];
   /** Null: the chain's profile says nothing of a quorum. */
   readonly quorum: QuorumFacts | null;
+  /** Silence before this moment is explained by an outage of the control plane; left out: no outage is known. */
+  readonly silenceCountsFrom?: number;
 }
 
 /** A policy as its gate reads it. */
@@ -134,6 +136,8 @@ export interface FleetNodeFacts extends ScopedNode {
   readonly online: boolean;
   /** Last heartbeat by the server's clock; null when none ever came. */
   readonly lastHeartbeatAt: number | null;
+  /** Its last heartbeat reported a fault; `state` follows only when the next one does too. */
+  readonly reportsFault?: boolean;
   /** A cloned identity was seen (B3). */
   readonly quarantined: boolean;
   /** Another rollout's attempt is in flight on the node (C2a). */

@@ -39,11 +39,20 @@ interface Placing {
  */
 export async function placeWhyCase(db: Database, name: string, it: WhyCase, now: number): Promise<PlacedCase> {
   const placing = { db, chain: name, now };
+  await placeOutage(db, it.kind === 'rollout' ? it.snapshot.silenceCountsFrom : undefined);
   if (it.kind === 'group') return placeGroup(placing, it);
   if (it.kind === 'rollout') return placeRollout(placing, it);
   const id = await placeNode(placing, it.node.nodeId, it.node);
   const names = new Map([[it.node.nodeId, { id, name: nameOf(name, it.node.nodeId) }]]);
   return placed(placing, { kind: 'node', id, name: nameOf(name, it.node.nodeId) }, null, names);
+}
+
+/** An outage concerns every chain, so each case removes that of the case before it. */
+async function placeOutage(db: Database, silenceCountsFrom: number | undefined): Promise<void> {
+  await db.deleteFrom('gateways').execute();
+  if (silenceCountsFrom === undefined) return;
+  const back = new Date(silenceCountsFrom);
+  await db.insertInto('gateways').values({ gateway_id: 'g', seen_at: back, agents_back_by: back }).execute();
 }
 
 const nameOf = (chain: string, nodeId: string) => `${chain}-${nodeId}`;

@@ -162,6 +162,13 @@ CREATE INDEX events_of_the_system_by_age ON public.events USING btree (occurred_
 CREATE INDEX events_unpublished ON public.events USING btree (id) WHERE (published_seq IS NULL);
 CREATE TRIGGER events_notify AFTER INSERT ON public.events FOR EACH STATEMENT EXECUTE FUNCTION notify_event();
 
+create table gateways (
+  gateway_id text not null,
+  seen_at timestamp with time zone not null,
+  agents_back_by timestamp with time zone,
+  constraint gateways_pkey PRIMARY KEY (gateway_id)
+);
+
 create table health_validations (
   id uuid default gen_random_uuid() not null,
   node_id uuid not null,

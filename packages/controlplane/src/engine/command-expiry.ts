@@ -1,7 +1,10 @@
-import { isOfAttempt } from '@hoodcloud/domain/agent-operation';
+import { AGENT_OPERATIONS, isOfAttempt } from '@hoodcloud/domain/agent-operation';
+import { isRecovering } from '@hoodcloud/domain/silence';
 import { sql } from 'kysely';
 import type { Database } from '../db/database.ts';
 import type { Reconciler } from '../feature.ts';
+import { silenceCountsFrom } from '../nodes/liveness.ts';
+import { databaseNow } from '../rollouts/database-clock.ts';
 import { completeActivity } from './engine-outbox.ts';
 
 /** An agent that told something within this time works on the command still: a stop that takes longer than planned (A7). */
@@ -21,6 +24,7 @@ export function commandExpiry(db: Database): Reconciler {
     runs: 'shared',
     run: async () => {
       await extendBusy(db);
+      await extendAfterOutage(db);
       return expireSilent(db);
     },
   };
@@ -38,9 +42,30 @@ export async function extendBusy(db: Database): Promise<number> {
   return Number(numUpdatedRows);
 }
 
+/**
+ * An agent can neither fetch a command nor report on it while the control plane is down. The deadline moves before it is
+ * reached, because a gateway delivers no command that is past it.
+ * @returns how many deadlines were moved
+ */
+export async function extendAfterOutage(db: Database): Promise<number> {
+  const countsFrom = await silenceCountsFrom(db, new Date(await databaseNow(db)));
+  const earliest = new Date(countsFrom + EXTENSION_MS);
+  const { numUpdatedRows } = await db
+    .updateTable('agent_commands')
+    .set({ deadline_at: earliest })
+    .where('status', 'in', ['pending', 'delivered', 'acknowledged'])
+    .where('operation', 'in', AGENT_OPERATIONS)
+    .where('deadline_at', '<', earliest)
+    .where('created_at', '<', new Date(countsFrom))
+    .executeTakeFirst();
+  return Number(numUpdatedRows);
+}
+
 /** @returns how many commands were ended */
 export async function expireSilent(db: Database): Promise<number> {
   return db.transaction().execute(async (tx) => {
+    const now = await databaseNow(tx);
+    if (isRecovering(await silenceCountsFrom(tx, new Date(now)), now)) return 0;
     const due = await tx
       .selectFrom('agent_commands')
       .select(['id', 'workflow_id', 'operation'])

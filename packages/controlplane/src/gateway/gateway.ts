@@ -11,6 +11,7 @@ import { CommandDelivery } from './command-delivery.ts';
 import { ProgressBuffer } from './command-progress.ts';
 import { FleetSize } from './fleet-size.ts';
 import type { GatewayParts } from './gateway-parts.ts';
+import { PRESENCE_INTERVAL_MS, renewPresence } from './gateway-presence.ts';
 import { GatewayServer, type GatewayTls } from './gateway-server.ts';
 import { type ChecksumSeen, HeartbeatBuffer } from './heartbeat-buffer.ts';
 import { sessionBatches } from './session-batches.ts';
@@ -64,6 +65,9 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const { streams, delivery, heartbeats, progress, fleet, db, log } = parts;
   await fleet.refresh();
   const server = await GatewayServer.listen(parts, options.listen, options.tls, options.connectsPerSecond ?? 250);
+  const renew = () => renewPresence(db, parts.gatewayId, fleet.reconnectWindowMs());
+  // Like the count above, this must not stop a gateway that starts before Postgres; the timer tries again.
+  await renew().catch((error: unknown) => log.warn({ err: error }, 'the gateway could not record its start'));
   const unlisten = await Promise.all([
     options.notifications.listen('agent_commands', (nodeId) => {
       if (nodeId !== null) delivery.wake(nodeId);
@@ -74,6 +78,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const timers = [
     repeat(HEARTBEATS_MS, () => heartbeats.flush(), log),
     repeat(SWEEP_MS, () => (streams.size > 0 ? delivery.deliverStale() : Promise.resolve()), log),
+    repeat(PRESENCE_INTERVAL_MS, renew, log),
     repeat(COUNT_MS, () => fleet.refresh(), log),
   ];
   log.info({ gateway_id: parts.gatewayId, address: server.address }, 'gateway listens for agents');

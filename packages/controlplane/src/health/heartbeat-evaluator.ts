@@ -1,10 +1,11 @@
 import { judgeNodeState, type NodeHealthFacts } from '@hoodcloud/domain/node-health';
 import type { NodeState } from '@hoodcloud/domain/node-state';
 import { type Reason, reason } from '@hoodcloud/domain/reasons';
+import { isRecovering } from '@hoodcloud/domain/silence';
 import type { Database } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature.ts';
 import { endSessions } from '../gateway/agent-session-store.ts';
-import { OFFLINE_AFTER_MS } from '../nodes/liveness.ts';
+import { OFFLINE_AFTER_MS, silenceCountsFrom } from '../nodes/liveness.ts';
 import { transitionNode } from '../nodes/node-transition.ts';
 import type { ChainJudges } from './chain-judges.ts';
 import { rewindRestartedChains } from './chain-restart.ts';
@@ -36,16 +37,19 @@ export function heartbeatEvaluator({ db, log }: Services, judges: ChainJudges): 
     run: async (now) => {
       let changed = 0;
       const nodes = await changedNodes.next(now);
+      const recovering = isRecovering(await silenceCountsFrom(db, now), now.getTime());
       const silent = nodes.flatMap(({ silentSessionId }) => silentSessionId ?? []);
-      if (silent.length > 0) await endSessions(db, silent, 'heartbeat_timeout');
+      if (silent.length > 0 && !recovering) await endSessions(db, silent, 'heartbeat_timeout');
       for (const node of nodes) {
         const facts = factsOf(node, now, (await judges.of(node.chainProfileId)) !== null);
         const next = judgeNodeState(facts);
         const offline = isOffline(facts);
+        // The node keeps its state until it reports again or has had the time to; `ChangedNodes` offers it until then.
+        if (offline && recovering) continue;
         if (!isCertain(suspicions, node, next, offline)) continue;
         if (await move(db, node, next, offline)) changed += 1;
       }
-      changed += await rewindRestartedChains(db, log, now);
+      if (!recovering) changed += await rewindRestartedChains(db, log, now);
       return changed;
     },
   };

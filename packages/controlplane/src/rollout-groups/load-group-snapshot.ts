@@ -10,7 +10,7 @@ import type { RolloutGroupControl } from '@hoodcloud/domain/rollout-group-contro
 import { isEndedRollout } from '@hoodcloud/domain/rollout-status';
 import type { Db } from '../db/database.ts';
 import { storedReason } from '../http/reason-view.ts';
-import { isOnline } from '../nodes/liveness.ts';
+import { isOnline, silenceCountsFrom } from '../nodes/liveness.ts';
 import { loadControls } from '../rollouts/load-rollout-snapshot.ts';
 import { newerRolloutOf } from '../rollouts/newer-rollouts.ts';
 import type { RolloutRow } from '../rollouts/rollout-row.ts';
@@ -36,6 +36,7 @@ export async function loadGroupSnapshot(db: Db, group: GroupRow, now: number): P
     },
     components: await loadComponents(db, group, now),
     controls: await loadGroupControls(db, group.id),
+    silenceCountsFrom: await silenceCountsFrom(db, new Date(now)),
   };
 }
 

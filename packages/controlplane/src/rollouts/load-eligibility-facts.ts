@@ -1,7 +1,8 @@
 import type { ComponentFacts, ConfigHashes, FailedVersion, NodeEligibilityFacts } from '@hoodcloud/domain/eligibility';
+import { isReconnecting } from '@hoodcloud/domain/silence';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { isOnline } from '../nodes/liveness.ts';
+import { isOnline, silenceCountsFrom } from '../nodes/liveness.ts';
 import { loadPins } from '../nodes/node-holds.ts';
 
 /**
@@ -43,25 +44,30 @@ export async function loadEligibilityFacts(
   const pins = await loadPins(db, query.binaryName, query.nodeIds);
   const failedVersions = await loadFailedVersions(db, query);
   const now = new Date(query.now);
+  const countsFrom = await silenceCountsFrom(db, now);
   return new Map(
-    rows.map((row): [string, NodeEligibilityFacts] => [
-      row.id,
-      {
+    rows.map((row): [string, NodeEligibilityFacts] => {
+      const heartbeats = {
+        online: isOnline(row.last_heartbeat_at, now),
+        lastHeartbeatAt: row.last_heartbeat_at?.getTime() ?? null,
+      };
+      const facts = {
         nodeId: row.id,
         nodeType: row.node_type,
         state: row.state,
         maintenanceOwner: row.maintenance_owner,
         joined: row.joined,
-        online: isOnline(row.last_heartbeat_at, now),
-        lastHeartbeatAt: row.last_heartbeat_at?.getTime() ?? null,
+        ...heartbeats,
+        reconnecting: isReconnecting(heartbeats, countsFrom, query.now),
         quarantined: row.quarantined,
         platform: row.platform,
         component: componentFacts(row),
         failedBefore: failedBefore.get(row.id) ?? null,
         failedVersion: failedVersions.get(row.id) ?? null,
         pin: pins.get(row.id) ?? null,
-      },
-    ]),
+      };
+      return [row.id, facts];
+    }),
   );
 }
 

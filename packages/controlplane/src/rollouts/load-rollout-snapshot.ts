@@ -7,7 +7,7 @@ import { demandsNothing, NO_TRUST_RULES, type TrustFacts, type TrustRules } from
 import { type Selectable, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { RolloutControlsTable, RolloutsTable } from '../db/generated/tables.ts';
-import { isOnline } from '../nodes/liveness.ts';
+import { isOnline, silenceCountsFrom } from '../nodes/liveness.ts';
 import { loadDuties } from '../nodes/node-duties.ts';
 import { loadHolds } from '../nodes/node-holds.ts';
 import { VOTING_POWER } from '../nodes/voting-power.ts';
@@ -87,6 +87,7 @@ export async function loadRolloutSnapshot(
     freezes: await loadPolicies(db, 'freeze'),
     budgets: await loadBudgets(db, chainId, now, only === null ? undefined : fleet.get(only)),
     quorum: quorum && (await loadQuorum(db, chainId, quorum, now)),
+    silenceCountsFrom: await silenceCountsFrom(db, now),
   };
 }
 
@@ -181,6 +182,7 @@ async function loadFleet(
       'n.labels',
       'n.state',
       'n.last_heartbeat_at',
+      'n.application_health',
       'n.quarantined_at',
     ])
     .select(VOTING_POWER.as('power'))
@@ -210,6 +212,7 @@ async function loadFleet(
         state: row.state,
         online: isOnline(row.last_heartbeat_at, now),
         lastHeartbeatAt: row.last_heartbeat_at?.getTime() ?? null,
+        reportsFault: row.application_health === 'critical' || row.application_health === 'degraded',
         quarantined: row.quarantined_at !== null,
         busyWithRolloutId: row.busy,
         hold: holds.get(row.id) ?? null,

@@ -6,6 +6,7 @@ import { type Reason, reason } from '../reasons.ts';
 import type { RolloutControl } from '../rollout-control.ts';
 import { isFailure, wantsAttempt } from '../rollout-rows.ts';
 import type { RolloutNodeFacts, RolloutSnapshot } from '../rollout-snapshot.ts';
+import { isReconnecting, isRecovering, RECONNECT_POLL_MS } from '../silence.ts';
 import { type BatchVerdict, GO, type RolloutStrategy } from './rollout-strategy.ts';
 
 /** The canaries are watched for so many times `health_wait_duration` (spec "Canary"). */
@@ -55,6 +56,18 @@ function unhealthyReason(canaries: readonly RolloutNodeFacts[], { fleet }: Rollo
   return null;
 }
 
+/** Canaries whose state is out of date after an outage: not seen again yet, or seen once, with a fault. */
+function unobserved(canaries: readonly RolloutNodeFacts[], snapshot: RolloutSnapshot, now: number): string[] {
+  if (!isRecovering(snapshot.silenceCountsFrom, now)) return [];
+  return canaries
+    .map(({ nodeId }) => nodeId)
+    .filter((nodeId) => {
+      const node = snapshot.fleet.get(nodeId);
+      if (isReconnecting(node, snapshot.silenceCountsFrom, now)) return true;
+      return node?.reportsFault === true && PROVEN_STATES.includes(node.state);
+    });
+}
+
 /** Whether a later batch has begun since the canaries ended: then they had their verdict. */
 function isPast(canaries: readonly RolloutNodeFacts[], { nodes }: RolloutSnapshot): boolean {
   const ended = lastEnd(canaries);
@@ -77,7 +90,12 @@ function judge(canaries: readonly RolloutNodeFacts[], { snapshot, controls, now 
   if (now < until) {
     return { kind: 'wait', reasons: [reason('canary_observation', { until: isoTime(until) })], until };
   }
-  const unhealthy = acknowledgedAt >= until ? null : unhealthyReason(proven, snapshot);
+  if (acknowledgedAt >= until) return GO;
+  const awaited = unobserved(proven, snapshot, now);
+  if (awaited.length > 0) {
+    return { kind: 'wait', reasons: [reason('agent_reconnecting', {}, awaited)], until: now + RECONNECT_POLL_MS };
+  }
+  const unhealthy = unhealthyReason(proven, snapshot);
   return unhealthy ? { kind: 'stop', reason: unhealthy } : GO;
 }
 

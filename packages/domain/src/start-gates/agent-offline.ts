@@ -1,15 +1,31 @@
 import { isoTime } from '../iso-time.ts';
 import { reason } from '../reasons.ts';
-import { OPEN, type StartGate, wait } from './start-gate.ts';
+import { isReconnecting, isRecovering, RECONNECT_POLL_MS } from '../silence.ts';
+import { type Hold, OPEN, type StartGate, wait } from './start-gate.ts';
+
+/** Holds a node whose facts are out of date because the control plane was down. */
+function reconnectingHold(now: number): Hold {
+  return { reason: reason('agent_reconnecting'), until: now + RECONNECT_POLL_MS };
+}
+
+/** No heights arrive during an outage, so a gate that would stop the rollout for lack of them waits instead. */
+export function waitingOutAnOutage(gate: StartGate): StartGate {
+  return (candidate, context) => {
+    const verdict = gate(candidate, context);
+    const isExplained = verdict.kind === 'stop' && isRecovering(context.snapshot.silenceCountsFrom, context.now);
+    return isExplained ? wait(reconnectingHold(context.now)) : verdict;
+  };
+}
 
 /**
  * Waits for the agent of a node when the rollout's policy says so (field-case 109). Under policy `skip` the gate is
  * open: the node's own pre-check then leaves it out with the same reason (`pending`), or its command runs into its
  * deadline as `agent_unreachable` (retry, rollback), so that an offline node never hides and never holds the others.
  */
-export const agentOffline: StartGate = ({ row }, { snapshot }) => {
-  if (snapshot.rollout.offlinePolicy === 'skip') return OPEN;
+export const agentOffline: StartGate = ({ row }, { snapshot, now }) => {
   const node = snapshot.fleet.get(row.nodeId);
+  if (isReconnecting(node, snapshot.silenceCountsFrom, now)) return wait(reconnectingHold(now));
+  if (snapshot.rollout.offlinePolicy === 'skip') return OPEN;
   if (node?.online) return OPEN;
   const since = node?.lastHeartbeatAt ?? null;
   return wait({

@@ -4,7 +4,7 @@ import { MAX_NODES_PER_ANSWER, type NodeToRun } from '../rollout-decision.ts';
 import { nextAttempt } from '../rollout-rows.ts';
 import { isOverridden } from '../rule-override.ts';
 import { activationOnHost } from './activation-on-host.ts';
-import { agentOffline } from './agent-offline.ts';
+import { agentOffline, waitingOutAnOutage } from './agent-offline.ts';
 import { chainHalted } from './chain-halted.ts';
 import { disruptionBudget } from './disruption-budget.ts';
 import { freeze } from './freeze.ts';
@@ -55,7 +55,7 @@ const GATES_OF_ARMING: readonly StartGateName[] = [
 ];
 
 const START_GATES: Readonly<Record<StartGateName, StartGate>> = {
-  chain_halted: chainHalted,
+  chain_halted: waitingOutAnOutage(chainHalted),
   trust,
   freeze,
   maintenance_window: maintenanceWindow,
@@ -125,8 +125,8 @@ class HeldNodes {
   add(nodeId: string, { reason: why, rule, part, until }: Hold): void {
     const kind = `${why.code} ${rule?.name ?? ''} ${part ?? ''}`;
     const known = this.#byKind.get(kind);
-    if (known) known.nodeIds.push(nodeId);
-    else this.#byKind.set(kind, { reason: why, nodeIds: [nodeId] });
+    if (!known) this.#byKind.set(kind, { reason: why, nodeIds: [nodeId] });
+    else if (known.nodeIds.at(-1) !== nodeId) known.nodeIds.push(nodeId);
     if (until !== undefined) this.until = Math.min(until, this.until ?? until);
   }
 

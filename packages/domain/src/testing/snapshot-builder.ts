@@ -155,6 +155,7 @@ export interface SnapshotParts {
   readonly budgets?: readonly BudgetFacts[];
   readonly trust?: RolloutSnapshot['trust'];
   readonly quorum?: Partial<QuorumFacts>;
+  readonly silenceCountsFrom?: number;
 }
 
 /** A snapshot whose nodes are all online and healthy unless `fleet` says otherwise. */
@@ -175,5 +176,6 @@ export function aSnapshot(parts: SnapshotParts): RolloutSnapshot {
     budgets,
     trust,
     quorum: quorum === undefined ? null : { ...A_QUORUM, ...quorum },
+    ...(parts.silenceCountsFrom !== undefined && { silenceCountsFrom: parts.silenceCountsFrom }),
   };
 }

@@ -117,6 +117,12 @@ export const ROLLOUT_CASES = {
       nodes: [aRow('a')],
       fleet: [aNode('a', { online: false, lastHeartbeatAt: now - HOUR })],
     }),
+  agent_reconnecting: (now) =>
+    ofNode('a', {
+      nodes: [aRow('a')],
+      fleet: [aNode('a', { online: false, lastHeartbeatAt: now - HOUR })],
+      silenceCountsFrom: now + HOUR,
+    }),
   node_busy: () => ofNode('a', { nodes: [aRow('a')], fleet: [aNode('a', { busyWithRolloutId: 'other' })] }),
   node_held: (now) => {
     const hold = { actor: 'ann', reason: 'its disk is being moved', until: now + 3_600_000 };

@@ -21,7 +21,10 @@ function ahead({ reasons }: RolloutWhy): Reason[] {
 
 function gateReasons({ context }: RolloutWhy, row: RolloutNodeFacts, purpose: StartPurpose): Reason[] {
   const { holds, stop } = askGates({ row, purpose }, { ...context, underway: underwayCount(context), chosen: [] });
-  return [...(stop ? [stop] : []), ...holds.map((hold) => hold.reason)];
+  const reasons = holds.map((hold) => hold.reason);
+  // More than one gate can wait for the same outage.
+  const outage = reasons.find(({ code }) => code === 'agent_reconnecting');
+  return [...(stop ? [stop] : []), ...reasons.filter((one) => one.code !== 'agent_reconnecting' || one === outage)];
 }
 
 /** A row that is about to start, or would if nothing were in its way. */

@@ -86,6 +86,7 @@ export const WAITING_REASONS = {
     next: 'Nothing when they are being upgraded; else mend them, or set the budget aside for this rollout.',
   },
   agent_offline: { from: 'gate', next: LOOK_AT_HOST },
+  agent_reconnecting: { from: 'gate', next: 'Nothing; if it lasts, check that a gateway is running.' },
   node_busy: { from: 'gate', next: 'Wait for that rollout, or see why it waits (hoodctl rollout status).' },
   node_held: {
     from: 'gate',

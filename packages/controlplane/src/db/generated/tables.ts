@@ -114,6 +114,12 @@ export interface EventsTable {
   published_seq: number | null;
 }
 
+export interface GatewaysTable {
+  gateway_id: string;
+  seen_at: Date;
+  agents_back_by: Date | null;
+}
+
 export interface HealthValidationsTable {
   id: Generated<string>;
   node_id: string;
@@ -496,6 +502,7 @@ export interface Tables {
   engine_messages: EngineMessagesTable;
   event_cursors: EventCursorsTable;
   events: EventsTable;
+  gateways: GatewaysTable;
   health_validations: HealthValidationsTable;
   idempotency_keys: IdempotencyKeysTable;
   incidents: IncidentsTable;
