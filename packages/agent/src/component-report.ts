@@ -1,7 +1,14 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import { ArtifactKind, type ComponentReportSchema, RuntimeType } from '@hoodcloud/contracts/wire/agent-v1';
+import {
+  ArtifactKind,
+  type ComponentReportSchema,
+  RuntimeHealth,
+  RuntimeType,
+} from '@hoodcloud/contracts/wire/agent-v1';
+import { NO_PROBE } from '@hoodcloud/domain/health/probe-limits';
 import { describeError } from './agent-error.ts';
-import { type Scrape, scrapeMetrics } from './metrics-scrape.ts';
+import { type Scrape, scrapeMetrics } from './probes/metrics-scrape.ts';
+import { heightIn } from './probes/read-height.ts';
 import type { RuntimeAdapter } from './runtime/runtime-adapter.ts';
 import { checksumsOf } from './upgrade/attempt-result.ts';
 
@@ -11,22 +18,46 @@ const RUNTIME_TYPES: Readonly<Record<RuntimeAdapter['runtimeType'], RuntimeType>
   process: RuntimeType.PROCESS,
 };
 
+const RUNTIME_HEALTHS = {
+  starting: RuntimeHealth.STARTING,
+  healthy: RuntimeHealth.HEALTHY,
+  unhealthy: RuntimeHealth.UNHEALTHY,
+} as const;
+
 export interface ReportedComponent {
   readonly binaryName: string;
   readonly runtime: RuntimeAdapter;
   readonly metricsUrl: string | null;
+  /**
+   * What the node has announced about stopping for a fork.
+   * @param standsStill its height is the same as in the previous report, or can't be read
+   */
+  readonly haltNotice?: (standsStill: boolean) => Promise<{ height: number; planName: string } | null>;
 }
+
+/** What a session wants to know of a component's metrics. */
+export interface ProbeRequest {
+  readonly metricNames: readonly string[];
+  /** 0: the default. */
+  readonly probeTimeoutMs: number;
+  readonly heightMetric: string;
+}
+
+const lastHeights = new WeakMap<ReportedComponent, number | null>();
 
 /** One component as the host shows it now, with the metrics that the session asked for (D0a). */
 export async function reportOn(
-  { binaryName, runtime, metricsUrl }: ReportedComponent,
-  metricNames: readonly string[],
+  component: ReportedComponent,
+  probe: ProbeRequest | undefined,
   configPaths: readonly string[],
 ): Promise<MessageInitShape<typeof ComponentReportSchema>> {
-  const [status, metrics, configChecksums] = await Promise.all([
+  const { binaryName, runtime, metricsUrl } = component;
+  // The probe may take seconds, so it comes first: the status must be current when the report is sent.
+  const metrics = await scrape(metricsUrl, probe);
+  const [status, configChecksums, notice] = await Promise.all([
     runtime.status(),
-    scrape(metricsUrl, metricNames),
     checksumsOf(runtime, configPaths),
+    component.haltNotice?.(standsStill(component, metrics, probe?.heightMetric)),
   ]);
   return {
     binaryName,
@@ -41,7 +72,19 @@ export async function reportOn(
     metrics: metrics.samples.map((sample) => ({ ...sample })),
     metricsError: metrics.error,
     configChecksums,
+    crashed: status.crashed ?? false,
+    otherInstances: [...(status.otherInstances ?? [])],
+    runtimeHealth: status.healthCheck ? RUNTIME_HEALTHS[status.healthCheck.status] : RuntimeHealth.UNSPECIFIED,
+    startPeriodMs: Math.min(Math.round(status.healthCheck?.startPeriodMs ?? 0), 2 ** 32 - 1),
+    ...(notice && { haltNotice: { height: BigInt(notice.height), planName: notice.planName } }),
   };
+}
+
+function standsStill(component: ReportedComponent, { samples }: Scrape, heightMetric = ''): boolean {
+  const height = heightIn(samples, heightMetric);
+  const before = lastHeights.get(component);
+  lastHeights.set(component, height);
+  return height === null || height === before;
 }
 
 /** A component that can't even be looked at is reported as not running: unknown never counts as healthy (D3). */
@@ -58,8 +101,8 @@ export function reportOnTrouble(
   };
 }
 
-async function scrape(url: string | null, names: readonly string[]): Promise<Scrape> {
-  if (url !== null) return scrapeMetrics(url, names);
-  const error = names.length === 0 ? '' : "the agent's configuration gives no metrics_url for this component";
-  return { samples: [], error };
+async function scrape(url: string | null, probe: ProbeRequest | undefined): Promise<Scrape> {
+  if (probe === undefined || probe.metricNames.length === 0) return { samples: [], error: '' };
+  if (url === null) return { samples: [], error: NO_PROBE };
+  return scrapeMetrics(url, probe.metricNames, probe.probeTimeoutMs || undefined);
 }

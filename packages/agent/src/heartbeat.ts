@@ -3,7 +3,7 @@ import type { MessageInitShape } from '@bufbuild/protobuf';
 import { timestampNow } from '@bufbuild/protobuf/wkt';
 import type { ComponentReportSchema, HeartbeatSchema, Welcome } from '@hoodcloud/contracts/wire/agent-v1';
 import type { Logger } from 'pino';
-import { type ReportedComponent, reportOn, reportOnTrouble } from './component-report.ts';
+import { type ProbeRequest, type ReportedComponent, reportOn, reportOnTrouble } from './component-report.ts';
 
 /** Used when the gateway gives none. */
 const DEFAULT_INTERVAL_MS = 10_000;
@@ -23,7 +23,7 @@ export class Heartbeat {
   /** Ends the pause before the next beat, for a beat at once or for good. */
   #hurry: AbortController = new AbortController();
   #pauseMs = Number.POSITIVE_INFINITY;
-  #wanted: ReadonlyMap<string, readonly string[]> = new Map();
+  #wanted: ReadonlyMap<string, ProbeRequest> = new Map();
 
   constructor(options: HeartbeatOptions) {
     this.#options = options;
@@ -37,7 +37,7 @@ export class Heartbeat {
   /** Beats for a session until `end()`; the first time at once, so that a new session knows its node. */
   begin(welcome: Welcome, send: (heartbeat: MessageInitShape<typeof HeartbeatSchema>) => void): void {
     this.end();
-    this.#wanted = new Map(welcome.metricsWanted.map(({ binaryName, metricNames }) => [binaryName, metricNames]));
+    this.#wanted = new Map(welcome.metricsWanted.map((wanted) => [wanted.binaryName, wanted]));
     const session = new AbortController();
     this.#session = session;
     const intervalMs = welcome.heartbeatIntervalMs || DEFAULT_INTERVAL_MS;
@@ -56,6 +56,7 @@ export class Heartbeat {
   end(): void {
     this.#session?.abort();
     this.#session = null;
+    this.#wanted = new Map(); // the next hello must not wait for a slow probe
     this.#hurry.abort();
   }
 
@@ -68,10 +69,10 @@ export class Heartbeat {
       const began = performance.now();
       const hurry = new AbortController();
       this.#hurry = hurry;
-      const sentAt = timestampNow();
       const components = await this.reports();
       if (signal.aborted) return;
-      send({ sentAt, components });
+      if (hurry.signal.aborted) continue; // a slow probe may have been answered by the version before
+      send({ sentAt: timestampNow(), components });
       const pauseMs = Math.min(intervalMs, this.#pauseMs);
       this.#pauseMs *= 2;
       const rest = Math.max(Math.min(intervalMs / 10, FIRST_PAUSE_MS), pauseMs - (performance.now() - began));
@@ -82,7 +83,7 @@ export class Heartbeat {
   async #report(component: ReportedComponent): Promise<MessageInitShape<typeof ComponentReportSchema>> {
     const { binaryName } = component;
     try {
-      return await reportOn(component, this.#wanted.get(binaryName) ?? [], this.#options.configPathsOf(binaryName));
+      return await reportOn(component, this.#wanted.get(binaryName), this.#options.configPathsOf(binaryName));
     } catch (error) {
       this.#options.log.warn({ err: error, component: binaryName }, 'a component could not be looked at');
       return reportOnTrouble(component, error);

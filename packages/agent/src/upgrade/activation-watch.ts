@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { isAlive } from '../host/process-table.ts';
-import { scrapeMetrics } from '../metrics-scrape.ts';
+import { scrapeMetrics } from '../probes/metrics-scrape.ts';
 import { type Activation, judgeActivation, type NodeSight, readPlanFile } from './activation-trigger.ts';
 import type { Component } from './component.ts';
 import type { StagedOrder, StagedOrders } from './staged-orders.ts';

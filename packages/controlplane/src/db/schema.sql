@@ -187,6 +187,9 @@ create table health_validations (
   result_taken_at timestamp with time zone,
   heartbeat_timeout_ms integer default 30000 not null,
   heartbeat_forwarded_at timestamp with time zone,
+  baseline jsonb,
+  stalled_at timestamp with time zone,
+  catch_up_by timestamp with time zone,
   constraint health_validations_attempt_id_key UNIQUE (attempt_id),
   constraint health_validations_pkey PRIMARY KEY (id),
   constraint health_validations_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id),
@@ -196,6 +199,7 @@ create table health_validations (
 );
 CREATE INDEX health_validations_by_end ON public.health_validations USING btree (ended_at) WHERE (ended_at IS NOT NULL);
 CREATE INDEX health_validations_by_rollout_node ON public.health_validations USING btree (rollout_node_id, created_at);
+CREATE INDEX health_validations_holding ON public.health_validations USING btree (rollout_id) WHERE ((catch_up_by IS NOT NULL) OR (((status)::text = 'open'::text) AND (stalled_at IS NOT NULL)));
 CREATE INDEX health_validations_open ON public.health_validations USING btree (created_at) WHERE ((status)::text = 'open'::text);
 CREATE INDEX health_validations_untaken ON public.health_validations USING btree (ended_at) WHERE ((result_taken_at IS NULL) AND (ended_at IS NOT NULL));
 
@@ -262,11 +266,18 @@ create table node_components (
   reported_version character varying(50),
   config_checksums jsonb default '{}'::jsonb not null,
   updated_at timestamp with time zone default now() not null,
+  crashed boolean default false not null,
+  other_instances text[] default '{}'::text[] not null,
+  restart_times timestamp with time zone[] default '{}'::timestamp with time zone[] not null,
+  health_error text,
+  halt_height bigint,
+  halt_plan text,
   constraint node_components_pkey PRIMARY KEY (node_id, binary_name),
   constraint node_components_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id) ON DELETE CASCADE,
   constraint node_components_artifact_kind_check CHECK (((artifact_kind)::text = ANY ((ARRAY['file'::character varying, 'image'::character varying])::text[]))),
   constraint node_components_runtime_type_check CHECK (((runtime_type)::text = ANY ((ARRAY['systemd'::character varying, 'docker'::character varying, 'process'::character varying])::text[])))
 );
+CREATE INDEX node_components_with_halt_notice ON public.node_components USING btree (node_id) WHERE (halt_height IS NOT NULL);
 
 create table node_config_state (
   node_id uuid not null,
@@ -279,6 +290,7 @@ create table node_config_state (
   config_hashes jsonb default '{}'::jsonb not null,
   updated_at timestamp with time zone default now() not null,
   artifact_member text,
+  rolled_out_checksum text,
   constraint node_config_state_pkey PRIMARY KEY (node_id, binary_name),
   constraint node_config_state_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id) ON DELETE CASCADE,
   constraint node_config_state_version_source_check CHECK (((version_source)::text = ANY ((ARRAY['unknown'::character varying, 'manifest'::character varying, 'profile'::character varying, 'rollout'::character varying, 'operator'::character varying])::text[])))

@@ -113,6 +113,7 @@ export class ConnectSession {
         metricsWanted: hello.components.map(({ binaryName }) => ({
           binaryName,
           metricNames: [...(chain?.judge.metricNames ?? [])],
+          heightMetric: chain?.health.height_metric ?? '',
         })),
       }),
     );

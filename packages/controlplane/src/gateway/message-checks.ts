@@ -1,9 +1,9 @@
 import type { ComponentReport, Hello, JoinRequest } from '@hoodcloud/contracts/wire/agent-v1';
+import { MAX_SERIES } from '@hoodcloud/domain/health/probe-limits';
 import { RUNTIME_NAMES } from '../health/component-store.ts';
 import { BadMessageError } from './gateway-error.ts';
 
 const MAX_COMPONENTS = 32;
-const MAX_SAMPLES = 5_000;
 const MAX_CONFIG_FILES = 1_000;
 const UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
 
@@ -36,8 +36,8 @@ export function checkComponents(message: string, components: readonly ComponentR
     if (!RUNTIME_NAMES[component.runtimeType]) {
       throw new BadMessageError(`${message}: component ${binaryName} has no runtime_type`);
     }
-    if (component.metrics.length > MAX_SAMPLES) {
-      throw new BadMessageError(`${message}: component ${binaryName} has more than ${MAX_SAMPLES} metric samples`);
+    if (component.metrics.length > MAX_SERIES) {
+      throw new BadMessageError(`${message}: component ${binaryName} has more than ${MAX_SERIES} metric samples`);
     }
     if (Object.keys(component.configChecksums).length > MAX_CONFIG_FILES) {
       throw new BadMessageError(`${message}: component ${binaryName} has more than ${MAX_CONFIG_FILES} config files`);

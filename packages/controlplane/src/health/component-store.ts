@@ -13,34 +13,54 @@ export const RUNTIME_NAMES: Readonly<Record<RuntimeType, 'systemd' | 'docker' | 
   [RuntimeType.PROCESS]: 'process',
 };
 
+/** So many restart times are kept: enough to recognise a crash loop. */
+const RESTARTS_KEPT = 5;
+
 /** A node and what its agent says of its components. */
 export interface NodeComponents {
   readonly nodeId: string;
   readonly components: readonly ComponentReport[];
+  /** By component: why its health or height is unknown. */
+  readonly healthErrors?: ReadonlyMap<string, string>;
 }
 
-/** Writes what the hosts show now; the last report of a component in the list wins. */
+/**
+ * Writes what the hosts show now; the last report of a component in the list wins. Restart times begin again with another
+ * release, and when the runtime resets its counter, which a manual start does.
+ */
 export async function upsertComponents(tx: Db, reports: readonly NodeComponents[]): Promise<void> {
   const latest = new Map<string, ReturnType<typeof componentRow>>();
-  for (const { nodeId, components } of reports) {
+  for (const { nodeId, components, healthErrors } of reports) {
     for (const component of components) {
-      latest.set(`${nodeId} ${component.binaryName}`, componentRow(nodeId, component));
+      const row = componentRow(nodeId, component, healthErrors?.get(component.binaryName));
+      latest.set(`${nodeId} ${component.binaryName}`, row);
     }
   }
   if (latest.size === 0) return;
   await sql`
-    insert into node_components (node_id, binary_name, runtime_type, artifact_kind, active, main_pid,
-           main_pid_started_at, restarts, running_checksum, installed_checksum, reported_version, config_checksums)
+    insert into node_components as old (node_id, binary_name, runtime_type, artifact_kind, active, main_pid,
+           main_pid_started_at, restarts, running_checksum, installed_checksum, reported_version, config_checksums,
+           crashed, other_instances, health_error, halt_height, halt_plan)
     select c.* from jsonb_to_recordset(${storableJson([...latest.values()])}::jsonb) as c(node_id uuid,
            binary_name text, runtime_type text, artifact_kind text, active bool, main_pid int,
            main_pid_started_at bigint, restarts int, running_checksum text, installed_checksum text,
-           reported_version text, config_checksums jsonb)
+           reported_version text, config_checksums jsonb, crashed bool, other_instances text[], health_error text,
+           halt_height bigint, halt_plan text)
      order by c.node_id, c.binary_name
     on conflict (node_id, binary_name) do update set
       runtime_type = excluded.runtime_type, artifact_kind = excluded.artifact_kind, active = excluded.active,
       main_pid = excluded.main_pid, main_pid_started_at = excluded.main_pid_started_at, restarts = excluded.restarts,
       running_checksum = excluded.running_checksum, installed_checksum = excluded.installed_checksum,
       reported_version = excluded.reported_version, config_checksums = excluded.config_checksums,
+      crashed = excluded.crashed, other_instances = excluded.other_instances, health_error = excluded.health_error,
+      halt_height = excluded.halt_height, halt_plan = excluded.halt_plan,
+      restart_times = case
+        when excluded.restarts < old.restarts or excluded.installed_checksum is distinct from old.installed_checksum
+          then '{}'
+        when excluded.restarts = old.restarts then old.restart_times
+        else (array_fill(now(), array[least(excluded.restarts - old.restarts, ${RESTARTS_KEPT})])
+              || old.restart_times)[1:${RESTARTS_KEPT}]
+      end,
       updated_at = now()`.execute(tx);
 }
 
@@ -58,7 +78,7 @@ export async function dropMissingComponents(tx: Db, reports: readonly NodeCompon
   );
 }
 
-function componentRow(nodeId: string, report: ComponentReport) {
+function componentRow(nodeId: string, report: ComponentReport, healthError = '') {
   return {
     node_id: nodeId,
     binary_name: report.binaryName,
@@ -73,5 +93,10 @@ function componentRow(nodeId: string, report: ComponentReport) {
     installed_checksum: report.installedChecksum || null,
     reported_version: storableText(report.reportedVersion, 50) || null,
     config_checksums: report.configChecksums,
+    crashed: report.crashed,
+    other_instances: report.otherInstances.slice(0, 20).map((name) => storableText(name, 200)),
+    health_error: storableText(healthError, 1000) || null,
+    halt_height: report.haltNotice ? Math.min(Number(report.haltNotice.height), Number.MAX_SAFE_INTEGER) : null,
+    halt_plan: storableText(report.haltNotice?.planName ?? '', 200) || null,
   };
 }

@@ -143,6 +143,15 @@ async function loadChain(db: Db, chainProfileId: string, chains: ChainLimits): P
   const heights = await db
     .selectFrom('chain_heights')
     .select(['best_height', 'grew_at', 'block_interval_ms'])
+    .select(({ selectFrom }) =>
+      selectFrom('node_components as c')
+        .innerJoin('nodes as n', 'n.id', 'c.node_id')
+        .select(({ fn }) => fn.max('c.halt_height').as('height'))
+        .where('c.halt_height', 'is not', null)
+        .where('n.chain_profile_id', '=', chainProfileId)
+        .where('n.state', 'not in', ['terminated', 'failed'])
+        .as('halt_height'),
+    )
     .where('chain_profile_id', '=', chainProfileId)
     .executeTakeFirst();
   return {
@@ -150,6 +159,7 @@ async function loadChain(db: Db, chainProfileId: string, chains: ChainLimits): P
     bestHeight: heights?.best_height ?? null,
     heightGrewAt: heights?.grew_at.getTime() ?? null,
     blockIntervalMs: heights?.block_interval_ms ?? null,
+    haltNoticeHeight: heights?.halt_height ?? null,
     maxBlockIntervalMs: await chains.maxBlockIntervalMs(chainProfileId),
   };
 }

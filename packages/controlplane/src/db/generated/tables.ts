@@ -138,6 +138,9 @@ export interface HealthValidationsTable {
   result_taken_at: Date | null;
   heartbeat_timeout_ms: Generated<number>;
   heartbeat_forwarded_at: Date | null;
+  baseline: unknown;
+  stalled_at: Date | null;
+  catch_up_by: Date | null;
 }
 
 export interface IdempotencyKeysTable {
@@ -191,6 +194,12 @@ export interface NodeComponentsTable {
   reported_version: string | null;
   config_checksums: Generated<unknown>;
   updated_at: Generated<Date>;
+  crashed: Generated<boolean>;
+  other_instances: Generated<string[]>;
+  restart_times: Generated<Date[]>;
+  health_error: string | null;
+  halt_height: number | null;
+  halt_plan: string | null;
 }
 
 export interface NodeConfigStateTable {
@@ -204,6 +213,7 @@ export interface NodeConfigStateTable {
   config_hashes: Generated<unknown>;
   updated_at: Generated<Date>;
   artifact_member: string | null;
+  rolled_out_checksum: string | null;
 }
 
 export interface NodeHeartbeatsTable {

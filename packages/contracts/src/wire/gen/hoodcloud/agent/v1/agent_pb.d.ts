@@ -298,6 +298,13 @@ export declare type MetricsWanted = Message<"hoodcloud.agent.v1.MetricsWanted"> 
    * @generated from field: uint32 probe_timeout_ms = 3;
    */
   probeTimeoutMs: number;
+
+  /**
+   * Series selector of the node's height; empty when the profile has none.
+   *
+   * @generated from field: string height_metric = 4;
+   */
+  heightMetric: string;
 };
 
 /**

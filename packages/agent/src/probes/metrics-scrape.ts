@@ -1,0 +1,86 @@
+import { request as httpRequest, type IncomingMessage } from 'node:http';
+import { request as httpsRequest } from 'node:https';
+import { DEFAULT_PROBE_TIMEOUT_MS, MAX_SERIES } from '@hoodcloud/domain/health/probe-limits';
+import { maskUrls } from '@hoodcloud/domain/masked-urls';
+import { errnoOf } from '../agent-error.ts';
+import { type MetricSample, parseSample } from './prometheus-text.ts';
+
+const MAX_PAGE_MIB = 128;
+/** No real sample is this long; the limit keeps a page without line breaks out of memory. */
+const MAX_LINE_BYTES = 64 * 1024;
+const NEWLINE = 0x0a;
+
+/** What was read, or why nothing was. */
+export interface Scrape {
+  readonly samples: readonly MetricSample[];
+  /** One sentence; empty when it was read. */
+  readonly error: string;
+}
+
+/** Streams the node's Prometheus endpoint and keeps the metrics of these names. Never throws. */
+export async function scrapeMetrics(
+  url: string,
+  names: readonly string[],
+  timeoutMs: number = DEFAULT_PROBE_TIMEOUT_MS,
+): Promise<Scrape> {
+  if (names.length === 0) return { samples: [], error: '' };
+  const signal = AbortSignal.timeout(timeoutMs);
+  try {
+    return { samples: await readSamples(await get(url, signal), new Set(names)), error: '' };
+  } catch (error) {
+    const cause = signal.aborted ? `timed out after ${timeoutMs / 1000} s` : causeOf(error);
+    return { samples: [], error: `${maskUrls(url)} ${cause}` };
+  }
+}
+
+/** The endpoint answered, but not with a usable page. */
+class PageRefused extends Error {}
+
+function causeOf(error: unknown): string {
+  if (error instanceof PageRefused) return `answered ${error.message}`;
+  if (errnoOf(error) === 'ECONNREFUSED') return "can't be read: connection refused";
+  return `can't be read: ${(error instanceof Error && error.message) || errnoOf(error) || error}`;
+}
+
+/**
+ * Uses node:http, because fetch compiles a parser of its own that stays in the agent's memory. Opens a new connection each
+ * time, because the node may close a kept one just as it is reused.
+ */
+function get(url: string, signal: AbortSignal): Promise<IncomingMessage> {
+  const send = url.startsWith('https:') ? httpsRequest : httpRequest;
+  return new Promise((resolve, reject) => {
+    send(url, { agent: false, signal }, resolve).on('error', reject).end();
+  });
+}
+
+async function readSamples(response: IncomingMessage, wanted: ReadonlySet<string>): Promise<MetricSample[]> {
+  if (response.statusCode !== 200) {
+    response.destroy();
+    throw new PageRefused(String(response.statusCode));
+  }
+  const samples: MetricSample[] = [];
+  for await (const lines of linesOf(response)) {
+    for (const line of lines) {
+      // A slice would keep its whole chunk in memory, so a line that is kept is copied.
+      const sample = parseSample(line, wanted) && parseSample(Buffer.from(line).toString(), wanted);
+      if (sample) samples.push(sample);
+    }
+    if (samples.length > MAX_SERIES) throw new PageRefused(`more than ${MAX_SERIES} series of the profile's metrics`);
+  }
+  return samples;
+}
+
+/** The complete lines of each chunk. */
+async function* linesOf(body: AsyncIterable<Buffer>): AsyncGenerator<string[]> {
+  let bytes = 0;
+  let rest: Buffer = Buffer.alloc(0);
+  for await (const chunk of body) {
+    bytes += chunk.length;
+    if (bytes > MAX_PAGE_MIB * 1024 * 1024) throw new PageRefused(`more than ${MAX_PAGE_MIB} MiB`);
+    const data = Buffer.concat([rest, chunk]);
+    const end = data.lastIndexOf(NEWLINE) + 1;
+    rest = data.subarray(end, end + MAX_LINE_BYTES);
+    yield data.toString('utf8', 0, end).split('\n');
+  }
+  yield [rest.toString('utf8')];
+}
