@@ -141,8 +141,12 @@ export interface RuntimeStatus {
   readonly runningChecksum: string | null;
   /** `sha256:<hex>` of the installed file or digest of the container's image; null when nothing is installed. */
   readonly installedChecksum: string | null;
-  /** It is `stopped` because it exited by itself, not because somebody stopped it. An upgrade starts it again. */
+  /** The node exited by itself and nobody has stopped or started it since, also behind a wrapper that lives on. An upgrade starts it again. */
   readonly crashed?: boolean;
+  /** The node's own process, which under a wrapper is not the main one; null while only a wrapper runs. Absent where the runtime cannot tell. */
+  readonly nodeProcess?: { readonly pid: number; readonly startedAt: number } | null;
+  /** Its start is at work and has not reported readiness yet (systemd's `activating`): it may be migrating its data. */
+  readonly activating?: boolean;
   /** Names of further instances of the service that are running, such as a backup container that somebody started. */
   readonly otherInstances?: readonly string[];
   /** The runtime's own health check; absent when the service has none. */
@@ -158,6 +162,8 @@ export interface StartOptions {
    * when left out. For nodes that exit until a condition of their chain holds (CometBFT's `double_sign_check_height`).
    */
   readonly toleratedRestarts?: number;
+  /** When the signal ends while the service is `activating`, resolve and leave it at work instead of failing. */
+  readonly leaveActivating?: boolean;
 }
 
 export interface WantedArtifact {

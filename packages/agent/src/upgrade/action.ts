@@ -52,6 +52,8 @@ export interface ActionParams {
   /** Aborts when the action's budget ends. */
   readonly signal: AbortSignal;
   readonly onProgress: (progressPct: number, note: string) => void;
+  /** Adds a fact about the undo to the attempt's error message. */
+  readonly noteUndo?: (note: string) => void;
 }
 
 export interface ConfigFileToWrite {
@@ -82,6 +84,8 @@ export interface ActionBudgets {
 
 export interface BeforeState {
   readonly wantedRunning: boolean;
+  /** It had crashed or was crash-looping, so an undo cannot be expected to get it running. Absent in records of 0.1.0. */
+  readonly crashed?: boolean;
   readonly mainPid: number | null;
   readonly mainPidStartedAt: number | null;
   readonly installedChecksum: string | null;

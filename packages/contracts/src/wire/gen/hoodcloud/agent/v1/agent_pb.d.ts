@@ -525,6 +525,13 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
    * @generated from field: hoodcloud.agent.v1.HaltNotice halt_notice = 18;
    */
   haltNotice?: HaltNotice | undefined;
+
+  /**
+   * The service's start is at work and has not reported readiness yet (systemd's `activating`).
+   *
+   * @generated from field: bool activating = 19;
+   */
+  activating: boolean;
 };
 
 /**
@@ -730,6 +737,14 @@ export declare type UpgradePayload = Message<"hoodcloud.agent.v1.UpgradePayload"
    * @generated from field: repeated hoodcloud.agent.v1.Hook hooks = 17;
    */
   hooks: Hook[];
+
+  /**
+   * The fork that this upgrade is for, with every operation. It triggers nothing. Under Cosmovisor the plan's name decides
+   * the release's directory. Absent: not a fork, or only `activation` names it.
+   *
+   * @generated from field: hoodcloud.agent.v1.Fork fork = 18;
+   */
+  fork?: Fork | undefined;
 };
 
 /**
@@ -739,12 +754,39 @@ export declare type UpgradePayload = Message<"hoodcloud.agent.v1.UpgradePayload"
 export declare const UpgradePayloadSchema: GenMessage<UpgradePayload>;
 
 /**
+ * @generated from message hoodcloud.agent.v1.Fork
+ */
+export declare type Fork = Message<"hoodcloud.agent.v1.Fork"> & {
+  /**
+   * The height as announced.
+   *
+   * @generated from field: uint64 height = 1;
+   */
+  height: bigint;
+
+  /**
+   * Empty for a halt height.
+   *
+   * @generated from field: string plan_name = 2;
+   */
+  planName: string;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.Fork.
+ * Use `create(ForkSchema)` to create a new message.
+ */
+export declare const ForkSchema: GenMessage<Fork>;
+
+/**
  * A height at which every node of a chain must have the new version.
  *
  * @generated from message hoodcloud.agent.v1.Activation
  */
 export declare type Activation = Message<"hoodcloud.agent.v1.Activation"> & {
   /**
+   * The height as announced. The last block of the old version, one less, is accepted too.
+   *
    * @generated from field: uint64 height = 1;
    */
   height: bigint;
@@ -758,7 +800,7 @@ export declare type Activation = Message<"hoodcloud.agent.v1.Activation"> & {
   planName: string;
 
   /**
-   * Metric of the node that has its height. Empty: only a plan file tells.
+   * Metric or series selector of the node's height. Empty: the agent relies on the plan file and the log.
    *
    * @generated from field: string height_metric = 3;
    */
@@ -829,6 +871,13 @@ export declare type Hook = Message<"hoodcloud.agent.v1.Hook"> & {
    * @generated from field: hoodcloud.agent.v1.AskAgain ask_again = 7;
    */
   askAgain?: AskAgain | undefined;
+
+  /**
+   * Exit statuses besides 0 that count as success of `command`. An agent that does not know the field accepts only 0.
+   *
+   * @generated from field: repeated uint32 accepted_exit_codes = 8;
+   */
+  acceptedExitCodes: number[];
 };
 
 /**
