@@ -46,6 +46,11 @@ export const CHECKS = [
     find: findStaleGenerated,
     stores: GENERATORS.some((it) => it.stores && isApplicable(it)),
   },
+  {
+    name: 'compatibility',
+    what: 'no breaking change since 0.1.0',
+    find: program('tsx/dist/cli.mjs', 'tools/compat/check-compatibility.ts'),
+  },
   { name: 'mutants', what: 'mutants apply and their tests exist', find: findStaleMutants },
   {
     name: 'specification',

@@ -21,13 +21,22 @@ export async function copyTree() {
     mkdirSync(dirname(join(copy, file)), { recursive: true });
     cpSync(from, join(copy, file), { verbatimSymlinks: true });
   }
-  linkLibraries('.', copy);
-  for (const name of readdirSync(join(ROOT, 'packages'))) linkLibraries(join('packages', name), copy);
+  linkNodeModules(ROOT, copy);
   return copy;
 }
 
-function linkLibraries(folder, copy) {
-  const from = join(ROOT, folder, 'node_modules');
+/**
+ * Gives `copy` the libraries that are installed in `installed`, and its own workspace packages.
+ * @param {string} installed
+ * @param {string} copy
+ */
+export function linkNodeModules(installed, copy) {
+  linkLibraries(installed, '.', copy);
+  for (const name of readdirSync(join(copy, 'packages'))) linkLibraries(installed, join('packages', name), copy);
+}
+
+function linkLibraries(installed, folder, copy) {
+  const from = join(installed, folder, 'node_modules');
   if (!existsSync(from)) return;
   const to = join(copy, folder, 'node_modules');
   mkdirSync(to, { recursive: true });
