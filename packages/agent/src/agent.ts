@@ -24,6 +24,7 @@ import { SelfUpgrade } from './self-upgrade/self-upgrade.ts';
 import { markSession } from './self-upgrade/session-mark.ts';
 import { ActivationWatch } from './upgrade/activation-watch.ts';
 import { AttemptStore } from './upgrade/attempt-store.ts';
+import { haltNoticeReader } from './upgrade/fork/halt-notice.ts';
 import { StagedOrders } from './upgrade/staged-orders.ts';
 import { otherPlan, Staging } from './upgrade/staging.ts';
 import { type HandlerReports, UpgradeHandler } from './upgrade/upgrade-handler.ts';
@@ -57,12 +58,11 @@ async function serve(
   signal: AbortSignal,
 ): Promise<void> {
   const shared = sharedByAdapters();
-  const components = config.components.map((component) => ({
-    binaryName: component.binary_name,
-    dataDir: component.data_dir,
-    metricsUrl: component.metrics_url,
-    runtime: adapterFor(config, component, shared),
-  }));
+  const components = config.components.map((component) => {
+    const node = { dataDir: component.data_dir, runtime: adapterFor(config, component, shared) };
+    const { binary_name: binaryName, metrics_url: metricsUrl } = component;
+    return { ...node, binaryName, metricsUrl, haltNotice: haltNoticeReader(node) };
+  });
   for (const { binaryName, runtime } of components) {
     await runtime.prepare();
     for (const warning of await runtime.warnings()) log.warn({ component: binaryName }, warning);

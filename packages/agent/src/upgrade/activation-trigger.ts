@@ -1,9 +1,16 @@
-import { readFile, stat } from 'node:fs/promises';
-import { join } from 'node:path';
-import { errnoOf } from '../agent-error.ts';
+import type { HaltMessage } from './fork/halt-message.ts';
+import { isSamePlanName, type PlanFile } from './fork/plan-file.ts';
+
+/** A service that nobody restarts within this time has exited for good. */
+export const EXIT_GRACE_MS = 3_000;
+/** A slow block is also stored and not applied for a while. */
+export const UNAPPLIED_MS = 15_000;
+/** Without a height metric, how long a node must write nothing after its plan file. */
+export const QUIET_MS = 10_000;
 
 /** A height at which the old version is to be swapped, as the host can see it. */
 export interface Activation {
+  /** The height as announced. Orders that give the last block of the old version, one less, work too. */
   readonly height: number;
   /** Upgrade's name in the node's plan file; null: the node stops by itself, or goes on past the height. */
   readonly planName: string | null;
@@ -13,22 +20,33 @@ export interface Activation {
   readonly lapsesAtMs: number | null;
 }
 
-/** What was seen of a node in one look. */
+/** What is known of a node after one poll. */
 export interface NodeSight {
-  /** Newest height that was read, now or before; null: never. */
+  /** The last applied block, as read now or before; null: never read. */
   readonly height: number | null;
-  /** Its main process ended, or is another than before, and nobody of ours stopped it. */
-  readonly endedByItself: boolean;
-  readonly plan: PlanFile | null;
+  /** Null while the node runs. */
+  readonly exit: NodeExit | null;
+  readonly plan: SeenPlan | null;
+  readonly haltMessage: HaltMessage | null;
+  /** How long the block after `height` has been in the block store without being applied; 0: it is not. */
+  readonly unappliedForMs: number;
+  /** An earlier attempt has swapped this node for the same fork, so this order carries a fixed binary. */
+  readonly swappedBefore: boolean;
 }
 
-/** `upgrade-info.json` of a Cosmos node, written when it stops for an upgrade. */
-export interface PlanFile {
-  readonly path: string;
-  readonly name: string;
-  readonly height: number;
+export interface NodeExit {
+  readonly downForMs: number;
+  /** `restarting`: the runtime will start it again. `looping`: it did, and the node exited again without a new block. */
+  readonly kind: 'final' | 'restarting' | 'looping';
+  /** The chain had paused before, so the exit did not follow from a block. */
+  readonly duringPause: boolean;
+}
+
+export interface SeenPlan extends PlanFile {
   /** Written since the upgrade was staged: that of the last upgrade stays there for good. */
   readonly isNew: boolean;
+  /** As far as the host shows, writing this file was the last thing that the node did. */
+  readonly isLastWrite: boolean;
 }
 
 export type Verdict =
@@ -36,46 +54,94 @@ export type Verdict =
   /** Nobody has renewed the order for too long: it is never acted on. */
   | { readonly kind: 'lapsed' }
   | { readonly kind: 'swap'; readonly why: string }
-  /** A plan that is not ours: told, never acted on. */
+  /** The node names another plan or height than the order: reported, not acted on. */
   | { readonly kind: 'other_plan'; readonly message: string };
 
 /**
- * Whether the moment has come. With a plan, only the node's own plan file says so. Without, the node has ended by itself
- * at the height (its halt height), or is past it: then the old version has made that block for certain, which the
- * height itself does not say, since a node counts a block before it has applied it.
+ * Whether to swap now. That takes positive evidence that the old binary has stopped for this fork, or is past it. A
+ * height that stands still is no evidence, because a new binary that starts one block early crashes.
  */
-export function judgeActivation({ height, planName, lapsesAtMs }: Activation, seen: NodeSight, nowMs: number): Verdict {
+export function judgeActivation(activation: Activation, seen: NodeSight, nowMs: number): Verdict {
+  const { planName, lapsesAtMs } = activation;
   if (lapsesAtMs !== null && nowMs >= lapsesAtMs) return { kind: 'lapsed' };
-  if (planName !== null) {
-    if (seen.plan === null) return { kind: 'wait' };
-    if (seen.plan.name === planName) return { kind: 'swap', why: `the node wrote its plan ${planName}` };
-    if (!seen.plan.isNew) return { kind: 'wait' };
-    const message = `${seen.plan.path} names the plan "${seen.plan.name}" for height ${seen.plan.height}, and this upgrade is "${planName}": nothing was swapped`;
-    return { kind: 'other_plan', message };
-  }
-  if (seen.height === null) return { kind: 'wait' };
-  if (seen.height > height) return { kind: 'swap', why: `the node is past height ${height}` };
-  if (seen.endedByItself && seen.height >= height - 1) {
-    return { kind: 'swap', why: `the node ended by itself at height ${seen.height}` };
-  }
-  return { kind: 'wait' };
+  const why =
+    failedForkEvidence(activation, seen) ??
+    (planName === null ? haltEvidence(activation, seen, nowMs) : planEvidence(planName, activation, seen, nowMs));
+  if (why !== null) return { kind: 'swap', why };
+  const message = mismatch(activation, seen);
+  return message === null ? { kind: 'wait' } : { kind: 'other_plan', message };
 }
 
-/**
- * The plan file of a node; null when it has none.
- * @param dataDir of the component: the node's home, or its `data`
- */
-export async function readPlanFile(dataDir: string, stagedAtMs: number): Promise<PlanFile | null> {
-  for (const folder of ['data', '.']) {
-    const path = join(dataDir, folder, 'upgrade-info.json');
-    try {
-      const { mtimeMs } = await stat(path);
-      const { name, height } = JSON.parse(await readFile(path, 'utf8')) as { name?: unknown; height?: unknown };
-      if (typeof name === 'string') return { path, name, height: Number(height), isNew: mtimeMs > stagedAtMs };
-    } catch (error) {
-      if (error instanceof SyntaxError) continue; // it is being written: the next look reads it whole
-      if (errnoOf(error) !== 'ENOENT' && errnoOf(error) !== 'ENOTDIR') throw error;
+/** Whether a height that the node names is the one of the order, given as announced or as the block before. */
+export function isHeightOf({ height }: Pick<Activation, 'height'>, named: number): boolean {
+  return named === height || named === height + 1;
+}
+
+function failedForkEvidence({ height }: Activation, seen: NodeSight): string | null {
+  if (!seen.swappedBefore) return null;
+  const isThere = seen.height === null ? seen.exit !== null : seen.height >= height - 1;
+  return isThere ? `an earlier upgrade for height ${height} has failed on this node` : null;
+}
+
+/** The name identifies a plan. If the node stops for it at another height than the order's, the order was mistaken. */
+function planEvidence(planName: string, activation: Activation, seen: NodeSight, nowMs: number): string | null {
+  const message = currentMessage(seen);
+  if (message !== null && isSamePlanName(message.planName, planName)) {
+    return `the node logged that it needs the upgrade ${message.planName} at height ${message.height}`;
+  }
+  const { plan } = seen;
+  if (plan === null || !isSamePlanName(plan.name, planName)) return null;
+  if (!isHeightOf(activation, plan.height) && !plan.isNew) return null;
+  return hasReached(plan, activation, seen, nowMs) ? `the node reached its plan ${plan.name}` : null;
+}
+
+function haltEvidence(activation: Activation, seen: NodeSight, nowMs: number): string | null {
+  const { height } = activation;
+  const { plan, exit } = seen;
+  const message = currentMessage(seen);
+  if (message !== null && isHeightOf(activation, message.height)) {
+    return `the node logged that it halts at height ${message.height}`;
+  }
+  if (plan !== null && isHeightOf(activation, plan.height) && hasReached(plan, activation, seen, nowMs)) {
+    return `the node reached its plan ${plan.name}`;
+  }
+  if (seen.height === null || seen.height < height - 1) return null;
+  if (seen.height > height) return `the node is past height ${height}`;
+  if (seen.unappliedForMs >= UNAPPLIED_MS) return `the node stored block ${seen.height + 1} and does not apply it`;
+  if (exit === null) return null;
+  // One block before the height, the old binary may still have a block to apply: a restart must get its chance.
+  const isForGood = exit.kind === 'final' && !exit.duringPause && exit.downForMs >= EXIT_GRACE_MS;
+  return seen.height === height || exit.kind === 'looping' || isForGood
+    ? `the node exited at height ${seen.height}`
+    : null;
+}
+
+/** A plan file alone proves nothing: `cosmovisor add-upgrade` writes the same file ahead of the height. */
+function hasReached(plan: SeenPlan, { heightMetric }: Activation, seen: NodeSight, nowMs: number): boolean {
+  if (seen.height !== null && seen.height >= plan.height - 1) return seen.height <= plan.height;
+  if (!plan.isLastWrite) return false;
+  // A node that exits takes its metrics with it, so the last height that was read may be some blocks old.
+  if (seen.exit !== null) return true;
+  return heightMetric === null && nowMs - plan.writtenAtMs >= QUIET_MS;
+}
+
+/** The log may still hold the message of a halt that the node has passed since. */
+function currentMessage({ haltMessage, height }: NodeSight): HaltMessage | null {
+  return haltMessage !== null && (height === null || height <= haltMessage.height) ? haltMessage : null;
+}
+
+function mismatch(activation: Activation, seen: NodeSight): string | null {
+  const { height, planName } = activation;
+  const { plan } = seen;
+  const ours = planName === null ? `is for height ${height}` : `is "${planName}" at height ${height}`;
+  if (plan !== null && planName !== null) {
+    const differs = isSamePlanName(plan.name, planName) ? !isHeightOf(activation, plan.height) : plan.isNew;
+    if (differs) {
+      return `${plan.path} names the plan "${plan.name}" for height ${plan.height}, and this upgrade ${ours}: nothing was swapped`;
     }
   }
-  return null;
+  const message = currentMessage(seen);
+  if (message === null) return null;
+  const what = message.planName === '' ? 'by its halt height' : `for the plan "${message.planName}"`;
+  return `the node halted ${what} at height ${message.height}, and this upgrade ${ours}: nothing was swapped`;
 }

@@ -18,6 +18,8 @@ export interface StagedOrder {
   readonly installedChecksum: string;
   /** How the node was found when it was staged: one that stops by itself at the height is to run again. */
   readonly wantedRunning: boolean;
+  /** An earlier attempt has swapped the node for the same fork. */
+  readonly swappedBefore?: boolean;
   /** Milliseconds since the epoch, the host's clock. */
   readonly stagedAtMs: number;
 }

@@ -101,6 +101,7 @@ const PLANNED: Armed = { height: 500n, planName: 'v19', heightMetric: '' };
 const writePlan = async (name: string) => {
   await mkdir(join(folder, 'data'), { recursive: true });
   await writeFile(join(folder, 'data', 'upgrade-info.json'), JSON.stringify({ name, height: 500 }));
+  host.log.push(`ERR UPGRADE "${name}" NEEDED at height: 500: `);
 };
 
 const last = () => results.at(-1);

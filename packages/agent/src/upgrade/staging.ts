@@ -16,6 +16,7 @@ import { paramsOfAttempt, type RunEnvironment } from './attempt-run.ts';
 import { beginAttempt } from './begin-attempt.ts';
 import type { Component } from './component.ts';
 import { type ExecutionProgress, execute } from './executor.ts';
+import { earlierSwap } from './fork/earlier-swap.ts';
 import { STAGE_ACTIONS } from './stage-actions.ts';
 import type { StagedOrder, StagedOrders } from './staged-orders.ts';
 import { readPayload } from './upgrade-request.ts';
@@ -69,7 +70,14 @@ export class Staging {
       const why = failure ?? describeError(new Error('what was acquired has no checksum'));
       return refusal({ commandId, attemptId, operation: Operation.STAGE }, why);
     }
-    const { wantedRunning } = record.before;
+    const { activation } = fromJson(UpgradePayloadSchema, payload);
+    const earlier =
+      activation && earlierSwap(await this.#environment.store.list(), binaryName, Number(activation.height));
+    // A failed rollback leaves the service stopped, although nobody wanted that.
+    const leftDown = earlier?.outcome === 'failed_rollback' && earlier.before.wantedRunning;
+    // A renewal may find a node that has exited at the height a moment ago.
+    const ranBefore = found?.attemptId === attemptId && found.wantedRunning;
+    const wantedRunning = record.before.wantedRunning || leftDown || ranBefore;
     const stagedAtMs = this.#environment.now();
     await this.#orders.keep({
       format: 1,
@@ -78,6 +86,7 @@ export class Staging {
       payload,
       installedChecksum,
       wantedRunning,
+      swappedBefore: earlier !== undefined,
       stagedAtMs,
     });
     const told = { commandId, operation: 'STAGE', outcome } as const;

@@ -1,0 +1,20 @@
+import { fromJson } from '@bufbuild/protobuf';
+import { UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import type { AttemptRecord } from '../attempt-record.ts';
+
+/**
+ * The newest attempt that the agent began because the node had reached the fork at this height. An upgrade by command
+ * does not count: it may have been ordered ahead of the height.
+ * @param records newest first
+ */
+export function earlierSwap(
+  records: readonly AttemptRecord[],
+  binaryName: string,
+  height: number,
+): AttemptRecord | undefined {
+  return records.find((record) => {
+    if (record.binaryName !== binaryName) return false;
+    const { activation } = fromJson(UpgradePayloadSchema, record.payload);
+    return activation !== undefined && Number(activation.height) === height;
+  });
+}

@@ -1,0 +1,121 @@
+import { mkdir, mkdtemp, rm, utimes, writeFile } from 'node:fs/promises';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { FakeHost } from '../../runtime/fake/fake-host.ts';
+import { FakeRuntime } from '../../runtime/fake/fake-runtime.ts';
+import { judgeActivation, UNAPPLIED_MS } from '../activation-trigger.ts';
+import { NodeObserver } from './node-observer.ts';
+
+let home: string;
+let host: FakeHost;
+let server: Server;
+let nowMs: number;
+let node: { applied: number; stored: number };
+
+beforeEach(async () => {
+  home = await mkdtemp(join(tmpdir(), 'hoodcloud-observer-'));
+  host = new FakeHost('old');
+  host.wanted = true;
+  host.spawn();
+  nowMs = Date.now();
+  node = { applied: 499, stored: 499 };
+  server = createServer(({ url }, response) => {
+    if (host.process === null) response.destroy();
+    else if (url === '/status') response.end(`{"sync_info":{"latest_block_height":"${node.stored}"}}`);
+    else response.end(`height{status="best"} ${node.applied}\ncometbft_consensus_height ${node.applied + 1}\n`);
+  });
+  await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening));
+  await mkdir(join(home, 'config'));
+  await mkdir(join(home, 'data'));
+  await writeFile(join(home, 'config', 'config.toml'), `[rpc]\nladdr = "tcp://${address()}"\n`);
+});
+afterEach(async () => {
+  server.close();
+  await rm(home, { recursive: true, force: true });
+});
+
+const address = () => `127.0.0.1:${(server.address() as AddressInfo).port}`;
+
+/** A newly started agent. The function that it returns lets time pass, polls once, and gives the verdict. */
+function watch(planName: string | null, heightMetric = 'height{status="best"}') {
+  const activation = { height: 500, planName, heightMetric, lapsesAtMs: null };
+  const runtime = new FakeRuntime(host, () => undefined);
+  const component = { binaryName: 'node', dataDir: home, runtime, metricsUrl: `http://${address()}/metrics` };
+  const observer = new NodeObserver(component, activation);
+  return async (afterMs = 1_000) => {
+    nowMs += afterMs;
+    const seen = await observer.observe(0, () => nowMs);
+    return judgeActivation(activation, { ...seen, swappedBefore: false }, nowMs).kind;
+  };
+}
+
+async function write(name: string, content = '', atMs = nowMs): Promise<void> {
+  await writeFile(join(home, 'data', name), content);
+  await utimes(join(home, 'data', name), atMs / 1000, atMs / 1000);
+}
+const writePlan = (atMs = nowMs) => write('upgrade-info.json', '{"name":"V2","height":500}', atMs);
+
+test('a plan file written ahead counts only at its height, even if the node crashes before', async () => {
+  node.applied = 497;
+  await writePlan();
+  const poll = watch('V2');
+  expect(await poll()).toBe('wait');
+  host.process = null;
+  expect(await poll()).toBe('wait');
+  host.spawn();
+  node.applied = 499;
+  expect(await poll()).toBe('swap');
+});
+
+test('the block that is being decided is not taken for an applied one', async () => {
+  node.applied = 498;
+  await writePlan();
+  expect(await watch('V2', 'cometbft_consensus_height')()).toBe('wait');
+});
+
+test('a node that wrote its plan and exited between two polls is swapped', async () => {
+  node.applied = 495;
+  const poll = watch('V2');
+  expect(await poll()).toBe('wait');
+  await writePlan();
+  host.process = null;
+  expect(await poll()).toBe('swap');
+});
+
+test('an agent that finds the node down tells a halt from a crash by what the node wrote last', async () => {
+  host.process = null;
+  await write('priv_validator_state.json');
+  await writePlan(nowMs - 3_600_000);
+  expect(await watch('V2')()).toBe('wait');
+  await writePlan();
+  expect(await watch('V2')()).toBe('swap');
+});
+
+test('a pause before a halt height swaps nothing, nor does a crash in it; the halt message does', async () => {
+  const poll = watch(null);
+  expect([await poll(), await poll(600_000)]).toEqual(['wait', 'wait']);
+  host.process = null;
+  host.restarts++;
+  expect([await poll(), await poll(20_000)]).toEqual(['wait', 'wait']);
+  host.spawn();
+  expect(await poll()).toBe('wait');
+  host.log.push('CONSENSUS FAILURE!!! err="failed to apply block; error halt per configuration height 500 time 0"');
+  expect(await poll(30_000)).toBe('swap');
+});
+
+test('a node that keeps exiting one block before the height is swapped', async () => {
+  const poll = watch(null);
+  expect(await poll()).toBe('wait');
+  host.process = null;
+  host.restarts += 2;
+  expect(await poll()).toBe('swap');
+});
+
+test('a node that hangs without a readable log is swapped by the block that it stored and did not apply', async () => {
+  const poll = watch(null);
+  node.stored = 500;
+  expect([await poll(), await poll(), await poll(UNAPPLIED_MS)]).toEqual(['wait', 'wait', 'swap']);
+});
