@@ -17,6 +17,8 @@ export interface VendorHook {
   readonly repeatable: boolean;
   /** Of a question about a duty (`at: duty`) alone; null or left out: of no other step. */
   readonly askAgain?: AskAgain | null;
+  /** Exit statuses of `command` that count as success besides 0. They do not apply to `undo`. */
+  readonly acceptedExitCodes?: number[];
 }
 
 /** When a question about a duty that was answered by "not yet" is asked again. */

@@ -18,7 +18,7 @@ const POINTS: Readonly<Partial<Record<HookPoint, VendorHook['at']>>> = {
  */
 export function readHooks(hooks: readonly Hook[]): VendorHook[] {
   const names = new Set<string>();
-  return hooks.map(({ name, point, command, timeoutMs, undo, repeatable, askAgain }, index) => {
+  return hooks.map(({ name, point, command, timeoutMs, undo, repeatable, askAgain, acceptedExitCodes }, index) => {
     const field = `hooks[${index}]`;
     const at = POINTS[point];
     if (!NAME.test(name)) throw invalid(`${field}.name`, `"${name.slice(0, 80)}" isn't safe as the name of a file`);
@@ -34,7 +34,11 @@ export function readHooks(hooks: readonly Hook[]): VendorHook[] {
     if ((at === 'duty') !== (askAgain !== undefined)) {
       throw invalid(`${field}.ask_again`, 'it belongs to a question about a duty, and to nothing else');
     }
+    if (acceptedExitCodes.some((code) => code > 255)) {
+      throw invalid(`${field}.accepted_exit_codes`, 'an exit status is at most 255');
+    }
     return {
+      ...(acceptedExitCodes.length > 0 && { acceptedExitCodes }),
       name,
       at,
       command,

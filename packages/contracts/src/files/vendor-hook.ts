@@ -25,6 +25,8 @@ const vendorHookSchema = z
     undo: z.union([z.literal('none'), hookCommandSchema]),
     /** May run again when an agent that died leaves it in doubt; otherwise it counts as failed. */
     repeatable: z.boolean().default(false),
+    /** Exit statuses of `command` that count as success. 0 always does. */
+    accepted_exit_codes: z.array(z.number().int().min(0).max(255)).max(256).optional(),
   })
   .refine(({ at, undo }) => at !== 'on_error' || undo === 'none', {
     path: ['undo'],

@@ -133,6 +133,14 @@ describe('steps of the vendor', () => {
     expect(sent(stored, { attempt_direction: 'rollback' }).hooks).toEqual([]);
   });
 
+  it('carry their accepted exit statuses to the agent, and refuse a number that is none', () => {
+    const file = { name: 'pre-upgrade', at: 'after_install', command: ['{binary}', 'pre-upgrade'], undo: 'none' };
+    const own = hooksOf(null, 'simd', vendorHooksSchema.parse([{ ...file, accepted_exit_codes: [0, 1] }]));
+    expect(sent({ hooks: own as unknown as RolloutRow['hooks'] }, {}).hooks[0]?.acceptedExitCodes).toEqual([0, 1]);
+    const refused = vendorHooksSchema.safeParse([{ ...file, accepted_exit_codes: [256] }]);
+    expect(refused.error?.issues[0]?.path).toEqual([0, 'accepted_exit_codes', 0]);
+  });
+
   it('lengthen the deadline of their command, and twice what can be undone (B5)', () => {
     const [every, , compact] = hooks;
     const grown = (own: typeof hooks) => commandBudgetMs('UPGRADE', chain, own) - commandBudgetMs('UPGRADE', chain, []);

@@ -68,6 +68,7 @@ interface Wanted {
   readonly undo?: string[];
   readonly repeatable?: boolean;
   readonly command?: string[];
+  readonly acceptedExitCodes?: number[];
 }
 
 function upgrade(hooks: readonly Wanted[], operation = Operation.UPGRADE) {
@@ -98,6 +99,23 @@ it('runs between the install and the start, and is one more step with its own re
   expect(names.indexOf('before_stop:snapshot')).toBe(names.indexOf('stop_node') - 1);
   expect(names.indexOf('after_install:compact')).toBe(names.indexOf('start_node') - 1);
   expect(ran()).toEqual(['hook snapshot: {binary} db compact', 'hook compact: {binary} db compact']);
+});
+
+it.each([
+  [{ code: 0 }, Outcome.COMPLETED],
+  [{ code: 1 }, Outcome.COMPLETED],
+  [{ code: 30 }, Outcome.ROLLED_BACK],
+  [{ code: 1, timedOut: true }, Outcome.ROLLED_BACK],
+])('that accepts exit status 1 and ends with %j gives outcome %i', async (end, outcome) => {
+  host.commandEnds.push(end);
+  await (await agent()).handle(upgrade([{ name: 'pre-upgrade', acceptedExitCodes: [1] }]));
+  expect(results.at(-1)?.outcome).toBe(outcome);
+});
+
+it('does not accept its exit statuses of its undo', async () => {
+  host.commandEnds.push({ code: 30 }, { code: 1 });
+  await (await agent()).handle(upgrade([{ name: 'pre-upgrade', acceptedExitCodes: [1], undo: COMPACT }]));
+  expect(results.at(-1)?.outcome).toBe(Outcome.FAILED_ROLLBACK);
 });
 
 it('keeps what the step said beside the backup', async () => {

@@ -58,7 +58,8 @@ export async function runVendorCommand(
   const end = await runtime.hooks.run({ name, command, timeoutMs }, signal);
   const file = join(backupDir, hookLogName(hookStepName(hook), kind));
   await keepWords(file, command, end);
-  if (end.code === 0 && !end.timedOut) return;
+  const accepted = [0, ...(kind === 'step' ? (hook.acceptedExitCodes ?? []) : [])];
+  if (end.code !== null && accepted.includes(end.code) && end.killedBy === null && !end.timedOut) return;
   const what = kind === 'undo' ? `the undo of the vendor's step ${name}` : `the vendor's step ${name}`;
   throw new AgentError('hook_failed', `${what} (${command.join(' ')}) ${howItEnded(end, timeoutMs)}; see ${file}`);
 }
