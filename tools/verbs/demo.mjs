@@ -3,11 +3,15 @@ import { join } from 'node:path';
 import { ROOT, reachableByAll, sharedCacheDir } from '../bootstrap/paths.mjs';
 import { runTypeScript } from '../bootstrap/run-typescript.mjs';
 import { setUp } from '../bootstrap/set-up.mjs';
+import { storedTemporalData } from '../temporal/stored-data.mjs';
 
 /** `demo [--exit] [--report FILE] [--reset]`: the main job on a live chain; the demo itself is TypeScript. */
 export async function run(args) {
   process.env.HOODCLOUD_DEMO_FOLDER ??= demoFolder();
-  await setUp({ stores: true });
+  await setUp({
+    stores: true,
+    data: await storedTemporalData(join(process.env.HOODCLOUD_DEMO_FOLDER, 'control-plane')),
+  });
   return runTypeScript('tools/demo/demo.ts', args);
 }
 

@@ -1,7 +1,8 @@
 import { accessSync, constants, mkdirSync } from 'node:fs';
-import { basename, delimiter, dirname, join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { Connection } from '@temporalio/client';
 import { allFree, ChildServer, freePort, StoreNotReadyError } from './child-server.ts';
+import { claimTemporalData, isGoBuild, TEMPORAL_DATABASE } from './temporal-data.ts';
 
 const START_MS = 180_000;
 const START_ATTEMPTS = 4;
@@ -49,11 +50,12 @@ export class TemporalServer {
 
   /**
    * Starts the server and answers when its namespace takes requests.
-   * @throws TemporalProgramMissingError, StoreNotReadyError
+   * @throws TemporalProgramMissingError, TemporalDataError, StoreNotReadyError
    */
   static async start(options: TemporalServerOptions): Promise<TemporalServer> {
     const program = temporalProgram();
     mkdirSync(options.folder, { recursive: true });
+    await claimTemporalData(options.folder, program);
     for (let attempt = 1; ; attempt += 1) {
       const port = options.port || (await freePortFor(program));
       try {
@@ -69,7 +71,7 @@ export class TemporalServer {
     const server = new ChildServer({
       name: 'Temporal',
       program,
-      args: isOurs(program) ? devServerArgs(port, options) : cliArgs(port, options),
+      args: isGoBuild(program) ? devServerArgs(port, options) : cliArgs(port, options),
       logFile: join(options.folder, 'temporal.log'),
     });
     const address = `127.0.0.1:${port}`;
@@ -115,11 +117,9 @@ function isExecutable(path: string): boolean {
   }
 }
 
-const isOurs = (program: string) => basename(program).startsWith('temporal-dev-server');
-
 function devServerArgs(port: number, { folder, uiPort, durable }: TemporalServerOptions): string[] {
   return [
-    ...['-db-filename', join(folder, 'temporal.db'), '-port', String(port), '-ui-port', String(uiPort ?? 0)],
+    ...['-db-filename', join(folder, TEMPORAL_DATABASE), '-port', String(port), '-ui-port', String(uiPort ?? 0)],
     ...['-synchronous', durable ? '2' : '1', '-search-attributes', SEARCH_ATTRIBUTES.join(',')],
   ];
 }
@@ -128,13 +128,17 @@ function cliArgs(port: number, { folder, uiPort, durable }: TemporalServerOption
   return [
     ...['server', 'start-dev', '--ip', '127.0.0.1', '--port', String(port), '--log-level', 'error'],
     ...(uiPort === undefined ? ['--headless'] : ['--ui-port', String(uiPort)]),
-    ...['--db-filename', join(folder, 'temporal.db'), '--sqlite-pragma', `synchronous=${durable ? 2 : 1}`],
+    ...['--db-filename', join(folder, TEMPORAL_DATABASE), '--sqlite-pragma', `synchronous=${durable ? 2 : 1}`],
+    ...['--sqlite-pragma', 'journal_mode=WAL'],
+    // One process needs no partitions. Durable data may hold tasks in the others, so those are still read.
+    ...['--dynamic-config-value', 'matching.numTaskqueueWritePartitions=1'],
+    ...(durable ? [] : ['--dynamic-config-value', 'matching.numTaskqueueReadPartitions=1']),
     ...SEARCH_ATTRIBUTES.flatMap((name) => ['--search-attribute', `${name}=Keyword`]),
   ];
 }
 
 async function freePortFor(program: string): Promise<number> {
-  if (!isOurs(program)) return freePort();
+  if (!isGoBuild(program)) return freePort();
   for (let attempt = 0; attempt < PORT_TRIES; attempt += 1) {
     const port = FIRST_PORT + Math.floor(Math.random() * PORT_SPAN);
     if (await allFree(INNER_PORTS.map((offset) => port + offset))) return port;

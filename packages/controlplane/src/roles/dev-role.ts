@@ -1,5 +1,4 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { destination } from 'pino';
 import { apiKeyAuthenticator, createApiKey } from '../auth/api-keys.ts';
@@ -7,6 +6,7 @@ import type { Config, DevConfig } from '../config.ts';
 import { readConfig } from '../config.ts';
 import { type Database, openDatabase, openPool } from '../db/database.ts';
 import { migrate } from '../db/migrate.ts';
+import { devDataDir, temporalFolder } from '../dev/data-directory.ts';
 import { NatsServer, natsProgram } from '../dev/nats-server.ts';
 import { PostgresServer } from '../dev/postgres-server.ts';
 import { TemporalServer } from '../dev/temporal-server.ts';
@@ -62,7 +62,7 @@ async function endAll(ends: readonly (() => Promise<void>)[]): Promise<void> {
 }
 
 async function startAll(dev: DevConfig, stop: AbortSignal, later: (end: () => Promise<void>) => void): Promise<void> {
-  const dataDir = resolve(dev.dataDir ?? defaultDataDir());
+  const dataDir = devDataDir(dev.dataDir);
   for (const folder of [dataDir, join(dataDir, 'postgres')]) {
     mkdirSync(folder, { recursive: true });
     chmodSync(folder, 0o755); // the user postgres must reach its data below
@@ -113,7 +113,7 @@ async function startTemporal(
 ): Promise<{ readonly address: string; readonly ui: string }> {
   if (dev.temporalAddress !== null) return { address: dev.temporalAddress, ui: '' };
   const server = await TemporalServer.start({
-    folder: join(dataDir, 'temporal'),
+    folder: temporalFolder(dataDir),
     uiPort: dev.temporalUiPort,
     durable: true,
   });
@@ -175,12 +175,6 @@ async function migrateTo(databaseUrl: string): Promise<void> {
   } finally {
     await db.destroy();
   }
-}
-
-/** Root's home can't be reached by the user that Postgres runs as. */
-function defaultDataDir(): string {
-  if (process.getuid?.() === 0) return '/var/lib/hoodcloud-dev';
-  return join(process.env.XDG_DATA_HOME || join(homedir(), '.local/share'), 'hoodcloud-dev');
 }
 
 /** The key of an earlier start while it holds, else a new one. */

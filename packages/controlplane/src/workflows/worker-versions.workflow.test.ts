@@ -21,7 +21,7 @@ async function makeCurrent(buildId: string): Promise<void> {
       });
       return true;
     } catch (error) {
-      if (error instanceof Error && /not found|no pollers|has not/i.test(error.message)) return false;
+      if (error instanceof Error && /not[ _]found|no pollers|has not/i.test(error.message)) return false;
       throw error;
     }
   });

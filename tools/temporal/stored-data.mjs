@@ -1,0 +1,27 @@
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { ensureDependencies } from '../bootstrap/dependencies.mjs';
+import { ROOT } from '../bootstrap/paths.mjs';
+import { SetupError } from '../bootstrap/setup-error.mjs';
+
+/**
+ * What the dev role's data directory requires of a Temporal server. The rules are the control plane's own.
+ * @param {string | null} configured the data directory; null for the default
+ * @returns {Promise<import('./ensure.mjs').StoredData>}
+ */
+export async function storedTemporalData(configured) {
+  await ensureDependencies();
+  const { tsImport } = await import('tsx/esm/api');
+  const load = (file) =>
+    tsImport(pathToFileURL(join(ROOT, 'packages/controlplane/src/dev', file)).href, import.meta.url);
+  const { devDataDir, temporalFolder } = await load('data-directory.ts');
+  const { isOlderThan, lastWriterOf, TemporalDataError } = await load('temporal-data.ts');
+  try {
+    const writer = lastWriterOf(temporalFolder(devDataDir(configured)));
+    return { writer, isTooOld: (program) => isOlderThan(program, writer) };
+  } catch (error) {
+    if (error instanceof TemporalDataError)
+      throw new SetupError(error.message, 'correct that file and run this again.');
+    throw error;
+  }
+}
