@@ -113,7 +113,7 @@ describe.skipIf(natsProgram() === null)('events reach everybody', () => {
     await Promise.all([happen(10), api.stop()]);
     api = await roleProcess('api-2', 'api', { folder, env });
     reconciler = await roleProcess('reconciler-2', 'reconciler', { folder, env });
-    expect(await had('nats')).toHaveLength(5 * ROLLOUTS);
+    expect(distinct(await had('nats'))).toHaveLength(5 * ROLLOUTS);
     await nats.server.start();
     await happen(5);
     await everyEventAt('nats', 'sse', 'webhook');
@@ -125,7 +125,8 @@ describe.skipIf(natsProgram() === null)('events reach everybody', () => {
     const outbox = rollouts.map((id) => rows.filter((row) => row.rollout_id === id).map(({ seq }) => seq));
     const inOrderOf = (events: readonly ReceivedEvent[]) =>
       rollouts.map((id) => events.filter((event) => event.rollout_id === id).map(({ seq }) => seq));
-    expect(inOrderOf(await had('nats'))).toEqual(outbox);
+    // a NATS server that was killed before it stored an acknowledgement delivers that message again, under its old id
+    expect(inOrderOf(distinct(await had('nats')))).toEqual(outbox);
     expect(inOrderOf(await had('sse'))).toEqual(outbox);
     // a reconciler that was killed after a message was taken sends that one again, under its old id
     expect(inOrderOf(distinct(await had('webhook')))).toEqual(outbox);
