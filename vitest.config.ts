@@ -1,5 +1,5 @@
 import { defineConfig } from 'vitest/config';
-import { leftOutFiles } from './tools/verbs/test/full-run.mjs';
+import { isFullRun, leftOutFiles } from './tools/verbs/test/full-run.mjs';
 
 /** One project a tier; which files belong to which tier follows from their names (docs/testing.md). */
 const patient = { expect: { poll: { timeout: 20_000 } } }; // vitest's own second is nothing on a busy machine
@@ -57,7 +57,8 @@ export default defineConfig({
           name: 'e2e',
           ...files('e2e.test'),
           globalSetup: [postgres, temporal],
-          fileParallelism: false, // a whole control plane each: two at once need more than two cores
+          // Each file has its own control plane and mostly waits. The long tests load both cores, so they run alone.
+          maxWorkers: isFullRun(process.env) ? 1 : 2,
           ...slow,
           testTimeout: 1_800_000, // seven times what the longest takes alone was too little at a load of forty
         },

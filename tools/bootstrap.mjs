@@ -10,10 +10,14 @@ needNode();
 const VERBS = {
   test: ['./verbs/test.mjs', 'run the tests: test [unit|db|workflow|host|crash|e2e|web …] [vitest arguments]'],
   'test:full': ['./verbs/test-full.mjs', 'the same, with the long tests (*.full.*) and longer parameters'],
+  'test:compat': ['./verbs/test-compat.mjs', 'today’s code against the interfaces and the data of 0.1.0'],
   crash: ['./verbs/crash.mjs', 'tear the agent, its host and its network out of upgrades: crash [--all]'],
   faults: ['./verbs/faults.mjs', 'ten rollouts at once while databases, engine, NATS and roles are killed'],
   'test:api': ['./verbs/test-api.mjs', 'a third-party API tester against the served OpenAPI: test:api [--all]'],
-  check: ['./verbs/check.mjs', 'format, lint, types, unused code, import rules, generated files, file sizes'],
+  check: [
+    './verbs/check.mjs',
+    'format, lint, types, unused code, import rules, generated files, compatibility, file sizes',
+  ],
   'check:deploy': ['./verbs/check-deploy.mjs', 'compose files and Kubernetes manifests, by their own tools'],
   build: ['./verbs/build.mjs', 'bundle programs and the dashboard: build [cli|agent|dashboard|controlplane]'],
   images: ['./verbs/images.mjs', 'container images without a registry: images [controlplane|stand-ins]'],

@@ -16,7 +16,8 @@ export function runVisible(program, args, { env = process.env, cwd = ROOT } = {}
   return new Promise((done, fail) => {
     const child = spawn(program, args, { env, cwd, stdio: 'inherit', detached: true });
     const interrupt = (signal) => child.kill(signal); // to the program alone: it ends what it started, in its order
-    for (const name of PASSED_ON) process.on(name, interrupt);
+    // First in line: the listener of a program that runs in the background exits at once.
+    for (const name of PASSED_ON) process.prependListener(name, interrupt);
     child.on('error', fail);
     child.on('exit', async (code, signal) => {
       for (const name of PASSED_ON) process.off(name, interrupt);

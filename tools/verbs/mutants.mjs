@@ -3,7 +3,8 @@ import { setUp } from '../bootstrap/set-up.mjs';
 import { copyTree } from '../mutants/copy-tree.mjs';
 import { readMutants } from '../mutants/read-mutant.mjs';
 import { judgeMutant } from '../mutants/run-mutant.mjs';
-import { prepareTier, TIERS } from './test/tiers.mjs';
+import { awaitChainBuilds } from './test/chain-builds.mjs';
+import { chainsOf, prepareTier, TIERS } from './test/tiers.mjs';
 
 /**
  * `mutants [name…]`: breaks one guarantee at a time in a copy of the work tree and looks whether its test notices.
@@ -44,6 +45,7 @@ async function prepare(mutants) {
     if (!(tier in TIERS)) throw new Error(`There is no tier ${tier}; there are: ${Object.keys(TIERS).join(', ')}.`);
     const refusal = await prepareTier(tier);
     if (refusal) refusals.set(tier, refusal);
+    else await awaitChainBuilds(chainsOf(tier));
   }
   return refusals;
 }

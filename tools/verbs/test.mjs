@@ -1,15 +1,19 @@
 import { setUp } from '../bootstrap/set-up.mjs';
+import { awaitChainBuilds, startChainBuilds } from './test/chain-builds.mjs';
 import { runTier } from './test/run-tier.mjs';
 import { printSummary, totals } from './test/summary.mjs';
-import { prepareTier, TIERS } from './test/tiers.mjs';
+import { chainsOf, prepareTier, TIERS } from './test/tiers.mjs';
 
 /**
  * `test [tier…] [vitest arguments]`: runs the tiers one after the other and prints a table; the last line is always
  * `N passed, N failed`. In CI (CI=true) nothing may be skipped and no tier may be empty.
+ * @param {string[]} args
+ * @param {{ chains?: boolean }} options `chains`: false when the chosen tests run no real chain
  */
-export async function run(args) {
+export async function run(args, { chains = true } = {}) {
   const { tiers, vitestArgs, whole } = parse(args);
   await setUp({ stores: tiers.some((tier) => TIERS[tier].stores) });
+  if (chains) startChainBuilds(tiers.flatMap(chainsOf));
   const results = [];
   for (const tier of tiers) {
     const refusal = await prepareTier(tier);
@@ -17,6 +21,7 @@ export async function run(args) {
       console.log(`\n── ${tier}: left out: ${refusal}`);
       results.push({ tier, passed: 0, failed: 0, skipped: 0, seconds: 0, refusal });
     } else {
+      if (chains) await awaitChainBuilds(chainsOf(tier));
       console.log(`\n── ${tier}: ${TIERS[tier].what}`);
       results.push(await runTier(tier, vitestArgs));
     }

@@ -2,21 +2,29 @@ import { existsSync } from 'node:fs';
 import { findOnPath } from '../../bootstrap/paths.mjs';
 import { runCollected } from '../../bootstrap/run-command.mjs';
 import { step } from '../../bootstrap/step.mjs';
+import { isFullRun } from './full-run.mjs';
 
 /** Debian packages that the browser tests need; what they draw needs a font. */
 const WEB_PACKAGES = { chromium: 'chromium', 'fonts-dejavu-core': '/usr/share/fonts/truetype/dejavu/DejaVuSans.ttf' };
 
 /**
  * The tiers in the order they run; vitest.config.ts has a project of the same name for each (docs/testing.md).
+ * Tiers that run real chains come last, so that those are built meanwhile.
  */
 export const TIERS = {
   unit: { what: 'pure rules and everything that needs no server', stores: false, hosts: false },
   db: { what: 'real Postgres', stores: true, hosts: false },
   workflow: { what: 'real Temporal server and Postgres', stores: true, hosts: false },
-  host: { what: 'agent and adapters on real systemd hosts', stores: true, hosts: true },
-  crash: { what: 'upgrades torn apart: crashes, power, disk, network', stores: true, hosts: true },
-  e2e: { what: 'all roles, real agents, a live chain', stores: true, hosts: true },
   web: { what: 'the dashboard in a real browser', stores: true, hosts: false, packages: WEB_PACKAGES },
+  crash: { what: 'upgrades torn apart: crashes, power, disk, network', stores: true, hosts: true },
+  host: { what: 'agent and adapters on real systemd hosts', stores: true, hosts: true, chains: ['cometbft'] },
+  e2e: {
+    what: 'all roles, real agents, a live chain',
+    stores: true,
+    hosts: true,
+    chains: ['cometbft', 'sdk'],
+    chainsOfFullRun: ['geth'],
+  },
 };
 
 /** Debian package → a program or file it brings. What the host lab and the Docker lab need. */
@@ -54,25 +62,17 @@ export async function prepareTier(tier) {
   const canInstall = findOnPath('apt-get') !== undefined;
   if (missing.length > 0 && !canInstall)
     return `these are missing and no apt-get can bring them: ${missing.join(', ')}.`;
-  const refusal = missing.length > 0 ? await installPackages(missing) : undefined;
-  if (!refusal && findOnPath('go')) await buildChain();
-  return refusal;
+  return missing.length > 0 ? installPackages(missing) : undefined;
 }
 
-/** The live chain's programs, before any test's clock runs. Where they can't be built, the tests that need them say so. */
-async function buildChain() {
-  await step(
-    'Making sure of the CometBFT and geth releases that tests upgrade between',
-    '1 s, the first time 5-8 min',
-    async () => {
-      const { code, output } = await runCollected(process.execPath, [
-        '--import',
-        'tsx',
-        'tools/chains/build-chains.ts',
-      ]);
-      if (code !== 0) console.error(output);
-    },
-  );
+/**
+ * @param {string} tier
+ * @returns {string[]} the chains whose binaries the tier runs on this machine
+ */
+export function chainsOf(tier) {
+  if (process.platform !== 'linux' || process.getuid() !== 0) return [];
+  const { chains = [], chainsOfFullRun = [] } = TIERS[tier];
+  return isFullRun(process.env) ? [...chains, ...chainsOfFullRun] : chains;
 }
 
 /** Installs the servers' programs where we may; a test that then still lacks one fails by its own message. */

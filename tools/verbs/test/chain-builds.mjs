@@ -1,0 +1,40 @@
+import { findOnPath } from '../../bootstrap/paths.mjs';
+import { runCollected } from '../../bootstrap/run-command.mjs';
+import { step } from '../../bootstrap/step.mjs';
+
+/** @type {Map<string, Promise<void>>} by chain, in the order they were started */
+const builds = new Map();
+
+/**
+ * Builds the chains' binaries one after the other at the lowest priority, so they use only the CPU that tests leave
+ * idle. Where one cannot be built, the tests that need it report that.
+ * @param {string[]} chains names that tools/chains/build-chains.ts knows
+ */
+export function startChainBuilds(chains) {
+  if (!findOnPath('go')) return;
+  for (const chain of chains) {
+    if (builds.has(chain)) continue;
+    const earlier = Promise.all(builds.values());
+    builds.set(
+      chain,
+      earlier.then(() => build(chain)),
+    );
+  }
+}
+
+/**
+ * Waits for the binaries before any test's clock runs.
+ * @param {string[]} chains
+ */
+export async function awaitChainBuilds(chains) {
+  startChainBuilds(chains);
+  for (const chain of chains.filter((name) => builds.has(name))) {
+    await step(`Building the ${chain} binaries with Go`, '1 s, the first time up to 6 min', () => builds.get(chain));
+  }
+}
+
+async function build(chain) {
+  const command = [process.execPath, '--import', 'tsx', 'tools/chains/build-chains.ts', chain];
+  const { code, output } = await runCollected('nice', ['-n', '19', ...command]);
+  if (code !== 0) console.error(output);
+}
