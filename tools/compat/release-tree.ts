@@ -1,7 +1,7 @@
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { cacheDir, ROOT } from '../bootstrap/paths.mjs';
+import { cacheDir, ROOT, sharedCacheDir } from '../bootstrap/paths.mjs';
 import { runCollected } from '../bootstrap/run-command.mjs';
 import { SetupError } from '../bootstrap/setup-error.mjs';
 import { linkNodeModules } from '../mutants/copy-tree.mjs';
@@ -13,6 +13,8 @@ export interface ReleaseTree {
   readonly root: string;
   dispose(): void;
 }
+
+const PREPARE_POSTGRES = "import('./tools/bootstrap/postgres-binaries.mjs').then((it) => it.ensurePostgresBinaries())";
 
 type LockedPackages = Record<string, { version?: string; link?: boolean }>;
 
@@ -66,13 +68,17 @@ async function extract(repository: string, target: string): Promise<void> {
 
 /** Installs the release's own lock file once per machine. @returns the directory that holds its node_modules */
 async function installRelease(repository: string): Promise<string> {
-  const target = join(cacheDir(), `release-${RELEASE.commit.slice(0, 7)}`);
+  // Under root, the release's Postgres runs as another user, who must reach its binaries.
+  const cache = process.getuid?.() === 0 ? sharedCacheDir() : cacheDir();
+  const target = join(cache, `release-${RELEASE.commit.slice(0, 7)}`);
   if (existsSync(target)) return target;
-  mkdirSync(cacheDir(), { recursive: true });
+  mkdirSync(cache, { recursive: true });
   const unfinished = mkdtempSync(`${target}.`);
   try {
+    chmodSync(unfinished, 0o755);
     await extract(repository, unfinished);
     await mustRun('npm', ['ci', '--no-audit', '--no-fund', '--loglevel=error'], unfinished);
+    await mustRun(process.execPath, ['--eval', PREPARE_POSTGRES], unfinished);
     renameSync(unfinished, target);
   } catch (error) {
     if (!existsSync(target)) throw error; // otherwise a concurrent run finished the same install first
