@@ -43,6 +43,7 @@ export class CommandRouter {
   readonly #running = new Set<string>();
   readonly #results = new Map<string, CommandResult>();
   readonly #progress = new Map<string, LatestProgress>();
+  readonly #heldBack = new Set<string>();
   #handler: CommandHandler | null = null;
 
   constructor(options: CommandRouterOptions) {
@@ -120,5 +121,19 @@ export class CommandRouter {
     this.#running.add(commandId); // an attempt that was resumed at start-up came by no command of this life
     this.#progress.set(commandId, { message, sentAtMs: due ? now : (latest?.sentAtMs ?? now) });
     if (due) this.#options.send({ case: 'commandProgress', value: message });
+    else this.#sendLater(commandId);
+  }
+
+  /** Progress that was held back may be the last for a long time, such as the note of a stop that hangs. */
+  #sendLater(commandId: string): void {
+    if (this.#heldBack.has(commandId)) return;
+    this.#heldBack.add(commandId);
+    setTimeout(() => {
+      this.#heldBack.delete(commandId);
+      const message = this.#progress.get(commandId)?.message;
+      if (message === undefined) return;
+      this.#progress.set(commandId, { message, sentAtMs: this.#options.now() });
+      this.#options.send({ case: 'commandProgress', value: message });
+    }, PROGRESS_INTERVAL_MS).unref();
   }
 }

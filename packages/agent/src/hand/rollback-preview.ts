@@ -1,5 +1,6 @@
 import type { AttemptRecord } from '../upgrade/attempt-record.ts';
 import { backupDirOf } from '../upgrade/attempt-run.ts';
+import { shouldRun } from '../upgrade/begin-attempt.ts';
 import type { Component } from '../upgrade/component.ts';
 import { payloadOf } from './rollback-order.ts';
 import type { RollbackPlan } from './rollback-plan.ts';
@@ -34,12 +35,12 @@ export async function describeRollback(
   records: readonly AttemptRecord[],
 ): Promise<RollbackPreview> {
   const { record } = plan;
-  const { installedChecksum, wantedRunning } = await component.runtime.status();
+  const status = await component.runtime.status();
   const names = versionNames(records);
   const version = (checksum: string | null): Version => ({ checksum, version: names.get(checksum ?? '') ?? null });
   const target = plan.kind === 'finish' ? payloadOf(record).artifact?.checksum : record.before.installedChecksum;
   const configs = configPaths(plan);
-  const willRun = plan.kind === 'go_back' ? wantedRunning : record.before.wantedRunning;
+  const willRun = plan.kind === 'go_back' ? shouldRun(status) : record.before.wantedRunning;
   const service = component.runtime.serviceName();
   return {
     binary_name: component.binaryName,
@@ -48,7 +49,7 @@ export async function describeRollback(
     attempt_id: record.attemptId,
     began_at: new Date(record.createdAtMs).toISOString(),
     confirmed: record.confirmed,
-    from: version(installedChecksum),
+    from: version(status.installedChecksum),
     to: version(target ?? null),
     backup: backupDirOf(component, record.attemptId),
     steps: [

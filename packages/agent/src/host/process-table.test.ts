@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { FileHashes, hashFile } from './file-hash.ts';
-import { ageMs, executableOf, isAlive, readProcess, runningChecksumOf } from './process-table.ts';
+import { ageMs, executableOf, isAlive, readProcess } from './process-table.ts';
 
 let folder: string;
 let child: ChildProcess;
@@ -52,20 +52,14 @@ it('knows what runs after the file was replaced (A6)', async () => {
   await rm(path);
   await writeFile(path, 'the new version');
   const hashes = new FileHashes();
-  expect(await runningChecksumOf([pid], path, hashes)).toBe(running);
+  expect(await hashes.of(`/proc/${pid}/exe`)).toBe(running);
   expect(await executableOf(pid)).toBe(path);
   expect(await hashes.of(path)).not.toBe(running);
-});
-
-it('looks past a wrapper to the process that runs the artifact (A6)', async () => {
-  const path = join(folder, 'no) de');
-  const checksum = await runningChecksumOf([process.pid, pid], path, new FileHashes());
-  expect(checksum).toBe(await hashFile(path));
 });
 
 it('says nothing runs when the process has gone', async () => {
   child.kill('SIGKILL');
   await once(child, 'exit');
   expect(await readProcess(pid)).toBeNull();
-  expect(await runningChecksumOf([pid], '/x', new FileHashes())).toBeNull();
+  expect(await executableOf(pid)).toBeNull();
 });

@@ -1,6 +1,5 @@
 import { readFileSync, readlinkSync } from 'node:fs';
 import { errnoOf } from '../agent-error.ts';
-import type { FileHashes } from './file-hash.ts';
 
 /** A process for good: pids are used again, start times are not (A7). */
 export interface ProcessIdentity {
@@ -45,21 +44,9 @@ export async function isAlive(process: ProcessIdentity): Promise<boolean> {
   return entry !== null && !entry.zombie && entry.startedAt === process.startedAt;
 }
 
-/**
- * Checksum of the executable that a service runs (A6).
- *
- * Under a wrapper (Cosmovisor, a shell) the main process isn't the artifact: a process whose executable was started
- * from `installPath` speaks for the service, the main process only when there is none.
- * @param pids every process of the service, the main one first
- */
-export async function runningChecksumOf(
-  pids: readonly number[],
-  installPath: string,
-  hashes: FileHashes,
-): Promise<string | null> {
-  const executables = await Promise.all(pids.map(executableOf));
-  const ofArtifact = pids.find((_, index) => executables[index] === installPath) ?? pids[0];
-  return ofArtifact === undefined ? null : hashes.of(`/proc/${ofArtifact}/exe`);
+/** Its arguments, separated by NUL; null when it has gone. */
+export function commandLineOf(pid: number): string | null {
+  return readProcFile(`/proc/${pid}/cmdline`);
 }
 
 /** Path that the process was started from, even when another file has that name by now; null when it has gone. */

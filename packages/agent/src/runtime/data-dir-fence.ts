@@ -55,11 +55,13 @@ async function runsOneOf(pid: number, programs: readonly string[]): Promise<bool
   return executable !== null && programs.some((program) => isNamedAfter(basename(executable), program));
 }
 
-function isNamedAfter(name: string, program: string): boolean {
+/** Whether a file name is that of the program, or one such as `node.bak` or `node-v1`. */
+export function isNamedAfter(name: string, program: string): boolean {
   return name === program || (name.startsWith(program) && /^[.\-_]/.test(name.slice(program.length)));
 }
 
-async function writesIn(pid: number, folder: string): Promise<boolean> {
+/** Whether the process has a file below the folder, whose name ends in a slash, open for writing. */
+export async function writesIn(pid: number, folder: string): Promise<boolean> {
   const fds = (await readdir(`/proc/${pid}/fd`).catch(unlessForeign)) ?? [];
   const written = await Promise.all(fds.map((fd) => isWritten(pid, fd, folder)));
   return written.includes(true);

@@ -1,4 +1,7 @@
 import { AgentError } from '../agent-error.ts';
+import { ageMs } from '../host/process-table.ts';
+import type { RuntimeAdapter, RuntimeStatus } from '../runtime/runtime-adapter.ts';
+import type { BeforeState } from './action.ts';
 import type { Order } from './attempt-operations.ts';
 import { newProgress } from './attempt-progress.ts';
 import type { AttemptRecord } from './attempt-record.ts';
@@ -11,21 +14,13 @@ export async function beginAttempt(
   { request, component, payload, undoes, ...order }: Order,
   now: number,
 ): Promise<AttemptRecord> {
-  const { held, ...before } = await component.runtime.status();
-  if (held) {
-    throw new AgentError(
-      'host_unsettled',
-      `${component.runtime.serviceName()} is still held down by an earlier attempt that could not be undone: repair it, start it, then try again`,
-    );
-  }
-  const { mainPid, mainPidStartedAt, installedChecksum, runningChecksum } = before;
-  const wantedRunning = order.wantedRunning ?? before.wantedRunning;
+  const before = await findBeforeState(component.runtime, request.budgets.stableMs);
   return {
     format: 1,
     attemptId: request.attemptId,
     binaryName: request.binaryName,
     payload,
-    before: { wantedRunning, mainPid, mainPidStartedAt, installedChecksum, runningChecksum },
+    before: { ...before, wantedRunning: before.wantedRunning || order.wantedRunning === true },
     progress: newProgress(),
     outcome: null,
     operations: {},
@@ -34,4 +29,35 @@ export async function beginAttempt(
     createdAtMs: now,
     ...(undoes !== undefined && { undoes }),
   };
+}
+
+/**
+ * How the service is found, for the undo and for the decision whether to start it.
+ * @throws AgentError `host_unsettled`
+ */
+export async function findBeforeState(runtime: RuntimeAdapter, stableMs: number): Promise<BeforeState> {
+  const status = await runtime.status();
+  if (status.held) {
+    throw new AgentError(
+      'host_unsettled',
+      `${runtime.serviceName()} is still held down by an earlier attempt that could not be undone: repair it, start it, then try again`,
+    );
+  }
+  const { mainPid, mainPidStartedAt, installedChecksum, runningChecksum } = status;
+  const crashed = await isCrashing(status, stableMs);
+  return { wantedRunning: shouldRun(status), crashed, mainPid, mainPidStartedAt, installedChecksum, runningChecksum };
+}
+
+/** Only a service that somebody stopped is left stopped; one that crashed or halted is started. */
+export function shouldRun({ wantedRunning, crashed }: RuntimeStatus): boolean {
+  return wantedRunning || crashed === true;
+}
+
+/** A node in a crash loop is found running now and then, but never for its stable time. */
+async function isCrashing(status: RuntimeStatus, stableMs: number): Promise<boolean> {
+  const { crashed, state, restarts, nodeProcess, mainPid: pid, mainPidStartedAt: startedAt } = status;
+  if (crashed || state === 'waiting_restart') return true;
+  if (restarts === 0 || !status.wantedRunning) return false;
+  if (nodeProcess === null || pid === null || startedAt === null) return true;
+  return (await ageMs(nodeProcess ?? { pid, startedAt })) < stableMs;
 }

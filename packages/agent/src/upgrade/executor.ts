@@ -168,6 +168,10 @@ function paramsOf(execution: Execution, action: UpgradeAction, signal: AbortSign
     learn: ({ installedChecksum }) => {
       progress.installedChecksum = installedChecksum;
     },
+    noteUndo: (note) => {
+      const { failure } = progress;
+      if (failure !== null) progress.failure = { ...failure, message: `${failure.message}; ${note}` };
+    },
     onProgress: (ownPct, note) => {
       const progressPct = Math.floor((100 * actionIndex + ownPct) / actions.length);
       execution.onProgress({ actionIndex, action: action.name, progressPct, phase, note });

@@ -33,6 +33,8 @@ export class FakeHost {
   readonly commandEnds: Partial<CommandEnd>[] = [];
   held = false;
   wanted = false;
+  /** The process exited by itself and the service manager does not start it again. */
+  gaveUp = false;
   restarts = 0;
   process: FakeProcess | null = null;
   /** A process that was asked to stop and hasn't ended yet. */

@@ -63,6 +63,7 @@ export class FakeRuntime implements RuntimeAdapter {
       restarts,
       runningChecksum: process?.checksum ?? null,
       installedChecksum: installed,
+      crashed: this.#host.gaveUp,
     };
   }
 
@@ -73,6 +74,7 @@ export class FakeRuntime implements RuntimeAdapter {
     if (host.stopping) throw new RuntimeError('fence_violated', 'its earlier instance still lives');
     host.held = false;
     host.wanted = true;
+    host.gaveUp = false;
     if (host.process === null) {
       host.restarts = 0;
       host.log = [];

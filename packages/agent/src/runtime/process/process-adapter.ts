@@ -77,7 +77,7 @@ export class ProcessAdapter extends FileAdapter implements RuntimeAdapter {
   }
 
   async status(): Promise<RuntimeStatus> {
-    return this.#service.status(await this.installedChecksum(), await this.target());
+    return this.#service.status(await this.installedChecksum());
   }
 
   protected override async serviceProcess(): Promise<number | null> {

@@ -5,8 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { removeDurably, replaceFile, syncFolder } from '../../host/atomic-file.ts';
 import type { FileHashes } from '../../host/file-hash.ts';
-import { ageMs, bootId, isAlive, type ProcessIdentity, runningChecksumOf } from '../../host/process-table.ts';
+import { ageMs, bootId, isAlive, type ProcessIdentity } from '../../host/process-table.ts';
 import { instancesOutside, type NodeFiles, requireNoInstanceOutside } from '../data-dir-fence.ts';
+import { NodeProcessTracker } from '../node-process.ts';
 import { RuntimeError, type RuntimeStatus, type StartOptions } from '../runtime-adapter.ts';
 import { systemUser } from '../system-user.ts';
 import { tellingLine } from '../telling-line.ts';
@@ -39,10 +40,12 @@ export interface ProcessServiceSettings {
 export class ProcessService {
   readonly #settings: ProcessServiceSettings;
   readonly #files: ServiceFiles;
+  readonly #node: NodeProcessTracker;
 
   constructor(settings: ProcessServiceSettings) {
     this.#settings = settings;
     this.#files = new ServiceFiles(settings.folder);
+    this.#node = new NodeProcessTracker(settings.nodeFiles, settings.hashes);
   }
 
   get name(): string {
@@ -60,8 +63,7 @@ export class ProcessService {
     await this.release();
   }
 
-  /** @param installedChecksum of the file, and where its links lead: what the main process is compared with */
-  async status(installedChecksum: string | null, installPath: string): Promise<RuntimeStatus> {
+  async status(installedChecksum: string | null): Promise<RuntimeStatus> {
     const [desired, state, processes] = await Promise.all([
       this.#files.readDesired(),
       this.#currentState(),
@@ -69,7 +71,7 @@ export class ProcessService {
     ]);
     const main =
       processes.find(({ pid, startedAt }) => pid === state?.child?.pid && startedAt === state.child.startedAt) ?? null;
-    const pids = processes.map(({ pid }) => pid).sort((a, b) => Number(b === main?.pid) - Number(a === main?.pid));
+    const node = await this.#node.observe({ main, processes }, installedChecksum);
     const wantedRunning = desired?.run ?? false;
     return {
       state: stateOf(wantedRunning, main, processes),
@@ -77,9 +79,11 @@ export class ProcessService {
       held: existsSync(this.#files.holdPath),
       mainPid: main?.pid ?? null,
       mainPidStartedAt: main?.startedAt ?? null,
-      restarts: state?.restarts ?? 0,
-      runningChecksum: await runningChecksumOf(pids, installPath, this.#settings.hashes),
+      restarts: (state?.restarts ?? 0) + node.respawns,
+      runningChecksum: node.checksum,
       installedChecksum,
+      crashed: wantedRunning && (main === null ? state?.lastExit != null : node.exited),
+      nodeProcess: node.process,
     };
   }
 
@@ -104,6 +108,7 @@ export class ProcessService {
    * the disk may learn of beside the start: after a power cut the node is held again, and its attempt still open.
    */
   async #launch(): Promise<void> {
+    this.#node.reset();
     await this.#writeSpec();
     await this.#order(true);
     await rm(this.#files.holdPath, { force: true });

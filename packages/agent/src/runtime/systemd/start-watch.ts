@@ -11,6 +11,9 @@ export interface StartLook {
   readonly main: ProcessIdentity | null;
   /** The process that runs the artifact, when that is another one than the main process. */
   readonly worker: ProcessIdentity | null;
+  /** How often a wrapper has started the worker again. */
+  readonly respawns?: number;
+  readonly activating?: boolean;
 }
 
 /** What the looks so far amount to. */
@@ -41,7 +44,7 @@ export class StartJudge {
     this.#conditionsCheckedBefore = conditionsCheckedBefore;
   }
 
-  judge({ view, main, worker }: StartLook, nowMs: number): StartVerdict {
+  judge({ view, main, worker, respawns = 0 }: StartLook, nowMs: number): StartVerdict {
     // systemd counts a restart when it queues the job for it, not while the unit waits for that
     const awaited = view.subState.startsWith('auto-restart') && !view.jobQueued;
     const restarts = this.#restartsBefore + view.restarts + Number(awaited);
@@ -51,6 +54,9 @@ export class StartJudge {
     }
     const failure = this.#failure(view, restarts);
     if (failure !== undefined) return { kind: 'failed', cause: failure };
+    if (restarts + respawns > this.#toleratedRestarts) {
+      return { kind: 'failed', cause: 'the node exited, and its script or supervisor started it again' };
+    }
     if (view.activeState !== 'active' || main === null) return this.#startOver();
     const processes = JSON.stringify([main, worker]);
     if (processes !== this.#processes) {
@@ -88,6 +94,8 @@ interface StartWatchOptions {
   /** `conditionCheckedAt` of the unit before it was started. */
   readonly conditionsCheckedBefore: number;
   readonly signal: AbortSignal;
+  /** When the signal ends, a unit that is activating is left at work, and an active one still gets its stable time. */
+  readonly leaveActivating: boolean;
   readonly startAgain: () => Promise<void>;
   /** By which line the program said why it ended; the operator reads the cause there first. */
   readonly tellingLine: () => Promise<string | undefined>;
@@ -101,14 +109,21 @@ export async function watchStart(
   unit: string,
   look: () => Promise<StartLook>,
   options: StartWatchOptions,
-): Promise<void> {
+): Promise<'stable' | 'activating'> {
   const judge = new StartJudge(options.stableMs, options.toleratedRestarts, options.conditionsCheckedBefore);
+  let lateSinceMs: number | undefined;
   for (;;) {
     const now = await look();
-    const verdict = judge.judge(now, performance.now());
-    if (verdict.kind === 'stable') return;
+    const nowMs = performance.now();
+    const verdict = judge.judge(now, nowMs);
+    if (verdict.kind === 'stable') return 'stable';
     if (verdict.kind === 'failed') throw startFailed(unit, verdict.cause, await options.tellingLine());
-    if (options.signal.aborted) throw startFailed(unit, lateCause(now), await options.tellingLine());
+    if (options.signal.aborted) {
+      if (options.leaveActivating && now.activating) return 'activating';
+      lateSinceMs ??= nowMs;
+      const mayFinish = now.view.activeState === 'active' && nowMs - lateSinceMs < options.stableMs;
+      if (!(options.leaveActivating && mayFinish)) throw startFailed(unit, lateCause(now), await options.tellingLine());
+    }
     if (verdict.kind === 'start_again') await options.startAgain();
     await sleep(Math.min(POLL_MS, options.stableMs || POLL_MS));
   }

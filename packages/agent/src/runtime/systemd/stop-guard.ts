@@ -9,7 +9,7 @@ import type { UnitSettings } from './unit-settings.ts';
 
 /** Sorts after every drop-in that an operator may have, whose settings would win otherwise. */
 const DROP_IN = 'zzzz-hoodcloud-stop.conf';
-const CONTENT = `# Written by hoodcloud-agent from a stop to the next good start: nothing kills a node that still flushes (A7), and a
+const CONTENT = `# Written by hoodcloud-agent from a stop to the next good start: nothing kills a node that still flushes or migrates, and a
 # release that fails, or a stop that succeeds, acts on this unit alone.
 [Unit]
 JobTimeoutSec=infinity
@@ -19,6 +19,7 @@ FailureAction=none
 StartLimitAction=none
 
 [Service]
+TimeoutStartSec=infinity
 TimeoutStopSec=infinity
 SendSIGKILL=no
 `;
@@ -27,6 +28,7 @@ SendSIGKILL=no
  * A runtime drop-in without which systemd would end a stop by force: SIGKILL after `TimeoutStopSec=` and, under
  * `KillMode=mixed`, to every process that outlives the main one; a time-out of the job; an action that reboots the host.
  * `WatchdogSec=` and `RuntimeMaxSec=` are let be: systemd applies neither while a unit stops.
+ * It also lifts `TimeoutStartSec=`, which would kill the new version in the middle of a migration.
  */
 export class StopGuard {
   readonly #unit: string;
@@ -45,7 +47,7 @@ export class StopGuard {
    * @throws RuntimeError `stop_not_safe` when systemd would do it all the same
    */
   async raise(settings: UnitSettings): Promise<void> {
-    if (forcedBy(settings).length === 0) return;
+    if (forcedBy(settings).length === 0 && !startCanTimeOut(settings)) return;
     await mkdir(dirname(this.#path), { recursive: true, mode: 0o755 });
     await replaceFile(this.#path, CONTENT);
     await this.#systemctl.daemonReload();
@@ -73,6 +75,11 @@ export class StopGuard {
 /** Where the drop-in of a unit's guard lies while it is up. */
 export function stopGuardPath(unit: string, { runtimeFolder }: ManagerScope): string {
   return join(runtimeFolder, `${unit}.d`, DROP_IN);
+}
+
+/** A start of `Type=simple` or `exec` is over at once, unless a command runs before it. */
+function startCanTimeOut({ startTimeout, type, startPre }: UnitSettings): boolean {
+  return startTimeout !== 'infinity' && (startPre !== '' || !['simple', 'exec', 'idle'].includes(type));
 }
 
 /** The settings by which a stop of the unit could end by force. */

@@ -88,9 +88,8 @@ export class SystemdAdapter extends FileAdapter implements RuntimeAdapter {
     return this.#service.reloadDaemon();
   }
 
-  /** Nothing is kept for an undo besides the backup, whose pruning is the attempt store's (A13). */
-  async confirm(): Promise<void> {
-    return;
+  confirm(): Promise<void> {
+    return this.#service.confirm();
   }
 
   logTail(maxLines: number): Promise<string[]> {

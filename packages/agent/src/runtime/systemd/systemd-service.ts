@@ -1,21 +1,24 @@
-import { followLinks } from '../../host/atomic-file.ts';
 import type { FileHashes } from '../../host/file-hash.ts';
-import { isSameProcess, type ProcessIdentity } from '../../host/process-table.ts';
+import { isSameProcess } from '../../host/process-table.ts';
 import { instancesOutside, requireNoInstanceOutside } from '../data-dir-fence.ts';
+import { NodeProcessTracker } from '../node-process.ts';
 import { RuntimeError, type RuntimeStatus, type StartOptions } from '../runtime-adapter.ts';
 import { Hold } from './hold.ts';
 import { requireLinger } from './manager-scope.ts';
-import { startFailed, watchStart } from './start-watch.ts';
+import { type StartLook, startFailed, watchStart } from './start-watch.ts';
 import { StopGuard } from './stop-guard.ts';
 import type { Systemctl } from './systemctl.ts';
 import { refusalOf, warningsOf } from './unit-checks.ts';
 import { UnitEnd } from './unit-end.ts';
+import { exitByJournal, exitOf } from './unit-exit.ts';
 import { UnitLog } from './unit-log.ts';
 import { type Look, UnitLooks } from './unit-look.ts';
 import { UnitNeighbours } from './unit-neighbours.ts';
-import { artifactProcess } from './unit-processes.ts';
-import { type UnitView, wantedRunning } from './unit-properties.ts';
+import { isActivating, wantedRunning } from './unit-properties.ts';
 import type { UnitSettings } from './unit-settings.ts';
+
+/** What the units around it get when the unit itself has used up its start timeout. */
+const NEIGHBOURS_MS = 5_000;
 
 /** One unit and where its parts lie. */
 export interface SystemdUnit {
@@ -48,6 +51,7 @@ export class SystemdService {
   readonly #log: UnitLog;
   readonly #looks: UnitLooks;
   readonly #end: UnitEnd;
+  readonly #node: NodeProcessTracker;
 
   constructor(where: SystemdUnit, { systemctl, hashes }: SystemdParts) {
     const { unit, holdDir } = where;
@@ -61,6 +65,7 @@ export class SystemdService {
     this.#log = new UnitLog(unit, systemctl.scope);
     this.#looks = new UnitLooks(unit, systemctl, where.childrenStay);
     this.#end = new UnitEnd(this.#looks, systemctl);
+    this.#node = new NodeProcessTracker(where, hashes);
   }
 
   /**
@@ -87,8 +92,8 @@ export class SystemdService {
     const { view, state, processes } = found;
     requireSupported(this.unit, settings);
     // of a node that stays stopped nothing is started
-    if (wantedRunning(view, state) && !this.#where.childrenStay)
-      await requireNoInstanceOutside(this.unit, this.#where, processes);
+    const willStart = wantedRunning(view, state) || (await this.#hasCrashed(found));
+    if (willStart && !this.#where.childrenStay) await requireNoInstanceOutside(this.unit, this.#where, processes);
   }
 
   async warnings(): Promise<string[]> {
@@ -96,18 +101,23 @@ export class SystemdService {
   }
 
   async status(): Promise<RuntimeStatus> {
-    const { view, processes, state } = await this.#looks.look();
-    const main = processes.find(({ pid }) => pid === view.mainPid) ?? null;
-    const speaker = (await this.#artifactProcess(processes, view)) ?? main;
+    const found = await this.#looks.look();
+    const { view, processes, state } = found;
+    const { main, node, installedChecksum } = await this.#observe(found);
+    const held = await this.#hold.isSet();
     return {
       state,
       wantedRunning: wantedRunning(view, state),
-      held: await this.#hold.isSet(),
+      held,
       mainPid: main?.pid ?? null,
       mainPidStartedAt: main?.startedAt ?? null,
-      restarts: view.restarts,
-      runningChecksum: speaker === null ? null : await this.#hashes.of(`/proc/${speaker.pid}/exe`),
-      installedChecksum: await this.#hashes.of(this.#where.installPath),
+      restarts: view.restarts + node.respawns,
+      runningChecksum: node.checksum,
+      installedChecksum,
+      // A held unit is down because of an upgrade.
+      crashed: !held && ((state === 'running' && node.exited) || (await this.#hasCrashed(found))),
+      nodeProcess: node.process,
+      activating: isActivating(view, processes.length),
     };
   }
 
@@ -123,30 +133,43 @@ export class SystemdService {
   }
 
   async start(options: StartOptions): Promise<void> {
-    const { signal, stableMs, toleratedRestarts = 0 } = options;
+    const { signal, stableMs, toleratedRestarts = 0, leaveActivating = false } = options;
     // side by side: this is downtime. Resetting first would change nothing that the look is for.
     const reset = this.#systemctl.run('reset-failed', this.unit, signal);
     const [found] = await Promise.all([this.#looks.look(), reset]);
+    this.#node.reset();
     if (found.state === 'running' || found.state === 'starting') await this.#hold.release();
     else await this.#launch(found, signal);
-    await watchStart(this.unit, () => this.#startLook(), {
+    const reached = await watchStart(this.unit, () => this.#startLook(), {
       stableMs,
       toleratedRestarts,
       signal,
+      leaveActivating,
       conditionsCheckedBefore: found.view.conditionCheckedAt,
       tellingLine: () => this.#log.tellingLine(),
       startAgain: () => this.#startAgain(signal),
     });
-    await this.#neighbours.bringBack(signal);
+    // The guard stays until `confirm`: with its own TimeoutStartSec= back, systemd would kill the unit.
+    if (reached === 'activating') return this.#neighbours.queueStarts();
+    await this.#neighbours.bringBack(signal.aborted ? AbortSignal.timeout(NEIGHBOURS_MS) : signal);
     await this.#guard.lower();
   }
 
   async stop(signal: AbortSignal): Promise<void> {
     const { found, settings } = await this.#looks.lookAtSettings();
-    if (found.state === 'stopped') return;
+    if (found.state === 'stopped') {
+      if (await this.#hasCrashed(found)) await this.#guard.raise(settings); // for the start that follows
+      return;
+    }
     await this.#neighbours.remember(settings);
     await this.#guard.raise(settings);
     await this.#end.stop(found, signal);
+  }
+
+  /** Lowers the guard of a unit that was still activating when its start was handed over. */
+  async confirm(): Promise<void> {
+    const { view, state } = await this.#looks.look();
+    if (state === 'running') await this.#guard.lower(view);
   }
 
   async waitUntilGone(signal: AbortSignal): Promise<void> {
@@ -195,15 +218,27 @@ export class SystemdService {
     );
   }
 
-  async #startLook() {
-    const { view, processes } = await this.#looks.look();
-    const main = processes.find(({ pid }) => pid === view.mainPid) ?? null;
-    const worker = await this.#artifactProcess(processes, view);
-    return { view, main, worker: worker && main && isSameProcess(worker, main) ? null : worker };
+  async #startLook(): Promise<StartLook> {
+    const found = await this.#looks.look();
+    const { view, processes } = found;
+    const { main, node } = await this.#observe(found);
+    const worker = node.process && main && isSameProcess(node.process, main) ? null : node.process;
+    return { view, main, worker, respawns: node.respawns, activating: isActivating(view, processes.length) };
   }
 
-  async #artifactProcess(processes: readonly ProcessIdentity[], { rootDirectory }: UnitView) {
-    return artifactProcess(processes, await followLinks(this.#where.installPath), rootDirectory);
+  async #observe({ view: { mainPid, rootDirectory }, processes }: Look) {
+    const main = processes.find(({ pid }) => pid === mainPid) ?? null;
+    const installedChecksum = await this.#hashes.of(this.#where.installPath);
+    const node = await this.#node.observe({ main, processes, rootDirectory }, installedChecksum);
+    return { main, node, installedChecksum };
+  }
+
+  /** Whether the unit ended by itself and has not been started since. */
+  async #hasCrashed({ view, state }: Look): Promise<boolean> {
+    if (state === 'running' || state === 'starting') return false;
+    if (state === 'waiting_restart') return true;
+    // Without a journal the unit's state decides alone.
+    return (exitOf(view) ?? exitByJournal(view, await this.#log.lastEvent().catch(() => null))) === 'crashed';
   }
 }
 

@@ -5,10 +5,19 @@ import { RuntimeError } from '../runtime-adapter.ts';
 import { tellingLine } from '../telling-line.ts';
 import type { ManagerScope } from './manager-scope.ts';
 import { call } from './systemctl.ts';
+import type { UnitEvent } from './unit-exit.ts';
 
 const TIMEOUT_MS = 20_000;
 /** A stack trace of Go fits. */
 const TOLD_LINES = 200;
+/** systemd's `MESSAGE_ID`s, from its message catalog. */
+const EVENTS: Readonly<Record<string, UnitEvent>> = {
+  '39f53479d3a045ac8e11786248231fbf': 'started',
+  '9d1aaa27d60140bd96365438aad20286': 'stopped',
+  d9b373ed55a64feb8242e02dbe79a49c: 'failed',
+};
+/** A start that a condition skipped, such as our hold, is logged with the ID of a start. */
+const SKIPPED = /skipped/;
 
 /** The journal of one unit since the agent last started it (A18). */
 export class UnitLog {
@@ -46,6 +55,21 @@ export class UnitLog {
     const since = await this.#since();
     if (since === null) return undefined;
     return tellingLine(await this.#read(TOLD_LINES, [`--since=@${since}`, ...this.#ofUnit(false)]));
+  }
+
+  /** The last that systemd logged of the unit's life in this boot; null when the journal has nothing. */
+  async lastEvent(): Promise<UnitEvent | null> {
+    const { user } = this.#scope;
+    const unit = user === null ? [`UNIT=${this.#unit}`, '_PID=1'] : [`USER_UNIT=${this.#unit}`, `_UID=${user.uid}`];
+    const ids = Object.keys(EVENTS).map((id) => `MESSAGE_ID=${id}`);
+    const lines = await this.#read(TOLD_LINES, [
+      '--output=json',
+      '--output-fields=MESSAGE,MESSAGE_ID',
+      ...unit,
+      ...ids,
+    ]);
+    const entries: { MESSAGE: unknown; MESSAGE_ID: string }[] = lines.map((line) => JSON.parse(line));
+    return EVENTS[entries.findLast(({ MESSAGE }) => !SKIPPED.test(String(MESSAGE)))?.MESSAGE_ID ?? ''] ?? null;
   }
 
   /** What the unit's processes wrote and, when wanted, what systemd wrote about it. */

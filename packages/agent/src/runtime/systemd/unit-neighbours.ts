@@ -73,6 +73,13 @@ export class UnitNeighbours {
     }
   }
 
+  /** Queues their starts without waiting, for a unit that is still activating: those ordered after it wait for it. */
+  async queueStarts(): Promise<void> {
+    const { triggers, dependents } = await this.#remembered();
+    await this.#startAll([...triggers, ...dependents]);
+    await this.forget();
+  }
+
   async forget(): Promise<void> {
     if ((await readTextIfThere(this.#path)) !== null) await removeDurably(this.#path);
   }

@@ -16,6 +16,11 @@ export const UNIT_PROPERTIES = [
   'ExecMainStatus',
   'ConditionResult',
   'ConditionTimestampMonotonic',
+  'InactiveExitTimestampMonotonic',
+  'ActiveExitTimestampMonotonic',
+  'ExecMainExitTimestampMonotonic',
+  'InactiveEnterTimestampMonotonic',
+  'StateChangeTimestampMonotonic',
   'Restart',
   'KillMode',
   'KillSignal',
@@ -44,6 +49,16 @@ export interface UnitView {
   readonly conditionMet: boolean;
   /** Microseconds since boot of the latest check of its conditions; 0 before the first. */
   readonly conditionCheckedAt: number;
+  /** Microseconds since boot at which each happened last; 0 when it has not. */
+  readonly times: {
+    /** It left `inactive` or `failed`: a start began, or the wait for a restart. */
+    readonly began: number;
+    readonly leftActive: number;
+    readonly mainExited: number;
+    /** It became `inactive` or `failed`. */
+    readonly ended: number;
+    readonly changed: number;
+  };
   readonly restartsByItself: boolean;
   readonly killMode: string;
   /** Number of the signal that asks it to stop. */
@@ -77,6 +92,13 @@ export function parseUnit(output: string): UnitView {
     exitStatus: Number(value('ExecMainStatus')),
     conditionMet: value('ConditionResult') !== 'no',
     conditionCheckedAt: Number(value('ConditionTimestampMonotonic')),
+    times: {
+      began: Number(value('InactiveExitTimestampMonotonic')),
+      leftActive: Number(value('ActiveExitTimestampMonotonic')),
+      mainExited: Number(value('ExecMainExitTimestampMonotonic')),
+      ended: Number(value('InactiveEnterTimestampMonotonic')),
+      changed: Number(value('StateChangeTimestampMonotonic')),
+    },
     restartsByItself: !['', 'no'].includes(value('Restart')),
     killMode: value('KillMode'),
     killSignal: Number(value('KillSignal')),
@@ -104,6 +126,11 @@ export function unitState(view: UnitView, processes: number): RuntimeStatus['sta
       if (view.jobQueued) return 'starting';
       return processes > 0 ? 'stopping' : 'stopped';
   }
+}
+
+/** Whether a process of the unit is at work on its start: an `ExecStartPre=`, or a node that has not reported readiness. */
+export function isActivating(view: UnitView, processes: number): boolean {
+  return view.activeState === 'activating' && unitState(view, processes) === 'starting' && processes > 0;
 }
 
 /** Whether the operator wants the unit to run: one that is ending by itself will be started again by its `Restart=`. */

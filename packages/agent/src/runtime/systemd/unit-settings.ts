@@ -12,6 +12,7 @@ export const UNIT_SETTINGS = [
   'RemainAfterExit',
   'RefuseManualStart',
   'RefuseManualStop',
+  'TimeoutStartUSec',
   'TimeoutStopUSec',
   'JobTimeoutUSec',
   'JobRunningTimeoutUSec',
@@ -39,6 +40,7 @@ export interface UnitSettings {
   readonly remainsAfterExit: boolean;
   readonly refusesManualStart: boolean;
   readonly refusesManualStop: boolean;
+  readonly startTimeout: string;
   readonly stopTimeout: string;
   /** What would end a job, or act on the whole machine, by `Setting=value`; empty when nothing would. */
   readonly drastic: readonly string[];
@@ -77,6 +79,7 @@ export function parseSettings(values: ReadonlyMap<string, string>): UnitSettings
     remainsAfterExit: is('RemainAfterExit'),
     refusesManualStart: is('RefuseManualStart'),
     refusesManualStop: is('RefuseManualStop'),
+    startTimeout: value('TimeoutStartUSec'),
     stopTimeout: value('TimeoutStopUSec'),
     drastic: DRASTIC.filter(([key, harmless]) => !['', harmless].includes(value(key))).map(
       ([key]) => `${key.replace('USec', 'Sec')}=${value(key)}`,

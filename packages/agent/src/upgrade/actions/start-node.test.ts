@@ -101,3 +101,11 @@ describe('a node that ends right after it had been up for long enough', () => {
     await expect(startNode.execute(params)).rejects.toMatchObject({ code: 'start_failed' });
   });
 });
+
+it('is not done while the service is held, though somebody has started the wanted artifact', async () => {
+  const { host, params } = oldRuns();
+  host.process = null;
+  host.spawn();
+  host.held = true;
+  expect(await startNode.isAlreadyDone(params)).toBe(false);
+});

@@ -1,6 +1,7 @@
 import { AgentError } from '../../agent-error.ts';
 import type { ActionParams, UpgradeAction } from '../action.ts';
-import { startOptions } from '../start-options.ts';
+import { startAndWatch, startTimeoutMs } from './start-and-watch.ts';
+import { waitOutStop } from './wait-out-stop.ts';
 
 /** Stops the node so that its files can be replaced, and keeps it down through a power cut. */
 export const stopNode: UpgradeAction = {
@@ -15,29 +16,31 @@ export const stopNode: UpgradeAction = {
     await runtime.hold(); // before the stop: from here on nothing but a deliberate start brings it up (A18a)
     await runtime.stop(signal);
   },
-  compensate: async ({ runtime, before, budgets, onProgress }) => {
+  compensate: async (params) => {
+    const { runtime, before, budgets } = params;
     const { state } = await runtime.status();
-    if (state !== 'running' && state !== 'starting') {
-      // otherwise the order to stop never reached it
-      onProgress(0, 'waiting until the old process has ended by itself');
-      await runtime.waitUntilGone(new AbortController().signal); // never cut short, never a kill (A7)
-    }
+    // One that is running or starting never got the request to stop.
+    if (state === 'stopping') await waitOutStop(params);
+    else if (state !== 'running' && state !== 'starting') await runtime.waitUntilGone(new AbortController().signal);
     await runtime.reloadDaemon(AbortSignal.timeout(budgets.reloadMs)); // after the files are back, before the start (A1)
     if (!before.wantedRunning) return runtime.release(); // an operator had stopped it: it stays stopped (A3)
-    await runtime.start(startOptions(budgets, AbortSignal.timeout(budgets.startMs)));
-    await requireOldArtifact(runtime, before);
+    await startPrevious(params);
   },
   undoTimeoutMs: () => null,
   undoneLast: true,
 };
 
-/** The undo is judged by what runs, as the upgrade is (A6). */
-async function requireOldArtifact(runtime: ActionParams['runtime'], before: ActionParams['before']): Promise<void> {
-  const wanted = before.installedChecksum;
-  const { runningChecksum } = await runtime.status();
-  if (wanted === null || runningChecksum === wanted) return;
-  throw new AgentError(
-    'wrong_artifact_running',
-    `${runtime.serviceName()} was started again but runs ${runningChecksum ?? 'nothing'} instead of ${wanted}: look at its start command`,
-  );
+/** A node that was down before the upgrade and is down after the undo is as it was found: that undo has not failed. */
+async function startPrevious(params: ActionParams): Promise<void> {
+  const { before, budgets, noteUndo } = params;
+  const signal = AbortSignal.timeout(startTimeoutMs(budgets));
+  try {
+    const result = await startAndWatch({ ...params, signal }, before.installedChecksum);
+    if (result === 'activating') noteUndo?.('the previous version is installed again and is still starting');
+  } catch (error) {
+    if (!(before.crashed && error instanceof AgentError && error.code === 'start_failed')) throw error;
+    noteUndo?.(
+      `the previous version is installed again, but the node is down, as it was before the upgrade (${error.message})`,
+    );
+  }
 }

@@ -1,0 +1,116 @@
+import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
+import { bundledProgram } from '@hoodcloud/testkit/bundled-program';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { FileHashes } from '../../host/file-hash.ts';
+import { ageMs } from '../../host/process-table.ts';
+import { runUpgrade } from '../../upgrade/actions/testing/run-upgrade.ts';
+import type { ArtifactBehaviour } from '../contract/contract-sentence.ts';
+import { layFileReleases } from '../testing/file-releases.ts';
+import { ProcessAdapter } from './process-adapter.ts';
+
+vi.setConfig({ testTimeout: 90_000, hookTimeout: 60_000 });
+const PATIENT = { timeout: 60_000 };
+const STABLE_MS = 1_200;
+
+let server: ArtifactServer;
+let root: string;
+beforeAll(async () => {
+  server = await ArtifactServer.listen();
+  root = await mkdtemp(join(tmpdir(), 'hoodcloud-wrapped-'));
+  await writeFile(join(root, 'supervisor.mjs'), await bundledProgram(new URL('./supervisor-main.ts', import.meta.url)));
+});
+afterAll(async () => {
+  await server.close();
+  await rm(root, { recursive: true });
+});
+
+/** A started service whose main process is a shell; `$NODE` in its script runs the installed binary, `$COPY` a copy of it. */
+async function wrappedBy(wrapper: string) {
+  const folder = await mkdtemp(join(root, 'service-'));
+  const { installPath, script, offer, installedChecksum } = await layFileReleases(folder, server);
+  const dataDir = join(folder, 'data');
+  await mkdir(dataDir);
+  await copyFile(installPath, `${installPath}.old`);
+  const adapter = new ProcessAdapter(
+    {
+      binaryName: 'node',
+      installPath,
+      dataDir,
+      configRoots: [],
+      allowHttpHosts: ['127.0.0.1'],
+      stateDir: join(folder, 'state'),
+      runtime: {
+        type: 'process',
+        command: ['/bin/bash', '-c', `${wrapper}; exit 1`],
+        cwd: folder,
+        env: { NODE: `${installPath} ${script}`, COPY: `${installPath}.old ${script}` },
+        user: null,
+        stop_signal: 'SIGTERM',
+        restart_delay_ms: 200,
+        autostart: true,
+      },
+    },
+    { hashes: new FileHashes(), supervisorCommand: [process.execPath, join(root, 'supervisor.mjs')] },
+  );
+  onTestFinished(() => adapter.shutDown(AbortSignal.timeout(PATIENT.timeout)));
+  await adapter.prepare();
+  const upgrade = async (behaviour: ArtifactBehaviour, startMs = PATIENT.timeout) => {
+    const artifact = await offer(behaviour);
+    const backupDir = join(dataDir, '.upgrade-backup', behaviour);
+    return { artifact, ...(await runUpgrade(adapter, artifact, backupDir, { stableMs: STABLE_MS, startMs })) };
+  };
+  /** Resolves with the status in which the node has run for its stable time. */
+  const settled = () =>
+    vi.waitUntil(async () => {
+      const status = await adapter.status();
+      return status.nodeProcess && (await ageMs(status.nodeProcess)) >= STABLE_MS && adapter.status();
+    }, PATIENT);
+  return { adapter, folder, installedChecksum, upgrade, settled };
+}
+
+it('waits for the node behind a slow script, in the undo and in the upgrade', async () => {
+  const { adapter, installedChecksum, upgrade, settled } = await wrappedBy('sleep 2; $NODE');
+  await settled();
+  expect(await upgrade('crashes')).toMatchObject({ outcome: 'rolled_back', failure: { code: 'start_failed' } });
+  expect((await adapter.status()).runningChecksum).toBe(installedChecksum);
+
+  const { outcome, artifact } = await upgrade('runs');
+  const { runningChecksum, nodeProcess } = await adapter.status();
+  expect([outcome, runningChecksum]).toEqual(['completed', artifact.checksum]);
+  expect(nodeProcess && (await ageMs(nodeProcess))).toBeGreaterThanOrEqual(STABLE_MS);
+});
+
+it('reports no checksum while only the wrapper runs, and a node that dies behind it', async () => {
+  const { adapter, folder, settled } = await wrappedBy(
+    'while true; do until rm go 2>/dev/null; do sleep 0.05; done; $NODE; done',
+  );
+  await expect.poll(() => adapter.status(), PATIENT).toMatchObject({ state: 'running' });
+  expect(await adapter.status()).toMatchObject({ runningChecksum: null, nodeProcess: null, crashed: false });
+
+  await writeFile(join(folder, 'go'), '');
+  const { nodeProcess, mainPid } = await settled();
+  if (!nodeProcess) throw new Error('the node has exited');
+  process.kill(nodeProcess.pid, 'SIGTERM');
+  await expect.poll(() => adapter.status(), PATIENT).toMatchObject({ runningChecksum: null, crashed: true, mainPid });
+
+  await writeFile(join(folder, 'go'), '');
+  expect(await settled()).toMatchObject({ restarts: 1, crashed: false, mainPid });
+});
+
+it('undoes a release that dies behind a wrapper that lives on', async () => {
+  const { upgrade, settled } = await wrappedBy('$NODE; sleep 3600');
+  await settled();
+  expect(await upgrade('crashes', 6_000)).toMatchObject({
+    outcome: 'rolled_back',
+    failure: { code: 'start_failed', message: expect.stringContaining('panic: bad data') },
+  });
+});
+
+it('says that a script runs another copy of the node', async () => {
+  const { installedChecksum, upgrade, settled } = await wrappedBy('$COPY');
+  expect((await settled()).runningChecksum).toBe(installedChecksum);
+  expect(await upgrade('runs')).toMatchObject({ outcome: 'rolled_back', failure: { code: 'wrong_artifact_running' } });
+});

@@ -1,0 +1,96 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { AgentError } from '../../agent-error.ts';
+import { ageMs } from '../../host/process-table.ts';
+import type { RuntimeStatus } from '../../runtime/runtime-adapter.ts';
+import { tellingLine } from '../../runtime/telling-line.ts';
+import type { ActionBudgets, ActionParams } from '../action.ts';
+import { startOptions } from '../start-options.ts';
+
+const POLL_MS = 200;
+/** A stack trace of Go fits. */
+const LOG_LINES = 200;
+
+/** `activating`: the start is still at work at its timeout, perhaps on a migration, and was left running. */
+export type StartResult = 'running' | 'activating';
+
+type Start = Pick<ActionParams, 'runtime' | 'budgets' | 'before' | 'onProgress' | 'signal'>;
+
+/** The longest that a start takes: a node that appears at the end of `startMs` still gets its stable time. */
+export function startTimeoutMs({ startMs, stableMs }: ActionBudgets): number {
+  return startMs + stableMs;
+}
+
+/**
+ * Starts the service and waits until the node's own process has run the wanted artifact for the stable time. The
+ * runtime watches the service; behind a script or a supervisor the node appears later, and may exit while they live on.
+ * Used for the new version, and for the old one in an undo.
+ * @param start its signal ends after `startTimeoutMs`
+ * @param wanted checksum that must run; null accepts any
+ * @throws AgentError `start_failed` | `wrong_artifact_running`, and what the runtime throws
+ */
+export async function startAndWatch(start: Start, wanted: string | null): Promise<StartResult> {
+  const { runtime, budgets } = start;
+  const signal = AbortSignal.any([start.signal, AbortSignal.timeout(budgets.startMs)]);
+  for (;;) {
+    await runtime.start({ ...startOptions(budgets, signal), leaveActivating: true });
+    const status = await watchNode(start, wanted);
+    if (status.activating && signal.aborted) return 'activating';
+    if (status.state === 'running') return 'running';
+    if (budgets.toleratedRestarts === 0 || signal.aborted)
+      throw await startFailed(start, 'it exited soon after its start');
+  }
+}
+
+/** @returns the status in which the node is stable, or in which the service has left `running` */
+async function watchNode(start: Start, wanted: string | null): Promise<RuntimeStatus> {
+  const { runtime, budgets, before, signal, onProgress } = start;
+  let first: RuntimeStatus | undefined;
+  for (;;) {
+    const status = await runtime.status();
+    const willRestart = status.state === 'stopping' && budgets.toleratedRestarts > 0;
+    if (status.state !== 'running' && !willRestart) return status;
+    first ??= status;
+    const { runningChecksum } = status;
+    if (status.restarts > Math.max(first.restarts, budgets.toleratedRestarts)) {
+      throw await startFailed(
+        start,
+        `the node exited and was restarted (tolerated_restarts is ${budgets.toleratedRestarts})`,
+      );
+    }
+    if (!willRestart && (await isStable(status, budgets.stableMs))) {
+      if (wanted === null || runningChecksum === wanted) return status;
+      // An unknown binary gets the whole time: it may be a launcher that has the node's name.
+      const isKnown = [before.runningChecksum, before.installedChecksum].includes(runningChecksum);
+      if (isKnown || signal.aborted || status.nodeProcess === undefined) throw wrongArtifact(start, status, wanted);
+    }
+    if (signal.aborted) throw await startFailed(start, timeoutCause(status, budgets));
+    if (status === first) onProgress(0, `${runtime.serviceName()} is up; waiting for the node's own process`);
+    await sleep(POLL_MS);
+  }
+}
+
+/** Where the runtime names no process of the node, its own start has watched it for the stable time. */
+async function isStable({ nodeProcess, runningChecksum }: RuntimeStatus, stableMs: number): Promise<boolean> {
+  if (runningChecksum === null || nodeProcess === null) return false;
+  return nodeProcess === undefined || (await ageMs(nodeProcess)) >= stableMs;
+}
+
+function timeoutCause({ crashed, runningChecksum }: RuntimeStatus, { startMs, stableMs }: ActionBudgets): string {
+  if (crashed) return 'the node exited while the script or supervisor that started it kept running';
+  if (runningChecksum !== null) return `the node had not run for ${stableMs / 1000} s when the start timed out`;
+  return `none of its processes ran the binary at install_path within ${startMs / 1000} s: check its start command, or raise start_seconds in the chain's runtime.yaml`;
+}
+
+async function startFailed({ runtime }: Start, cause: string): Promise<AgentError> {
+  // An unreadable log must not hide the cause.
+  const line = tellingLine(await runtime.logTail(LOG_LINES).catch(() => []));
+  const said = line === undefined ? '' : `; its log says: ${line}`;
+  return new AgentError('start_failed', `${runtime.serviceName()} did not stay up: ${cause}${said}`);
+}
+
+function wrongArtifact({ runtime }: Start, { runningChecksum }: RuntimeStatus, wanted: string): AgentError {
+  return new AgentError(
+    'wrong_artifact_running',
+    `${runtime.serviceName()} runs ${runningChecksum} instead of ${wanted}: its start command names another file than install_path of the agent's configuration`,
+  );
+}
