@@ -123,6 +123,14 @@ it('waits as long as a server asks for (field-case 36)', async () => {
   expect((second?.atMs ?? 0) - (first?.atMs ?? 0)).toBeGreaterThanOrEqual(990);
 });
 
+it.each([{ 'retry-after': '0' }, { 'x-ratelimit-remaining': '0' }])(
+  'takes a 403 with %o for a rate limit',
+  async (headers) => {
+    await download(publish({ kind: 'status', status: 403, headers }, { kind: 'serve' }));
+    expect(server.requestsFor('node')).toHaveLength(2);
+  },
+);
+
 describe('fails at once and leaves nothing that could be taken for complete:', () => {
   it.each([401, 403, 404, 410])('the answer %d', async (status) => {
     await expect(download(publish({ kind: 'status', status }))).rejects.toMatchObject({

@@ -1,6 +1,7 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { Readable } from 'node:stream';
+import { isPermanentHttpStatus } from '@hoodcloud/domain/attempt/permanent-error';
 import { RuntimeError } from './runtime-adapter.ts';
 
 const MAX_REDIRECTS = 5;
@@ -26,7 +27,7 @@ interface DownloadAnswer {
   readonly etag: string | null;
 }
 
-/** The server may answer better later: 5xx, 408, 425, 429. */
+/** The server may answer better later: an outage or a rate limit. */
 export class DownloadRefused extends Error {
   readonly retryAfterMs: number | null;
 
@@ -45,7 +46,6 @@ export class RangeRefused extends Error {
   }
 }
 
-const WORTH_A_RETRY = new Set([408, 425, 429]);
 const MEANINGS: Readonly<Record<number, string>> = {
   401: 'it wants credentials',
   403: 'access is forbidden',
@@ -108,10 +108,11 @@ function readAnswer(url: URL, response: IncomingMessage, wanted: DownloadRequest
 
 function statusError(url: URL, status: number, response: IncomingMessage): Error {
   const sentence = `${url.href} answered ${status}${MEANINGS[status] ? `: ${MEANINGS[status]}` : ''}`;
-  const mayCure = status >= 500 || WORTH_A_RETRY.has(status);
-  return mayCure
-    ? new DownloadRefused(sentence, retryAfter(response.headers['retry-after']))
-    : refused(`${sentence}. Correct the address or the server`);
+  const waitMs = retryAfter(response.headers['retry-after']);
+  const rateLimited = waitMs !== null || response.headers['x-ratelimit-remaining'] === '0';
+  return isPermanentHttpStatus(status, rateLimited)
+    ? refused(`${sentence}. Correct the address or the server`)
+    : new DownloadRefused(sentence, waitMs);
 }
 
 /** Seconds or a date (RFC 9110); milliseconds from now. */

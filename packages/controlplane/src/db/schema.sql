@@ -514,6 +514,7 @@ create table rollout_nodes (
   upgrade_outcome character varying(10),
   upgrade_outcome_at timestamp with time zone,
   late boolean default false not null,
+  stage_error_permanent boolean default false not null,
   constraint rollout_nodes_rollout_id_node_id_key UNIQUE (rollout_id, node_id),
   constraint rollout_nodes_pkey PRIMARY KEY (id),
   constraint rollout_nodes_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id),

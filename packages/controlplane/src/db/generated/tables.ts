@@ -388,6 +388,7 @@ export interface RolloutNodesTable {
   upgrade_outcome: 'succeeded' | 'failed' | null;
   upgrade_outcome_at: Date | null;
   late: Generated<boolean>;
+  stage_error_permanent: Generated<boolean>;
 }
 
 export interface RolloutPlansTable {

@@ -1,0 +1,56 @@
+import { type AgentErrorCode, failureClassOf } from '../failure-class.ts';
+
+/** Outside the class `artifact`: how a host or a unit is set up, which only a person changes. */
+const SETUP_ERRORS: ReadonlySet<string> = new Set<AgentErrorCode>([
+  'attributes_unsupported',
+  'auto_remove',
+  'config_drift',
+  'dangling_link',
+  'depended_upon',
+  'hook_not_allowed',
+  'hooks_not_supported',
+  'immutable',
+  'invalid_config',
+  'is_mount_point',
+  'managed_elsewhere',
+  'no_linger',
+  'no_link',
+  'no_releases_dir',
+  'other_file_system',
+  'path_refused',
+  'permission_denied',
+  'registry_credentials',
+  'registry_refused',
+  'release_exists',
+  'release_has_more',
+  'restart_policy_fixed',
+  'runtime_mismatch',
+  'staging_unavailable',
+  'stop_not_safe',
+  'unit_not_loaded',
+  'unit_not_supported',
+  'unknown_component',
+  'unknown_user',
+  'volumes_from_gone',
+  'writable_layer',
+]);
+
+/**
+ * Whether an agent's error will recur until a person changes the release, the manifest or the host. Such an error is
+ * shown once and retried on request, never on a timer. An unknown code, or none, is transient: a needless retry costs
+ * less than a node that misses its fork.
+ */
+export function isPermanentError(code: string | null): boolean {
+  return code !== null && (SETUP_ERRORS.has(code) || failureClassOf(null, code) === 'artifact');
+}
+
+/** Whether a download's HTTP error is permanent. GitHub answers 403 when its rate limit is used up. */
+export function isPermanentHttpStatus(status: number, rateLimited: boolean): boolean {
+  if (status === 403) return !rateLimited;
+  return status < 500 && ![408, 425, 429].includes(status);
+}
+
+/** A permanent staging error as it is shown, with what to do about it. */
+export function permanentStageError(message: string): string {
+  return `${message} (not retried automatically: fix it, then run \`hoodctl rollout retry ROLLOUT NODE\`)`;
+}
