@@ -135,6 +135,7 @@ describe('facts of a snapshot', () => {
       pausePending: true,
       cancelPending: false,
       canaryBatchEnded: true,
+      checkStalled: false,
       startApprovalDue: false,
       succeededNodes: 1,
       inGroup: false,

@@ -30,6 +30,8 @@ export interface ControlFacts {
   /** Its chain demands a second person's word before the first node, and nobody has given it. */
   readonly startApprovalDue?: boolean;
   readonly succeededNodes: number;
+  /** A node's health check waits for a person. */
+  readonly checkStalled?: boolean;
   /** A newer rollout that has touched nodes of this one; null when none has (C3). */
   readonly newerRolloutId: string | null;
   /** For `retry` and `skip`; null when the rollout has no such node. */
@@ -51,7 +53,14 @@ function refuse(code: string, message: string): ControlVerdict {
 type Details = (facts: ControlFacts) => ControlVerdict;
 const always: Details = () => LEGAL;
 
-function resume({ status, pausePending }: ControlFacts): ControlVerdict {
+function resume({ status, pausePending, checkStalled }: ControlFacts): ControlVerdict {
+  if (status === 'paused' && checkStalled) {
+    const choices = 'Wait for it, accept the node (force), undo it (rollback) or leave it as it is (cancel).';
+    return refuse(
+      'health_check_stalled',
+      `A health check has stalled, and the rollout resumes when it passes. ${choices}`,
+    );
+  }
   if (status === 'paused' || pausePending) return LEGAL;
   return refuse('not_paused', 'The rollout is running and no pause is pending: there is nothing to resume.');
 }
@@ -69,11 +78,12 @@ function approve(facts: ControlFacts): ControlVerdict {
   return refuse('canary_not_ended', 'The canary batch has not ended: look at its nodes and approve it then.');
 }
 
-function rollback({ succeededNodes, newerRolloutId, status, direction }: ControlFacts): ControlVerdict {
+function rollback({ checkStalled, succeededNodes, newerRolloutId, status, direction }: ControlFacts): ControlVerdict {
   if (direction === 'rollback' && (status === 'running' || status === 'paused')) {
     return refuse('rollback_under_way', 'The rollout is being rolled back already.');
   }
-  if (succeededNodes === 0) return refuse('nothing_to_roll_back', 'No node of the rollout has succeeded.');
+  if (succeededNodes === 0 && !checkStalled)
+    return refuse('nothing_to_roll_back', 'No node of the rollout has succeeded.');
   if (newerRolloutId === null) return LEGAL;
   return refuse('newer_rollout', `Rollout ${newerRolloutId} has changed nodes of this one since: roll that one back.`);
 }
@@ -163,6 +173,7 @@ export function controlFacts(
     canaryBatchEnded: targetsResolved && canaryBatchEnded(snapshot),
     startApprovalDue: startApprovalDue(snapshot),
     succeededNodes: snapshot.nodes.filter((node) => node.status === 'succeeded').length,
+    checkStalled: (snapshot.stalledChecks ?? []).length > 0,
     inGroup: (snapshot.rollout.groupFailurePolicy ?? null) !== null,
     newerRolloutId: newer.rollout,
     node:

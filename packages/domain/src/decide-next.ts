@@ -2,6 +2,7 @@ import { decideRollback } from './decide-rollback.ts';
 import { decideUpgrade, selectRetries } from './decide-upgrade.ts';
 import { type DecisionContext, decisionContext } from './decision-context.ts';
 import { drain, underwayCount, waitForUnderway } from './drain.ts';
+import { pauseIfStalled } from './health/health-holds.ts';
 import { type Reason, type ReasonCode, reason } from './reasons.ts';
 import type { RolloutDecision } from './rollout-decision.ts';
 import { isFailure } from './rollout-rows.ts';
@@ -100,9 +101,10 @@ export function decideNext(snapshot: RolloutSnapshot, now: number): RolloutDecis
   if (isEndedRollout(rollout.status)) return decideEnded(context);
   if (context.controls.cancel) return cancel(context);
   if (rollout.status === 'pending') return decidePending(context);
-  if (rollout.direction === 'rollback') return throughRunning(context, decideRollback(context));
+  if (rollout.direction === 'rollback')
+    return throughRunning(context, pauseIfStalled(context, decideRollback(context)));
   if (!rollout.targetsResolved) {
     return { kind: 'wait', status: 'running', until: null, reasons: [reason('targets_unresolved')] };
   }
-  return throughRunning(context, decideUpgrade(context));
+  return throughRunning(context, pauseIfStalled(context, decideUpgrade(context)));
 }

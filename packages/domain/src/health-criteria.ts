@@ -8,10 +8,14 @@ const HEALTH_CRITERIA = [
   'main_process',
   'expected_version',
   'application',
+  'regressed',
+  'runtime_check',
+  'other_components',
   'application_known',
   'sync',
   'sync_known',
   'ready',
+  'probe',
 ] as const;
 export type HealthCriterionName = (typeof HEALTH_CRITERIA)[number];
 
@@ -21,8 +25,8 @@ interface HealthCriterion {
 }
 
 /** Whether the runtime shows a main process and calls it active. */
-export function hasMainProcess({ active, mainPid }: HealthReading): boolean {
-  return active && mainPid !== null && mainPid !== 0;
+export function hasMainProcess({ active, mainPid, crashed }: HealthReading): boolean {
+  return active && crashed !== true && mainPid !== null && mainPid !== 0;
 }
 
 /** Whether the running executable is the one that was installed (D1, A6). */
@@ -31,9 +35,16 @@ export function runsExpectedVersion({ runningSha256 }: HealthReading, expected: 
   return expected === null || bareSha256(runningSha256) === bareSha256(expected);
 }
 
-/** A halted chain makes every node stand and none ready; no node is called failed for it (D4a). */
-function chainStands({ chain, now }: HealthInput): boolean {
-  return isHalted(chain, now);
+/**
+ * A halted chain makes every node stand still and none ready, and no node is failed for that. Only a node that the rollout
+ * has not changed can show it: the upgraded ones may all have the same fault.
+ */
+function chainHalted({ chain, peers, now }: HealthInput): boolean {
+  return peers?.untouchedGrewAt != null && isHalted(chain, now);
+}
+
+function newlyDown({ othersDown = [] }: HealthReading, { baseline }: HealthInput): readonly string[] {
+  return othersDown.filter((name) => !baseline?.othersDown.includes(name));
 }
 
 export const CRITERIA: Readonly<Record<HealthCriterionName, HealthCriterion>> = {
@@ -50,12 +61,26 @@ export const CRITERIA: Readonly<Record<HealthCriterionName, HealthCriterion>> = 
     fails: ({ applicationHealth }) => applicationHealth === 'critical',
     reasonOf: () => reason('application_critical'),
   },
+  regressed: {
+    fails: ({ applicationHealth }, { baseline, policy }) =>
+      applicationHealth === 'degraded' && baseline?.healthy === true && !policy.toleratesDegraded,
+    reasonOf: () => reason('health_regressed'),
+  },
+  runtime_check: {
+    fails: ({ runtimeHealth }, { baseline }) => runtimeHealth === 'unhealthy' && baseline?.runtimeHealthy !== false,
+    reasonOf: () => reason('container_unhealthy'),
+  },
+  other_components: {
+    fails: (reading, input) => newlyDown(reading, input).length > 0,
+    reasonOf: (reading, input) => reason('other_component_down', { binary: newlyDown(reading, input).join(', ') }),
+  },
   application_known: {
     fails: ({ applicationHealth }, { policy }) => policy.judgesApplication && applicationHealth === 'unknown',
     reasonOf: () => reason('application_unknown'),
   },
   sync: {
-    fails: ({ syncStatus }, input) => syncStatus === 'stalled' && !chainStands(input),
+    // A height that grew before is followed from the node's start instead: the time that it was stopped is no stall.
+    fails: ({ syncStatus }, input) => syncStatus === 'stalled' && !input.baseline?.heightGrowing && !chainHalted(input),
     reasonOf: ({ height }) => reason('sync_stalled', { height: height ?? 'unknown' }),
   },
   sync_known: {
@@ -63,9 +88,16 @@ export const CRITERIA: Readonly<Record<HealthCriterionName, HealthCriterion>> = 
     reasonOf: () => reason('sync_unknown'),
   },
   ready: {
-    fails: ({ ready }, input) => input.policy.judgesReady && ready !== true && !chainStands(input),
+    fails: ({ ready }, input) =>
+      input.policy.judgesReady && ready !== true && input.baseline?.ready !== false && !chainHalted(input),
     reasonOf: ({ ready }) =>
       reason('not_ready', { ready: ready === null ? 'unknown: its metrics are missing' : 'false' }),
+  },
+  probe: {
+    fails: (reading, input) =>
+      Boolean(reading.probeError) &&
+      (['application_known', 'sync_known', 'ready'] as const).some((name) => CRITERIA[name].fails(reading, input)),
+    reasonOf: ({ probeError }) => reason('probe_failed', { cause: probeError ?? 'unknown' }),
   },
 };
 

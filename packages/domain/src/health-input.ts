@@ -1,3 +1,5 @@
+import type { Baseline } from './health/baseline.ts';
+import type { UpgradeKind } from './health/startup.ts';
 import type { ApplicationHealth, NodeState, SyncStatus } from './node-state.ts';
 import type { ChainFacts } from './rollout-snapshot.ts';
 
@@ -19,6 +21,29 @@ export interface HealthReading {
   readonly height: number | null;
   /** Whether `ready_expression` holds; null when the chain has none or its metrics are missing. */
   readonly ready: boolean | null;
+  /** Why the health or the height is unknown: a timeout, a status, a size, a missing series. */
+  readonly probeError?: string | null;
+  /** The runtime is still running the service's start job, such as a migration before the main process. */
+  readonly activating?: boolean;
+  /** The node's process has exited by itself, though a wrapper may live on. */
+  readonly crashed?: boolean;
+  /** The result of the runtime's own health check; null or left out: it has none. */
+  readonly runtimeHealth?: 'starting' | 'healthy' | 'unhealthy' | null;
+  /** The start period of that check, in milliseconds. */
+  readonly startPeriodMs?: number;
+  /** Further instances of the component that are running. */
+  readonly otherInstances?: readonly string[];
+  /** Other components of the node that are not running. */
+  readonly othersDown?: readonly string[];
+}
+
+/** What the chain's other nodes report now. */
+export interface PeerHeights {
+  readonly bestHeight: number;
+  /** The best height among those that this rollout has not changed; null when there are none. */
+  readonly untouchedHeight: number | null;
+  /** When one of these last grew. */
+  readonly untouchedGrewAt: number | null;
 }
 
 /** How strict a validation is; a chain's files may give other numbers. Durations in milliseconds. */
@@ -45,6 +70,13 @@ export interface HealthPolicy {
   readonly judgesSync: boolean;
   /** The chain has a `ready_expression` (D4b). */
   readonly judgesReady: boolean;
+  /** The chain has a `height_metric`. */
+  readonly judgesHeight: boolean;
+  /** A node whose `healthy_expression` held before and is false now passes as degraded. */
+  readonly toleratesDegraded: boolean;
+  readonly kind: UpgradeKind;
+  /** How long a node may take until its first answer; null: the default for its kind of upgrade. */
+  readonly startupTimeoutMs: number | null;
 }
 
 export const DEFAULT_HEALTH_POLICY: HealthPolicy = {
@@ -59,6 +91,10 @@ export const DEFAULT_HEALTH_POLICY: HealthPolicy = {
   judgesApplication: false,
   judgesSync: false,
   judgesReady: false,
+  judgesHeight: false,
+  toleratesDegraded: false,
+  kind: 'none',
+  startupTimeoutMs: null,
 };
 
 export interface HealthInput {
@@ -75,6 +111,12 @@ export interface HealthInput {
   readonly restartsAtStart?: number | null;
   /** Raw heartbeats of the component, in any order. */
   readonly readings: readonly HealthReading[];
+  /** Left out: nothing is known of the node before its upgrade. */
+  readonly baseline?: Baseline;
+  /** Null or left out: no other node reports a height. */
+  readonly peers?: PeerHeights | null;
+  /** Missing heartbeats fail no node before this time, because the control plane was unreachable. */
+  readonly silenceCountsFrom?: number;
   readonly chain: ChainFacts;
   readonly policy: HealthPolicy;
 }

@@ -1,11 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import {
-  DEFAULT_HEALTH_POLICY,
-  type HealthInput,
-  type HealthReading,
-  judgeHealth,
-  newRestarts,
-} from './health-verdict.ts';
+import { newRestarts } from './health/process-history.ts';
+import { DEFAULT_HEALTH_POLICY, type HealthInput, type HealthReading, judgeHealth } from './health-verdict.ts';
 import { aChain } from './testing/snapshot-builder.ts';
 
 const NEW = 'b'.repeat(64);
@@ -135,7 +130,7 @@ describe('crashes fail early (D3)', () => {
       minute((second) => (second >= from && second <= to ? { active: false, mainPid: 0, runningSha256: null } : {}));
     expect(told({ readings: dead(15, 25).slice(0, 5), now: START + 25_000 })).toBe('failed no_main_process');
     expect(told({ readings: dead(20, 25).slice(0, 5), now: START + 25_000 })).toMatch(/^wait/);
-    expect(told({ readings: dead(20, 30) })).toBe('healthy');
+    expect(told({ readings: dead(20, 30) })).toBe('wait health_window');
   });
 
   test('a counter that was reset starts anew', () => {
@@ -161,12 +156,12 @@ describe('life signs over ten seconds (D4c)', () => {
 
   test('a restart begins them anew', () => {
     const readings = minute((second) => (second >= 55 ? { restarts: 1, mainPid: 43, mainPidStartedAt: 8 } : {}));
-    expect(told({ readings })).toBe('wait not_stable_yet');
+    expect(told({ readings })).toBe('wait health_window not_stable_yet');
   });
 
   test('so does a new process that the runtime did not count', () => {
     expect(told({ readings: minute((second) => (second >= 55 ? { mainPidStartedAt: 8 } : {})) })).toBe(
-      'wait not_stable_yet',
+      'wait health_window not_stable_yet',
     );
   });
 
@@ -222,8 +217,10 @@ describe('unknown never counts as healthy (D3, field-case 95)', () => {
   const unknown = minute(() => ({ applicationHealth: 'unknown', syncStatus: 'unknown' }));
 
   test('where the chain says how to know', () => {
-    expect(told({ readings: unknown, policy: { judgesApplication: true } })).toBe('failed application_unknown');
-    expect(told({ readings: unknown, policy: { judgesSync: true } })).toBe('failed sync_unknown');
+    expect(told({ readings: unknown, policy: { judgesApplication: true } })).toBe(
+      'failed application_unknown startup_timed_out',
+    );
+    expect(told({ readings: unknown, policy: { judgesSync: true } })).toBe('failed sync_unknown startup_timed_out');
   });
 
   test('a chain without expressions is judged by its processes', () => {
@@ -243,7 +240,8 @@ describe('a halted chain fails no node (D4a)', () => {
 
   test('neither as stalled nor as not ready', () => {
     const readings = minute(() => ({ syncStatus: 'stalled', ready: false }));
-    expect(told({ chain, readings, policy: { judgesReady: true } })).toBe('healthy');
+    const peers = { bestHeight: 5, untouchedHeight: 5, untouchedGrewAt: START };
+    expect(told({ chain, peers, readings, policy: { judgesReady: true } })).toBe('healthy');
   });
 
   test('but a crash loop is a crash loop', () => {

@@ -1,4 +1,9 @@
-import { CRITERIA, failingCriteria, hasMainProcess, runsExpectedVersion } from './health-criteria.ts';
+import { renderDuration } from './duration-text.ts';
+import { growthTimes } from './health/baseline.ts';
+import { type HeightProgress, heightProgress } from './health/height-progress.ts';
+import { crashOf, currentProcess, restartsSinceStart } from './health/process-history.ts';
+import { isAnswered, mayBeMigrating, mayBeStarting, startupDeadline } from './health/startup.ts';
+import { doubts, lastGoodAt, persistentFailures, silence } from './health/troubles.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
 import { isoTime } from './iso-time.ts';
 import { type Reason, reason } from './reasons.ts';
@@ -6,130 +11,164 @@ import { type Reason, reason } from './reasons.ts';
 export { DEFAULT_HEALTH_POLICY, type HealthInput, type HealthPolicy, type HealthReading } from './health-input.ts';
 
 export type HealthVerdict =
-  | { readonly kind: 'healthy' }
+  /** `catchingUp`: it was synced before and is not yet again, so the next batch waits for it. */
+  | { readonly kind: 'healthy'; readonly reason: Reason; readonly catchingUp: boolean }
   | { readonly kind: 'failed'; readonly reasons: readonly Reason[] }
+  /** Neither passed nor failed, and past its time: a person is asked, and the check goes on. */
+  | { readonly kind: 'stalled'; readonly reasons: readonly Reason[] }
   | { readonly kind: 'wait'; readonly reasons: readonly Reason[]; readonly until: number };
 
-/** Readings that count: after the result, from the current session, oldest first (D1). */
-function freshReadings({ readings, commandEndedAt, sessionId }: HealthInput): HealthReading[] {
-  return readings
-    .filter((reading) => reading.receivedAt > commandEndedAt && reading.sessionId === sessionId)
+/** Docker ends `starting` by itself after its retries; this bounds a check whose interval is very long. */
+const RUNTIME_CHECK_MS = 300_000;
+
+/**
+ * Whether an upgraded node is as well as it was before (spec "WaitForHealthValidation"). A crash fails it at once. It
+ * passes only after one whole health wait of one process, which begins at its first answer. Unknown is never healthy.
+ */
+export function judgeHealth(input: HealthInput): HealthVerdict {
+  const readings = input.readings
+    .filter((reading) => reading.receivedAt > input.commandEndedAt)
     .toSorted((a, b) => a.receivedAt - b.receivedAt);
-}
-
-/** Restarts since the command ended, as far as readings show them; a counter that was reset starts anew. */
-export function newRestarts(readings: readonly HealthReading[], restartsAtStart: number | null = null): number {
-  let sum = 0;
-  let before = restartsAtStart;
-  for (const { restarts } of readings) {
-    if (restarts === null) continue;
-    if (before !== null) sum += restarts >= before ? restarts - before : restarts;
-    before = restarts;
-  }
-  return sum;
-}
-
-/** Since when, at the end of the readings, no main process was seen; null when the last reading has one. */
-function withoutProcessSince(readings: readonly HealthReading[]): number | null {
-  let since: number | null = null;
-  for (const { mainPid, receivedAt } of readings) {
-    if (mainPid === null || mainPid === 0) since ??= receivedAt;
-    else since = null;
-  }
-  return since;
-}
-
-/** What fails a node at once, before its time is over: a crash loop, or no process for too long (D3, field-case 123). */
-function crashed(readings: readonly HealthReading[], { policy, restartsAtStart }: HealthInput): Reason | null {
-  const restarts = newRestarts(readings, restartsAtStart ?? null);
-  if (restarts > policy.maxRestarts) return reason('crash_loop', { restarts });
-  const since = withoutProcessSince(readings);
+  const crash = crashOf(readings, input);
+  if (crash) return { kind: 'failed', reasons: [crash] };
+  const process = currentProcess(readings, input);
+  const firstAnswer = process.findIndex((reading) => isAnswered(reading, input));
+  const answered = firstAnswer < 0 ? [] : process.slice(firstAnswer);
   const last = readings.at(-1);
-  if (since === null || last === undefined) return null;
-  const gone = last.receivedAt - since;
-  return gone >= policy.noMainProcessMs ? reason('no_main_process', { seconds: Math.floor(gone / 1000) }) : null;
-}
-
-function isSameProcess(a: HealthReading, b: HealthReading): boolean {
-  return a.mainPid === b.mainPid && a.mainPidStartedAt === b.mainPidStartedAt && a.restarts === b.restarts;
-}
-
-/** For how long, up to the last reading, one and the same process of the new version has shown life (D4c). */
-function stableMs(readings: readonly HealthReading[], { expectedSha256 }: HealthInput): number {
-  const last = readings.at(-1);
-  if (last === undefined) return 0;
-  let since = last.receivedAt;
-  for (const reading of readings.toReversed()) {
-    const alive = hasMainProcess(reading) && runsExpectedVersion(reading, expectedSha256);
-    if (!alive || !isSameProcess(reading, last)) break;
-    since = reading.receivedAt;
-  }
-  return last.receivedAt - since;
-}
-
-/** The last readings, at least as many and over as much time as a criterion must fail in; empty when there are too few. */
-function decidingReadings(readings: readonly HealthReading[], { policy }: HealthInput): readonly HealthReading[] {
-  const latest = readings.at(-1);
-  if (latest === undefined || readings.length < policy.consecutive) return [];
-  const enough = readings.findLastIndex(({ receivedAt }) => latest.receivedAt - receivedAt >= policy.failingMs);
-  return enough < 0 ? [] : readings.slice(Math.min(enough, readings.length - policy.consecutive));
-}
-
-/** Criteria that failed in each of the last readings (D4). */
-function persistentFailures(readings: readonly HealthReading[], input: HealthInput): Reason[] {
-  const last = decidingReadings(readings, input);
-  const [first, ...others] = last.map((reading) => failingCriteria(reading, input));
-  const inAll = (first ?? []).filter((name) => others.every((names) => names.includes(name)));
-  const latest = last.at(-1);
-  return latest === undefined ? [] : inAll.map((name) => CRITERIA[name].reasonOf(latest, input));
-}
-
-/** Criteria that any of the last readings failed, each with the newest reading that did. */
-function recentFailures(readings: readonly HealthReading[], input: HealthInput): Reason[] {
-  const found = new Map<string, Reason>();
-  for (const reading of readings.slice(-input.policy.consecutive)) {
-    for (const name of failingCriteria(reading, input)) found.set(name, CRITERIA[name].reasonOf(reading, input));
-  }
-  return [...found.values()];
-}
-
-/** What is not good, or not known well enough, at the end of the readings. */
-function doubts(readings: readonly HealthReading[], input: HealthInput): Reason[] {
-  const { policy, now, nodeState } = input;
-  const found: Reason[] = [];
-  const last = readings.at(-1);
-  if (nodeState === 'down' || nodeState === 'failed') found.push(reason('node_down', { state: nodeState }));
-  if (last === undefined) return [...found, reason('no_fresh_heartbeat')];
-  const age = now - last.receivedAt;
-  if (age > policy.maxReadingAgeMs) found.push(reason('heartbeats_stopped', { seconds: Math.floor(age / 1000) }));
-  found.push(...recentFailures(readings, input));
-  if (found.length > 0) return found;
-  const stable = stableMs(readings, input);
-  if (stable >= policy.minStableMs) return [];
-  const wanted = Math.ceil(policy.minStableMs / 1000);
-  return [reason('not_stable_yet', { seconds: Math.floor(stable / 1000), wanted })];
+  const starting = answered.length === 0 && last !== undefined && mayBeStarting(last, input);
+  const verdict = starting ? whileStarting(readings, last, input) : afterStart(readings, answered, input);
+  if (verdict.kind !== 'failed' || mayBeStopped(readings, answered, input)) return verdict;
+  return { kind: 'stalled', reasons: verdict.reasons };
 }
 
 /**
- * Whether an upgraded node has proved itself (spec "WaitForHealthValidation", D1-D4c). Early only when it crashes;
- * healthy only when the waiting time is over and the last readings are good; failed when a criterion failed in
- * consecutive readings at the end, or when proof did not come within the grace time. Unknown is never healthy, and a
- * halted chain fails no node.
+ * Whether a node that has not crashed may be failed, and so stopped and rolled back. After a fork the old binary can't
+ * run. A breaking migration is over only when the node shows new blocks, or answers at all if it has no height.
  */
-export function judgeHealth(input: HealthInput): HealthVerdict {
-  const { now, commandEndedAt, policy } = input;
-  const readings = freshReadings(input);
-  const crash = crashed(readings, input);
-  if (crash) return { kind: 'failed', reasons: [crash] };
-  const windowEnd = commandEndedAt + policy.waitMs;
+function mayBeStopped(
+  readings: readonly HealthReading[],
+  answered: readonly HealthReading[],
+  { policy }: HealthInput,
+): boolean {
+  if (!mayBeMigrating(policy)) return true;
+  if (policy.kind === 'fork') return false;
+  return policy.judgesHeight ? growthTimes(readings).length > 0 : answered.length > 0;
+}
+
+function whileStarting(readings: readonly HealthReading[], last: HealthReading, input: HealthInput): HealthVerdict {
+  const { now, policy } = input;
+  const silent = silence(readings, input);
+  const cause = last.probeError ?? 'its process has not started yet';
+  const startedBy = startupDeadline(input, last);
+  if (now < startedBy) {
+    return { kind: 'wait', reasons: [reason('node_starting', { cause }), ...silent], until: startedBy };
+  }
+  if (silent.length > 0) return failAt(Math.max(startedBy, graceEnd(last.receivedAt, input)), silent, input);
+  const timedOut = reason('startup_timed_out', { timeout: renderDuration(startedBy - input.commandEndedAt) });
+  const persistent = persistentFailures(readings, input);
+  if (persistent.length > 0) return { kind: 'failed', reasons: [...persistent, timedOut] };
+  return failAt(startedBy + policy.graceMs, [...doubts(readings, input), timedOut], input);
+}
+
+function afterStart(
+  readings: readonly HealthReading[],
+  answered: readonly HealthReading[],
+  input: HealthInput,
+): HealthVerdict {
+  const { now, policy } = input;
+  const windowEnd = waitBeganAt(readings, answered, input) + policy.waitMs;
   const open = doubts(readings, input);
   if (now < windowEnd) {
     const watching = reason('health_window', { until: isoTime(windowEnd) });
     return { kind: 'wait', reasons: [watching, ...open], until: windowEnd };
   }
-  if (open.length === 0) return { kind: 'healthy' };
-  const persistent = persistentFailures(readings, input);
+  const last = answered.at(-1);
+  if (last?.runtimeHealth === 'starting' && silence(readings, input).length === 0) {
+    const until = startupDeadline(input, last) + RUNTIME_CHECK_MS;
+    const cause = "the container's health check has not passed yet";
+    if (now < until) return { kind: 'wait', reasons: [reason('node_starting', { cause })], until };
+  }
+  if (open.length === 0 && last !== undefined) return byHeight(answered, last, input);
+  // No node is ready without new blocks, so the height must first show whether the node or its chain has stopped.
+  const onlyNotReady = last !== undefined && open.every(({ code }) => code === 'not_ready');
+  if (onlyNotReady && mustGrow(input) && heightProgress(answered, input).kind !== 'growing') {
+    return byHeight(answered, last, input);
+  }
+  // Until a node that may be migrating has made a block, it is given its whole startup timeout.
+  const patient = mayBeMigrating(policy) && policy.judgesHeight && growthTimes(readings).length === 0;
+  const startedBy = patient ? startupDeadline(input, last) : 0;
+  const persistent = now < startedBy ? [] : persistentFailures(readings, input);
   if (persistent.length > 0) return { kind: 'failed', reasons: persistent };
-  const deadline = windowEnd + policy.graceMs;
-  return now < deadline ? { kind: 'wait', reasons: open, until: deadline } : { kind: 'failed', reasons: open };
+  const since = Math.max(windowEnd, lastGoodAt(readings, input));
+  return failAt(Math.max(startedBy, graceEnd(since, input)), open, input);
+}
+
+/** At the first answer of the current process; at the end of the command for a node that answered from the start. */
+function waitBeganAt(
+  readings: readonly HealthReading[],
+  answered: readonly HealthReading[],
+  input: HealthInput,
+): number {
+  const [first] = answered;
+  if (first === undefined) return input.commandEndedAt;
+  return first === readings[0] && restartsSinceStart(readings, input) === 0 ? input.commandEndedAt : first.receivedAt;
+}
+
+/** An outage of the control plane postpones it: no heartbeat could arrive meanwhile. */
+function graceEnd(since: number, { policy, silenceCountsFrom = 0 }: HealthInput): number {
+  return Math.max(since + policy.graceMs, silenceCountsFrom);
+}
+
+function failAt(deadline: number, reasons: readonly Reason[], { now }: HealthInput): HealthVerdict {
+  return now < deadline ? { kind: 'wait', reasons, until: deadline } : { kind: 'failed', reasons };
+}
+
+function mustGrow({ baseline, policy }: HealthInput): boolean {
+  return policy.judgesHeight && (baseline?.heightGrowing === true || policy.kind === 'fork');
+}
+
+/** Everything else is good: the height decides. */
+function byHeight(answered: readonly HealthReading[], last: HealthReading, input: HealthInput): HealthVerdict {
+  const { policy, now } = input;
+  if (last.otherInstances?.length) {
+    return { kind: 'stalled', reasons: [reason('duplicate_instance', { others: last.otherInstances.join(', ') })] };
+  }
+  const progress = mustGrow(input) ? heightProgress(answered, input) : null;
+  if (progress === null || progress.kind === 'growing') return passed(last, input, progress);
+  const height = last.height ?? 'unknown';
+  const causes = last.height === null && last.probeError ? [reason('probe_failed', { cause: last.probeError })] : [];
+  const waiting = [reason('waiting_for_block', { height }), ...causes];
+  // After a fork the chain waits for two thirds of the voting power, and a node may answer while it migrates.
+  const patient = mayBeMigrating(policy) && growthTimes(answered).length === 0;
+  const until = Math.max(
+    patient ? startupDeadline(input, last) : 0,
+    progress.kind === 'undecided' ? progress.until : 0,
+  );
+  if (now < until || progress.kind === 'undecided') return { kind: 'wait', reasons: waiting, until };
+  if (progress.kind === 'stalled') return { kind: 'failed', reasons: [reason('sync_stalled', { height }), ...causes] };
+  // The gate for a halted chain holds the next batch, but only a profile with a longest block interval has that gate.
+  const gated = progress.kind === 'chain_halted' && !patient && input.chain.maxBlockIntervalMs !== null;
+  return gated ? passed(last, input, progress) : { kind: 'stalled', reasons: waiting };
+}
+
+/** Only a node that is well in every respect is reported as healthy. */
+function passed(
+  last: HealthReading,
+  { baseline, policy }: HealthInput,
+  progress: HeightProgress | null,
+): HealthVerdict {
+  const syncing = last.syncStatus === 'syncing';
+  const catchingUp = syncing && baseline?.synced === true;
+  const verdict = (why: Reason): HealthVerdict => ({ kind: 'healthy', reason: why, catchingUp });
+  if (progress?.kind === 'chain_halted')
+    return verdict(reason('passed_on_halted_chain', { height: last.height ?? '?' }));
+  if (last.applicationHealth === 'degraded' && baseline?.healthy === true) return verdict(reason('passed_degraded'));
+  const unwell = [
+    last.applicationHealth === 'degraded' && 'healthy_expression is false',
+    last.runtimeHealth === 'unhealthy' && "the container's health check fails",
+    policy.judgesReady && last.ready !== true && 'ready_expression is not true',
+    last.syncStatus === 'stalled' && 'its height does not grow',
+  ].filter((text) => text !== false);
+  if (unwell.length > 0) return verdict(reason('passed_no_worse', { what: unwell.join(' and ') }));
+  return verdict(reason(syncing ? 'passed_syncing' : 'health_passed'));
 }

@@ -11,6 +11,8 @@ export interface NodeHealthFacts {
   readonly offlineAfterMs: number;
   /** Every component's service is active with a main process; null when the last heartbeat did not say. */
   readonly running: boolean | null;
+  /** A component keeps crashing, though it may be running just now. */
+  readonly crashLooping?: boolean;
   readonly applicationHealth: ApplicationHealth;
   readonly syncStatus: SyncStatus;
   /** The chain has a `healthy_expression` / a `synced_expression`; without one unknown is all there can be. */
@@ -28,7 +30,7 @@ export function isEvaluated(state: NodeState): boolean {
 
 function observedState(facts: NodeHealthFacts): NodeState {
   const { applicationHealth, syncStatus } = facts;
-  if (facts.running === false) return 'down';
+  if (facts.running === false || facts.crashLooping) return 'down';
   if (applicationHealth === 'critical' || applicationHealth === 'degraded' || syncStatus === 'stalled')
     return 'degraded';
   // Alive but not proven well: unknown never counts as healthy where the chain says how to know (D3).

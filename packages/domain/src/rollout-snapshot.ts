@@ -1,5 +1,6 @@
 import type { BudgetFacts } from './disruption-budget-facts.ts';
 import type { FailureClass, FailureClassLimits } from './failure-class.ts';
+import type { CatchingUp, StalledCheck } from './health/health-holds.ts';
 import type { LateNodePolicy } from './late-nodes.ts';
 import type { NodeDuty } from './node-duty.ts';
 import type { NodeHold } from './node-hold.ts';
@@ -38,6 +39,10 @@ export interface RolloutSnapshot {
   readonly budgets: readonly BudgetFacts[];
   /** Null: the chain's profile says nothing of a quorum. */
   readonly quorum: QuorumFacts | null;
+  /** Health checks that wait for a person, oldest first; left out: none. */
+  readonly stalledChecks?: readonly StalledCheck[];
+  /** Upgraded nodes that the next batch waits for; left out: none. */
+  readonly catchingUp?: readonly CatchingUp[];
   /** Silence before this moment is explained by an outage of the control plane; left out: no outage is known. */
   readonly silenceCountsFrom?: number;
 }

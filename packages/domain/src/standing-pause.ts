@@ -1,8 +1,10 @@
 import type { DecisionContext } from './decision-context.ts';
 import { classReason, maxFailuresReason, ratioReason } from './failure-threshold.ts';
+import { stalledReason } from './health/health-holds.ts';
 import { REASONS, type Reason, type ReasonCode, reason } from './reasons.ts';
 import type { RolloutControl } from './rollout-control.ts';
 import { canaryPauseReason } from './rollout-strategy/canary.ts';
+import { catchUpTimedOut } from './start-gates/catching-up.ts';
 import { chainHaltedReason } from './start-gates/chain-halted.ts';
 
 /** Pauses that `force` lifts, since it overrides what caused them (C6, D4a); it lifts no other. */
@@ -23,9 +25,13 @@ export function controlReason(code: ReasonCode, control: RolloutControl | null):
   return reason(code, { actor: control?.actor ?? 'an operator', why: control?.reason ?? 'no reason given' });
 }
 
-/** Whether the rollout's pause was lifted by something newer than it: a resume, or a force where force counts. */
+/**
+ * Whether the rollout's pause was lifted by something newer than it: a resume, or a force where force counts. A pause for a
+ * stalled health check ends with that check.
+ */
 function isLifted({ snapshot, controls }: DecisionContext): boolean {
   const { statusChangedAt, statusReason } = snapshot.rollout;
+  if (statusReason === 'health_check_stalled') return stalledReason(snapshot) === null;
   // A resume of the same millisecond counts: what caused the pause is judged again anyway.
   const resumed = controls.resume !== null && controls.resume.createdAt >= statusChangedAt;
   const forced = controls.force !== null && controls.force.createdAt >= statusChangedAt;
@@ -38,6 +44,8 @@ function reasonAgain(context: DecisionContext): Reason {
   if (code === 'max_failures_exceeded') return maxFailuresReason(context);
   if (code === 'failure_class_limit') return classReason(context) ?? reason(code);
   if (code === 'chain_halted') return chainHaltedReason(context);
+  if (code === 'catch_up_timed_out') return catchUpTimedOut(context);
+  if (code === 'health_check_stalled') return stalledReason(context.snapshot) ?? reason(code);
   const ofCanaries = code === null ? null : canaryPauseReason(code, context);
   if (ofCanaries) return ofCanaries;
   if (isReasonCode(code) && code !== 'paused_by_operator') return reason(code);

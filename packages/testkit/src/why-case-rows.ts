@@ -10,6 +10,7 @@ import type { FleetNodeFacts, RolloutNodeFacts } from '@hoodcloud/domain/rollout
 import type { GroupWhyCase, RolloutWhyCase, WhyCase } from '@hoodcloud/domain/testing/why-case';
 import type { AttemptFacts, CommandFacts } from '@hoodcloud/domain/why/attempt-why';
 import { insertGroup, insertGroupComponents } from './group-rows.ts';
+import { placeHealthHolds } from './health-hold-rows.ts';
 import { checksumOf, insertNode, insertPolicy, insertRollout, insertRolloutNode } from './rows.ts';
 
 /** A case of `WHY_CASES` as it stands in the database. */
@@ -166,6 +167,7 @@ async function placeRollout(placing: Placing, it: RolloutWhyCase): Promise<Place
       .values({ chain_profile_id: chain, ...height })
       .execute();
   }
+  await placeHealthHolds(db, rolloutId, it.snapshot, (nodeId) => names.get(nodeId)?.id ?? nodeId);
   await placePolicies(placing, it.snapshot);
   for (const budget of it.snapshot.budgets) names.set(budget.name, await placeBudget(placing, budget));
   await placeEarlierRun(placing, it.earlier);

@@ -1,3 +1,4 @@
+import { componentProblems, processText, stateText } from '@hoodcloud/contracts/http/component-text';
 import { holdText } from '@hoodcloud/contracts/http/node-holds';
 import type { JoinTokenView, NodeDetail, NodeView } from '@hoodcloud/contracts/http/nodes';
 import { renderAge } from '@hoodcloud/domain/duration-text';
@@ -9,7 +10,7 @@ export function renderNodes(nodes: readonly NodeView[], now: Date): string {
     node.name,
     node.chain_profile_id,
     node.node_type,
-    node.display_state,
+    stateText(node),
     node.quarantined_at ? 'quarantined' : node.online ? 'online' : 'offline',
     node.height,
     node.components.map((part) => `${part.binary_name} ${part.binary_version ?? 'unknown'}`).join(', '),
@@ -23,7 +24,7 @@ export function renderNode(node: NodeView & Partial<Pick<NodeDetail, 'why'>>, no
   const head = renderPairs([
     ['Node', `${node.name} (${node.id})`],
     ['Chain', `${node.chain_profile_id} (${node.node_type})`],
-    ['State', node.display_state],
+    ['State', stateText(node)],
     ['Health', `${node.application_health}, ${node.sync_status}`],
     ['Height', node.height],
     ['Agent', agentOf(node, now)],
@@ -50,7 +51,7 @@ function renderComponents({ components }: NodeView): string {
   const rows = components.map((part) => [
     part.binary_name,
     part.runtime_type,
-    part.active ? `running (pid ${part.main_pid ?? '?'})` : 'stopped',
+    processText(part),
     part.restarts,
     part.binary_version ?? 'unknown',
     part.version_source,
@@ -61,7 +62,13 @@ function renderComponents({ components }: NodeView): string {
     rows,
   );
   const drifted = components.flatMap(({ configs = [] }) => configs.filter(({ state }) => state !== 'as_written'));
-  return table + drifted.map(({ path, state }) => `! ${path} is ${state}: not as the last rollout wrote it\n`).join('');
+  // The texts come from the host, so control characters are dropped.
+  const problems = componentProblems({ components }).map(({ text }) => `! ${text.replace(/\p{Cc}/gu, ' ')}\n`);
+  return (
+    table +
+    problems.join('') +
+    drifted.map(({ path, state }) => `! ${path} is ${state}: not as the last rollout wrote it\n`).join('')
+  );
 }
 
 export function renderJoinToken({ join_token, expires_at }: JoinTokenView): string {

@@ -1,3 +1,5 @@
+import { MAX_PROBE_TIMEOUT_MS } from '@hoodcloud/domain/health/probe-limits';
+import { parseSeriesSelector, SELECTOR_SYNTAX } from '@hoodcloud/domain/health/series-selector';
 import { parseShare } from '@hoodcloud/domain/quorum-facts';
 import { parseAllowedOrigin } from '@hoodcloud/domain/trust/allowed-origin';
 import { z } from 'zod';
@@ -7,13 +9,23 @@ import { hookCommandSchema, vendorHooksSchema } from './vendor-hook.ts';
 const cel = z.string().min(1);
 const seconds = z.number().positive();
 
-/** How a chain's health is judged from the node's own metrics by CEL over `metrics` (D0a, D4a, D4b). */
-export const chainHealthSchema = z.strictObject({
+/** An empty text names no metric. */
+const selector = z
+  .string()
+  .refine((text) => text === '' || parseSeriesSelector(text) !== null, `must be ${SELECTOR_SYNTAX}`);
+
+/** What a component's own metrics must show. */
+const componentHealthSchema = z.strictObject({
   healthy_expression: cel,
   synced_expression: cel,
   /** Must hold at the end of validation, e.g. "has signed lately". */
   ready_expression: cel.optional(),
-  height_metric: z.string().optional(),
+  height_metric: selector.optional(),
+});
+export type ComponentHealthRules = z.infer<typeof componentHealthSchema>;
+
+/** How a chain's health is judged from the node's own metrics by CEL over `metrics` (D0a, D4a, D4b). */
+export const chainHealthSchema = componentHealthSchema.extend({
   /** The chain's longest normal pause between blocks; without it no halt is ever judged. */
   max_block_interval_seconds: seconds.optional(),
   health_wait_seconds: z.number().nonnegative().default(60),
@@ -21,6 +33,14 @@ export const chainHealthSchema = z.strictObject({
   stable_seconds: z.number().nonnegative().default(10),
   /** More restarts than this in the window are a crash loop (D3). */
   max_restarts: z.number().int().nonnegative().default(3),
+  /** How long the agent waits for the metrics page; 10 when left out. */
+  probe_timeout_seconds: seconds.max(MAX_PROBE_TIMEOUT_MS / 1000).optional(),
+  /** How long a node may take until its first answer; the default depends on the upgrade's `migration_type`. */
+  startup_timeout_seconds: seconds.max(604_800).optional(),
+  /** How long the next batch waits for an upgraded node to be synced again; an hour when left out. */
+  catch_up_timeout_seconds: seconds.max(2_592_000).optional(),
+  /** A node whose `healthy_expression` held before its upgrade and is false after it passes as degraded. */
+  tolerate_degraded: z.boolean().optional(),
 });
 
 /** What a release must be before it is installed; its signature is demanded in `runtime.yaml`. */
@@ -84,9 +104,9 @@ export const chainQuorumSchema = z.strictObject({
     .refine((text) => parseShare(text) !== null, 'must be a fraction such as "1/3", not over 1')
     .default('1/3'),
   /** The node's own voting power; all its series together. */
-  power_metric: z.string().min(1).default('cometbft_consensus_validator_power'),
+  power_metric: selector.min(1).default('cometbft_consensus_validator_power'),
   /** The voting power of the whole chain. */
-  total_power_metric: z.string().min(1).default('cometbft_consensus_validators_power'),
+  total_power_metric: selector.min(1).default('cometbft_consensus_validators_power'),
   /** Nodes of these types vote: one of them whose power nobody knows is not stopped. */
   node_types: z.array(z.string().min(1)).min(1).default(['validator']),
 });
@@ -104,6 +124,8 @@ export const chainProfileSchema = z.strictObject({
         known_versions: z
           .array(z.strictObject({ version: z.string().min(1), checksum: checksumSchema, url: z.string().optional() }))
           .default([]),
+        /** Replaces the chain's expressions and height for this component. */
+        health: componentHealthSchema.optional(),
       }),
     )
     .min(1),

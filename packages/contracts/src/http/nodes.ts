@@ -1,3 +1,4 @@
+import { DRIFT_KINDS } from '@hoodcloud/domain/health/version-drift';
 import { APPLICATION_HEALTHS, NODE_STATES, SYNC_STATUSES } from '@hoodcloud/domain/node-state';
 import { NODE_UPGRADE_STATUSES } from '@hoodcloud/domain/node-upgrade-status';
 import { ROLLOUT_DIRECTIONS } from '@hoodcloud/domain/rollout-status';
@@ -48,7 +49,19 @@ export const nodeComponentSchema = z.object({
   version_source: z.enum(['unknown', 'manifest', 'profile', 'rollout', 'operator']),
   /** Its config files that rollouts wrote, as the agent last saw them; `edited` and `missing` are drift (E4). */
   configs: z.array(z.object({ path: z.string(), state: z.enum(['as_written', 'edited', 'missing']) })),
+  crashed: z.boolean().describe('It exited by itself and has not been started since.'),
+  crash_looping: z.boolean().describe('It keeps crashing, though it may be running just now.'),
+  other_instances: z.array(z.string()).describe('Further instances of it that are running.'),
+  health_error: z.string().nullable().describe('Why its health or height is unknown.'),
+  drift: z
+    .enum(DRIFT_KINDS)
+    .nullable()
+    .describe(
+      'other_version: not what its last rollout installed. file_differs: the binary on disk is not the running one.',
+    ),
 });
+
+export type NodeComponentView = z.infer<typeof nodeComponentSchema>;
 
 export const nodeSchema = z
   .object({

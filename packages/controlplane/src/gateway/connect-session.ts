@@ -1,5 +1,11 @@
 import { create } from '@bufbuild/protobuf';
-import { type ConnectRequest, type Hello, WelcomeSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import {
+  type ComponentReport,
+  type ConnectRequest,
+  type Hello,
+  WelcomeSchema,
+} from '@hoodcloud/contracts/wire/agent-v1';
+import type { KnownChain } from '../health/chain-judges.ts';
 import { AgentStream, type GrpcStream, QUARANTINED, SUPERSEDED, sendGoAway } from './agent-stream.ts';
 import { type AuthenticatedNode, revokedSentence } from './authenticate-agent.ts';
 import { recordResult } from './command-result.ts';
@@ -15,6 +21,7 @@ export class ConnectSession {
   readonly #parts: GatewayParts;
   readonly #node: AuthenticatedNode;
   readonly #stream: AgentStream;
+  #welcomedWith: KnownChain | null | undefined;
   readonly #checksums = new ChecksumWatch();
 
   private constructor(parts: GatewayParts, node: AuthenticatedNode, stream: AgentStream) {
@@ -72,6 +79,7 @@ export class ConnectSession {
           components,
           clockSkewMs: sentAtMs === null ? null : sentAtMs - Date.now(),
         });
+        await this.#sayWhatIsWanted(components);
         return this.#nameVersions(components);
       }
       case 'commandAck':
@@ -103,22 +111,30 @@ export class ConnectSession {
   }
 
   async #welcome(hello: Hello): Promise<void> {
-    const { judges, fleet, delivery, heartbeatIntervalMs } = this.#parts;
+    await this.#sayWhatIsWanted(hello.components);
+    await this.#parts.delivery.deliverAll(this.#node.nodeId);
+    await this.#nameVersions(hello.components);
+  }
+
+  /** The welcome is sent again when the chain's profile changes, so that the agent reports the metrics it now reads. */
+  async #sayWhatIsWanted(components: readonly ComponentReport[]): Promise<void> {
+    const { judges, fleet, heartbeatIntervalMs } = this.#parts;
     const chain = await judges.of(this.#node.chainProfileId);
+    if (chain === this.#welcomedWith) return;
+    this.#welcomedWith = chain;
     this.#stream.welcome(
       create(WelcomeSchema, {
         sessionId: this.#stream.sessionId,
         heartbeatIntervalMs,
         reconnectWindowMs: fleet.reconnectWindowMs(),
-        metricsWanted: hello.components.map(({ binaryName }) => ({
+        metricsWanted: components.map(({ binaryName }) => ({
           binaryName,
           metricNames: [...(chain?.judge.metricNames ?? [])],
           heightMetric: chain?.health.height_metric ?? '',
+          probeTimeoutMs: Math.ceil((chain?.health.probe_timeout_seconds ?? 0) * 1000),
         })),
       }),
     );
-    await delivery.deliverAll(this.#node.nodeId);
-    await this.#nameVersions(hello.components);
   }
 
   /**

@@ -3,6 +3,7 @@ import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
 /** The `health` part of a chain's profile, its duties, and which metrics tell the nodes' voting power. */
 export type ChainHealth = ChainProfile['health'] & {
   readonly duties?: ChainProfile['duties'];
+  readonly binaries?: readonly Pick<ChainProfile['binaries'][number], 'name' | 'health'>[];
   readonly quorum?: ChainProfile['quorum'];
 };
 

@@ -1,3 +1,5 @@
+import { chainHealthSchema } from '@hoodcloud/contracts/files/chain-profile';
+import { NO_PROBE } from '@hoodcloud/domain/health/probe-limits';
 import { describe, expect, it } from 'vitest';
 import { compileChainJudge, type JudgedComponent } from './chain-judge.ts';
 
@@ -14,7 +16,7 @@ const judge = compileChainJudge(rules);
 
 function component(metrics: Record<string, number>, overrides: Partial<JudgedComponent> = {}): JudgedComponent {
   const samples = Object.entries(metrics).map(([name, value]) => ({ name, labels: {}, value }));
-  return { active: true, mainPid: 1, metrics: samples, ...overrides };
+  return { binaryName: 'node', active: true, mainPid: 1, metrics: samples, ...overrides };
 }
 
 it('asks for the metrics that the expressions and the height need, and no others (D0a)', () => {
@@ -28,7 +30,7 @@ it.each([
   [{ peers: Number.NaN, height: Number.NaN }, 'degraded', 'unknown', null, null],
   [{ height: -1 }, 'unknown', 'unknown', null, null],
 ])('judges %o', (metrics, application_health, sync_status, height, ready) => {
-  expect(judge.judge([component(metrics)])).toEqual({ application_health, sync_status, height, ready });
+  expect(judge.judge([component(metrics)])).toMatchObject({ application_health, sync_status, height, ready });
 });
 
 describe('a component that does not run is critical, whatever its last metrics say', () => {
@@ -74,5 +76,80 @@ describe('duties of a node', () => {
       { name: 'committee', free: false, waitSeconds: null, missing: [] },
     ]);
     expect(judge.judge([component({})])).not.toHaveProperty('duties');
+  });
+});
+
+describe('each component is judged by its own metrics', () => {
+  const WELL = { peers: 3, catching_up: 0, signed: 1, height: 9 };
+  const each = (components, by = judge) => by.judge(components).components.map((one) => one.application_health);
+
+  it('when two export the same names, and the node is as well as the worse one', () => {
+    const components = [component(WELL), component({ ...WELL, peers: 0, height: 5 }, { binaryName: 'b' })];
+    expect(each(components)).toEqual(['ok', 'degraded']);
+    expect(judge.judge(components)).toMatchObject({
+      application_health: 'degraded',
+      components: [{ height: 9 }, { height: 5 }],
+    });
+  });
+
+  it('so a page that fails is not made up for by another one, and its password is not kept', () => {
+    const components = [component(WELL), component({}, { metricsError: 'http://u:secret@h/m answered 503' })];
+    expect(each(components)).toEqual(['ok', 'unknown']);
+    expect(judge.judge(components).error).toBe('http://***@h/m answered 503');
+  });
+
+  it('and one without a probe is as well as the node', () => {
+    expect(each([component(WELL), component({}, { metricsError: NO_PROBE })])).toEqual(['ok', 'ok']);
+  });
+
+  it('by its own expressions where the profile gives it some', () => {
+    const health = { healthy_expression: 'metrics.keys > 0', synced_expression: 'true' };
+    const own = compileChainJudge({ ...rules, binaries: [{ name: 'signer', health }] });
+    expect(own.metricNames).toContain('keys');
+    expect(each([component({ ...WELL, keys: 1 }), component({ keys: 0 }, { binaryName: 'signer' })], own)).toEqual([
+      'ok',
+      'degraded',
+    ]);
+  });
+});
+
+describe('series are chosen by their labels', () => {
+  const heights = Object.entries({ best: 100, finalized: 98, sync_target: 900 });
+  const metrics = heights.map(([status, value]) => ({ name: 'block', labels: { status }, value }));
+  const by = (more) =>
+    compileChainJudge({
+      ...rules,
+      healthy_expression: 'true',
+      synced_expression: 'true',
+      ready_expression: undefined,
+      ...more,
+    });
+
+  it('for the height and in expressions, and the agent is asked for the metric', () => {
+    const synced_expression = `metrics['block{status="sync_target"}'] - metrics['block{status="best"}'] < 5.0`;
+    const selecting = by({ height_metric: 'block{status="best"}', synced_expression });
+    expect(selecting.metricNames).toEqual(['block']);
+    expect(selecting.judge([component({}, { metrics })])).toEqual({
+      application_health: 'ok',
+      sync_status: 'syncing',
+      height: 100,
+      ready: null,
+    });
+  });
+
+  it.each([
+    [{ height_metric: 'block' }, 'block matches 3 series, so the profile must select one by its labels'],
+    [{ height_metric: 'block{status="head"}' }, 'the metrics page has no series block{status="head"}'],
+    [{ height_metric: '', healthy_expression: 'metrics.peers > 0' }, 'the metrics page has no series peers'],
+    [{ height_metric: '', healthy_expression: '1 + 1' }, 'healthy_expression does not evaluate to true or false'],
+  ])('and an unknown reading has its cause: %j', (more, error) => {
+    expect(by(more).judge([component({}, { metrics })])).toMatchObject({ height: null, error });
+  });
+
+  it('and a name that can never match is refused', () => {
+    expect(() => by({ healthy_expression: "metrics['block{best}'] > 0" })).toThrow(/must be a metric name/);
+    expect(chainHealthSchema.safeParse({ ...rules, height_metric: 'max(block)' }).error.issues).toMatchObject([
+      { path: ['height_metric'] },
+    ]);
   });
 });

@@ -1,17 +1,25 @@
+import { NO_PROBE } from '@hoodcloud/domain/health/probe-limits';
+import { heightOf, wholeValues } from '@hoodcloud/domain/health/series-selector';
+import { maskUrls } from '@hoodcloud/domain/masked-urls';
 import type { NodeDuty } from '@hoodcloud/domain/node-duty';
 import type { ApplicationHealth, SyncStatus } from '@hoodcloud/domain/node-state';
 import {
   compileHealthExpression,
   compileNumberExpression,
-  type HealthExpression,
   type MetricValues,
+  metricNameOf,
+  selectSeries,
 } from '../manifests/health-expression.ts';
 import type { ChainHealth } from './chain-health.ts';
+import { type ComponentJudgement, compileComponentJudge } from './component-judge.ts';
 
 /** What the judge needs of a component's report. */
 export interface JudgedComponent {
+  readonly binaryName: string;
   readonly active: boolean;
   readonly mainPid: number;
+  readonly activating?: boolean;
+  readonly metricsError?: string;
   readonly metrics: readonly {
     readonly name: string;
     readonly labels: Readonly<Record<string, string>>;
@@ -20,18 +28,17 @@ export interface JudgedComponent {
 }
 
 /** A heartbeat as the chain's expressions see it (D0a). `stalled` needs the fleet and is decided later (D4a). */
-export interface Judgement {
-  readonly application_health: ApplicationHealth;
-  readonly sync_status: SyncStatus;
-  readonly height: number | null;
-  /** Null when the chain has no `ready_expression`, or its metrics are missing (D4b). */
-  readonly ready: boolean | null;
+export interface Judgement extends ComponentJudgement {
+  /** Each component by its own metrics; left out for a node with one component. */
+  readonly components?: readonly (ComponentJudgement & { readonly binary_name: string })[];
   /** Left out: the chain has none. */
   readonly duties?: readonly NodeDuty[];
 }
 
+const UNKNOWN = { application_health: 'unknown', sync_status: 'unknown', height: null, ready: null } as const;
+
 /** A chain without a readable profile: nothing is known, which never counts as healthy (D3). */
-export const UNJUDGED: Judgement = { application_health: 'unknown', sync_status: 'unknown', height: null, ready: null };
+export const UNJUDGED: Judgement = { ...UNKNOWN, error: "the chain's profile.yaml is missing or invalid" };
 
 /** The node's own voting power and its chain's. */
 export interface ToldPower {
@@ -53,33 +60,48 @@ export interface ChainJudge {
  * @throws HealthExpressionError; a profile that was loaded has none
  */
 export function compileChainJudge(health: ChainHealth): ChainJudge {
-  const healthy = compileHealthExpression(health.healthy_expression);
-  const synced = compileHealthExpression(health.synced_expression);
-  const ready = health.ready_expression ? compileHealthExpression(health.ready_expression) : null;
-  const names = new Set([healthy, synced, ready].flatMap((expression) => expression?.metricNames ?? []));
+  const ofChain = compileComponentJudge(health);
+  const ofBinaries = new Map(
+    (health.binaries ?? []).flatMap(({ name, health: own }) => (own ? [[name, compileComponentJudge(own)]] : [])),
+  );
   const duties = (health.duties ?? []).flatMap(compileDuty);
-  for (const { metricNames } of duties) for (const name of metricNames) names.add(name);
-  if (health.height_metric) names.add(health.height_metric);
+  const names = new Set([ofChain, ...ofBinaries.values(), ...duties].flatMap(({ metricNames }) => metricNames));
   const { quorum } = health;
-  if (quorum) names.add(quorum.power_metric).add(quorum.total_power_metric);
+  if (quorum) names.add(metricNameOf(quorum.power_metric)).add(metricNameOf(quorum.total_power_metric));
+
+  /** By its own page. The chain's expressions may span components, so they also see the metrics that only others have. */
+  const byProbe = (component: JudgedComponent, all: MetricValues): ComponentJudgement => {
+    if (component.metricsError) return { ...UNKNOWN, error: maskUrls(component.metricsError).slice(0, 500) };
+    const own = metricsByName([component]);
+    return ofBinaries.get(component.binaryName)?.judge(own) ?? ofChain.judge({ ...all, ...own });
+  };
   return {
     metricNames: [...names].sort(),
     judge: (components) => {
-      const metrics = metricsByName(components);
+      const all = metricsByName(components);
+      const probed = components.filter(({ metricsError }) => metricsError !== NO_PROBE);
+      const judged = new Map(probed.map((component) => [component, byProbe(component, all)]));
+      const heights = probed.map((one) => heightOf(selectSeries(metricsByName([one]), health.height_metric ?? '')));
+      const node = { ...worstOf([...judged.values()]), height: greatest(heights) };
+      // A component without a probe of its own is as well as the node.
+      const each = components.map((one) => ({
+        binary_name: one.binaryName,
+        ...(judged.get(one) ?? node),
+        ...down(one),
+      }));
       return {
-        application_health: applicationHealth(components, healthy.evaluate(metrics)),
-        sync_status: syncStatus(synced, metrics),
-        height: greatest(health.height_metric, metrics),
-        ready: ready?.evaluate(metrics) ?? null,
-        ...(duties.length > 0 && { duties: duties.map(({ judge }) => judge(metrics)) }),
+        ...node,
+        ...components.map(down).find((found) => found !== undefined),
+        ...(each.length > 1 && { components: each }),
+        ...(duties.length > 0 && { duties: duties.map(({ judge }) => judge(all)) }),
       };
     },
     power: (components) => {
       const metrics = metricsByName(components);
-      const own = values(quorum?.power_metric, metrics);
+      const own = wholeValues(selectSeries(metrics, quorum?.power_metric ?? ''));
       return {
         own: own.length === 0 ? null : own.reduce((sum, value) => sum + value, 0),
-        total: greatest(quorum?.total_power_metric, metrics),
+        total: greatest(wholeValues(selectSeries(metrics, quorum?.total_power_metric ?? ''))),
       };
     },
   };
@@ -95,7 +117,7 @@ function compileDuty({ name, free_expression, wait_seconds_expression }: NonNull
     name,
     free: free.evaluate(metrics),
     waitSeconds: wait?.evaluate(metrics) ?? null,
-    missing: free.metricNames.filter((metric) => metrics[metric] === undefined),
+    missing: free.selectors.filter((selector) => selectSeries(metrics, selector).length === 0),
   });
   return [{ metricNames, judge }];
 }
@@ -111,29 +133,28 @@ function metricsByName(components: readonly JudgedComponent[]): MetricValues {
   return byName;
 }
 
-/** A component that does not run is critical whatever its last metrics say; an expression that fails means degraded. */
-function applicationHealth(components: readonly JudgedComponent[], healthy: boolean | null): ApplicationHealth {
-  if (components.some((component) => !component.active || component.mainPid === 0)) return 'critical';
-  if (healthy === null) return 'unknown';
-  return healthy ? 'ok' : 'degraded';
+/** A component that does not run is critical whatever its last metrics say. */
+function down({ active, mainPid, activating }: JudgedComponent): Pick<Judgement, 'application_health'> | undefined {
+  return (active && mainPid !== 0) || activating ? undefined : { application_health: 'critical' };
 }
 
-function syncStatus(synced: HealthExpression, metrics: MetricValues): SyncStatus {
-  const holds = synced.evaluate(metrics);
-  if (holds === null) return 'unknown';
-  return holds ? 'synced' : 'syncing';
+const WORST_HEALTH: readonly ApplicationHealth[] = ['degraded', 'unknown', 'ok'];
+const WORST_SYNC: readonly SyncStatus[] = ['unknown', 'syncing', 'synced'];
+
+/** A node is as well as the worst of its components that have a probe. */
+function worstOf(all: readonly ComponentJudgement[]): Omit<ComponentJudgement, 'height'> {
+  if (all.length === 0) return { ...UNKNOWN, error: NO_PROBE };
+  const readiness = all.flatMap(({ ready }) => ready ?? []);
+  const errors = [...new Set(all.flatMap(({ error }) => error ?? []))];
+  return {
+    application_health: WORST_HEALTH.find((one) => all.some((it) => it.application_health === one)) ?? 'unknown',
+    sync_status: WORST_SYNC.find((one) => all.some((it) => it.sync_status === one)) ?? 'unknown',
+    ready: readiness.length === 0 ? null : readiness.every(Boolean),
+    ...(errors.length > 0 && { error: errors.join('; ') }),
+  };
 }
 
-/** Values of a metric that whole numbers can hold, rounded down. */
-function values(metric: string | undefined, metrics: MetricValues): number[] {
-  const series = (metric && metrics[metric]) || [];
-  return series
-    .map(({ value }) => Math.floor(value))
-    .filter((value) => Number.isFinite(value) && value >= 0 && value <= Number.MAX_SAFE_INTEGER);
-}
-
-/** The metric's value as a whole number; when several components report it, the greatest. */
-function greatest(metric: string | undefined, metrics: MetricValues): number | null {
-  const usable = values(metric, metrics);
-  return usable.length === 0 ? null : Math.max(...usable);
+function greatest(values: readonly (number | null)[]): number | null {
+  const known = values.filter((value) => value !== null);
+  return known.length === 0 ? null : Math.max(...known);
 }

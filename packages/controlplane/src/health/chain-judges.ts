@@ -41,7 +41,9 @@ export class ChainJudges {
     try {
       const health = await this.#source(chainProfileId);
       const text = JSON.stringify(health);
-      if (before?.text === text) return { ...before, readAt };
+      // Another caller may have compiled the same text meanwhile; sessions compare the compiled rules by identity.
+      const latest = this.#entries.get(chainProfileId);
+      if (latest?.text === text) return { ...latest, readAt };
       return { known: health && { health, judge: compileChainJudge(health) }, text, readAt };
     } catch (error) {
       this.#log.error({ err: error, chain_profile_id: chainProfileId }, 'the chain profile can not be used');

@@ -18,6 +18,8 @@ export interface EvaluatedNode {
   readonly applicationHealth: ApplicationHealth;
   readonly syncStatus: SyncStatus;
   readonly running: boolean | null;
+  /** For each component that has restarted, when it did, newest first. */
+  readonly restartTimes: readonly (readonly number[])[];
   /** Its open session when that itself was silent for too long: a new one doesn't answer for the silence before it. */
   readonly silentSessionId: string | null;
 }
@@ -74,9 +76,14 @@ export class ChangedNodes {
              extract(epoch from n.last_heartbeat_at)::float8 * 1000 as "lastHeartbeatAt",
              extract(epoch from n.updated_at)::float8 * 1000 as "updatedAt",
              n.application_health as "applicationHealth", n.sync_status as "syncStatus",
-             (select bool_and(active and coalesce(main_pid, 0) > 0) from node_components where node_id = n.id) as running,
-             n.session_id as "silentSessionId"
+             c.running, coalesce(c.restart_times, '[]') as "restartTimes", n.session_id as "silentSessionId"
         from changed n
+       cross join lateral (
+          select bool_and(active and coalesce(main_pid, 0) > 0) as running,
+                 jsonb_agg(array(select extract(epoch from at) * 1000 from unnest(restart_times) as at))
+                   filter (where restart_times <> '{}') as restart_times
+            from node_components where node_id = n.id
+        ) c
        where n.last_heartbeat_at is null or n.last_heartbeat_at >= ${silentSince}
           or n.state <> 'down' or n.session_id is not null`.execute(this.#db);
     return rows;

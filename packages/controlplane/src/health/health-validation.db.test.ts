@@ -199,6 +199,17 @@ it('forgives one bad reading (D4, field-case 122)', async () => {
   expect((await fixture.validationRow(id)).status).toBe('passed');
 });
 
+it.each([
+  ['ok', 'failed', ['health_regressed']],
+  ['degraded', 'passed', ['passed_no_worse']],
+])('a node that was %s before its command and is degraded after it has %s', async (before, status, codes) => {
+  const { node, id } = await upgradedNode();
+  await fixture.beats(node, -20, -5, () => ({ judged: { application_health: before, height: null } }));
+  await fixture.beats(node, 5, 30, () => ({ judged: { application_health: 'degraded' } }));
+  await validator.run(fixture.at(31));
+  expect(await fixture.validationRow(id)).toMatchObject({ status, codes, baseline: { healthy: before === 'ok' } });
+});
+
 it('judges 500 open validations in one tick', async () => {
   const { node, id } = await upgradedNode();
   await fixture.beats(node, 5, 30);

@@ -1,18 +1,22 @@
-import { DEFAULT_HEALTH_POLICY, type HealthInput, type HealthPolicy } from '@hoodcloud/domain/health-input';
+import { answerToStall } from '@hoodcloud/domain/health/stalled-answer';
+import type { HealthInput, PeerHeights } from '@hoodcloud/domain/health-input';
 import { type HealthVerdict, judgeHealth } from '@hoodcloud/domain/health-verdict';
-import { type Reason, reason, sentenceOf } from '@hoodcloud/domain/reasons';
+import { type Reason, sentenceOf } from '@hoodcloud/domain/reasons';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
-import { json } from '../db/json.ts';
-import { completeActivity } from '../engine/engine-outbox.ts';
 import type { Reconciler, Services } from '../feature.ts';
 import { storableJson } from '../gateway/storable-json.ts';
-import { openIncident } from '../incidents/open-incident.ts';
-import type { ChainJudges, KnownChain } from './chain-judges.ts';
-import { maxBlockIntervalMs, PROOF_READINGS } from './heartbeat-ingest.ts';
+import { silenceCountsFrom } from '../nodes/liveness.ts';
+import { loadControls } from '../rollouts/load-rollout-snapshot.ts';
+import type { ChainJudges } from './chain-judges.ts';
+import { endValidation, markStalled } from './end-validation.ts';
+import { PROOF_READINGS } from './heartbeat-ingest.ts';
 import { type OpenValidation, openValidations } from './open-validations.ts';
+import { loadPeerHeights } from './peer-heights.ts';
+import { recordBaselines } from './record-baselines.ts';
+import { inputOf } from './validation-input.ts';
 
-const ACTOR = 'system:health-validation';
+const DEFAULT_CATCH_UP_SECONDS = 3_600;
 const INTERVAL_MS = 1_000;
 /** However many heartbeats come, all open proofs are judged no oftener, and in no more than a fifth of the time. */
 const REST_MS = 100;
@@ -41,15 +45,23 @@ export function healthValidation({ db, log }: Services, judges: ChainJudges): Re
       const waiting: { id: string; reasons: readonly Reason[] }[] = [];
       let ended = 0;
       nextMs = INTERVAL_MS;
-      for await (const validation of openValidations(db)) {
-        const input = inputOf(validation, await judges.of(validation.chainProfileId), now);
-        const verdict = judgeHealth(input);
-        if (verdict.kind === 'wait') {
+      await recordBaselines(db, judges);
+      const shared = { now: now.getTime(), silenceCountsFrom: await silenceCountsFrom(db, now) };
+      const peers = new Map<string, PeerHeights | null>();
+      for await (const validation of openValidations(db, now)) {
+        const { rolloutId } = validation;
+        if (!peers.has(rolloutId)) peers.set(rolloutId, await loadPeerHeights(db, rolloutId, now));
+        const chain = await judges.of(validation.chainProfileId);
+        const input = inputOf(validation, chain, { ...shared, peers: peers.get(rolloutId) ?? null });
+        const verdict = await verdictOf(db, validation, input);
+        if (verdict.kind === 'wait' || verdict.kind === 'stalled') {
           waiting.push({ id: validation.id, reasons: verdict.reasons });
-          nextMs = Math.max(0, Math.min(nextMs, verdict.until - now.getTime()));
+          if (verdict.kind === 'wait' && verdict.until > shared.now)
+            nextMs = Math.min(nextMs, verdict.until - shared.now);
           continue;
         }
-        if (!(await endValidation(db, validation, verdict, input))) continue;
+        const catchUpMs = (chain?.health.catch_up_timeout_seconds ?? DEFAULT_CATCH_UP_SECONDS) * 1000;
+        if (!(await endValidation(db, validation, verdict, { input, catchUpMs }))) continue;
         ended += 1;
         const sentences = verdict.kind === 'failed' ? verdict.reasons.map(sentenceOf) : [];
         log.info(
@@ -64,89 +76,17 @@ export function healthValidation({ db, log }: Services, judges: ChainJudges): Re
   };
 }
 
-/** What the chain asks of a validation beyond the defaults. */
-export function policyOf(validation: Pick<OpenValidation, 'healthWaitMs'>, chain: KnownChain | null): HealthPolicy {
-  const base = { ...DEFAULT_HEALTH_POLICY, waitMs: validation.healthWaitMs };
-  if (!chain) return base;
-  const { health } = chain;
-  return {
-    ...base,
-    minStableMs: health.stable_seconds * 1000,
-    maxRestarts: health.max_restarts,
-    judgesApplication: true,
-    judgesSync: true,
-    judgesReady: health.ready_expression !== undefined,
-  };
-}
-
-function inputOf(validation: OpenValidation, chain: KnownChain | null, now: Date): HealthInput {
-  return {
-    now: now.getTime(),
-    commandEndedAt: validation.since,
-    sessionId: validation.sessionId,
-    expectedSha256: validation.expectedChecksum || null,
-    nodeState: validation.nodeState,
-    restartsAtStart: validation.restartsAtStart,
-    readings: validation.readings,
-    chain: {
-      chainProfileId: validation.chainProfileId,
-      bestHeight: validation.bestHeight,
-      heightGrewAt: validation.heightGrewAt,
-      maxBlockIntervalMs: maxBlockIntervalMs(chain),
-    },
-    policy: policyOf(validation, chain),
-  };
-}
-
-/** Ends the row and tells the engine in one transaction. @returns false when another instance was first */
-async function endValidation(
-  db: Database,
-  validation: OpenValidation,
-  verdict: Exclude<HealthVerdict, { kind: 'wait' }>,
-  input: HealthInput,
-): Promise<boolean> {
-  const reasons = verdict.kind === 'failed' ? verdict.reasons : [reason('health_passed')];
-  return db.transaction().execute(async (tx) => {
-    const row = await tx
-      .updateTable('health_validations')
-      .set({
-        status: verdict.kind === 'healthy' ? 'passed' : 'failed',
-        reasons: json(reasons),
-        ended_at: sql<Date>`clock_timestamp()`,
-      })
-      .where('id', '=', validation.id)
-      .where('status', '=', 'open')
-      .returning('id')
-      .executeTakeFirst();
-    if (!row) return false;
-    if (verdict.kind === 'failed' && showsLife(input)) await tellStalled(tx, validation, reasons);
-    await completeActivity(tx, validation.workflowId, validation.id);
-    return true;
-  });
-}
-
-/** The time is over, the node is not proved, yet its process lives: nothing crashed, it is stuck (spec "upgrade_stalled"). */
-export function showsLife({ readings, commandEndedAt, sessionId, policy, now }: HealthInput): boolean {
-  if (now < commandEndedAt + policy.waitMs) return false;
-  return readings
-    .filter((reading) => reading.receivedAt > commandEndedAt && reading.sessionId === sessionId)
-    .slice(-1)
-    .some((last) => last.active && last.mainPid !== null);
-}
-
-async function tellStalled(tx: Db, validation: OpenValidation, reasons: readonly Reason[]): Promise<void> {
-  const why = reasons.map(sentenceOf).join(' ');
-  await openIncident(tx, {
-    category: 'upgrade_stalled',
-    severity: 'warning',
-    nodeId: validation.nodeId,
-    rolloutId: validation.rolloutId,
-    dedupeKey: `upgrade_stalled:${validation.attemptId}`,
-    summary: `${validation.nodeName} runs the new version but did not prove healthy in time. ${why}`,
-    reason: reasons[0] ?? reason('health_failed', { error: why }),
-    actor: ACTOR,
-    details: { attempt_id: validation.attemptId, reasons },
-  });
+/** A check that has once stalled stays so until it passes or fails: its rollout has paused, and a person may answer. */
+async function verdictOf(db: Database, validation: OpenValidation, input: HealthInput): Promise<HealthVerdict> {
+  const verdict = judgeHealth(input);
+  if (verdict.kind === 'healthy' || verdict.kind === 'failed') return verdict;
+  const { stalledAt } = validation;
+  if (stalledAt === null) {
+    if (verdict.kind === 'stalled') await markStalled(db, validation, verdict.reasons);
+    return verdict;
+  }
+  const stalled = { kind: 'stalled', reasons: verdict.reasons } as const;
+  return answerToStall(stalled, { ...validation, stalledAt }, await loadControls(db, validation.rolloutId));
 }
 
 /** Notes what is still missing, for "why does it wait"; rows that say so already are not written. */

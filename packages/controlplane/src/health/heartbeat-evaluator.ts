@@ -1,3 +1,4 @@
+import { isCrashLooping } from '@hoodcloud/domain/health/crash-loop';
 import { judgeNodeState, type NodeHealthFacts } from '@hoodcloud/domain/node-health';
 import type { NodeState } from '@hoodcloud/domain/node-state';
 import { type Reason, reason } from '@hoodcloud/domain/reasons';
@@ -17,7 +18,6 @@ const CONSECUTIVE = 2;
 
 /** Trouble that was seen but not often enough yet. */
 interface Suspicion {
-  readonly next: NodeState;
   readonly heartbeatAt: number | null;
   readonly times: number;
 }
@@ -62,6 +62,7 @@ function factsOf(node: EvaluatedNode, now: Date, judged: boolean): NodeHealthFac
     lastHeartbeatAt: node.lastHeartbeatAt,
     offlineAfterMs: OFFLINE_AFTER_MS,
     running: node.running,
+    crashLooping: node.restartTimes.some((times) => isCrashLooping(times, now.getTime())),
     applicationHealth: node.applicationHealth,
     syncStatus: node.syncStatus,
     judgesApplication: judged,
@@ -90,10 +91,10 @@ function isCertain(
     return true;
   }
   const before = suspicions.get(node.id);
-  const again = before?.next === next;
-  if (again && before.heartbeatAt === node.lastHeartbeatAt) return false; // the same heartbeat seen twice proves nothing
-  const times = again ? before.times + 1 : 1;
-  suspicions.set(node.id, { next, heartbeatAt: node.lastHeartbeatAt, times });
+  // Trouble of different kinds adds up: a node that keeps crashing is down in one heartbeat and starting in the next.
+  if (before?.heartbeatAt === node.lastHeartbeatAt) return false; // the same heartbeat seen twice proves nothing
+  const times = (before?.times ?? 0) + 1;
+  suspicions.set(node.id, { heartbeatAt: node.lastHeartbeatAt, times });
   if (times < CONSECUTIVE) return false;
   suspicions.delete(node.id);
   return true;
@@ -109,7 +110,7 @@ function whyOf(node: EvaluatedNode, next: NodeState, offline: boolean): Reason {
     const since = node.lastHeartbeatAt === null ? 'its join' : new Date(node.lastHeartbeatAt).toISOString();
     return reason('agent_offline', { node: node.name, since });
   }
-  if (next === 'down') return reason('component_not_running', { node: node.name });
+  if (next === 'down') return reason(node.running ? 'crash_looping' : 'component_not_running', { node: node.name });
   return reason('health_observed', {
     application_health: node.applicationHealth,
     sync_status: node.syncStatus,

@@ -2,6 +2,7 @@ import { toJson } from '@bufbuild/protobuf';
 import { type ComponentReport, ComponentReportSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { blockIntervalAfter } from '@hoodcloud/domain/block-rate';
 import { advanceChainHeight, isStalled } from '@hoodcloud/domain/chain-height';
+import { STALL_TOLERANCE_MS } from '@hoodcloud/domain/health/baseline';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
 import { storableJson } from '../gateway/storable-json.ts';
@@ -29,9 +30,6 @@ export interface ReceivedHeartbeat {
 /** Channel that is notified when heartbeats of nodes in maintenance were stored: proofs of health may have become complete. */
 export const PROOF_READINGS = 'proof_readings';
 
-/** How long a node may stand while its chain grows before it counts as stalled (D4a), unless blocks are rarer. */
-export const STALL_TOLERANCE_MS = 30_000;
-
 /**
  * Stores heartbeats, judges them by their chains' expressions, and brings nodes and chain heights up to date, in one
  * transaction and a few statements whatever their number. Only the current session of a node counts; the time is the
@@ -53,7 +51,10 @@ export async function storeHeartbeats(
     const heights = await lockChainHeights(tx, chainIds);
     const judged = current.map((heartbeat) => judgeOne(heartbeat, nodes, chains, heights));
     await insertHeartbeats(tx, judged);
-    await upsertComponents(tx, current);
+    await upsertComponents(
+      tx,
+      judged.map((heartbeat) => ({ ...heartbeat, healthErrors: errorsOf(heartbeat) })),
+    );
     await writeNodes(tx, [...nodes.values()]);
     await writeChainHeights(tx, heights);
     if ([...nodes.values()].some((node) => node.inMaintenance)) {
@@ -92,9 +93,22 @@ function judgeOne(
   };
   const tolerance = Math.max(STALL_TOLERANCE_MS, facts.maxBlockIntervalMs ?? 0);
   const stalled = isStalled({ height: node.height, grewAt: node.heightGrewAt }, facts, node.now, tolerance);
-  const judgement: Judgement = stalled ? { ...seen, sync_status: 'stalled' } : seen;
+  const judgement: Judgement = stalled ? asStalled(seen) : seen;
   node.applyJudgement(judgement, heartbeat.clockSkewMs);
   return { ...heartbeat, judgement };
+}
+
+/** The node's height is that of the components that report it. */
+function asStalled(seen: Judgement): Judgement {
+  const components = seen.components?.map((one) =>
+    one.height === seen.height ? { ...one, sync_status: 'stalled' as const } : one,
+  );
+  return { ...seen, sync_status: 'stalled', ...(components && { components }) };
+}
+
+function errorsOf({ components, judgement }: JudgedHeartbeat): Map<string, string> {
+  const each = judgement.components ?? components.map(({ binaryName }) => ({ ...judgement, binary_name: binaryName }));
+  return new Map(each.map(({ binary_name, error = '' }) => [binary_name, error]));
 }
 
 /** Milliseconds of the chain's longest normal pause; null when the profile does not say. */

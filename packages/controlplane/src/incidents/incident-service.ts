@@ -42,6 +42,17 @@ export async function resolveIncident(db: Db, order: IncidentOrder): Promise<boo
   return true;
 }
 
+/** Resolves the incident that is open for a cause, if there is one. */
+export async function resolveIncidentOf(db: Db, dedupeKey: string, order: Omit<IncidentOrder, 'id'>): Promise<void> {
+  const open = await db
+    .selectFrom('incidents')
+    .select('id')
+    .where('dedupe_key', '=', dedupeKey)
+    .where('status', '<>', 'resolved')
+    .executeTakeFirst();
+  if (open) await resolveIncident(db, { ...order, id: open.id });
+}
+
 async function appendChange(
   db: Db,
   kind: 'incident_acknowledged' | 'incident_resolved',

@@ -163,9 +163,12 @@ export function parseProfile(file: string, text: string, chainProfileId: string)
       const message = `is "${profile.chain_profile_id}" but the folder is named ${chainProfileId}`;
       context.addIssue({ code: 'custom', path: ['chain_profile_id'], message });
     }
-    for (const name of EXPRESSIONS) {
-      const problem = expressionProblem(profile.health[name]);
-      if (problem) context.addIssue({ code: 'custom', path: ['health', name], message: problem });
+    const ofBinaries = profile.binaries.map(({ health }, index) => ({ health, at: ['binaries', index] }));
+    for (const { health, at } of [{ health: profile.health, at: [] }, ...ofBinaries]) {
+      for (const name of EXPRESSIONS) {
+        const problem = expressionProblem(health?.[name]);
+        if (problem) context.addIssue({ code: 'custom', path: [...at, 'health', name], message: problem });
+      }
     }
     for (const { path, message } of dutyProblems(profile.duties)) context.addIssue({ code: 'custom', path, message });
   });

@@ -1,19 +1,21 @@
 import { celEnv, isCelError, parse, plan } from '@bufbuild/cel';
-
-/** One series of a metric as the agent sent it. */
-export interface MetricSeries {
-  readonly labels: Readonly<Record<string, string>>;
-  readonly value: number;
-}
+import {
+  matchingSeries,
+  parseSeriesSelector,
+  SELECTOR_SYNTAX,
+  type Series,
+} from '@hoodcloud/domain/health/series-selector';
 
 /** Metrics of one component by name; a metric that was not there is absent. */
-export type MetricValues = Readonly<Record<string, readonly MetricSeries[]>>;
+export type MetricValues = Readonly<Record<string, readonly Series[]>>;
 
 /** A chain's CEL expression, checked and ready (D0a). */
 export interface HealthExpression {
   readonly text: string;
   /** Names of the metrics it reads: what the agent is asked to send. */
   readonly metricNames: readonly string[];
+  /** The same as they are written, with their labels. */
+  readonly selectors: readonly string[];
   /** null: it can't be told, because a metric is absent or the types don't fit; that never counts as true (D4b). */
   evaluate(metrics: MetricValues): boolean | null;
 }
@@ -26,6 +28,7 @@ export class HealthExpressionError extends Error {
 /**
  * Variables of an expression. `metrics.NAME` is the value of a metric with exactly one series; one with several has no
  * single value and is absent there. `series.NAME` is the list of all its series, each with `labels` and `value`.
+ * `metrics['NAME{label="value"}']` selects by labels, and so does `series[…]`.
  */
 const VARIABLES = ['metrics', 'series'] as const;
 const ENVIRONMENT = celEnv();
@@ -79,14 +82,33 @@ function compileExpression(text: string): Compiled {
       `unknown name "${unknown[0]}": an expression reads metrics.NAME or series.NAME, e.g. metrics.up == 1`,
     );
   }
+  const selectors = [...found.metrics].sort();
+  const invalid = selectors.find((selector) => parseSeriesSelector(selector) === null);
+  if (invalid !== undefined) throw new HealthExpressionError(`"${invalid}" must be ${SELECTOR_SYNTAX}`);
+  const labelled = selectors.filter((selector) => metricNameOf(selector) !== selector);
   return {
     text,
-    metricNames: [...found.metrics].sort(),
-    evaluate: (metrics) => {
+    selectors,
+    metricNames: [...new Set(selectors.map(metricNameOf))],
+    evaluate: (all) => {
+      const selected = labelled.map((selector) => [selector, selectSeries(all, selector)] as const);
+      const metrics = { ...all, ...Object.fromEntries(selected.filter(([, series]) => series.length > 0)) };
       const result = evaluatePlanned({ metrics: singleValues(metrics), series: metrics as never });
       return isCelError(result) ? null : result;
     },
   };
+}
+
+/** The metric that an agent must send for a selector. */
+export function metricNameOf(selector: string): string {
+  return parseSeriesSelector(selector)?.name ?? selector;
+}
+
+/** The series that a selector matches. */
+export function selectSeries(metrics: MetricValues, selector: string): readonly Series[] {
+  const parsed = parseSeriesSelector(selector);
+  if (parsed === null || !Object.hasOwn(metrics, parsed.name)) return [];
+  return matchingSeries(parsed, metrics[parsed.name] ?? []);
 }
 
 function parseExpression(text: string) {

@@ -78,6 +78,7 @@ export async function nameByOperator(
     binary_checksum: running.running_checksum,
     artifact_member: null,
     installed_checksum: running.installed_checksum,
+    rolled_out_checksum: null,
     version_source: 'operator' as const,
     updated_at: new Date(),
   };

@@ -1,5 +1,7 @@
 import type { Page } from '@hoodcloud/contracts/http/common';
 import type { NodeListQuery, NodeView } from '@hoodcloud/contracts/http/nodes';
+import { isCrashLooping } from '@hoodcloud/domain/health/crash-loop';
+import { driftOf } from '@hoodcloud/domain/health/version-drift';
 import { displayState } from '@hoodcloud/domain/node-health';
 import { ZONE_LABEL } from '@hoodcloud/domain/plan-share';
 import { type Selectable, sql } from 'kysely';
@@ -61,6 +63,8 @@ export async function findNode(db: Db, id: string): Promise<NodeView | null> {
 type ComponentRow = Selectable<NodeComponentsTable> &
   Partial<Pick<Selectable<NodeConfigStateTable>, 'binary_version'>> & {
     version_source: string | null;
+    rolled_out_checksum: string | null;
+    version_set_at: Date | null;
     config_hashes: unknown;
   };
 
@@ -71,7 +75,13 @@ async function componentsOf(db: Db, nodeIds: readonly string[]): Promise<Map<str
       join.onRef('s.node_id', '=', 'c.node_id').onRef('s.binary_name', '=', 'c.binary_name'),
     )
     .selectAll('c')
-    .select(['s.binary_version', 's.version_source', 's.config_hashes'])
+    .select([
+      's.binary_version',
+      's.version_source',
+      's.config_hashes',
+      's.rolled_out_checksum',
+      's.updated_at as version_set_at',
+    ])
     .where('c.node_id', '=', sql<string>`any(${[...nodeIds]}::uuid[])`)
     .orderBy('c.binary_name')
     .execute();
@@ -102,12 +112,14 @@ function nodeView(
     joined_at: timestampOrNull(row.joined_at),
     quarantined_at: timestampOrNull(row.quarantined_at),
     platform: row.platform,
-    components: components.map(componentView),
+    components: components.map((component) => componentView(component, row.state === 'maintenance', now)),
     created_at: timestamp(row.created_at),
   };
 }
 
-function componentView(row: ComponentRow): NodeView['components'][number] {
+function componentView(row: ComponentRow, inMaintenance: boolean, now: Date): NodeView['components'][number] {
+  const changing = inMaintenance || row.updated_at < (row.version_set_at ?? row.updated_at);
+  const { rolled_out_checksum: rolledOut, running_checksum: running, installed_checksum: installed } = row;
   return {
     binary_name: row.binary_name,
     runtime_type: row.runtime_type,
@@ -121,6 +133,11 @@ function componentView(row: ComponentRow): NodeView['components'][number] {
     binary_version: row.binary_version ?? null,
     version_source: (row.version_source ?? 'unknown') as NodeView['components'][number]['version_source'],
     configs: configsOf(row),
+    crashed: row.crashed,
+    crash_looping: isCrashLooping(row.restart_times.map(Number), now.getTime()),
+    other_instances: row.other_instances,
+    health_error: row.health_error,
+    drift: changing ? null : driftOf({ rolledOut, running, installed }),
   };
 }
 

@@ -65,8 +65,8 @@ export async function openProcessParts(config: Config, log: Logger): Promise<Pro
 function chainHealthSource(chains: ChainFiles): ChainHealthSource {
   return async (chainProfileId) => {
     try {
-      const { health, duties, quorum } = (await chains.profile(chainProfileId)).profile;
-      return { ...health, duties, quorum };
+      const { health, binaries, duties, quorum } = (await chains.profile(chainProfileId)).profile;
+      return { ...health, binaries, duties, quorum };
     } catch (error) {
       if (error instanceof ConfigFileNotFoundError) return null;
       throw error;

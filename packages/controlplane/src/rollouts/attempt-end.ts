@@ -24,6 +24,8 @@ export interface AttemptEvidence {
   readonly confirmation?: CommandEvidence | null;
   /** Sentences of a proof of health that failed; null when none did. */
   readonly healthFailure: string | null;
+  /** The health check was ended without a result, and the node was left as it is. */
+  readonly abandoned?: boolean;
   /** Why the control plane itself could not go on, before anything was sent. */
   readonly controlPlaneError: string | null;
 }
@@ -91,6 +93,7 @@ function endOf(evidence: AttemptEvidence): AttemptEnd {
     case 'failed_rollback':
       return failedRollback(upgrade.error);
     default:
+      if (evidence.abandoned) return { ...UNTOUCHED, reason: reason('health_check_abandoned'), nodeState: 'syncing' };
       if (healthFailure === null && evidence.confirmation) return afterFailedConfirmation(evidence.confirmation);
       if (healthFailure === null) throw new Error('an attempt that the agent completed has no failed validation');
       return afterFailedValidation(evidence, healthFailure);

@@ -1,3 +1,5 @@
+import { isAbandoned } from '@hoodcloud/domain/health/stalled-answer';
+import type { Reason } from '@hoodcloud/domain/reasons';
 import type { Db } from '../db/database.ts';
 import type { CommandEnd, ValidationEnd } from '../workflows/activity-types.ts';
 
@@ -16,10 +18,11 @@ export async function commandEnd(db: Db, commandId: string): Promise<CommandEnd 
 export async function validationEnd(db: Db, validationId: string): Promise<ValidationEnd | null> {
   const row = await db
     .selectFrom('health_validations')
-    .select('status')
+    .select(['status', 'reasons'])
     .where('id', '=', validationId)
     .executeTakeFirst();
-  return !row || row.status === 'open' ? null : row.status;
+  if (!row || row.status === 'open') return null;
+  return isAbandoned(row.reasons as readonly Reason[]) ? 'abandoned' : row.status;
 }
 
 /** What a waiting activity's id names, if its row has ended: the result to complete the activity with (B4a). */

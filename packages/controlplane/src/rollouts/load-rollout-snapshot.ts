@@ -14,6 +14,7 @@ import { VOTING_POWER } from '../nodes/voting-power.ts';
 import { loadBudgets } from '../policies/load-budgets.ts';
 import { loadPolicies } from '../policies/load-policies.ts';
 import { loadQuorum } from '../policies/load-quorum.ts';
+import { loadHealthHolds } from './load-health-holds.ts';
 import { loadFactsOfStart, loadNodeFacts } from './load-node-facts.ts';
 import { loadTrust } from './release-trust.ts';
 import { rolloutFacts } from './rollout-facts.ts';
@@ -79,6 +80,7 @@ export async function loadRolloutSnapshot(
   const quorum = (await chains.quorum?.(chainId)) ?? null;
   return {
     ...own,
+    ...(only === null && (await loadHealthHolds(db, rolloutId))),
     chain: await loadChain(db, chainId, chains),
     fleet,
     overrides: await loadOverrides(db, rolloutId),

@@ -1,4 +1,5 @@
 import type { ConfigDrift } from '@hoodcloud/contracts/wire/agent-v1';
+import { isAbandoned } from '@hoodcloud/domain/health/stalled-answer';
 import { type Reason, sentenceOf } from '@hoodcloud/domain/reasons';
 import type { Database, Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
@@ -80,6 +81,7 @@ async function loadEvidence(
     compensate: commandEvidence(await findCommand(tx, ref, 'COMPENSATE')),
     confirmation: commandEvidence(await findCommand(tx, ref, 'CONFIRM')),
     healthFailure: validation?.status === 'failed' ? reasons.map(sentenceOf).join(' ') : null,
+    abandoned: isAbandoned(reasons),
     controlPlaneError,
   };
 }
@@ -125,6 +127,7 @@ async function recordPreviousVersion(tx: Db, rollout: RolloutRow, row: RolloutNo
       binary_checksum: row.previous_checksum,
       artifact_member: row.previous_artifact_member,
       installed_checksum: row.previous_installed_checksum,
+      rolled_out_checksum: row.previous_installed_checksum,
       config_hashes: json(row.previous_config_hashes),
       updated_at: new Date(),
     })

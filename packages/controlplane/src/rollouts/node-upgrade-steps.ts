@@ -3,7 +3,7 @@ import type { AgentOperation } from '@hoodcloud/domain/agent-operation';
 import { DomainError } from '@hoodcloud/domain/errors';
 import type { NodeState } from '@hoodcloud/domain/node-state';
 import type { NodeUpgradeStatus } from '@hoodcloud/domain/node-upgrade-status';
-import { type ReasonCode, reason } from '@hoodcloud/domain/reasons';
+import { type Reason, reason } from '@hoodcloud/domain/reasons';
 import { confirmationRunsSteps } from '@hoodcloud/domain/vendor-hook';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
@@ -80,9 +80,12 @@ function hasEnded({ row }: Attempt): boolean {
 }
 
 /** Why an attempt that ends well ends well. */
-function proofOf(rollout: Pick<RolloutRow, 'skip_validation'>, row: Pick<RolloutNodeRow, 'left_stopped'>): ReasonCode {
-  if (row.left_stopped) return 'left_stopped';
-  return rollout.skip_validation ? 'validation_skipped' : 'health_passed';
+async function proofOf(tx: Db, ref: AttemptRef, row: Pick<RolloutNodeRow, 'left_stopped'>): Promise<Reason> {
+  if (row.left_stopped) return reason('left_stopped');
+  const validation = await findValidation(tx, ref);
+  if (!validation) return reason('validation_skipped');
+  const [outcome] = validation.status === 'passed' ? (validation.reasons as readonly Reason[]) : [];
+  return outcome ?? reason('health_passed');
 }
 
 /**
@@ -97,7 +100,7 @@ export async function updateNodeState(
   await db.transaction().execute(async (tx) => {
     const attempt = await latestAttempt(tx, ref);
     if (hasEnded(attempt)) return;
-    const { rollout, row } = attempt;
+    const { row } = attempt;
     const change = { nodeId: ref.nodeId, rolloutId: ref.rolloutId, actor: ACTOR };
     if (to === 'maintenance') {
       const why = reason('batch_started', { batch: row.batch_index });
@@ -107,7 +110,7 @@ export async function updateNodeState(
       return;
     }
     const state = to === 'prior' ? await priorState(tx, ref.nodeId) : to;
-    await leaveMaintenance(tx, { ...change, reason: reason(proofOf(rollout, row)), to: state });
+    await leaveMaintenance(tx, { ...change, reason: await proofOf(tx, ref, row), to: state });
   });
 }
 
@@ -292,6 +295,7 @@ async function recordVersion(
     binary_checksum: wanted.checksum,
     artifact_member: wanted.member,
     installed_checksum: installedChecksum || null,
+    rolled_out_checksum: installedChecksum || null,
     version_source: 'rollout' as const,
     updated_at: new Date(),
   };
@@ -347,18 +351,13 @@ export async function markNodeUpgradeSucceeded(db: Database, ref: AttemptRef): P
     const row = await lockRolloutNode(tx, ref);
     if (row?.attempt_count !== ref.attempt || row.status !== 'validating') return;
     await takeResults(tx, ref);
-    const rollout = await tx
-      .selectFrom('rollouts')
-      .select('skip_validation')
-      .where('id', '=', ref.rolloutId)
-      .executeTakeFirstOrThrow();
     const upgraded = row.attempt_direction === 'upgrade';
     await transitionRolloutNode(tx, {
       ...ref,
       from: 'validating',
       to: upgraded ? 'succeeded' : 'rolled_back',
       phase: 'COMPLETED',
-      reason: reason(proofOf(rollout, row)),
+      reason: await proofOf(tx, ref, row),
       actor: ACTOR,
       ...(upgraded && row.started_at && { facts: { duration_ms: (await databaseNow(tx)) - row.started_at.getTime() } }),
     });

@@ -112,7 +112,7 @@ export interface OpenedProof {
 /** What follows the agent's success: a proof of health, or none. */
 export type NextProof = OpenedProof | { readonly kind: 'skip'; readonly why: 'skip_validation' | 'left_stopped' };
 
-export type ValidationEnd = 'passed' | 'failed';
+export type ValidationEnd = 'passed' | 'failed' | 'abandoned';
 
 /** Activities of `UpgradeNodeWorkflow` (spec). */
 export interface NodeActivities {

@@ -11,7 +11,14 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import { ProfileDatabaseStep, ProfileHealthValidation, ProfileUpgradeDefault } from './activity-profiles.ts';
-import type { AttemptRef, CommandEnd, NodeActivities, OpenedProof, SentCommand } from './activity-types.ts';
+import type {
+  AttemptRef,
+  CommandEnd,
+  NodeActivities,
+  OpenedProof,
+  SentCommand,
+  ValidationEnd,
+} from './activity-types.ts';
 import { incurable } from './incurable-error.ts';
 import { CORRELATION_ID } from './search-attributes.ts';
 import { onNewBuild } from './versioning-behavior.ts';
@@ -48,9 +55,10 @@ async function runAttempt(ref: AttemptRef): Promise<UpgradeNodeOutcome> {
   const upgrade = await takeNodeAndSend(ref);
   if (upgrade === null || (await waitForCommand(upgrade)) !== 'completed') return await fail(ref);
   const proof = await steps.UpdateNodeBinaryVersion(ref);
-  if (proof.kind === 'validate' && (await waitForValidation(proof)) === 'failed') {
+  const checked = proof.kind === 'validate' ? await waitForValidation(proof) : 'passed';
+  if (checked !== 'passed') {
     // A rollback that doesn't get healthy stays on the old version: the new one is what people flee from (spec, Tier 3).
-    if (check.direction === 'upgrade') {
+    if (check.direction === 'upgrade' && checked === 'failed') {
       await waitForCommand(await steps.SendUpgradeCommand({ ...ref, operation: 'COMPENSATE' }));
     }
     return await fail(ref);
@@ -99,7 +107,7 @@ async function waitForCommand(command: SentCommand): Promise<CommandEnd> {
   return await untilRowEnds(() => WaitForCommandCompletion({ commandId: command.commandId }));
 }
 
-async function waitForValidation(validation: OpenedProof): Promise<'passed' | 'failed'> {
+async function waitForValidation(validation: OpenedProof): Promise<ValidationEnd> {
   const { WaitForHealthValidation } = proxyActivities<NodeActivities>(ProfileHealthValidation(validation));
   return await untilRowEnds(() => WaitForHealthValidation({ validationId: validation.validationId }));
 }

@@ -1,3 +1,4 @@
+import { componentProblems, processText } from '@hoodcloud/contracts/http/component-text';
 import type { NodeView } from '@hoodcloud/contracts/http/nodes';
 import { Text } from '@mantine/core';
 import { Facts } from '../components/facts.tsx';
@@ -20,7 +21,13 @@ export function NodeComponents({ node: { components } }: { readonly node: NodeVi
       of={[
         [part.binary_name, `${part.binary_version ?? 'unknown version'} (known from: ${part.version_source})`],
         ['Runtime', part.runtime_type],
-        ['Process', part.active ? `running${part.main_pid === null ? '' : `, pid ${part.main_pid}`}` : 'stopped'],
+        ['Process', processText(part)],
+        [
+          'Problems',
+          componentProblems({ components: [part] })
+            .map(({ text }) => text)
+            .join(' '),
+        ],
         ['Restarts', part.restarts],
         ['Says of itself', part.reported_version],
         ['Running', part.running_checksum && <Hash key="running" of={part.running_checksum} />],

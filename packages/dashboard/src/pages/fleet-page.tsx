@@ -1,4 +1,5 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
+import { stateText } from '@hoodcloud/contracts/http/component-text';
 import { placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import { holdText } from '@hoodcloud/contracts/http/node-holds';
 import type { FleetSummary, NodeView } from '@hoodcloud/contracts/http/nodes';
@@ -30,9 +31,9 @@ const COLUMNS: readonly Column<NodeView>[] = [
   {
     name: 'State',
     width: '1fr',
-    cell: ({ display_state, holds }) => (
+    cell: ({ display_state, components, holds }) => (
       <>
-        <StatusMark status={display_state} />
+        <StatusMark status={display_state} text={stateText({ display_state, components })} />
         {holds.length > 0 && <span title={holds.map(holdText).join('; ')}> {keptText(holds)}</span>}
       </>
     ),

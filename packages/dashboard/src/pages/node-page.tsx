@@ -1,3 +1,4 @@
+import { stateText } from '@hoodcloud/contracts/http/component-text';
 import { placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import { holdText } from '@hoodcloud/contracts/http/node-holds';
 import type { NodeDetail, NodeView } from '@hoodcloud/contracts/http/nodes';
@@ -32,7 +33,7 @@ function Whole({ node }: { readonly node: NodeDetail }) {
   return (
     <>
       <PageHead title={node.name}>
-        <StatusMark status={node.display_state} />
+        <StatusMark status={node.display_state} text={stateText(node)} />
       </PageHead>
       <div className="two">
         <div>

@@ -20,4 +20,38 @@ export const HEALTH_REASONS = {
   },
   component_not_running: { severity: 'warning', sentence: 'A component of {node} does not run.' },
   not_ready: { severity: 'warning', sentence: 'ready_expression is {ready}.' },
+  node_starting: { severity: 'info', sentence: 'The node is starting: {cause}.' },
+  startup_timed_out: { severity: 'warning', sentence: 'The node has not finished starting within {timeout}.' },
+  probe_failed: { severity: 'warning', sentence: 'The probe failed: {cause}.' },
+  health_regressed: { severity: 'warning', sentence: 'healthy_expression held before the upgrade and is false now.' },
+  container_unhealthy: { severity: 'warning', sentence: "The container's own health check fails." },
+  other_component_down: { severity: 'warning', sentence: '{binary} ran before the upgrade and does not now.' },
+  waiting_for_block: { severity: 'info', sentence: 'No new block yet: the node is at height {height}.' },
+  duplicate_instance: { severity: 'critical', sentence: 'A second instance of the node is running: {others}.' },
+  passed_syncing: { severity: 'info', sentence: 'Upgraded and still syncing.' },
+  passed_no_worse: { severity: 'warning', sentence: 'No worse than before the upgrade, but not healthy: {what}.' },
+  passed_degraded: {
+    severity: 'warning',
+    sentence: 'Degraded: healthy_expression has been false since the upgrade, which the profile tolerates.',
+  },
+  passed_on_halted_chain: {
+    severity: 'warning',
+    sentence: 'The node runs, but its chain has halted at height {height}, so no new block has confirmed the upgrade.',
+  },
+  passed_by_operator: { severity: 'warning', sentence: 'Accepted by {actor} without a passed health check.' },
+  health_check_stalled: {
+    severity: 'warning',
+    sentence: 'The health check of {node} has stalled; the node keeps running and is still checked. {why}',
+  },
+  health_check_abandoned: {
+    severity: 'warning',
+    sentence: 'The health check was ended without a result. The node was left running on the new version.',
+  },
+  catching_up: {
+    severity: 'info',
+    sentence: 'Waiting up to {left} more for {node} to catch up: it was synced before its upgrade.',
+  },
+  catch_up_timed_out: { severity: 'warning', sentence: '{node} has not caught up in time after its upgrade.' },
+  crash_looping: { severity: 'warning', sentence: 'A component of {node} keeps crashing and restarting.' },
+  version_drift: { severity: 'warning', sentence: '{binary} on {node} {what}.' },
 } as const satisfies Readonly<Record<string, ReasonDefinition>>;

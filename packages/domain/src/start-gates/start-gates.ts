@@ -5,6 +5,7 @@ import { nextAttempt } from '../rollout-rows.ts';
 import { isOverridden } from '../rule-override.ts';
 import { activationOnHost } from './activation-on-host.ts';
 import { agentOffline, waitingOutAnOutage } from './agent-offline.ts';
+import { catchingUp } from './catching-up.ts';
 import { chainHalted } from './chain-halted.ts';
 import { disruptionBudget } from './disruption-budget.ts';
 import { freeze } from './freeze.ts';
@@ -24,6 +25,7 @@ import { trust } from './trust.ts';
 /** Names of the gates, in the order in which their reasons are told. */
 export const START_GATE_NAMES = [
   'chain_halted',
+  'catching_up',
   'trust',
   'freeze',
   'maintenance_window',
@@ -56,6 +58,7 @@ const GATES_OF_ARMING: readonly StartGateName[] = [
 
 const START_GATES: Readonly<Record<StartGateName, StartGate>> = {
   chain_halted: waitingOutAnOutage(chainHalted),
+  catching_up: catchingUp,
   trust,
   freeze,
   maintenance_window: maintenanceWindow,

@@ -155,6 +155,8 @@ export interface SnapshotParts {
   readonly budgets?: readonly BudgetFacts[];
   readonly trust?: RolloutSnapshot['trust'];
   readonly quorum?: Partial<QuorumFacts>;
+  readonly stalledChecks?: RolloutSnapshot['stalledChecks'];
+  readonly catchingUp?: RolloutSnapshot['catchingUp'];
   readonly silenceCountsFrom?: number;
 }
 
@@ -170,6 +172,8 @@ export function aSnapshot(parts: SnapshotParts): RolloutSnapshot {
     controls,
     chain: aChain(chain),
     fleet: known,
+    stalledChecks: parts.stalledChecks ?? [],
+    catchingUp: parts.catchingUp ?? [],
     overrides,
     windows,
     freezes,

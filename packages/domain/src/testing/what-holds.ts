@@ -17,7 +17,7 @@ export interface HoldingFacts {
   readonly chain?: Partial<ChainFacts>;
   /** Rows beside `a`, none of which would start. */
   readonly others?: readonly RolloutNodeFacts[];
-  readonly snapshot?: Pick<SnapshotParts, 'windows' | 'freezes' | 'budgets' | 'quorum' | 'trust'>;
+  readonly snapshot?: Pick<SnapshotParts, 'windows' | 'freezes' | 'budgets' | 'quorum' | 'trust' | 'catchingUp'>;
 }
 
 /** For tests and for the page of rule combinations: how a gate is brought to hold a node. */
@@ -52,6 +52,12 @@ export const WHAT_HOLDS: Readonly<Record<StartGateName, WhatHolds>> = {
     code: 'chain_halted',
     purposes: FIRST,
     facts: (now) => ({ chain: { bestHeight: 7, heightGrewAt: now - HOUR, maxBlockIntervalMs: 60 * SECOND } }),
+  },
+  catching_up: {
+    when: 'a node of an earlier batch was synced before its upgrade and is not yet again',
+    code: 'catching_up',
+    purposes: FIRST,
+    facts: (now) => ({ snapshot: { catchingUp: [{ nodeId: 'y', batchIndex: -1, deadline: now + HOUR }] } }),
   },
   trust: {
     when: "the release breaks the chain's trust rules, and no node has begun",

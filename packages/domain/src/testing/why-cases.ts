@@ -1,6 +1,7 @@
 import type { WaitingReasonCode } from '../why/waiting-reasons.ts';
 import type { WhyCase } from './why-case.ts';
 import { GROUP_CASES } from './why-cases-of-groups.ts';
+import { HEALTH_CASES } from './why-cases-of-health.ts';
 import { NODE_CASES } from './why-cases-of-nodes.ts';
 import { ROLLOUT_CASES } from './why-cases-of-rollouts.ts';
 
@@ -13,4 +14,5 @@ export const WHY_CASES: Readonly<Record<WaitingReasonCode, (now: number) => WhyC
   ...ROLLOUT_CASES,
   ...NODE_CASES,
   ...GROUP_CASES,
+  ...HEALTH_CASES,
 };

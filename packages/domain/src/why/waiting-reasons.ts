@@ -26,6 +26,7 @@ const READ_LOG = 'Read its log (hoodctl rollout logs), then retry it or leave it
 const LEFT_OUT = 'Mend it and upgrade the node with a rollout of its own, if it should have the version.';
 const LOOK_AT_HOST = 'Look at the host: its agent is down or can not reach the gateway.';
 const LOOK_AT_NODE = 'Look at the log of the node; past the window the upgrade is undone by itself.';
+const READ_NODE_LOG = "Read the node's log.";
 const JUDGE = 'Find out why they failed, then resume, force or roll back.';
 const CANARY = 'Look at the canary, then resume to go on all the same, or roll back.';
 const COMPONENT = "Look at that component's rollout.";
@@ -135,6 +136,14 @@ export const WAITING_REASONS = {
   },
   signature_demanded: { from: 'gate', next: 'Cancel it, name the signature in the manifest, and create it again.' },
   chain_halted: { from: 'gate', next: 'Find out why the chain stands; force goes on all the same.' },
+  catching_up: {
+    from: 'gate',
+    next: 'Nothing: the next batch starts when the node is synced. To go on sooner, override catching-up (hoodctl rollout override).',
+  },
+  catch_up_timed_out: {
+    from: 'gate',
+    next: 'Investigate the node, then resume to wait another hour, or roll back.',
+  },
   // limits
   failure_threshold_exceeded: { from: 'limit', next: JUDGE },
   failure_class_limit: { from: 'limit', next: JUDGE },
@@ -163,6 +172,27 @@ export const WAITING_REASONS = {
   no_main_process: { from: 'proof', next: LOOK_AT_NODE },
   not_ready: { from: 'proof', next: LOOK_AT_NODE },
   health_passed: { from: 'proof', next: NOTHING },
+  node_starting: { from: 'proof', next: 'Nothing: the health wait begins at its first answer.' },
+  startup_timed_out: { from: 'proof', next: READ_NODE_LOG },
+  probe_failed: { from: 'proof', next: "Check metrics_url in agent.yaml and the metric names in the chain's profile." },
+  health_regressed: { from: 'proof', next: READ_NODE_LOG },
+  container_unhealthy: { from: 'proof', next: "Read the container's health log (docker inspect)." },
+  other_component_down: { from: 'proof', next: "Read that component's log." },
+  waiting_for_block: { from: 'proof', next: 'Nothing; if it lasts, check whether the chain is producing blocks.' },
+  duplicate_instance: { from: 'proof', next: 'Stop one of the instances now.' },
+  health_check_stalled: {
+    from: 'proof',
+    next: "Read the node's log, then wait, accept it (force), undo it (rollback) or leave it (cancel).",
+  },
+  passed_syncing: { from: 'end', next: 'Nothing: it catches up by itself.' },
+  passed_no_worse: { from: 'end', next: 'Investigate the node: its problem is older than the upgrade.' },
+  passed_degraded: { from: 'end', next: READ_NODE_LOG },
+  passed_on_halted_chain: { from: 'end', next: 'Check the node again when the chain produces blocks.' },
+  passed_by_operator: { from: 'end', next: 'Check the node yourself.' },
+  health_check_abandoned: {
+    from: 'end',
+    next: 'Check the node yourself, and roll out a fixed release if it needs one.',
+  },
   // left out
   already_at_target: { from: 'targets', next: 'Nothing: it has the version.' },
   node_ineligible: { from: 'targets', next: LEFT_OUT },
@@ -220,6 +250,8 @@ export const HISTORY_ONLY: Readonly<Record<Exclude<ReasonCode, WaitingReasonCode
   maintenance_released: 'of the state of a node',
   health_observed: 'of the state of a node',
   component_not_running: 'of the state of a node',
+  crash_looping: 'of the state of a node',
+  version_drift: 'of an incident',
 };
 
 /** What to do about a reason; null when the code is of a newer server, or only ever history. */
@@ -234,7 +266,7 @@ export function isWaitingReason(code: string): code is WaitingReasonCode {
 
 /** Whether the reason is of a start gate that stops the whole rollout. */
 export function stopsAllNodes(code: ReasonCode): boolean {
-  return code === 'chain_halted';
+  return code === 'chain_halted' || code === 'catch_up_timed_out';
 }
 
 /** Whether the reason is of a start gate that holds single nodes back, and lets the others go. */

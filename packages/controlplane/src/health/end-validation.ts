@@ -1,0 +1,97 @@
+import type { HealthInput } from '@hoodcloud/domain/health-input';
+import type { HealthVerdict } from '@hoodcloud/domain/health-verdict';
+import { type Reason, reason, sentenceOf } from '@hoodcloud/domain/reasons';
+import { sql } from 'kysely';
+import type { Database, Db } from '../db/database.ts';
+import { json } from '../db/json.ts';
+import { completeActivity, wakeRollout } from '../engine/engine-outbox.ts';
+import { resolveIncidentOf } from '../incidents/incident-service.ts';
+import { openIncident } from '../incidents/open-incident.ts';
+import type { OpenValidation } from './open-validations.ts';
+
+const ACTOR = 'system:health-validation';
+const WHAT_TO_DO =
+  'It keeps running and the check goes on. Read its log, then wait, accept it (force), undo it (rollback) or leave it (cancel).';
+
+const incidentKey = ({ attemptId }: OpenValidation): string => `upgrade_stalled:${attemptId}`;
+
+/** Ends the row and tells the engine in one transaction. @returns false when another instance was first */
+export async function endValidation(
+  db: Database,
+  validation: OpenValidation,
+  verdict: Extract<HealthVerdict, { kind: 'healthy' | 'failed' }>,
+  { input, catchUpMs }: { readonly input: HealthInput; readonly catchUpMs: number },
+): Promise<boolean> {
+  const reasons = verdict.kind === 'failed' ? verdict.reasons : [verdict.reason];
+  return db.transaction().execute(async (tx) => {
+    const row = await tx
+      .updateTable('health_validations')
+      .set({
+        status: verdict.kind === 'healthy' ? 'passed' : 'failed',
+        reasons: json(reasons),
+        ended_at: sql<Date>`clock_timestamp()`,
+        catch_up_by: verdict.kind === 'healthy' && verdict.catchingUp ? new Date(input.now + catchUpMs) : null,
+      })
+      .where('id', '=', validation.id)
+      .where('status', '=', 'open')
+      .returning('id')
+      .executeTakeFirst();
+    if (!row) return false;
+    if (verdict.kind === 'failed' && showsLife(input)) {
+      await openStalled(tx, validation, reasons, 'runs the new version but did not prove healthy in time');
+    }
+    if (verdict.kind === 'healthy' && validation.stalledAt !== null) {
+      await resolveIncidentOf(tx, incidentKey(validation), { actor: ACTOR, reason: sentenceOf(verdict.reason) });
+    }
+    await completeActivity(tx, validation.workflowId, validation.id);
+    return true;
+  });
+}
+
+/** Asks a person, once, and has the rollout pause. */
+export async function markStalled(db: Database, validation: OpenValidation, reasons: readonly Reason[]): Promise<void> {
+  await db.transaction().execute(async (tx) => {
+    const row = await tx
+      .updateTable('health_validations')
+      .set({ stalled_at: sql<Date>`clock_timestamp()`, reasons: json(reasons) })
+      .where('id', '=', validation.id)
+      .where('status', '=', 'open')
+      .where('stalled_at', 'is', null)
+      .returning('id')
+      .executeTakeFirst();
+    if (!row) return;
+    await openStalled(tx, validation, reasons, 'has neither passed nor failed its health check', WHAT_TO_DO);
+    await wakeRollout(tx, validation.rolloutId);
+  });
+}
+
+/** The time is over, the node is not proved, yet its process lives: nothing crashed, it is stuck (spec "upgrade_stalled"). */
+function showsLife({ readings, commandEndedAt, sessionId, policy, now }: HealthInput): boolean {
+  if (now < commandEndedAt + policy.waitMs) return false;
+  return readings
+    .filter((reading) => reading.receivedAt > commandEndedAt && reading.sessionId === sessionId)
+    .toSorted((a, b) => a.receivedAt - b.receivedAt)
+    .slice(-1)
+    .some((last) => last.active && last.mainPid !== null);
+}
+
+async function openStalled(
+  tx: Db,
+  validation: OpenValidation,
+  reasons: readonly Reason[],
+  what: string,
+  whatToDo = '',
+): Promise<void> {
+  const why = reasons.map(sentenceOf).join(' ');
+  await openIncident(tx, {
+    category: 'upgrade_stalled',
+    severity: 'warning',
+    nodeId: validation.nodeId,
+    rolloutId: validation.rolloutId,
+    dedupeKey: incidentKey(validation),
+    summary: `${validation.nodeName} ${what}. ${why} ${whatToDo}`.trim(),
+    reason: reasons[0] ?? reason('health_failed', { error: why }),
+    actor: ACTOR,
+    details: { attempt_id: validation.attemptId, reasons },
+  });
+}

@@ -1,0 +1,62 @@
+import { type Baseline, baselineOf } from '@hoodcloud/domain/health/baseline';
+import { sql } from 'kysely';
+import type { Db } from '../db/database.ts';
+import { storableJson } from '../gateway/storable-json.ts';
+import type { ChainJudges } from './chain-judges.ts';
+import { maxBlockIntervalMs } from './heartbeat-ingest.ts';
+import { readingsOf, type StoredReading, toReading } from './stored-readings.ts';
+
+/** `health_validations.baseline` */
+export interface StoredBaseline extends Baseline {
+  /** The fork that the node had announced it stops for. */
+  readonly haltHeight?: number;
+}
+
+interface Row {
+  readonly id: string;
+  readonly chainProfileId: string;
+  /** The new release, if the agent may have started it before its command was written. */
+  readonly startedEarly: string | null;
+  readonly readings: StoredReading[] | null;
+}
+
+const PAGE = 200;
+
+/**
+ * Gives every open health check its baseline, from the heartbeats before its command. An attempt that follows another
+ * within minutes goes back to before that one: a node that has just been restarted would set too low a bar.
+ */
+export async function recordBaselines(db: Db, judges: ChainJudges): Promise<void> {
+  for (let rows = await withoutBaseline(db); rows.length > 0; rows = await withoutBaseline(db)) {
+    const baselines: { id: string; baseline: StoredBaseline }[] = [];
+    for (const { id, chainProfileId, startedEarly, readings } of rows) {
+      const before = (readings ?? []).filter(({ report }) => report.running_checksum !== startedEarly);
+      const haltHeight = Math.max(0, ...before.map(({ report }) => Number(report.halt_notice?.height ?? 0)));
+      const baseline = baselineOf(before.map(toReading), maxBlockIntervalMs(await judges.of(chainProfileId)));
+      baselines.push({ id, baseline: { ...baseline, ...(haltHeight > 0 && { haltHeight }) } });
+    }
+    await sql`
+      update health_validations v set baseline = b.baseline
+        from jsonb_to_recordset(${storableJson(baselines)}::jsonb) as b(id uuid, baseline jsonb)
+       where v.id = b.id`.execute(db);
+  }
+}
+
+async function withoutBaseline(db: Db): Promise<Row[]> {
+  const { rows } = await sql<Row>`
+    select v.id, o.chain_profile_id as "chainProfileId", r.readings,
+           case when o.activation <> 'rollout' and rn.attempt_direction = 'upgrade'
+                then v.expected_checksum end as "startedEarly"
+      from (select * from health_validations where status = 'open' and baseline is null limit ${PAGE}) v
+      join rollouts o on o.id = v.rollout_id
+      join rollout_nodes rn on rn.id = v.rollout_node_id
+     cross join lateral (
+        select least(v.since, min(a.created_at)) as at from agent_commands a
+         where a.rollout_node_id = v.rollout_node_id and a.operation = 'UPGRADE'
+           and (a.attempt_id = v.attempt_id or a.created_at > v.since - interval '15 minutes')
+      ) commanded
+      left join lateral (
+        ${readingsOf(sql`h.received_at between commanded.at - interval '10 minutes' and commanded.at`)}
+      ) r on true`.execute(db);
+  return rows;
+}

@@ -1,0 +1,72 @@
+import type { HealthReading } from '@hoodcloud/domain/health-input';
+import { type RawBuilder, sql } from 'kysely';
+import type { Judgement } from './chain-judge.ts';
+
+/** One component's part of a stored heartbeat. Fields that 0.1.0 did not store are null. */
+export interface StoredReading {
+  readonly received_at: number;
+  readonly session_id: string;
+  readonly report: {
+    readonly binary_name: string;
+    readonly active: boolean;
+    readonly main_pid: number;
+    readonly main_pid_started_at: string;
+    readonly restarts: number;
+    readonly running_checksum: string;
+    readonly crashed?: boolean;
+    readonly activating?: boolean;
+    readonly other_instances?: readonly string[];
+    readonly runtime_health?: string;
+    readonly start_period_ms?: number;
+    readonly halt_notice?: { readonly height: string };
+  };
+  readonly judged: Partial<Judgement>;
+}
+
+const RUNTIME_HEALTHS: Readonly<Record<string, HealthReading['runtimeHealth']>> = {
+  RUNTIME_HEALTH_STARTING: 'starting',
+  RUNTIME_HEALTH_HEALTHY: 'healthy',
+  RUNTIME_HEALTH_UNHEALTHY: 'unhealthy',
+};
+
+/**
+ * A subquery with one column, `readings`: the readings of the component of the validation `v`. A heartbeat without the
+ * component is no reading of it.
+ * @param when a condition on the heartbeat `h`
+ */
+export function readingsOf(when: RawBuilder<unknown>): RawBuilder<unknown> {
+  return sql`
+    select jsonb_agg(jsonb_build_object(
+             'received_at', extract(epoch from h.received_at)::float8 * 1000, 'session_id', h.session_id,
+             'report', part.value - '{metrics,config_checksums,metrics_error,installed_checksum}'::text[],
+             'judged', h.judged)) as readings
+      from node_heartbeats h, jsonb_array_elements(h.components) as part
+     where h.node_id = v.node_id and ${when} and part.value ->> 'binary_name' = v.binary_name`;
+}
+
+export function toReading({ received_at, session_id, report, judged }: StoredReading): HealthReading {
+  const { components = [] } = judged;
+  const own = components.find(({ binary_name }) => binary_name === report.binary_name) ?? judged;
+  return {
+    receivedAt: received_at,
+    sessionId: session_id,
+    active: report.active,
+    mainPid: report.main_pid === 0 ? null : report.main_pid,
+    mainPidStartedAt: report.main_pid === 0 ? null : Number(report.main_pid_started_at),
+    restarts: report.restarts,
+    runningSha256: report.running_checksum || null,
+    applicationHealth: own.application_health ?? 'unknown',
+    syncStatus: own.sync_status ?? 'unknown',
+    height: own.height ?? null,
+    ready: own.ready ?? null,
+    probeError: own.error ?? null,
+    crashed: report.crashed ?? false,
+    activating: report.activating ?? false,
+    runtimeHealth: RUNTIME_HEALTHS[report.runtime_health ?? ''] ?? null,
+    startPeriodMs: report.start_period_ms ?? 0,
+    otherInstances: report.other_instances ?? [],
+    othersDown: components
+      .filter((other) => other !== own && other.application_health === 'critical')
+      .map(({ binary_name }) => binary_name),
+  };
+}

@@ -1,0 +1,62 @@
+import type { UpgradeKind } from '@hoodcloud/domain/health/startup';
+import { DEFAULT_HEALTH_POLICY, type HealthInput, type HealthPolicy } from '@hoodcloud/domain/health-input';
+import type { KnownChain } from './chain-judges.ts';
+import { maxBlockIntervalMs } from './heartbeat-ingest.ts';
+import type { OpenValidation } from './open-validations.ts';
+
+type PolicyFacts = Pick<OpenValidation, 'healthWaitMs' | 'binaryName'> & { readonly kind: UpgradeKind };
+
+/** What the chain asks of a validation beyond the defaults. */
+function policyOf({ healthWaitMs, binaryName, kind }: PolicyFacts, chain: KnownChain | null): HealthPolicy {
+  const base = { ...DEFAULT_HEALTH_POLICY, waitMs: healthWaitMs, kind };
+  if (!chain) return base;
+  const { health } = chain;
+  const rules = health.binaries?.find(({ name }) => name === binaryName)?.health ?? health;
+  return {
+    ...base,
+    minStableMs: health.stable_seconds * 1000,
+    maxRestarts: health.max_restarts,
+    judgesApplication: true,
+    judgesSync: true,
+    judgesReady: rules.ready_expression !== undefined,
+    judgesHeight: Boolean(rules.height_metric),
+    toleratesDegraded: health.tolerate_degraded ?? false,
+    startupTimeoutMs: health.startup_timeout_seconds === undefined ? null : health.startup_timeout_seconds * 1000,
+  };
+}
+
+/**
+ * A rollout at a height crosses a fork when all nodes switch there together, or the node had stopped for it. A failed
+ * rollback stops nothing, so its check may end by a timer.
+ */
+function kindOf(validation: OpenValidation): UpgradeKind {
+  const { direction, migrationType, activation, startAtHeight, strategy, baseline } = validation;
+  if (direction === 'rollback') return migrationType === 'none' ? 'none' : 'compatible';
+  const atFork = startAtHeight !== null && (strategy === 'all_at_once' || baseline.haltHeight === startAtHeight);
+  return activation !== 'rollout' || atFork ? 'fork' : migrationType;
+}
+
+export function inputOf(
+  validation: OpenValidation,
+  chain: KnownChain | null,
+  shared: Required<Pick<HealthInput, 'now' | 'peers' | 'silenceCountsFrom'>>,
+): HealthInput {
+  return {
+    ...shared,
+    commandEndedAt: validation.since,
+    sessionId: validation.sessionId,
+    expectedSha256: validation.expectedChecksum || null,
+    nodeState: validation.nodeState,
+    restartsAtStart: validation.restartsAtStart,
+    readings: validation.readings,
+    baseline: validation.baseline,
+    chain: {
+      chainProfileId: validation.chainProfileId,
+      bestHeight: validation.bestHeight,
+      heightGrewAt: validation.heightGrewAt,
+      blockIntervalMs: validation.blockIntervalMs,
+      maxBlockIntervalMs: maxBlockIntervalMs(chain),
+    },
+    policy: policyOf({ ...validation, kind: kindOf(validation) }, chain),
+  };
+}

@@ -1,0 +1,88 @@
+import type { HealthReading } from '../health-input.ts';
+
+/** How a node was before its upgrade. Null: the readings did not say. */
+export interface Baseline {
+  readonly healthy: boolean | null;
+  readonly synced: boolean | null;
+  readonly ready: boolean | null;
+  /** The runtime's own health check passed. */
+  readonly runtimeHealthy: boolean | null;
+  /** The height is expected to grow after the upgrade. */
+  readonly heightGrowing: boolean;
+  /** Average time between the heights that were seen, in milliseconds. */
+  readonly blockIntervalMs: number | null;
+  /** Other components of the node that were not running. */
+  readonly othersDown: readonly string[];
+}
+
+export const UNKNOWN_BASELINE: Baseline = {
+  healthy: null,
+  synced: null,
+  ready: null,
+  runtimeHealthy: null,
+  heightGrowing: false,
+  blockIntervalMs: null,
+  othersDown: [],
+};
+
+/** So many of the last readings vote, so that one odd reading does not set the baseline. */
+const VOTES = 3;
+/** How long a node may stay at one height before that means something, unless its blocks are rarer. */
+export const STALL_TOLERANCE_MS = 30_000;
+/** So many missed blocks are a stall. */
+export const MISSED_BLOCKS = 3;
+
+/**
+ * The baseline from a component's last readings before it was stopped, in any order.
+ * @param maxBlockIntervalMs the chain's longest normal pause, if its profile has one
+ */
+export function baselineOf(readings: readonly HealthReading[], maxBlockIntervalMs: number | null): Baseline {
+  const sorted = readings.toSorted((a, b) => a.receivedAt - b.receivedAt);
+  const vote = (holds: (reading: HealthReading) => boolean | null) => majority(sorted.map(holds));
+  return {
+    healthy: vote(({ applicationHealth }) => (applicationHealth === 'unknown' ? null : applicationHealth === 'ok')),
+    synced: vote(({ syncStatus }) => (syncStatus === 'unknown' ? null : syncStatus === 'synced')),
+    ready: vote(({ ready }) => ready),
+    runtimeHealthy: vote(({ runtimeHealth = null }) =>
+      runtimeHealth === null || runtimeHealth === 'starting' ? null : runtimeHealth === 'healthy',
+    ),
+    ...growthOf(sorted, maxBlockIntervalMs),
+    othersDown: sorted.at(-1)?.othersDown ?? [],
+  };
+}
+
+/** A tie counts as held: the stricter baseline is the safe one. */
+function majority(values: readonly (boolean | null)[]): boolean | null {
+  const known = values.filter((value) => value !== null).slice(-VOTES);
+  return known.length === 0 ? null : known.filter(Boolean).length * 2 >= known.length;
+}
+
+/** A height counts as growing until it was seen to stay the same for longer than a normal pause. */
+function growthOf(
+  readings: readonly HealthReading[],
+  maxBlockIntervalMs: number | null,
+): Pick<Baseline, 'heightGrowing' | 'blockIntervalMs'> {
+  const known = readings.filter(({ height }) => height !== null);
+  const [first] = known;
+  const last = known.at(-1);
+  if (!first || !last) return { heightGrowing: false, blockIntervalMs: null };
+  const grown = growthTimes(known);
+  const blockIntervalMs = grown.length === 0 ? null : Math.round((last.receivedAt - first.receivedAt) / grown.length);
+  const tolerance = Math.max(STALL_TOLERANCE_MS, maxBlockIntervalMs ?? 0);
+  const usual = grown.length < 2 ? 0 : ((grown.at(-1) ?? 0) - (grown[0] ?? 0)) / (grown.length - 1);
+  const stillMs = last.receivedAt - (grown.at(-1) ?? first.receivedAt);
+  const heightGrowing = stillMs <= Math.max(tolerance, MISSED_BLOCKS * usual);
+  return { heightGrowing, blockIntervalMs: heightGrowing ? blockIntervalMs : null };
+}
+
+/** When the height rose above all before it, oldest first. A height of 0 is a gauge that was not set yet. */
+export function growthTimes(readings: readonly HealthReading[]): number[] {
+  const times: number[] = [];
+  let best: number | null = null;
+  for (const { height, receivedAt } of readings) {
+    if (height === null || height === 0) continue;
+    if (best !== null && height > best) times.push(receivedAt);
+    best = Math.max(best ?? height, height);
+  }
+  return times;
+}

@@ -1,0 +1,40 @@
+import type { HealthInput, HealthReading } from '../health-input.ts';
+import { growthTimes, MISSED_BLOCKS, STALL_TOLERANCE_MS } from './baseline.ts';
+
+/** What the node's height says since it started. */
+export type HeightProgress =
+  | { readonly kind: 'growing' }
+  /** It has not grown lately, but not for long enough to tell. */
+  | { readonly kind: 'undecided'; readonly until: number }
+  /** It stays where it is while other nodes go on, or behind them. */
+  | { readonly kind: 'stalled' }
+  /** Nodes that this rollout has not touched have stopped at the same height. */
+  | { readonly kind: 'chain_halted' }
+  /** It does not grow, and no other node shows whether the chain does. */
+  | { readonly kind: 'unexplained' };
+
+/** A node that made a few blocks and then stopped must not pass, so growth has to be this recent. */
+const RECENT_MS = 10_000;
+
+/** @param answered the readings of the current process from its first answer on, oldest first; at least one */
+export function heightProgress(answered: readonly HealthReading[], input: HealthInput): HeightProgress {
+  const { baseline, chain, peers } = input;
+  const last = answered.at(-1)?.receivedAt ?? input.now;
+  const missedMs = MISSED_BLOCKS * (baseline?.blockIntervalMs ?? chain.blockIntervalMs ?? 0);
+  const grewAt = growthTimes(answered).at(-1);
+  if (grewAt !== undefined && last - grewAt <= Math.max(RECENT_MS, missedMs)) return { kind: 'growing' };
+
+  const stillSince = grewAt ?? answered[0]?.receivedAt ?? last;
+  const until = stillSince + Math.max(STALL_TOLERANCE_MS, missedMs, chain.maxBlockIntervalMs ?? 0);
+  if (last < until) return { kind: 'undecided', until };
+
+  const height = answered.findLast((reading) => reading.height !== null)?.height ?? 0;
+  // Nodes of a halted chain may differ by the block that one of them has stored and the other has not.
+  if (peers && peers.bestHeight > height + 1) return { kind: 'stalled' };
+  if (peers?.untouchedGrewAt == null) return { kind: 'unexplained' };
+  // An untouched node that is itself still catching up shows nothing about the chain's head.
+  const atHead = (peers.untouchedHeight ?? 0) >= height - 1;
+  if (!atHead) return { kind: 'unexplained' };
+  const haltedAt = peers.untouchedGrewAt + (chain.maxBlockIntervalMs ?? STALL_TOLERANCE_MS);
+  return input.now > haltedAt ? { kind: 'chain_halted' } : { kind: 'undecided', until: haltedAt + 1 };
+}

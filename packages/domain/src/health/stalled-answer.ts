@@ -1,0 +1,37 @@
+import { effectiveControls } from '../effective-controls.ts';
+import type { HealthVerdict } from '../health-verdict.ts';
+import { type Reason, reason } from '../reasons.ts';
+import type { RolloutControl } from '../rollout-control.ts';
+import { isEndedRollout, type RolloutDirection, type RolloutStatus } from '../rollout-status.ts';
+
+export interface StalledFacts {
+  /** Epoch milliseconds since which the check waits for a person. */
+  readonly stalledAt: number;
+  readonly direction: RolloutDirection;
+  readonly rolloutStatus: RolloutStatus;
+}
+
+/**
+ * What a person's controls make of a stalled health check: `force` accepts the node, `rollback` undoes it, and `cancel`
+ * leaves it as it is. Only a control that came after the stall may accept or stop the node, since whoever gave an earlier
+ * one did not know of it. A rollout that has ended has nobody left to ask.
+ */
+export function answerToStall(
+  verdict: Extract<HealthVerdict, { kind: 'stalled' }>,
+  { stalledAt, direction, rolloutStatus }: StalledFacts,
+  controls: readonly RolloutControl[],
+): HealthVerdict {
+  const { force, cancel, rollback } = effectiveControls(controls);
+  const undo = direction === 'upgrade' ? rollback : null;
+  if (undo && undo.createdAt >= stalledAt) return { kind: 'failed', reasons: verdict.reasons };
+  if (undo || cancel || isEndedRollout(rolloutStatus)) {
+    return { kind: 'failed', reasons: [reason('health_check_abandoned'), ...verdict.reasons] };
+  }
+  if (force === null || force.createdAt < stalledAt) return verdict;
+  return { kind: 'healthy', reason: reason('passed_by_operator', { actor: force.actor }), catchingUp: false };
+}
+
+/** Whether a check with these reasons ended without a result, so that its node must not be stopped. */
+export function isAbandoned(reasons: readonly Reason[]): boolean {
+  return reasons[0]?.code === 'health_check_abandoned';
+}

@@ -1,0 +1,31 @@
+import { hasMainProcess, runsExpectedVersion } from '../health-criteria.ts';
+import type { HealthInput, HealthPolicy, HealthReading } from '../health-input.ts';
+import type { MigrationType } from '../rollout-strategy-name.ts';
+
+/** What an upgrade may do to the node's data at its first start, which decides what a timer may do to the node. */
+export type UpgradeKind = MigrationType | 'fork';
+
+const MIGRATION_STARTUP_MS = 600_000;
+
+/** Whether stopping the node while it starts may destroy its data, or put it on a binary that can't run. */
+export function mayBeMigrating({ kind }: HealthPolicy): boolean {
+  return kind === 'breaking' || kind === 'fork';
+}
+
+/** When a node that is still starting has taken too long. A container's own start period is a lower bound. */
+export function startupDeadline({ policy, commandEndedAt }: HealthInput, last: HealthReading | undefined): number {
+  const usual = policy.kind === 'none' ? policy.waitMs : Math.max(policy.waitMs, MIGRATION_STARTUP_MS);
+  return commandEndedAt + Math.max(policy.startupTimeoutMs ?? usual, last?.startPeriodMs ?? 0);
+}
+
+/** Whether the probe gave what the profile's expressions need. Many nodes serve an incomplete page while they start. */
+export function isAnswered({ applicationHealth, syncStatus }: HealthReading, { policy }: HealthInput): boolean {
+  if (policy.judgesApplication && applicationHealth === 'unknown') return false;
+  return !policy.judgesSync || syncStatus !== 'unknown';
+}
+
+/** Whether the service is alive and may yet become the new release: the release itself, or what starts it. */
+export function mayBeStarting(reading: HealthReading, { expectedSha256 }: HealthInput): boolean {
+  if (reading.activating) return true;
+  return hasMainProcess(reading) && (reading.runningSha256 === null || runsExpectedVersion(reading, expectedSha256));
+}

@@ -1,0 +1,116 @@
+import { baselineOf } from '../health/baseline.ts';
+import { DEFAULT_HEALTH_POLICY, type HealthPolicy, type HealthReading, type PeerHeights } from '../health-input.ts';
+import { type HealthVerdict, judgeHealth } from '../health-verdict.ts';
+import { aChain } from './snapshot-builder.ts';
+
+/** For tests: how a release behaves. Times are seconds since it was started. */
+export interface Behaviour {
+  /** No probe is answered before this time, in each of its lives. */
+  readonly startsIn?: number;
+  /** It crashes and is restarted after so long, again and again. */
+  readonly crashesEvery?: number;
+  /** It crashes and is restarted once. */
+  readonly crashesAt?: number;
+  /** From then on its probe times out. */
+  readonly hangsAt?: number;
+  /** From then on its height stays the same. */
+  readonly stallsAt?: number;
+  /** From then on its `healthy_expression` is false. */
+  readonly unhealthyFrom?: number;
+  readonly syncedAt?: number;
+  /** The one probe at about this time fails. */
+  readonly probeFailsAt?: number;
+  readonly reading?: Partial<HealthReading>;
+}
+
+/** For tests: a node's upgrade and what surrounds it. */
+export interface Scenario {
+  readonly before?: Behaviour;
+  readonly after: Behaviour;
+  /** Left out: the chain has other nodes, which the rollout has not touched. */
+  readonly others?: 'none' | 'upgraded';
+  /** The chain makes no block from this time on, and `chainResumesAt` again. */
+  readonly chainHaltsAt?: number;
+  readonly chainResumesAt?: number;
+  readonly blockSeconds?: number;
+  readonly heartbeatSeconds?: number;
+  /** Left out: one minute. Null: the profile has none. */
+  readonly maxBlockSeconds?: number | null;
+  readonly policy?: Partial<HealthPolicy>;
+}
+
+/** How a check ended, or stood when the time was over, and since when it had been stalled. Seconds since the start. */
+export interface Checked {
+  readonly verdict: HealthVerdict;
+  readonly at: number;
+  readonly stalledAt: number | null;
+}
+
+const START = 10_000_000;
+const BEFORE_SECONDS = 300;
+const NEW = 'b'.repeat(64);
+
+function chainHeight(
+  { chainHaltsAt = Infinity, chainResumesAt = Infinity, blockSeconds = 2 }: Scenario,
+  at: number,
+): number {
+  const running = Math.min(at, chainHaltsAt) + Math.max(0, at - chainResumesAt);
+  return 1_000 + Math.floor(running / blockSeconds);
+}
+
+function readingOf(scenario: Scenario, it: Behaviour, at: number, age: number): HealthReading {
+  const { crashesEvery = Infinity, crashesAt = Infinity, heartbeatSeconds = 5 } = { ...scenario, ...it };
+  const restarts = Math.floor(age / crashesEvery) + (age >= crashesAt ? 1 : 0);
+  const uptime = age >= crashesAt ? age - crashesAt : age % crashesEvery;
+  const flakes = it.probeFailsAt !== undefined && age >= it.probeFailsAt && age < it.probeFailsAt + heartbeatSeconds;
+  const answers = uptime >= (it.startsIn ?? 0) && age < (it.hangsAt ?? Infinity) && !flakes;
+  const metrics = {
+    applicationHealth: age >= (it.unhealthyFrom ?? Infinity) ? 'degraded' : 'ok',
+    syncStatus: age >= (it.syncedAt ?? 0) ? 'synced' : 'syncing',
+    height: chainHeight(scenario, at - Math.max(0, age - (it.stallsAt ?? Infinity))),
+  } as const;
+  const none = { applicationHealth: 'unknown', syncStatus: 'unknown', height: null, probeError: 'timed out' } as const;
+  return {
+    receivedAt: START + at * 1000,
+    sessionId: 's',
+    active: true,
+    mainPid: 100 + restarts,
+    mainPidStartedAt: restarts,
+    restarts,
+    runningSha256: NEW,
+    ready: null,
+    ...(answers ? { ...metrics, ...it.reading } : none),
+  };
+}
+
+function peersAt(scenario: Scenario, at: number, own: number): PeerHeights {
+  const height = chainHeight(scenario, at);
+  let grewAt = at;
+  while (chainHeight(scenario, grewAt - 1) === height) grewAt -= 1;
+  if (scenario.others !== undefined) return { bestHeight: own, untouchedHeight: null, untouchedGrewAt: null };
+  return { bestHeight: height, untouchedHeight: height, untouchedGrewAt: START + grewAt * 1000 };
+}
+
+/** Plays an upgrade heartbeat by heartbeat until its check passes or fails, or for so many seconds. */
+export function check(scenario: Scenario, seconds = 900): Checked {
+  const { before = {}, after, heartbeatSeconds: step = 5, maxBlockSeconds = 60 } = scenario;
+  const maxBlockIntervalMs = maxBlockSeconds === null ? null : maxBlockSeconds * 1000;
+  const earlier = Array.from({ length: Math.floor(BEFORE_SECONDS / step) }, (_, index) =>
+    readingOf(scenario, before, index * step - BEFORE_SECONDS, index * step),
+  );
+  const baseline = baselineOf(earlier, maxBlockIntervalMs);
+  const judges = { judgesApplication: true, judgesSync: true, judgesHeight: true };
+  const policy = { ...DEFAULT_HEALTH_POLICY, ...judges, ...scenario.policy };
+  const readings: HealthReading[] = [];
+  let stalledAt: number | null = null;
+  for (let at = 1; ; at += step) {
+    readings.push(readingOf(scenario, after, at, at));
+    const peers = peersAt(scenario, at, readings.findLast(({ height }) => height !== null)?.height ?? 0);
+    const chain = aChain({ bestHeight: peers.bestHeight, heightGrewAt: peers.untouchedGrewAt, maxBlockIntervalMs });
+    const fixed = { commandEndedAt: START, sessionId: 's', expectedSha256: NEW, nodeState: 'maintenance' } as const;
+    const now = START + at * 1000;
+    const verdict = judgeHealth({ ...fixed, now, restartsAtStart: 0, readings, baseline, peers, chain, policy });
+    if (verdict.kind === 'stalled') stalledAt ??= at;
+    if (verdict.kind === 'healthy' || verdict.kind === 'failed' || at >= seconds) return { verdict, at, stalledAt };
+  }
+}

@@ -1,0 +1,37 @@
+import { type Reason, reason, sentenceOf } from '../reasons.ts';
+import { aRow, ended, inFlight, type SnapshotParts } from './snapshot-builder.ts';
+import { ofNode, ofRollout, type WhyCase } from './why-case.ts';
+
+const validating = inFlight('a', { status: 'validating' });
+const checking = (why: Reason) => (): WhyCase => ofNode('a', { nodes: [validating] }, { health: [why] });
+const endedAs = (status: 'succeeded' | 'failed', why: Reason) => (): WhyCase =>
+  ofNode('a', { nodes: [ended('a', status, { statusReason: why.code })] }, { statusReason: why });
+
+function behindUntil(deadline: number): SnapshotParts {
+  return {
+    nodes: [ended('a', 'succeeded'), aRow('b', { batchIndex: 1 })],
+    catchingUp: [{ nodeId: 'a', batchIndex: 0, deadline }],
+  };
+}
+
+/** For tests: what a health check against the node's baseline waits for, and how it ends. */
+export const HEALTH_CASES = {
+  node_starting: checking(reason('node_starting', { cause: 'connection refused' })),
+  startup_timed_out: checking(reason('startup_timed_out', { timeout: '10 min' })),
+  probe_failed: checking(reason('probe_failed', { cause: 'the page answered 401' })),
+  health_regressed: checking(reason('health_regressed')),
+  container_unhealthy: checking(reason('container_unhealthy')),
+  other_component_down: checking(reason('other_component_down', { binary: 'lighthouse' })),
+  waiting_for_block: checking(reason('waiting_for_block', { height: 99 })),
+  duplicate_instance: checking(reason('duplicate_instance', { others: 'node-2' })),
+  health_check_stalled: (): WhyCase =>
+    ofRollout({ nodes: [validating], stalledChecks: [{ nodeId: 'a', why: sentenceOf(reason('health_regressed')) }] }),
+  catching_up: (now: number): WhyCase => ofRollout(behindUntil(now + 3_599_000)),
+  catch_up_timed_out: (now: number): WhyCase => ofRollout(behindUntil(now - 1_000)),
+  passed_syncing: endedAs('succeeded', reason('passed_syncing')),
+  passed_no_worse: endedAs('succeeded', reason('passed_no_worse', { what: 'healthy_expression is false' })),
+  passed_degraded: endedAs('succeeded', reason('passed_degraded')),
+  passed_on_halted_chain: endedAs('succeeded', reason('passed_on_halted_chain', { height: 99 })),
+  passed_by_operator: endedAs('succeeded', reason('passed_by_operator', { actor: 'ann' })),
+  health_check_abandoned: endedAs('failed', reason('health_check_abandoned')),
+};

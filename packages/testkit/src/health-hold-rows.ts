@@ -1,0 +1,49 @@
+import type { Database } from '@hoodcloud/controlplane/db/database';
+import { json } from '@hoodcloud/controlplane/db/json';
+import { attemptId } from '@hoodcloud/domain/agent-operation';
+import { reason } from '@hoodcloud/domain/reasons';
+import type { RolloutSnapshot } from '@hoodcloud/domain/rollout-snapshot';
+import { checksumOf } from './rows.ts';
+
+/** Writes the health checks that a snapshot's holds come from. A stalled one waits because its health regressed. */
+export async function placeHealthHolds(
+  db: Database,
+  rolloutId: string,
+  { stalledChecks = [], catchingUp = [] }: RolloutSnapshot,
+  idOf: (nodeId: string) => string,
+): Promise<void> {
+  const checks = [
+    ...stalledChecks.map(({ nodeId }) => ({
+      nodeId,
+      stalled_at: new Date(),
+      reasons: json([reason('health_regressed')]),
+    })),
+    ...catchingUp.map(({ nodeId, deadline }) => ({
+      nodeId,
+      status: 'passed' as const,
+      catch_up_by: new Date(deadline),
+    })),
+  ];
+  for (const { nodeId, ...state } of checks) {
+    const of = { rollout_id: rolloutId, node_id: idOf(nodeId) };
+    const row = await db
+      .selectFrom('rollout_nodes')
+      .select('id')
+      .where(({ and }) => and(of))
+      .executeTakeFirstOrThrow();
+    await db
+      .insertInto('health_validations')
+      .values({
+        ...of,
+        ...state,
+        rollout_node_id: row.id,
+        attempt_id: attemptId(rolloutId, of.node_id, 1),
+        workflow_id: 'w',
+        binary_name: 'cometbft',
+        expected_checksum: checksumOf('b'),
+        health_wait_ms: 1000,
+        since: new Date(),
+      })
+      .execute();
+  }
+}
