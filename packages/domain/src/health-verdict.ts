@@ -1,5 +1,5 @@
 import { renderDuration } from './duration-text.ts';
-import { growthTimes } from './health/baseline.ts';
+import { growthTimes, STALL_TOLERANCE_MS } from './health/baseline.ts';
 import { type HeightProgress, heightProgress } from './health/height-progress.ts';
 import { crashOf, currentProcess, restartsSinceStart } from './health/process-history.ts';
 import { isAnswered, mayBeMigrating, mayBeStarting, startupDeadline } from './health/startup.ts';
@@ -134,7 +134,7 @@ function byHeight(answered: readonly HealthReading[], last: HealthReading, input
     return { kind: 'stalled', reasons: [reason('duplicate_instance', { others: last.otherInstances.join(', ') })] };
   }
   const progress = mustGrow(input) ? heightProgress(answered, input) : null;
-  if (progress === null || progress.kind === 'growing') return passed(last, input, progress);
+  if (progress === null || progress.kind === 'growing') return passed(answered, last, input, progress);
   const height = last.height ?? 'unknown';
   const causes = last.height === null && last.probeError ? [reason('probe_failed', { cause: last.probeError })] : [];
   const waiting = [reason('waiting_for_block', { height }), ...causes];
@@ -148,11 +148,12 @@ function byHeight(answered: readonly HealthReading[], last: HealthReading, input
   if (progress.kind === 'stalled') return { kind: 'failed', reasons: [reason('sync_stalled', { height }), ...causes] };
   // The gate for a halted chain holds the next batch, but only a profile with a longest block interval has that gate.
   const gated = progress.kind === 'chain_halted' && !patient && input.chain.maxBlockIntervalMs !== null;
-  return gated ? passed(last, input, progress) : { kind: 'stalled', reasons: waiting };
+  return gated ? passed(answered, last, input, progress) : { kind: 'stalled', reasons: waiting };
 }
 
 /** Only a node that is well in every respect is reported as healthy. */
 function passed(
+  answered: readonly HealthReading[],
   last: HealthReading,
   { baseline, policy }: HealthInput,
   progress: HeightProgress | null,
@@ -163,11 +164,13 @@ function passed(
   if (progress?.kind === 'chain_halted')
     return verdict(reason('passed_on_halted_chain', { height: last.height ?? '?' }));
   if (last.applicationHealth === 'degraded' && baseline?.healthy === true) return verdict(reason('passed_degraded'));
+  const watchedMs = last.receivedAt - (answered[0]?.receivedAt ?? last.receivedAt);
+  const noBlock = last.height !== null && watchedMs > STALL_TOLERANCE_MS && growthTimes(answered).length === 0;
   const unwell = [
     last.applicationHealth === 'degraded' && 'healthy_expression is false',
     last.runtimeHealth === 'unhealthy' && "the container's health check fails",
     policy.judgesReady && last.ready !== true && 'ready_expression is not true',
-    last.syncStatus === 'stalled' && 'its height does not grow',
+    (noBlock || last.syncStatus === 'stalled') && 'its height does not grow',
   ].filter((text) => text !== false);
   if (unwell.length > 0) return verdict(reason('passed_no_worse', { what: unwell.join(' and ') }));
   return verdict(reason(syncing ? 'passed_syncing' : 'health_passed'));

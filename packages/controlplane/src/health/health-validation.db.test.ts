@@ -172,6 +172,8 @@ it('fails a node that stands while its chain grows', async () => {
 });
 
 it('never fails a node for a chain that stands (D4a)', async () => {
+  const still = { height: 10, height_grew_at: fixture.at(0), last_heartbeat_at: fixture.at(30) };
+  await fixture.node({ ...still, application_health: 'ok' }); // the rollout has not touched it
   const { node, id } = await upgradedNode();
   await fixture.chainHeight(50, -60);
   await fixture.beats(node, 5, 30, () => ({ judged: { sync_status: 'stalled' } }));

@@ -52,6 +52,7 @@ test.each([
     'healthy passed_degraded',
   ],
   ['unhealthy before too', { before: { unhealthyFrom: 0 }, after: { unhealthyFrom: 0 } }, 'healthy passed_no_worse'],
+  ['no block before either', { before: { stallsAt: 0 }, after: { stallsAt: 0 } }, 'healthy passed_no_worse'],
   ['no block while others go on', { after: { stallsAt: 0 } }, 'failed sync_stalled'],
   ['a few blocks, then none', { after: { stallsAt: 30 } }, 'failed sync_stalled'],
   ['no block on a halted chain', { after: {}, chainHaltsAt: 0 }, 'healthy passed_on_halted_chain'],
