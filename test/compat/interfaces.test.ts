@@ -6,7 +6,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ROOT } from '../../tools/bootstrap/paths.mjs';
 import { findBreaks } from '../../tools/compat/find-breaks.ts';
 import { type Interfaces, readInterfaces } from '../../tools/compat/interfaces.ts';
-import { checkOutRelease, type ReleaseTree, sameLibraries } from '../../tools/compat/release-tree.ts';
+import { droppedLibraries } from '../../tools/compat/release-libraries.ts';
+import { checkOutRelease, type ReleaseTree } from '../../tools/compat/release-tree.ts';
 import { ADDITIONS, BREAKS, type Edit } from './planted-changes.ts';
 
 const SLOW_MS = 180_000;
@@ -64,10 +65,11 @@ it('a shallow clone is told to fetch its history', async () => {
   }
 });
 
-it('installed libraries are reused only while each of the release has its version', () => {
+it('installed libraries are reused unless one that the release needs has another version', () => {
   const locked = { 'packages/cli': { version: '0.1.0' }, 'node_modules/zod': { version: '4.6.7' } };
   const later = { 'packages/cli': { version: '0.2.0' }, 'node_modules/new': { version: '1.0.0' } };
-  expect(sameLibraries(locked, { ...locked, ...later })).toBe(true);
-  expect(sameLibraries(locked, { ...locked, 'node_modules/zod': { version: '4.7.0' } })).toBe(false);
-  expect(sameLibraries(locked, later)).toBe(false);
+  expect(droppedLibraries(locked, { ...locked, ...later })).toEqual([]);
+  expect(droppedLibraries(locked, later)).toEqual(['node_modules/zod']);
+  expect(droppedLibraries(locked, { ...locked, 'node_modules/zod': { version: '4.7.0' } })).toBeNull();
+  expect(droppedLibraries({ 'node_modules/native': { version: '1.0.0', hasInstallScript: true } }, later)).toBeNull();
 });

@@ -1,10 +1,11 @@
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { cacheDir, ROOT, sharedCacheDir } from '../bootstrap/paths.mjs';
+import { ROOT } from '../bootstrap/paths.mjs';
 import { runCollected } from '../bootstrap/run-command.mjs';
 import { SetupError } from '../bootstrap/setup-error.mjs';
-import { linkNodeModules } from '../mutants/copy-tree.mjs';
+import { mustRun } from './must-run.ts';
+import { provideLibraries } from './release-libraries.ts';
 
 /** The release whose users and data every later commit must support. */
 export const RELEASE = { version: '0.1.0', commit: '76bc46c3fec18735f1d1cf8aae1ca60688f537e5' } as const;
@@ -13,10 +14,6 @@ export interface ReleaseTree {
   readonly root: string;
   dispose(): void;
 }
-
-const PREPARE_POSTGRES = "import('./tools/bootstrap/postgres-binaries.mjs').then((it) => it.ensurePostgresBinaries())";
-
-type LockedPackages = Record<string, { version?: string; link?: boolean }>;
 
 /**
  * Extracts the release from git history into a temporary directory, ready to run with its own workspace packages.
@@ -28,25 +25,16 @@ export async function checkOutRelease(repository: string = ROOT): Promise<Releas
   const dispose = () => rmSync(root, { recursive: true, force: true });
   try {
     chmodSync(root, 0o755);
-    await extract(repository, root);
-    const reusable = sameLibraries(lockOf(root), lockOf(repository));
-    linkNodeModules(reusable ? repository : await installRelease(repository), root);
+    const archive = join(root, 'release.tar');
+    await mustRun('git', ['archive', '--output', archive, RELEASE.commit], repository);
+    await mustRun('tar', ['-xf', archive], root);
+    rmSync(archive);
+    await provideLibraries(root, repository, `release-${RELEASE.commit.slice(0, 7)}`);
     return { root, dispose };
   } catch (error) {
     dispose();
     throw error;
   }
-}
-
-/** Whether `current` has every library of `release` at the same version and path. */
-export function sameLibraries(release: LockedPackages, current: LockedPackages): boolean {
-  return Object.entries(release)
-    .filter(([path, { link }]) => path.includes('node_modules/') && !link)
-    .every(([path, { version }]) => current[path]?.version === version);
-}
-
-function lockOf(root: string): LockedPackages {
-  return JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')).packages;
 }
 
 async function requireHistory(repository: string): Promise<void> {
@@ -57,42 +45,4 @@ async function requireHistory(repository: string): Promise<void> {
   throw shallow
     ? new SetupError(`${missing}: the clone is shallow.`, 'run `git fetch --unshallow`, or clone with full history.')
     : new SetupError(`${missing}.`, 'run this in a git clone of the project with its full history.');
-}
-
-async function extract(repository: string, target: string): Promise<void> {
-  const archive = join(target, 'release.tar');
-  await mustRun('git', ['archive', '--output', archive, RELEASE.commit], repository);
-  await mustRun('tar', ['-xf', archive], target);
-  rmSync(archive);
-}
-
-/** Installs the release's own lock file once per machine. @returns the directory that holds its node_modules */
-async function installRelease(repository: string): Promise<string> {
-  // Under root, the release's Postgres runs as another user, who must reach its binaries.
-  const cache = process.getuid?.() === 0 ? sharedCacheDir() : cacheDir();
-  const target = join(cache, `release-${RELEASE.commit.slice(0, 7)}`);
-  if (existsSync(target)) return target;
-  mkdirSync(cache, { recursive: true });
-  const unfinished = mkdtempSync(`${target}.`);
-  try {
-    chmodSync(unfinished, 0o755);
-    await extract(repository, unfinished);
-    await mustRun('npm', ['ci', '--no-audit', '--no-fund', '--loglevel=error'], unfinished);
-    await mustRun(process.execPath, ['--eval', PREPARE_POSTGRES], unfinished);
-    renameSync(unfinished, target);
-  } catch (error) {
-    if (!existsSync(target)) throw error; // otherwise a concurrent run finished the same install first
-  } finally {
-    rmSync(unfinished, { recursive: true, force: true });
-  }
-  return target;
-}
-
-async function mustRun(program: string, args: string[], cwd: string): Promise<void> {
-  const { code, output } = await runCollected(program, args, { cwd });
-  if (code === 0) return;
-  throw new SetupError(
-    `${program} ${args[0]} failed for release ${RELEASE.version}:\n${output.trimEnd()}`,
-    'fix the error above and run this again.',
-  );
 }
