@@ -20,7 +20,7 @@ export type StageState = (typeof STAGE_STATES)[number];
 export const ACTIVATION_MODES = ['rollout', 'height', 'plan'] as const;
 export type ActivationMode = (typeof ACTIVATION_MODES)[number];
 
-/** A node that was not ready is told again after so long, in milliseconds: a disk is emptied, a server comes back. */
+/** A node with a transient error is staged again after so long, in milliseconds: a disk is emptied, a server comes back. */
 export const STAGE_AGAIN_MS = 60_000;
 
 /** An armed order lapses by itself so long after it was told, in milliseconds: a forgotten host must not swap weeks later. */
@@ -43,6 +43,8 @@ export interface StagedRow {
   readonly stageState: StageState | null;
   /** When `stageState` was last said; null: never. */
   readonly stageChangedAt: number | null;
+  /** Its error will recur, so it is staged again only when a person asks. */
+  readonly stageErrorPermanent?: boolean;
   /** A command of it is on its way or being done. */
   readonly isBeingTold: boolean;
   readonly online: boolean;
@@ -70,6 +72,7 @@ export function stageGoal(
 export function stageOrder(rollout: StagedRollout, row: StagedRow, now: number): StageGoal | null {
   const goal = stageGoal(rollout, row);
   if (goal === null || row.stageState === 'activated') return null; // what swapped has nothing to take back
+  if (row.stageState === 'not_ready' && row.stageErrorPermanent && goal !== 'unstaged') return null;
   if (goal !== row.stageGoal) return row.online || row.stageGoal !== null ? goal : null;
   if (row.isBeingTold) return null;
   if (goal === 'unstaged') return row.stageState === 'unstaged' ? null : goal;

@@ -20,14 +20,13 @@ function aComponent(
     chain_profile_id: chainProfileId,
     node_type: 'validator',
     binary_name: binaryName,
-    strategy: 'rolling',
     batch_size: 10,
   });
   return {
     component_index: componentIndex,
     binary_name: binaryName,
     draft: {
-      request: { ...whole, ...request },
+      request: { ...whole, strategy: 'rolling', ...request },
       upgrade: {
         binary_name: binaryName,
         target_version: 'v2.0.0',

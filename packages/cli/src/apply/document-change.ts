@@ -5,6 +5,7 @@ import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import type { AppliedDocument } from '@hoodcloud/contracts/policies/applied-document';
 import { allPages } from '../api/all-pages.ts';
 import type { ApiClient } from '../api/api-client.ts';
+import { manifestFork } from '../manifests/manifest-fork.ts';
 import { type FieldDifference, fieldDifferences } from './field-differences.ts';
 
 /** What a document asks for beside what is. */
@@ -83,7 +84,12 @@ async function rolloutChange(
     const remark = `start it by hoodctl rollout start, after hoodctl rollout plan`;
     return { what, kind: 'create', differences: fieldDifferences({}, spec), remark, carryOut };
   }
-  const asked = Object.fromEntries(Object.entries(spec).filter(([field]) => field in known));
+  // A fork replaces the defaults of these two fields.
+  const implied =
+    known.activation !== spec.activation && (await manifestFork(api, spec)) ? ['stage', 'activation'] : [];
+  const asked = Object.fromEntries(
+    Object.entries(spec).filter(([field]) => field in known && !implied.includes(field)),
+  );
   const differences = fieldDifferences(known, asked, 'wanted');
   const remark = `rollout ${known.id} is ${known.status}`;
   if (differences.length === 0) return { what, kind: 'unchanged', differences, remark, carryOut: nothing };

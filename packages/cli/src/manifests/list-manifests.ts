@@ -1,5 +1,6 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { ManifestView } from '@hoodcloud/contracts/http/chains';
+import { forkText } from '@hoodcloud/domain/fork/fork';
 import type { CommandIo } from '../command-io.ts';
 import { renderTable } from '../output/table.ts';
 
@@ -14,7 +15,7 @@ function renderManifests(manifests: readonly ManifestView[]): string {
   const rows = manifests.map(({ upgrade_id, upgrade, signature, content_hash, problems }) => [
     upgrade_id,
     upgrade?.node_type,
-    upgrade && `${upgrade.binary_name} ${upgrade.target_version}`,
+    upgrade && `${upgrade.binary_name} ${upgrade.target_version}${upgrade.fork ? ` (${forkText(upgrade.fork)})` : ''}`,
     upgrade?.migration_type,
     signature.replace('_', ' '),
     problems.length === 0 ? 'yes' : 'no',

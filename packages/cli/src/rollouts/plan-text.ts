@@ -8,6 +8,7 @@ import {
   shareText,
 } from '@hoodcloud/contracts/http/plan-text';
 import type { ConfigDiffView, RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
+import { forkText } from '@hoodcloud/domain/fork/fork';
 import { EXIT, type ExitCode } from '../exit-code.ts';
 import { renderPairs } from '../output/table.ts';
 
@@ -35,6 +36,7 @@ function head(plan: RolloutPlanView): string {
     ['Artifact', plan.target_binary_url],
     ['Checksum', plan.target_binary_checksum],
     ...plan.artifact_checks.map((check) => [check.platform ?? 'Found', artifactText(check)] as const),
+    ...(plan.fork === undefined ? [] : [['Fork', forkText(plan.fork)] as const]),
     ['State risk', `${plan.migration_type}${tier}`],
     ['Configs', plan.config_paths.length > 0 ? plan.config_paths.join(', ') : 'none changes'],
     ...(vendor === null ? [] : [["Vendor's steps", vendor] as const]),

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
 import { type CreateRolloutInput, createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
+import { forkText } from '@hoodcloud/domain/fork/fork';
 import { isoTime } from '@hoodcloud/domain/iso-time';
 import { LATE_NODE_POLICIES, type LateNodePolicy } from '@hoodcloud/domain/late-nodes';
 import { ACTIVATION_MODES } from '@hoodcloud/domain/staging';
@@ -11,6 +12,7 @@ import { parse } from 'yaml';
 import type { ApiClient } from '../api/api-client.ts';
 import { resolveNodeId } from '../api/resolve-id.ts';
 import { UsageError } from '../cli-error.ts';
+import { manifestFork } from '../manifests/manifest-fork.ts';
 import { parseDuration } from '../output/time.ts';
 import { borne, labels, namedBatch, ramp } from './order-flags.ts';
 
@@ -57,7 +59,11 @@ export function withRequestOptions(command: Command): Command {
     .option('--type <type>', 'node_type')
     .option('--upgrade <id>', 'upgrade_id of the manifest (auto mode)')
     .addOption(
-      new Option('--strategy <name>', 'how nodes follow one another').choices(['rolling', 'canary', 'all_at_once']),
+      new Option('--strategy <name>', 'how nodes follow one another; not needed when the manifest has a fork').choices([
+        'rolling',
+        'canary',
+        'all_at_once',
+      ]),
     )
     .option('--batch-size <n>', 'nodes at a time', wholeNumber)
     .option('--canary-size <n>', 'nodes of the first, watched batch (canary)', wholeNumber)
@@ -93,7 +99,11 @@ export function withRequestOptions(command: Command): Command {
         'who swaps at the height: the rollout, or each agent by itself (height, plan)',
       ).choices(ACTIVATION_MODES),
     )
-    .option('--at-height <height>', 'no node starts before the chain is at this height', wholeNumber)
+    .option(
+      '--at-height <height>',
+      'no node starts before it is at this height; for a fork, the height as announced',
+      wholeNumber,
+    )
     .option('--start-at <time>', 'no node starts before this time, e.g. 2026-12-05T22:00:00+01:00', pointInTime)
     .option(
       '--window <window>',
@@ -126,10 +136,21 @@ export async function rolloutRequest(api: ApiClient, flags: RequestFlags): Promi
     ...(nodeIds && { node_ids: nodeIds }),
     ...(canaryIds && { canary_node_ids: canaryIds }),
   };
+  const turnsForkOff = request.activation === 'rollout' || request.stage === false;
+  const fork = request.strategy === undefined || turnsForkOff ? await manifestFork(api, request) : undefined;
+  if (fork && turnsForkOff) {
+    // The server cannot tell these values from its defaults, and would replace them silently.
+    throw new UsageError(
+      `The manifest declares a fork (${forkText(fork)}), which is always staged and swapped by the agents.`,
+      {
+        next: 'leave out --activate, and stage and activation in the file',
+      },
+    );
+  }
   const missing = [
     ['chain_profile_id', '--chain'],
     ['node_type', '--type'],
-    ['strategy', '--strategy'],
+    ...(fork ? [] : [['strategy', '--strategy']]),
   ].filter(([field]) => !(String(field) in request));
   if (missing.length === 0) return request as CreateRolloutInput;
   throw new UsageError(`The rollout needs ${missing.map(([, flag]) => flag).join(', ')}.`, {

@@ -28,6 +28,10 @@ export function renderRollout(rollout: RolloutDetail, now: Date): string {
     ['Upgrade', `${rollout.binary_name} ${versionsOf(rollout)}`],
     ['Strategy', `${rollout.strategy}, ${rollout.batch_size} at a time${canary}, ${health}`],
     ['Starts at', rollout.start_at ?? undefined],
+    [
+      'At height',
+      rollout.start_at_height === null ? undefined : `${rollout.start_at_height}, activation ${rollout.activation}`,
+    ],
     ['Windows', rollout.windows?.map(weeklyWindowText).join('; ')],
     ['Failed nodes', rollout.retry_failed ? 'offered the version again' : undefined],
     ['Late nodes', rollout.late_nodes === 'include' ? 'taken after all others' : undefined],

@@ -40,6 +40,11 @@ it.each([
   ['a checksum without its kind', { ...GOOD, target_checksum: 'a'.repeat(64) }],
   ['a config with a relative path', { ...GOOD, config_changes: [{ path: 'etc/x', template: 'x.tmpl' }] }],
   ['an id that leads out of its folder', { ...GOOD, upgrade_id: '../v2' }],
+  ['a plan', { ...GOOD, fork: { plan: 'V2 Lambda', height: 5 } }],
+  ['a halt height', { ...GOOD, fork: { halt_height: 5 } }],
+  ['a fork with a height alone', { ...GOOD, fork: { height: 5 } }],
+  ['a plan without a height', { ...GOOD, fork: { plan: 'v2' } }],
+  ['both a plan and a halt height', { ...GOOD, fork: { plan: 'v2', height: 5, halt_height: 5 } }],
   ['an unknown kind of migration', { ...GOOD, state_compatibility: { migration_type: 'big' } }],
 ])('of a manifest with %s both the JSON Schema and the control plane say the same', (_, manifest) => {
   expect(validate('upgrade-manifest')(manifest)).toBe(upgradeManifestSchema.safeParse(manifest).success);

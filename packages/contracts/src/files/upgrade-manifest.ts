@@ -1,5 +1,6 @@
 import { MIGRATION_TYPES } from '@hoodcloud/domain/rollout-strategy-name';
 import { z } from 'zod';
+import { manifestForkSchema } from './manifest-fork.ts';
 import { vendorHooksSchema } from './vendor-hook.ts';
 
 /** `sha256:<64 hex>`. */
@@ -72,6 +73,8 @@ const manifestFields = z.strictObject({
     .strictObject({ migration_type: z.enum(MIGRATION_TYPES).default('none'), notes: z.string().optional() })
     .default({ migration_type: 'none' }),
   recovery_plan: z.string().optional(),
+  /** Set when the old binary cannot pass this upgrade. Staging, strategy and activation then follow from it. */
+  fork: manifestForkSchema.optional(),
   config_changes: z.array(configChangeSchema).default([]),
   /** Steps of the vendor in this upgrade, after those of the chain. */
   hooks: vendorHooksSchema,

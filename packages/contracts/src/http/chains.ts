@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { chainHealthSchema } from '../files/chain-profile.ts';
 import { platformArtifactSchema } from '../files/upgrade-manifest.ts';
 import { timestampSchema, uuidSchema } from './common.ts';
+import { forkSchema } from './fork.ts';
 
 /** A chain that has a profile in the config folder, or nodes: what it is, and how it stands. */
 export const chainSchema = z
@@ -78,6 +79,8 @@ export const manifestSchema = z
         artifacts: z.record(z.string(), platformArtifactSchema),
         config_paths: z.array(z.string()),
         drift: z.enum(['fail', 'overwrite']),
+        /** Absent unless the upgrade is a fork. */
+        fork: forkSchema.optional(),
       })
       .nullable(),
   })

@@ -1,4 +1,5 @@
 import { renderDuration } from '@hoodcloud/domain/duration-text';
+import { forkText } from '@hoodcloud/domain/fork/fork';
 import type {
   ConfigDiffView,
   PlanHookView,
@@ -34,12 +35,13 @@ export function shareText({ measure, zone, batch_index, down, total }: PlanShare
 }
 
 /** When the first node would start, e.g. `at once`, or the time and what holds it until then. */
-export function scheduleText({ schedule }: Pick<RolloutPlanView, 'schedule'>): string {
+export function scheduleText({ schedule, fork }: Pick<RolloutPlanView, 'schedule' | 'fork'>): string {
   if (schedule === undefined) return 'not known';
   const { first_start_at: at, holds } = schedule;
   const why = holds.map(({ sentence, nodes }) => `${sentence} (${nodes === 1 ? '1 node' : `${nodes} nodes`})`);
   const when = at === null ? 'never: its windows are not open together' : at;
-  if (why.length === 0) return at === null ? 'nothing starts' : 'at once';
+  const unheld = fork === undefined ? 'at once' : `staged at once; swapped when the node halts for ${forkText(fork)}`;
+  if (why.length === 0) return at === null ? 'nothing starts' : unheld;
   return `${when}. Now: ${why.join(' ')}`;
 }
 
@@ -81,9 +83,11 @@ export function startConsequence(plan: RolloutPlanView): string {
     `${nodes === 1 ? '1 node' : `${nodes} nodes`} of ${plan.chain_profile_id} get ${plan.binary_name} ${plan.target_version}, ${batches}; each is stopped for a while.`,
     first?.canary ? `The canaries go first: ${namesText(first.nodes.map(({ node_name }) => node_name))}.` : '',
     plan.estimate.rollout_ms === null ? '' : `It takes ${estimateText(plan)}.`,
-    plan.migration_type === 'breaking'
+    plan.fork === undefined ? '' : `Each is staged now and swapped when it halts for ${forkText(plan.fork)}.`,
+    plan.migration_type === 'breaking' && first?.canary
       ? "The chain's data may not go back: after the canaries somebody must approve."
       : '',
+    plan.migration_type === 'breaking' && !first?.canary ? "The migration of the chain's data cannot be undone." : '',
     plan.ineligible.length === 0 ? '' : `${plan.ineligible.length} are left out.`,
     `${beginText(plan)} and can be paused at any time.`,
   ];
@@ -109,11 +113,12 @@ const HOOK_PLACES: Readonly<Record<PlanHookView['at'], string>> = {
 export function hooksText({ hooks = [] }: Pick<RolloutPlanView, 'hooks'>): string | null {
   if (hooks.length === 0) return null;
   return hooks
-    .map(({ name, at, command, timeout_ms, undo, ask_again }) => {
+    .map(({ name, at, command, timeout_ms, undo, ask_again, accepted_exit_codes = [] }) => {
       const called = `${name} ${HOOK_PLACES[at]}: ${command.join(' ')}`;
       if (ask_again) return `${called} (exit status ${askAgainText(ask_again)})`;
       const back = undo === null ? 'nothing undoes it' : `undone by ${undo.join(' ')}`;
-      return `${called} (at most ${timeout_ms / 1000} s; ${back})`;
+      const accepted = accepted_exit_codes.length > 0 ? `accepts exit status ${accepted_exit_codes.join(', ')}; ` : '';
+      return `${called} (at most ${timeout_ms / 1000} s; ${accepted}${back})`;
     })
     .join('; ');
 }

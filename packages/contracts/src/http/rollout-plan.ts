@@ -2,6 +2,7 @@ import { HOOK_POINTS } from '@hoodcloud/domain/vendor-hook';
 import { z } from 'zod';
 import { platformArtifactsSchema } from '../files/upgrade-manifest.ts';
 import { reasonSchema, timestampSchema, uuidSchema } from './common.ts';
+import { forkSchema } from './fork.ts';
 import { fieldErrorSchema } from './problem.ts';
 
 const plannedNodeSchema = z.object({
@@ -94,6 +95,8 @@ const planHookSchema = z
     timeout_ms: z.number().int(),
     /** null: nothing undoes it. */
     undo: z.array(z.string()).nullable(),
+    /** Exit statuses that count as success besides 0. */
+    accepted_exit_codes: z.array(z.number().int()).optional(),
     /** Of a question about a duty: which exit statuses ask again later, and for how long at most. */
     ask_again: z.object({ exit_codes: z.array(z.number().int()), longest_wait_ms: z.number().int() }).optional(),
   })
@@ -110,6 +113,8 @@ export const rolloutPlanSchema = z
     target_binary_checksum: z.string().nullable(),
     /** By platform, when there is more than one; the two fields above then name the first. null: one for all. */
     artifacts: platformArtifactsSchema.nullable(),
+    /** Absent unless the manifest declares a fork. */
+    fork: forkSchema.optional(),
     migration_type: z.string(),
     rollback_tier: z.number().int().nullable(),
     manifest_content_hash: z.string().nullable(),

@@ -5,7 +5,7 @@ import {
   platformArtifactsSchema,
 } from '@hoodcloud/contracts/files/upgrade-manifest';
 import { LATE_NODE_POLICIES } from '@hoodcloud/domain/late-nodes';
-import { MIGRATION_TYPES, ROLLOUT_STRATEGIES } from '@hoodcloud/domain/rollout-strategy-name';
+import { MIGRATION_TYPES, ROLLOUT_STRATEGIES, type RolloutStrategyName } from '@hoodcloud/domain/rollout-strategy-name';
 import { ACTIVATION_MODES } from '@hoodcloud/domain/staging';
 import { z } from 'zod';
 import { weeklyWindowSchema } from '../policies/maintenance-window.ts';
@@ -43,7 +43,8 @@ export const createRolloutSchema = z
     /** For `all_at_once` over the chain's quorum limit: the share of voting power that the refusal names, such as `0.75`. */
     acknowledge_quorum_share: z.string().max(20).optional(),
     config_changes: z.array(configChangeSchema).max(50).optional(),
-    strategy: z.enum(ROLLOUT_STRATEGIES),
+    /** Required, unless the manifest has `fork`, which implies `all_at_once`. */
+    strategy: z.enum(ROLLOUT_STRATEGIES).optional(),
     batch_size: z.number().int().min(1).max(100_000).default(1),
     canary_size: z.number().int().min(1).max(100_000).default(1),
     ...batchOrderFields,
@@ -69,7 +70,7 @@ export const createRolloutSchema = z
     retry_failed: z.boolean().default(false),
     /** Whether nodes that join, or are heard of again, while the rollout runs are taken after all others. */
     late_nodes: z.enum(LATE_NODE_POLICIES).default('ignore'),
-    /** No node starts before the chain is at this height. */
+    /** No node starts before it has reached this height. For a fork, give the height as announced. */
     start_at_height: z.number().int().min(1).max(Number.MAX_SAFE_INTEGER).optional(),
     /** No node starts before this time. */
     start_at: timestampSchema.optional(),
@@ -77,7 +78,7 @@ export const createRolloutSchema = z
     windows: z.array(weeklyWindowSchema).min(1).max(20).optional(),
     /** Every node makes ready ahead what needs no stop, at once and without regard to batches. */
     stage: z.boolean().default(false),
-    /** Who swaps at `start_at_height`: the rollout, or each agent by itself when its node has ended there, passed it, or wrote its plan file. */
+    /** Who swaps at `start_at_height`: the rollout, or each agent by itself. A manifest's `fork` replaces the default, and that of `stage`. */
     activation: z.enum(ACTIVATION_MODES).default('rollout'),
     /** Local edits of a config file (E4); the manifest's when left out. */
     drift_policy: z.enum(['fail', 'overwrite']).optional(),
@@ -102,7 +103,9 @@ export const createRolloutSchema = z
       },
     ],
   });
-export type CreateRolloutRequest = z.infer<typeof createRolloutSchema>;
+export type CreateRolloutBody = z.infer<typeof createRolloutSchema>;
+/** The body after the manifest's `fork`, if any, has filled in what it implies. */
+export type CreateRolloutRequest = CreateRolloutBody & { strategy: RolloutStrategyName };
 /** What a caller may send: everything that has a default may be left out. */
 export type CreateRolloutInput = z.input<typeof createRolloutSchema>;
 

@@ -631,6 +631,7 @@ create table rollouts (
   start_approval boolean default false not null,
   manifest_key character varying(16),
   late_nodes character varying(10) default 'ignore'::character varying not null,
+  plan_name text,
   constraint rollouts_name_key UNIQUE (name),
   constraint rollouts_pkey PRIMARY KEY (id),
   constraint rollouts_group_id_fkey FOREIGN KEY (group_id) REFERENCES rollout_groups(id),

@@ -60,6 +60,7 @@ export function toProblem(error: unknown): Problem {
   if (error instanceof DomainError) {
     const errors = 'errors' in error ? { errors: error.errors as FieldError[] } : {};
     const more = { details: error.details, ...errors };
+    if (error.code === 'invalid_request') return problem(400, error.code, error.message, errors);
     return problem(CONFLICTS.has(error.code) ? 409 : 422, error.code, error.message, more);
   }
   if (error instanceof FileFormatError) {

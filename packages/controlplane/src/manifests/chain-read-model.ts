@@ -1,10 +1,12 @@
 import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
+import { forkOf } from '@hoodcloud/contracts/files/manifest-fork';
 import type { ChainView, ManifestView } from '@hoodcloud/contracts/http/chains';
 import { isHalted } from '@hoodcloud/domain/chain-height';
+import { isRecovering } from '@hoodcloud/domain/silence';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { timestampOrNull } from '../http/timestamps.ts';
-import { OFFLINE_AFTER_MS } from '../nodes/liveness.ts';
+import { OFFLINE_AFTER_MS, silenceCountsFrom } from '../nodes/liveness.ts';
 import type { ChainFiles } from './chain-files.ts';
 import { problemsOf } from './file-reader.ts';
 import type { InspectedManifest, ManifestReader } from './manifest-reader.ts';
@@ -37,18 +39,21 @@ interface ChainRow {
   readonly grew_at: Date | null;
   readonly owner_type: 'rollout' | 'rollout_group' | null;
   readonly owner_id: string | null;
+  /** The control plane is just back from an outage, so an old height does not mean that the chain has halted. */
+  readonly recovering: boolean;
 }
 
 async function chainRows(db: Db): Promise<ReadonlyMap<string, ChainRow>> {
   const heardSince = new Date(Date.now() - OFFLINE_AFTER_MS);
-  const { rows } = await sql<ChainRow>`
+  const { rows } = await sql<Omit<ChainRow, 'recovering'>>`
     select n.*, h.best_height, h.grew_at, a.owner_type, a.owner_id
       from (select chain_profile_id, count(*)::int as nodes,
                    (count(*) filter (where last_heartbeat_at > ${heardSince}))::int as online
               from nodes group by chain_profile_id) n
       left join chain_heights h using (chain_profile_id)
       left join active_chains a using (chain_profile_id)`.execute(db);
-  return new Map(rows.map((row) => [row.chain_profile_id, row]));
+  const recovering = isRecovering(await silenceCountsFrom(db, new Date()), Date.now());
+  return new Map(rows.map((row) => [row.chain_profile_id, { ...row, recovering }]));
 }
 
 async function chainView({ chains, manifests }: ChainSources, id: string, row?: ChainRow): Promise<ChainView> {
@@ -109,7 +114,7 @@ function ofRow(chainProfileId: string, profile: ChainProfile | null, row: ChainR
     nodes_online: row?.online ?? 0,
     best_height: height.bestHeight,
     height_grew_at: timestampOrNull(row?.grew_at ?? null),
-    halted: isHalted(height, Date.now()),
+    halted: isHalted(height, Date.now()) && !row?.recovering,
     active: row?.owner_type && row.owner_id ? { type: row.owner_type, id: row.owner_id } : null,
   };
 }
@@ -134,6 +139,7 @@ export function manifestView(chainProfileId: string, inspected: InspectedManifes
       artifacts: artifactsOf(manifest),
       config_paths: manifest.config_changes.map(({ path }) => path),
       drift: manifest.drift,
+      ...(manifest.fork && { fork: forkOf(manifest.fork) }),
     },
   };
 }

@@ -1,6 +1,6 @@
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import type { CreateRolloutGroupRequest } from '@hoodcloud/contracts/http/rollout-groups';
-import { type CreateRolloutRequest, createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
+import { type CreateRolloutBody, createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
 import { checkGroupRules } from '@hoodcloud/domain/rollout-rules/group-rules';
 import type { Db } from '../db/database.ts';
 import {
@@ -71,7 +71,7 @@ function chainTaken({ type, id }: ChainOwner): FieldError {
 }
 
 /** The component as a rollout: its own settings, then the group's, then the defaults of `POST /rollouts`. */
-function componentRequest(group: CreateRolloutGroupRequest, component: ComponentRequest): CreateRolloutRequest {
+function componentRequest(group: CreateRolloutGroupRequest, component: ComponentRequest): CreateRolloutBody {
   const { failure_policy: _, desired_versions: desired, component_order: __, gate_timeout_ms: ___, ...shared } = group;
   const { component_index: ____, ...own } = component;
   const version = desired[component.binary_name];

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { SaveRolloutPlanRequest } from '@hoodcloud/contracts/http/rollout-plans';
 import type { PlanFacts } from '@hoodcloud/domain/plan-differences';
+import type { RolloutStrategyName } from '@hoodcloud/domain/rollout-strategy-name';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
@@ -16,6 +17,8 @@ export interface MadePlan {
   readonly rolloutId: string;
   readonly plan: RolloutPlanView;
   readonly facts: PlanFacts;
+  /** The request may leave it to the manifest's fork. */
+  readonly strategy: RolloutStrategyName;
 }
 
 /**
@@ -33,21 +36,21 @@ export async function makePlan(
   const broken = prepared.violations.filter(({ rule }) => rule !== 5);
   if (broken.length > 0) throw new RolloutRulesError(broken);
   const plan = await planView(db, sources, prepared, { mayCreate: true, id: rolloutId });
-  return { rolloutId, plan, facts: await planFacts(db, prepared) };
+  return { rolloutId, plan, facts: await planFacts(db, prepared), strategy: prepared.draft.request.strategy };
 }
 
 /** Saves it with its event. @returns its id */
 export async function savePlan(
   tx: Db,
   { request, valid_for_ms, reason }: SaveRolloutPlanRequest,
-  { rolloutId, plan, facts }: MadePlan,
+  { rolloutId, plan, facts, strategy }: MadePlan,
   actor: string,
 ): Promise<string> {
   const { id } = await tx
     .insertInto('rollout_plans')
     .values({
       chain_profile_id: request.chain_profile_id,
-      request: json(request),
+      request: json({ ...request, strategy }),
       plan: json(plan),
       facts: json(facts),
       rollout_id: rolloutId,

@@ -1,4 +1,4 @@
-import { type CreateRolloutRequest, createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
+import { type CreateRolloutBody, createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
 import type { PlanFacts } from '@hoodcloud/domain/plan-differences';
 import type { Db } from '../db/database.ts';
 import { notFound } from '../http/problem-error.ts';
@@ -6,7 +6,7 @@ import { notFound } from '../http/problem-error.ts';
 /** A saved plan as its start reads it. */
 export interface SavedPlanRow {
   readonly id: string;
-  readonly request: CreateRolloutRequest;
+  readonly request: CreateRolloutBody;
   readonly facts: PlanFacts;
   readonly rolloutId: string;
   readonly savedBy: string;

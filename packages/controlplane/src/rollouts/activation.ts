@@ -2,13 +2,20 @@ import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/agent-binary';
 import type { ChainFiles } from './chain-facts.ts';
 import type { RolloutDraft } from './rollout-draft.ts';
+import type { RolloutRow } from './rollout-row.ts';
 
-/** The name that a node's plan file must have: the manifest's release, which Cosmovisor's folders have too, or its upgrade. */
-export function planNameOf(upgrade: {
-  readonly release_name: string | null;
-  readonly upgrade_id: string | null;
-}): string {
-  return upgrade.release_name ?? upgrade.upgrade_id ?? '';
+/** The name that a node's plan file must have; null unless the rollout is activated by a plan. */
+export function planNameOf(
+  rollout: Pick<RolloutRow, 'activation' | 'plan_name' | 'release_name' | 'upgrade_id'>,
+): string | null {
+  if (rollout.activation !== 'plan') return null;
+  // Rollouts that were stored before `plan_name` existed are known by their release or upgrade.
+  return rollout.plan_name ?? rollout.release_name ?? rollout.upgrade_id;
+}
+
+/** Whether the chain is certain to halt for this rollout. A height alone may also be one that the chain just passes. */
+export function isKnownFork({ request, upgrade }: Pick<RolloutDraft, 'request' | 'upgrade'>): boolean {
+  return upgrade.fork !== undefined || request.activation === 'plan';
 }
 
 /** What is wrong with making ready ahead and with swapping at a height, every field at once. */
@@ -29,8 +36,7 @@ export async function stageProblems(chains: ChainFiles, { request, upgrade }: Ro
     const message = `With ${on} every node swaps at the height, so the strategy must be all_at_once.`;
     say('strategy', 'activation_needs_all_at_once', message);
   }
-  const plan = planNameOf({ release_name: upgrade.release_name, upgrade_id: request.upgrade_id ?? null });
-  if (request.activation === 'plan' && plan === '') {
+  if (request.activation === 'plan' && upgrade.plan_name === undefined) {
     say('upgrade_id', 'activation_needs_plan_name', 'A plan file is known by the name of the upgrade: use a manifest.');
   }
   const metric = await chains.heightMetric(request.chain_profile_id);

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
+import type { CreateRolloutBody, CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
 import type { Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
 import { appendEvent } from '../events/append-event.ts';
@@ -17,7 +17,7 @@ import { RolloutActiveError, RolloutRulesError } from './rollout-errors.ts';
 export async function createRollout(
   tx: Db,
   sources: RolloutSources,
-  request: CreateRolloutRequest,
+  request: CreateRolloutBody,
   actor: string,
 ): Promise<string> {
   const id = randomUUID();
@@ -125,6 +125,7 @@ export async function insertRollout(tx: Db, draft: AcceptedDraft, { id, actor, g
       windows: request.windows ? json(request.windows) : null,
       stage: request.stage,
       activation: request.activation,
+      plan_name: request.activation === 'plan' ? (upgrade.plan_name ?? null) : null,
       drift_policy: upgrade.drift_policy,
       link_policy: upgrade.link_policy,
       hooks: json(upgrade.hooks),

@@ -1,19 +1,22 @@
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
-import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
+import type { CreateRolloutBody, CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
 import { selectorText } from '@hoodcloud/domain/batch-order';
 import type { Eligibility } from '@hoodcloud/domain/eligibility';
+import { hasHalted } from '@hoodcloud/domain/fork/fork-position';
 import { covers, type ScopedNode } from '@hoodcloud/domain/policy-scope';
 import { sentenceOf } from '@hoodcloud/domain/reasons';
 import { checkRolloutRules } from '@hoodcloud/domain/rollout-rules';
 import type { TemplateRenderer } from '../config-rendering/render-configs.ts';
 import type { Db } from '../db/database.ts';
 import { isOnline } from '../nodes/liveness.ts';
-import { stageProblems } from './activation.ts';
+import { isKnownFork, stageProblems } from './activation.ts';
 import { batchOrderOf } from './batch-order-of.ts';
 import type { RenderedConfig } from './chain-facts.ts';
 import { LargestConfigs } from './config-size.ts';
 import { databaseNow } from './database-clock.ts';
+import { haltHeightProblems } from './fork-request.ts';
 import { judgeTargets, selectTargets, type TargetSources, type TargetSpec } from './judge-targets.ts';
+import { loadForkPositions } from './load-fork-positions.ts';
 import { nameNodesIn } from './name-nodes.ts';
 import type { ProbeArtifact } from './plan/artifact-checks.ts';
 import { type ChainPower, loadChainPower, unacknowledgedShare } from './plan/power-shares.ts';
@@ -65,10 +68,11 @@ export interface PreparedRollout {
 export async function prepareRollout(
   db: Db,
   sources: RolloutSources,
-  request: CreateRolloutRequest,
+  body: CreateRolloutBody,
   id: string,
 ): Promise<PreparedRollout> {
-  const draft = await draftRollout(sources.files, request);
+  const draft = await draftRollout(sources.files, body);
+  const { request } = draft;
   const largest = new LargestConfigs();
   const targets = { ...sources.targets, renderConfigs: largest.watching(sources.targets.renderConfigs) };
   const nodes = await plannedNodes(db, targets, draft, id);
@@ -82,9 +86,33 @@ export async function prepareRollout(
     ...canaryProblems(request, nodes),
     ...largest.problems(draft.configChanges.length),
     ...brokenRules(draft, nodes, activeOwner),
-    ...unacknowledgedShare(power, request, eligible),
+    ...haltHeightProblems(draft, largest.all),
+    ...(power === null ? [] : await quorumProblems(db, power, draft, eligible, id)),
   ];
   return { draft, nodes, configs: largest.all, activeOwner, power, violations };
+}
+
+/** Nodes that a fork halts are lost to the quorum whatever the rollout does, so their share needs no acknowledgement. */
+async function quorumProblems(
+  db: Db,
+  power: ChainPower,
+  draft: RolloutDraft,
+  eligible: readonly string[],
+  id: string,
+): Promise<FieldError[]> {
+  if (isKnownFork(draft)) return [];
+  const { request, upgrade } = draft;
+  const height = request.start_at_height ?? null;
+  const positions = await loadForkPositions(
+    db,
+    { id, binary_name: upgrade.binary_name ?? '', start_at_height: height },
+    eligible,
+  );
+  const voting = eligible.filter((nodeId) => {
+    const position = positions.get(nodeId);
+    return position === undefined || !hasHalted(position, { height, plan: null }, null);
+  });
+  return voting.length === 0 && eligible.length > 0 ? [] : unacknowledgedShare(power, request, voting);
 }
 
 /** The rollout or group that the chain belongs to now (C2). */
@@ -236,6 +264,7 @@ function brokenRules(draft: RolloutDraft, nodes: readonly PlannedNode[], activeO
     configChangeCount: draft.configChanges.length,
     manifestContentHash: upgrade.manifest_content_hash,
     migrationType: upgrade.migration_type,
+    isFork: isKnownFork(draft),
     recoveryPlan: upgrade.recovery_plan,
     acknowledgeStateRisk: request.acknowledge_state_risk,
     activeRolloutId: activeOwner?.id ?? null,

@@ -1,6 +1,8 @@
 import type { ChainProfile, ChainRuntime } from '@hoodcloud/contracts/files/chain-profile';
+import { forkOf } from '@hoodcloud/contracts/files/manifest-fork';
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
-import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
+import type { CreateRolloutBody, CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
+import type { Fork } from '@hoodcloud/domain/fork/fork';
 import type { ArtifactKind } from '@hoodcloud/domain/rollout-rules';
 import type { MigrationType } from '@hoodcloud/domain/rollout-strategy-name';
 import type { TrustRules } from '@hoodcloud/domain/trust/trust-rules';
@@ -9,7 +11,9 @@ import type { StoredConfigChange } from '../config-rendering/stored-config-chang
 import type { ChainFiles } from '../manifests/chain-files.ts';
 import { ConfigFileNotFoundError, UnsafeNameError } from '../manifests/config-dir.ts';
 import type { ManifestReader } from '../manifests/manifest-reader.ts';
+import { isKnownFork } from './activation.ts';
 import { trustRulesOf } from './chain-start.ts';
+import { forkProblems, withFork } from './fork-request.ts';
 import { originProblems } from './release-trust.ts';
 import { dutyQuestions, hookProblems, hooksOf } from './rollout-hooks.ts';
 import { firstOf, missingSignatures, type NamedArtifacts, targetArtifacts } from './target-artifacts.ts';
@@ -32,6 +36,10 @@ export interface UpgradeFacts extends NamedArtifacts {
   /** Steps of the vendor, the chain's and the manifest's. */
   readonly hooks: readonly VendorHook[];
   readonly release_name: string | null;
+  /** The manifest's `fork`; absent for any other upgrade. */
+  readonly fork?: Fork;
+  /** The name that a plan file must have; absent without a manifest. */
+  readonly plan_name?: string;
   /** When the manifest says it was released; null: it doesn't. */
   readonly released_at: Date | null;
   /** Id of the minisign key that signed the manifest; null: no signature is demanded, or there is no manifest. */
@@ -71,15 +79,17 @@ const GIVEN_BY_MANIFEST = [
  * Fills a request from its manifest, the chain's profile and the templates (spec "Manifest Loader").
  * @throws ConfigFileNotFoundError for a missing manifest or profile, FileFormatError for one that is wrong
  */
-export async function draftRollout(files: RolloutFiles, request: CreateRolloutRequest): Promise<RolloutDraft> {
-  const { profile } = await files.chains.profile(request.chain_profile_id);
+export async function draftRollout(files: RolloutFiles, body: CreateRolloutBody): Promise<RolloutDraft> {
+  const { profile } = await files.chains.profile(body.chain_profile_id);
   const {
     upgrade: wanted,
     changes,
     problems,
-  } = request.upgrade_id === undefined
-    ? manualUpgrade(request, await files.chains.runtime(request.chain_profile_id))
-    : await upgradeOfManifest(files, request, request.upgrade_id);
+  } = body.upgrade_id === undefined
+    ? manualUpgrade(body, await files.chains.runtime(body.chain_profile_id))
+    : await upgradeOfManifest(files, body, body.upgrade_id);
+  const request = withFork(body, wanted.fork);
+  const needsSecondPerson = profile.two_person_approval && wanted.migration_type === 'breaking';
   const hooks = [...wanted.hooks, ...dutyQuestions(profile, wanted.binary_name)];
   const upgrade: UpgradeFacts = { ...wanted, hooks };
   const binary = profile.binaries.find(({ name }) => name === upgrade.binary_name);
@@ -92,8 +102,9 @@ export async function draftRollout(files: RolloutFiles, request: CreateRolloutRe
     upgrade,
     artifactKind,
     healthWaitMs: request.health_wait_ms ?? profile.health.health_wait_seconds * 1000,
-    twoPersonApproval: profile.two_person_approval && upgrade.migration_type === 'breaking',
-    startApproval: trust.twoPersons,
+    twoPersonApproval: needsSecondPerson,
+    // A fork has no canaries to approve, so the second person approves its start.
+    startApproval: trust.twoPersons || (needsSecondPerson && isKnownFork({ request, upgrade })),
     configChanges: configs.changes,
     trust,
     problems: [
@@ -114,7 +125,7 @@ interface Source {
   readonly problems: readonly FieldError[];
 }
 
-function manualUpgrade(request: CreateRolloutRequest, runtime: ChainRuntime | null): Source {
+function manualUpgrade(request: CreateRolloutBody, runtime: ChainRuntime | null): Source {
   const required = ['binary_name', 'source_version', 'target_version', 'target_binary_url'] as const;
   const { artifacts } = request;
   const missing = required.filter(
@@ -154,11 +165,13 @@ function manualUpgrade(request: CreateRolloutRequest, runtime: ChainRuntime | nu
 
 async function upgradeOfManifest(
   { manifests, chains }: RolloutFiles,
-  request: CreateRolloutRequest,
+  request: CreateRolloutBody,
   upgradeId: string,
 ): Promise<Source> {
   const runtime = await chains.runtime(request.chain_profile_id);
   const { manifest, contentHash, file, signedBy } = await manifests.get(request.chain_profile_id, upgradeId);
+  const fork = manifest.fork && forkOf(manifest.fork);
+  const releaseName = manifest.link === 'replace' ? (manifest.release ?? manifest.target_version) : null;
   const upgrade: UpgradeFacts = {
     binary_name: manifest.binary_name,
     target_version: manifest.target_version,
@@ -177,7 +190,9 @@ async function upgradeOfManifest(
     drift_policy: request.drift_policy ?? manifest.drift,
     link_policy: manifest.link,
     hooks: hooksOf(runtime, manifest.binary_name, manifest.hooks),
-    release_name: manifest.link === 'replace' ? (manifest.release ?? manifest.target_version) : null,
+    release_name: releaseName,
+    ...(fork && { fork }),
+    plan_name: fork?.plan ?? manifest.release ?? releaseName ?? upgradeId,
     released_at: manifest.released_at === undefined ? null : new Date(manifest.released_at),
     manifest_key: signedBy,
   };
@@ -200,6 +215,7 @@ async function upgradeOfManifest(
     const message = `${file} is for nodes of type ${manifest.node_type}.`;
     problems.push({ field: 'node_type', code: 'node_type_mismatch', message });
   }
+  if (fork) problems.push(...forkProblems(request, fork, file));
   return { upgrade, changes: manifest.config_changes, problems };
 }
 

@@ -18,6 +18,7 @@ import { encodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-
 import { type ActionBudgets, scheduleToCloseMs } from '@hoodcloud/domain/activity-budget';
 import type { AgentOperation, StagingOperation } from '@hoodcloud/domain/agent-operation';
 import { DomainError } from '@hoodcloud/domain/errors';
+import type { Fork } from '@hoodcloud/domain/fork/fork';
 import type { ArtifactSignature, TargetArtifact } from '@hoodcloud/domain/target-artifact';
 import { confirmationRunsSteps, type VendorHook } from '@hoodcloud/domain/vendor-hook';
 import { dryStartOf, signaturesOf } from './chain-start.ts';
@@ -130,6 +131,8 @@ export function upgradePayload(input: {
   readonly configs: readonly CommandConfig[];
   /** path → `sha256:<hex>` last written by us (E4). */
   readonly lastWritten: Readonly<Record<string, string>>;
+  /** The fork that the upgrade is for; it triggers nothing. */
+  readonly fork?: Fork | null;
   /** Of a STAGE: when the agent swaps by itself. */
   readonly activation?: Omit<Activation, keyof Message>;
 }): Buffer {
@@ -167,6 +170,10 @@ export function upgradePayload(input: {
     showDrift: input.runtime?.show_config_drift === 'diff',
     budgets: wireBudgets(input.runtime, input.stableMs),
     hooks: wireHooks(rollout, row),
+    ...(input.fork &&
+      row.attempt_direction === 'upgrade' && {
+        fork: { height: BigInt(input.fork.height), planName: input.fork.plan ?? '' },
+      }),
     ...(input.activation && { activation: input.activation }),
   });
   return encodeUpgradePayload(payload);

@@ -1,4 +1,5 @@
 import { attemptId } from '@hoodcloud/domain/agent-operation';
+import { permanentStageError } from '@hoodcloud/domain/attempt/permanent-error';
 import { decisionContext } from '@hoodcloud/domain/decision-context';
 import { DomainError } from '@hoodcloud/domain/errors';
 import { ARMED_FOR_MS, type StagedRollout, type StageGoal, stageOrder } from '@hoodcloud/domain/staging';
@@ -11,6 +12,7 @@ import type { Logger } from '../feature.ts';
 import { OPEN_COMMAND_STATUSES } from '../gateway/command-store.ts';
 import { isOnline } from '../nodes/liveness.ts';
 import { planNameOf } from '../rollouts/activation.ts';
+import { loadForkOfNode } from '../rollouts/load-fork-positions.ts';
 import { loadRolloutSnapshot } from '../rollouts/load-rollout-snapshot.ts';
 import { lastWrittenChecksums, type NodeStepSources } from '../rollouts/node-upgrade-steps.ts';
 import { storedHooks } from '../rollouts/rollout-hooks.ts';
@@ -97,6 +99,7 @@ function factsOf(node: StagedNode, now: Date, armable: ReadonlySet<string>) {
     stageGoal: node.stage_goal,
     stageState: node.stage_state,
     stageChangedAt: node.stage_changed_at?.getTime() ?? null,
+    stageErrorPermanent: node.stage_error_permanent,
     isBeingTold: node.is_being_told,
     online: isOnline(node.last_heartbeat_at, now),
     mayArm: armable.has(node.node_id),
@@ -146,6 +149,7 @@ async function tell(tx: Db, sources: NodeStepSources, { rollout, node, goal, now
     stableMs: await sources.chains.stableMs(rollout.chain_profile_id),
     configs: operation === 'STAGE' ? configs.map(({ path, content }) => ({ path, content })) : [],
     lastWritten: await lastWrittenChecksums(tx, node.node_id, rollout.binary_name),
+    fork: await loadForkOfNode(tx, rollout, node.node_id),
     ...(goal === 'armed' && { activation: await activationOf(sources, rollout) }),
   });
   await giveUpEarlier(tx, node.stage_command_id);
@@ -176,7 +180,7 @@ async function activationOf({ chains }: NodeStepSources, rollout: RolloutRow) {
   return {
     height: BigInt(rollout.start_at_height ?? 0),
     lapseAfterSeconds: ARMED_FOR_MS / 1000,
-    planName: rollout.activation === 'plan' ? planNameOf(rollout) : '',
+    planName: planNameOf(rollout) ?? '',
     heightMetric: (await chains.heightMetric(rollout.chain_profile_id)) ?? '',
   };
 }
@@ -201,7 +205,12 @@ async function refuse(tx: Db, log: Logger, node: StagedNode, goal: StageGoal, er
   );
   await tx
     .updateTable('rollout_nodes')
-    .set({ stage_goal: goal, stage_state: 'not_ready', stage_error: error.message })
+    .set({
+      stage_goal: goal,
+      stage_state: 'not_ready',
+      stage_error: permanentStageError(error.message),
+      stage_error_permanent: true,
+    })
     .set({ stage_changed_at: sql<Date>`clock_timestamp()` })
     .where('id', '=', node.id)
     .execute();

@@ -1,4 +1,5 @@
 import type { OperationOutcome, StagingOperation } from '@hoodcloud/domain/agent-operation';
+import { isPermanentError, permanentStageError } from '@hoodcloud/domain/attempt/permanent-error';
 import type { StageGoal, StageState } from '@hoodcloud/domain/staging';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
@@ -26,6 +27,7 @@ interface StagingResult {
 interface Said {
   readonly state?: StageState;
   readonly error: string | null;
+  readonly permanent?: boolean;
 }
 
 /** Writes what agents answered into the rows of their nodes, and wakes the rollouts that may wait for it. */
@@ -61,7 +63,11 @@ function saidBy({ operation, outcome, errorCode, errorMessage, goal, state }: St
   }
   if (errorCode === 'already_begun') return { state: 'activated', error: null };
   if (outcome === null && (operation === 'UNSTAGE' || state === 'armed')) return { error: NO_ANSWER };
-  if (operation === 'STAGE') return { state: 'not_ready', error: whyNotReady(outcome, errorCode, errorMessage) };
+  if (operation === 'STAGE') {
+    const error = whyNotReady(outcome, errorCode, errorMessage);
+    const permanent = isPermanentError(errorCode);
+    return { state: 'not_ready', error: permanent ? permanentStageError(error) : error, permanent };
+  }
   // an agent that knows no staging has nothing staged; one whose attempt has begun has nothing to take back
   return { state: 'unstaged', error: errorMessage };
 }
@@ -74,12 +80,13 @@ function whyNotReady(outcome: OperationOutcome | null, code: string | null, mess
   return message ?? 'its agent gave no reason';
 }
 
-async function write(tx: Db, rowId: string, { state, error }: Said): Promise<void> {
+async function write(tx: Db, rowId: string, { state, error, permanent = false }: Said): Promise<void> {
   await tx
     .updateTable('rollout_nodes')
     .set({
       ...(state && { stage_state: state }),
       stage_error: error,
+      stage_error_permanent: permanent,
       stage_changed_at: sql<Date>`clock_timestamp()`,
       updated_at: sql<Date>`now()`,
     })

@@ -2,6 +2,7 @@ import type { ChainView, ManifestView } from '@hoodcloud/contracts/http/chains';
 import { DASHBOARD_PATHS } from '@hoodcloud/contracts/http/dashboard-paths';
 import { cooldownText, originsText, startApprovalText } from '@hoodcloud/contracts/http/view-text';
 import { renderDuration } from '@hoodcloud/domain/duration-text';
+import { forkText } from '@hoodcloud/domain/fork/fork';
 import { Anchor, Text, Title } from '@mantine/core';
 import { Link, useParams } from 'react-router';
 import { useChain, useManifests } from '../api/queries.ts';
@@ -128,6 +129,7 @@ function Manifest({ manifest }: { readonly manifest: ManifestView }) {
       <Facts
         of={[
           ['Brings', upgrade && `${upgrade.binary_name} ${upgrade.target_version} to ${upgrade.node_type} nodes`],
+          ['Fork', upgrade?.fork && forkText(upgrade.fork)],
           ['Migration', upgrade && migrationText(upgrade)],
           ['Recovery plan', upgrade?.recovery_plan],
           ['Configs', upgrade?.config_paths.join(', ')],
@@ -152,11 +154,11 @@ function Manifest({ manifest }: { readonly manifest: ManifestView }) {
   );
 }
 
-function migrationText({ migration_type, notes }: NonNullable<ManifestView['upgrade']>): string {
+function migrationText({ migration_type, notes, fork }: NonNullable<ManifestView['upgrade']>): string {
   const meaning = {
     none: 'none',
     compatible: 'compatible: the old version reads what the new one wrote',
-    breaking: 'breaking: canaries first, an approval, and no way back for the state',
+    breaking: `breaking: ${fork ? '' : 'canaries first, an approval, and '}no way back for the state`,
   };
   return notes === null ? meaning[migration_type] : `${meaning[migration_type]}. ${notes}`;
 }

@@ -19,6 +19,7 @@ import {
   EMPTY_FORM,
   type FieldProblems,
   fieldProblems,
+  formFor,
   formProblems,
   type PlanForm,
   requestOf,
@@ -34,12 +35,14 @@ const NO_MANIFESTS: readonly ManifestView[] = [];
 export function NewPlanPage() {
   const chains = useChains();
   const [named] = useSearchParams();
-  const [form, setForm] = useState<PlanForm>(() => ({
+  const [entered, setForm] = useState<PlanForm>(() => ({
     ...EMPTY_FORM,
     chain: named.get('chain'),
     upgrade: named.get('upgrade'),
   }));
-  const manifests = useManifestChoice(form.chain).data?.items ?? NO_MANIFESTS;
+  const manifests = useManifestChoice(entered.chain).data?.items ?? NO_MANIFESTS;
+  const manifest = manifests.find(({ upgrade_id }) => upgrade_id === entered.upgrade);
+  const form = formFor(entered, manifest);
   const [typed, setTyped] = useState<FieldProblems>({});
   const { plan, save, planned, forget } = usePlanning();
   const found = problemsOf(plan.error ?? save.error, plan.data);
@@ -52,7 +55,6 @@ export function NewPlanPage() {
     event.preventDefault();
     const problems = formProblems(form);
     setTyped(problems);
-    const manifest = manifests.find(({ upgrade_id }) => upgrade_id === form.upgrade);
     if (Object.keys(problems).length === 0 && manifest) plan.mutate(requestOf(form, manifest));
   };
   return (

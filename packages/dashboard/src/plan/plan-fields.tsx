@@ -1,6 +1,7 @@
 import type { ChainView, ManifestView } from '@hoodcloud/contracts/http/chains';
+import { type Fork, forkText } from '@hoodcloud/domain/fork/fork';
 import { ROLLOUT_STRATEGIES } from '@hoodcloud/domain/rollout-strategy-name';
-import { Checkbox, Select, SimpleGrid, Stack, TextInput } from '@mantine/core';
+import { Checkbox, Select, SimpleGrid, Stack, Text, TextInput } from '@mantine/core';
 import type { FieldProblems, PlanForm } from './plan-form.ts';
 
 const STRATEGY_WORDS = {
@@ -21,17 +22,20 @@ export function PlanFields({
   manifests,
   ...fields
 }: Fields & { readonly chains: readonly ChainView[]; readonly manifests: readonly ManifestView[] }) {
+  const chosen = manifests.find(({ upgrade_id }) => upgrade_id === fields.form.upgrade)?.upgrade;
   return (
     <Stack gap="md">
       <What {...fields} chains={chains} manifests={manifests} />
-      <How {...fields} />
-      <Overrides {...fields} breaking={isBreaking(fields.form, manifests)} />
+      {chosen?.fork && (
+        <Text size="sm" role="note">
+          This upgrade is a fork: {forkText(chosen.fork)}. Every node is staged when the rollout starts, and its agent
+          swaps the binary when the node halts.
+        </Text>
+      )}
+      <How {...fields} fork={chosen?.fork} />
+      <Overrides {...fields} breaking={chosen?.migration_type === 'breaking'} />
     </Stack>
   );
-}
-
-function isBreaking({ upgrade }: PlanForm, manifests: readonly ManifestView[]): boolean {
-  return manifests.find(({ upgrade_id }) => upgrade_id === upgrade)?.upgrade?.migration_type === 'breaking';
 }
 
 function What({
@@ -79,7 +83,7 @@ function What({
   );
 }
 
-function How({ form, change, problems }: Fields) {
+function How({ form, change, problems, fork }: Fields & { readonly fork: Fork | undefined }) {
   const text = (name: keyof PlanForm, label: string, description: string, field: string) => (
     <TextInput
       label={label}
@@ -94,7 +98,8 @@ function How({ form, change, problems }: Fields) {
     <SimpleGrid cols={{ base: 1, xs: 2, md: 3 }}>
       <Select
         label="Strategy"
-        description="How nodes follow one another"
+        description={fork ? 'Set by the fork' : 'How nodes follow one another'}
+        disabled={fork !== undefined}
         data={ROLLOUT_STRATEGIES.map((value) => ({ value, label: STRATEGY_WORDS[value] }))}
         value={form.strategy}
         onChange={(strategy) => strategy !== null && change({ strategy })}
@@ -103,7 +108,7 @@ function How({ form, change, problems }: Fields) {
       />
       {form.strategy === 'canary' && text('canarySize', 'Canaries', 'Nodes of the first batch', 'canary_size')}
       {form.strategy !== 'all_at_once' && text('batchSize', 'Batch size', 'Nodes at a time', 'batch_size')}
-      {text('maxInFlight', 'In flight at most', 'Empty: as many as a batch has', 'max_in_flight')}
+      {!fork && text('maxInFlight', 'In flight at most', 'Empty: as many as a batch has', 'max_in_flight')}
       {text('threshold', 'Failures borne, %', 'Of the nodes attempted', 'failure_threshold')}
       {text('healthWait', 'Watched for, seconds', "Empty: as the chain's profile says", 'health_wait_ms')}
       <TextInput
@@ -129,6 +134,7 @@ function How({ form, change, problems }: Fields) {
       <Select
         label="Late nodes"
         description="That join or come back while it runs"
+        disabled={fork !== undefined}
         data={[
           { value: 'ignore', label: 'are left out' },
           { value: 'include', label: 'come after all others' },

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { EMPTY_FORM, fieldProblems, formProblems, requestOf } from './plan-form.ts';
+import { EMPTY_FORM, fieldProblems, formFor, formProblems, requestOf } from './plan-form.ts';
 
 const MANIFEST = {
   upgrade_id: 'v2',
@@ -23,6 +23,16 @@ const MANIFEST = {
 const FORM = { ...EMPTY_FORM, chain: 'demo', upgrade: 'v2' };
 
 describe('the form of a rollout', () => {
+  it('sends nothing that contradicts a fork, whatever was entered before', () => {
+    const fork = { ...MANIFEST, upgrade: { ...MANIFEST.upgrade, fork: { plan: 'V2', height: 500 } } };
+    const entered = { ...FORM, strategy: 'canary', canarySize: 'x', maxInFlight: '1', late: 'include' } as const;
+    expect(formFor(entered, MANIFEST)).toEqual(entered);
+    expect(formProblems(formFor(entered, fork))).toEqual({});
+    const request = requestOf(formFor(entered, fork), fork);
+    expect(request).toMatchObject({ strategy: 'all_at_once', late_nodes: 'ignore' });
+    expect(request).not.toHaveProperty('max_in_flight');
+  });
+
   it('asks for a chain first, then for an upgrade', () => {
     expect(formProblems(EMPTY_FORM)).toEqual({ chain_profile_id: 'Choose a chain.' });
     expect(formProblems({ ...EMPTY_FORM, chain: 'demo' })).toEqual({ upgrade_id: 'Choose an upgrade.' });

@@ -46,6 +46,11 @@ export const EMPTY_FORM: PlanForm = {
   acknowledgeStateRisk: false,
 };
 
+/** The form as it applies to the chosen manifest: a fork fixes the order of the nodes. */
+export function formFor(form: PlanForm, manifest: ManifestView | undefined): PlanForm {
+  return manifest?.upgrade?.fork ? { ...form, strategy: 'all_at_once', maxInFlight: '', late: 'ignore' } : form;
+}
+
 /** By the API's name of the field: what is wrong with it. */
 export type FieldProblems = Readonly<Record<string, string>>;
 

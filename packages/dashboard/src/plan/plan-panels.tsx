@@ -1,5 +1,6 @@
 import { artifactText, estimateText, hooksText, scheduleText, shareText } from '@hoodcloud/contracts/http/plan-text';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
+import { forkText } from '@hoodcloud/domain/fork/fork';
 import type { ReactNode } from 'react';
 import { Facts } from '../components/facts.tsx';
 import { Panel } from '../components/panel.tsx';
@@ -59,6 +60,7 @@ function factsOf(plan: RolloutPlanView): [string, ReactNode][] {
   return [
     ['Upgrade', `${plan.binary_name ?? '?'} ${sources || 'nothing'} → ${plan.target_version ?? '?'}`],
     ...artifacts,
+    ...(plan.fork === undefined ? [] : [['Fork', forkText(plan.fork)] as [string, ReactNode]]),
     ['Migration', `${plan.migration_type}, rollback tier ${plan.rollback_tier}`],
     ['Duration', estimateText(plan)],
     ['First start', scheduleText(plan)],

@@ -14,6 +14,15 @@ export const FORK_REASONS = {
     severity: 'info',
     sentence: 'The agents swap by themselves at height {height}: {armed} of {count nodes} are armed.',
   },
+  node_before_height: {
+    severity: 'info',
+    sentence: 'The chain has reached height {height}. Waiting for {node}, which is at {at}.',
+  },
+  no_halt_at_height: {
+    severity: 'warning',
+    sentence:
+      '{node} is at height {at} and was not seen to halt for the plan at height {height}, so it is not swapped.',
+  },
   chain_height_unknown: {
     severity: 'warning',
     sentence: "Waits for height {height}, and no node tells the chain's height.",

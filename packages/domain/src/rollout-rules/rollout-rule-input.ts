@@ -23,6 +23,8 @@ export interface RolloutRuleInput {
   readonly configChangeCount: number;
   readonly manifestContentHash: string | null;
   readonly migrationType: MigrationType;
+  /** The whole chain halts for this upgrade, so no node can go first. */
+  readonly isFork?: boolean;
   readonly recoveryPlan: string | null;
   readonly acknowledgeStateRisk: boolean;
   /** The chain's active rollout or group, null when it has none; the database's index has the last word. */

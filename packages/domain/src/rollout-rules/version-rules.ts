@@ -28,7 +28,7 @@ export function manifestHashed({ manifestContentHash }: RolloutRuleInput): Viola
   return [violation(6, 'manifest_hash_malformed', field, message)];
 }
 
-/** Rule 7: what a breaking migration must bring along, each piece named. */
+/** Rule 7: what a breaking migration must bring along, each piece named. A fork cannot have a canary. */
 export function breakingIsGuarded(input: RolloutRuleInput): Violation[] {
   if (input.migrationType !== 'breaking') return [];
   const found: Violation[] = [];
@@ -37,8 +37,8 @@ export function breakingIsGuarded(input: RolloutRuleInput): Violation[] {
       'A breaking migration needs a recovery_plan: its rollback may leave nodes that cannot read their state.';
     found.push(violation(7, 'recovery_plan_missing', 'recovery_plan', message));
   }
-  if (input.strategy !== 'canary') {
-    const message = `A breaking migration needs the canary strategy, not ${input.strategy}.`;
+  if (input.strategy !== 'canary' && !input.isFork) {
+    const message = `A breaking migration needs the canary strategy, not ${input.strategy}, unless its manifest declares a fork.`;
     found.push(violation(7, 'canary_required', 'strategy', message));
   }
   if (!input.acknowledgeStateRisk) {

@@ -1,10 +1,14 @@
+import { hasStoodFor } from '../fork/fork-position.ts';
+import { isHaltedForFork, positionOf } from '../fork/halted-node.ts';
 import { reason } from '../reasons.ts';
-import type { RolloutSnapshot } from '../rollout-snapshot.ts';
+import type { RolloutNodeFacts, RolloutSnapshot } from '../rollout-snapshot.ts';
 import { onceAQuestion } from './once-a-question.ts';
-import { OPEN, type StartGate, wait } from './start-gate.ts';
+import { type GateContext, OPEN, type StartGate, wait } from './start-gate.ts';
 
 /** The result of a swap wakes the rollout; a chain that passed the height without one is seen after so long, in milliseconds. */
 const LOOK_AGAIN_MS = 5_000;
+/** An armed agent swaps its halted node by itself. The rollout steps in only when that has not happened for this long. */
+const LEFT_TO_THE_AGENT_MS = 60_000;
 
 const armedOfPending = onceAQuestion(({ nodes }: RolloutSnapshot) => ({
   armed: nodes.filter(({ stageState }) => stageState === 'armed').length,
@@ -13,17 +17,28 @@ const armedOfPending = onceAQuestion(({ nodes }: RolloutSnapshot) => ({
 
 /**
  * Where the agents swap by themselves at the height, the control plane starts nobody before: what a node did arrives as its
- * result. A node that is reached and did nothing though the chain is past the height is upgraded like any other, late.
+ * result. A node that is online and was not swapped although its moment has come is upgraded like any other, late.
  */
-export const activationOnHost: StartGate = ({ row, purpose }, { snapshot, now }) => {
-  const { rollout, chain, fleet } = snapshot;
-  if ((rollout.activation ?? 'rollout') === 'rollout' || purpose !== 'first') return OPEN;
-  const height = rollout.startAtHeight ?? null;
-  const isPast = height !== null && chain.bestHeight !== null && chain.bestHeight > height;
-  if (isPast && fleet.get(row.nodeId)?.online) return OPEN;
+export const activationOnHost: StartGate = ({ row, purpose }, context) => {
+  const { snapshot, now } = context;
+  if ((snapshot.rollout.activation ?? 'rollout') === 'rollout' || purpose !== 'first') return OPEN;
+  if (snapshot.fleet.get(row.nodeId)?.online && isOverdue(row, context)) return OPEN;
   return wait({
-    reason: reason('armed_for_height', { height: height ?? '?', ...armedOfPending(snapshot, now) }),
+    reason: reason('armed_for_height', {
+      height: snapshot.rollout.startAtHeight ?? '?',
+      ...armedOfPending(snapshot, now),
+    }),
     until: now + LOOK_AGAIN_MS,
     rule: { name: 'activation', persons: 1 },
   });
 };
+
+function isOverdue({ nodeId, stageState }: RolloutNodeFacts, { snapshot, now }: GateContext): boolean {
+  const { rollout, chain } = snapshot;
+  const position = positionOf(nodeId, snapshot);
+  if (position !== undefined && isHaltedForFork(nodeId, snapshot)) {
+    return stageState !== 'armed' || hasStoodFor(position, LEFT_TO_THE_AGENT_MS, now);
+  }
+  const height = rollout.startAtHeight ?? null;
+  return height !== null && chain.bestHeight !== null && chain.bestHeight > height;
+}

@@ -1,3 +1,4 @@
+import { isHaltedForFork } from '../fork/halted-node.ts';
 import { reason } from '../reasons.ts';
 import type { ChainFacts, RolloutFacts, RolloutSnapshot } from '../rollout-snapshot.ts';
 import { awaitsStage } from '../staging.ts';
@@ -12,10 +13,10 @@ const LOOK_AGAIN_MS = 15_000;
  * batch, read from the rows. One that is not ready holds nobody and tries again at its turn. At the scheduled height or
  * time it holds nobody either: then what is not ready yet is done late rather than not at all.
  */
-export const stagingAhead: StartGate = ({ purpose }, { snapshot, now }) => {
+export const stagingAhead: StartGate = ({ row, purpose }, { snapshot, now }) => {
   const { rollout, chain } = snapshot;
   if (!rollout.stage || purpose !== 'first') return OPEN;
-  if (isDue(rollout, chain, now)) return OPEN;
+  if (isDue(rollout, chain, now) || isHaltedForFork(row.nodeId, snapshot)) return OPEN;
   return untilAllHaveSaid(snapshot, now);
 };
 

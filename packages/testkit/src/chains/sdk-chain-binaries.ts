@@ -27,10 +27,10 @@ const FORKD: GoProgram = {
   local: {
     dir: fileURLToPath(new URL('../../../../tools/chains/sdk-chain', import.meta.url)),
     linkFlags(release: string): string[] {
-      const { plans, migration = '' }: SdkBuild = SDK_RELEASES[release as SdkRelease];
+      const { plans, migration }: SdkBuild = SDK_RELEASES[release as SdkRelease];
       return [
         `-X 'main.plans=${plans.join(',')}'`,
-        `-X main.migration=${migration}`,
+        `-X main.migration=${migration ?? ''}`,
         `-X github.com/cosmos/cosmos-sdk/version.Version=${release}`,
       ];
     },

@@ -475,6 +475,7 @@ export interface RolloutsTable {
   start_approval: Generated<boolean>;
   manifest_key: string | null;
   late_nodes: Generated<'ignore' | 'include'>;
+  plan_name: string | null;
 }
 
 export interface RuleOverridesTable {
