@@ -40,6 +40,8 @@ func newApp(logger log.Logger, db dbm.DB, options servertypes.AppOptions) server
 		panic(err)
 	}
 	app := builder.Build(db, server.DefaultBaseappOptions(options)...)
+	home, _ := options.Get("home").(string)
+	app.SetProcessProposal(pausable(home))
 	prepareRelease(upgrades, logger)
 	if err := app.Load(true); err != nil {
 		panic(err)

@@ -1,0 +1,118 @@
+import { DEFAULT_PORTS } from '@hoodcloud/testkit/chains/cometbft-network';
+import { height, rpc } from '@hoodcloud/testkit/chains/cometbft-rpc';
+import { FORKD_ON_HOST, installForkd, setPauseAfter } from '@hoodcloud/testkit/chains/sdk-chain-host';
+import { appToml, SdkNetwork } from '@hoodcloud/testkit/chains/sdk-chain-network';
+import type { HostLab } from '@hoodcloud/testkit/host-lab/host-lab';
+import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
+import { until } from '@hoodcloud/testkit/until';
+import type { FleetNode } from '../cometbft-fleet.ts';
+
+/** Enough blocks for a proposal to be included and tallied. */
+const BLOCKS_UNTIL_FORK = 8;
+const CURRENT_PLAN = 'abci_query?path="/cosmos.upgrade.v1beta1.Query/CurrentPlan"';
+
+/**
+ * A live Cosmos SDK chain with one validator per systemd host. Once a fork is announced, the chain pauses at the block
+ * before it until `resume` is called, so no test races against the height.
+ */
+export class SdkChain {
+  readonly nodes: readonly FleetNode[];
+  readonly #network: SdkNetwork;
+
+  private constructor(nodes: readonly FleetNode[], network: SdkNetwork) {
+    this.nodes = nodes;
+    this.#network = network;
+  }
+
+  static async start(lab: HostLab, names: readonly string[], binary: string, dir: string): Promise<SdkChain> {
+    const hosts = await Promise.all(names.map((name) => lab.up(name)));
+    const places = hosts.map(({ name, ip }) => ({ name, host: ip, ...DEFAULT_PORTS }));
+    const network = await SdkNetwork.create(binary, dir, places);
+    const nodes = network.validators.map((validator, index) => ({ host: hosts[index] as Host, validator }));
+    for (const { host, validator } of nodes) await installForkd(host, validator, binary);
+    const chain = new SdkChain(nodes, network);
+    await chain.onEveryHost((host) => host.must('systemctl', 'start', FORKD_ON_HOST.unit));
+    return chain;
+  }
+
+  onEveryHost<Result>(step: (host: Host) => Promise<Result>): Promise<Result[]> {
+    return Promise.all(this.nodes.map(({ host }) => step(host)));
+  }
+
+  heights(): Promise<number[]> {
+    return Promise.all(this.nodes.map(({ validator }) => height(validator.rpcUrl)));
+  }
+
+  async untilHeight(wanted: number, withinMs?: number): Promise<void> {
+    await until(
+      `every node to be at height ${wanted}`,
+      async () => Math.min(...(await this.heights())) >= wanted,
+      withinMs,
+    );
+  }
+
+  /** Passes an upgrade proposal by the votes of all validators. @returns the plan's height */
+  async passProposal(plan: string): Promise<number> {
+    const fork = (await this.#pauseNow()) + BLOCKS_UNTIL_FORK;
+    await this.#network.proposeUpgrade(plan, fork);
+    await this.#pauseBefore(fork);
+    const { response } = (await this.#rpc(CURRENT_PLAN)) as { response: { value: string | null } };
+    if (!Buffer.from(response.value ?? '', 'base64').includes(plan)) throw new Error(`the plan ${plan} did not pass`);
+    return fork;
+  }
+
+  /** Restarts every node with a halt height in its config, as its operator would. @returns that height */
+  async setHaltHeight(): Promise<number> {
+    const fork = (await this.#pauseNow()) + BLOCKS_UNTIL_FORK;
+    await this.onEveryHost((host) =>
+      host.sh(`cat >${FORKD_ON_HOST.appToml} <<'END'\n${appToml(fork)}END\nsystemctl restart ${FORKD_ON_HOST.unit}`),
+    );
+    await this.#pauseBefore(fork);
+    return fork;
+  }
+
+  /** Waits until consensus has failed this many more times to agree on the next block. A round takes about a second. */
+  async untilRoundsHavePassed(count: number): Promise<void> {
+    const wanted = (await this.#round()) + count;
+    await until(`consensus round ${wanted}`, async () => (await this.#round()) >= wanted);
+  }
+
+  async resume(): Promise<void> {
+    await this.onEveryHost((host) => setPauseAfter(host, null));
+  }
+
+  /**
+   * Seconds from the vote for the fork's block, on which the old binary halts, to the vote for the next block. They are read
+   * from the chain: a block's time is the median time of the votes for the block before it.
+   */
+  async secondsHalted(fork: number): Promise<number> {
+    await this.untilHeight(fork + 2);
+    return ((await this.#timeOf(fork + 2)) - (await this.#timeOf(fork + 1))) / 1000;
+  }
+
+  /** @returns the chain's height; one more block may already have been agreed on */
+  async #pauseNow(): Promise<number> {
+    await this.onEveryHost((host) => setPauseAfter(host, 0));
+    await this.untilRoundsHavePassed(1);
+    return Math.max(...(await this.heights()));
+  }
+
+  async #pauseBefore(fork: number): Promise<void> {
+    await this.onEveryHost((host) => setPauseAfter(host, fork - 1));
+    await this.untilHeight(fork - 1);
+  }
+
+  async #round(): Promise<number> {
+    const { round_state } = (await this.#rpc('consensus_state')) as { round_state: { 'height/round/step': string } };
+    return Number(round_state['height/round/step'].split('/')[1]);
+  }
+
+  async #timeOf(block: number): Promise<number> {
+    const { header } = (await this.#rpc(`header?height=${block}`)) as { header: { time: string } };
+    return Date.parse(header.time);
+  }
+
+  #rpc(path: string): Promise<unknown> {
+    return rpc(this.nodes[0]?.validator.rpcUrl ?? '', path);
+  }
+}

@@ -1,0 +1,133 @@
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Page } from '@hoodcloud/contracts/http/common';
+import type { JoinTokenView, NodeView } from '@hoodcloud/contracts/http/nodes';
+import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
+import { ensureSdkReleases, type SdkBinary, type SdkRelease } from '@hoodcloud/testkit/chains/sdk-chain-binaries';
+import { FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
+import { appToml } from '@hoodcloud/testkit/chains/sdk-chain-network';
+import { installAgent } from '@hoodcloud/testkit/host-lab/agent-on-host';
+import { createLab } from '@hoodcloud/testkit/host-lab/host-lab';
+import { until } from '@hoodcloud/testkit/until';
+import { cometbftChain } from '../cometbft-chain-files.ts';
+import type { FleetNode } from '../cometbft-fleet.ts';
+import { ControlPlane } from '../stack/control-plane.ts';
+import { bundlePrograms } from '../stack/programs.ts';
+import { NODE_TYPE, writeRealChain } from '../stack/real-chain.ts';
+import { sharedStores } from '../stack/stores.ts';
+import { SdkChain } from './sdk-chain.ts';
+
+export const CHAIN = 'forkd';
+export const HEALTH_WAIT_SECONDS = 5;
+/** The manifest's config change that takes a halt height out of `app.toml`. */
+export const REMOVE_HALT_HEIGHT = { path: FORKD_ON_HOST.appToml, template: 'app.toml.tmpl' };
+
+/** Four validators of the SDK chain, whose agents have joined a control plane. */
+export interface SdkFleet {
+  readonly chain: SdkChain;
+  readonly plane: ControlPlane;
+  /** Publishes a release and writes its manifest, with the release as `upgrade_id` and `fields` added. */
+  offer(release: SdkRelease, fields?: object): Promise<SdkBinary>;
+  untilHealthy(version: string): Promise<void>;
+  dispose(): Promise<void>;
+}
+
+/** Starts the fleet on release v1. The profile guards the quorum, which no fork may be held up by. */
+export async function startSdkFleet(prefix: string): Promise<SdkFleet> {
+  const undo: (() => unknown)[] = [];
+  const dispose = async () => {
+    for (const step of undo.reverse()) await step();
+  };
+  try {
+    const { v1 } = await ensureSdkReleases(['v1']);
+    const folder = await mkdtemp(join(tmpdir(), 'sdk-fleet-'));
+    undo.push(() => rm(folder, { recursive: true, force: true }));
+    const lab = await createLab();
+    undo.push(() => lab.clean());
+    const chain = await SdkChain.start(
+      lab,
+      [...'abcd'].map((letter) => `${prefix}-${letter}`),
+      v1.path,
+      folder,
+    );
+    const artifacts = await ArtifactServer.listen(lab.controlAddress);
+    undo.push(() => artifacts.close());
+    const programs = await bundlePrograms();
+    undo.push(() => programs.dispose());
+    const stores = await sharedStores();
+    undo.push(() => stores.dispose());
+    const plane = await ControlPlane.start({ programs, ...stores, bind: lab.controlAddress, heartbeatSeconds: 2 });
+    undo.push(() => plane.dispose());
+    await writeProfile(plane.configDir, v1);
+    await Promise.all(chain.nodes.map((node) => joinNode(node, plane, lab.controlAddress)));
+    const fleet: SdkFleet = {
+      chain,
+      plane,
+      offer: (release, fields = {}) => offer(plane.configDir, artifacts, release, fields),
+      untilHealthy: (version) => untilHealthy(plane, version),
+      dispose,
+    };
+    await fleet.untilHealthy('v1');
+    return fleet;
+  } catch (error) {
+    await dispose();
+    throw error;
+  }
+}
+
+async function writeProfile(configDir: string, running: SdkBinary): Promise<void> {
+  const chain = cometbftChain(CHAIN, 'systemd');
+  const health = { ...chain.health, health_wait_seconds: HEALTH_WAIT_SECONDS, stable_seconds: 2 };
+  const known = { version: running.release, checksum: `sha256:${running.sha256}` };
+  await writeRealChain(configDir, { ...chain, binary: 'forkd', health, quorum: {} }, known, []);
+  await mkdir(join(configDir, CHAIN, 'templates'));
+  await writeFile(join(configDir, CHAIN, 'templates', REMOVE_HALT_HEIGHT.template), appToml(0));
+}
+
+async function joinNode({ host, validator }: FleetNode, plane: ControlPlane, artifactHost: string): Promise<void> {
+  await plane.hoodctl.does('node', 'add', host.name, '--chain', CHAIN, '--type', NODE_TYPE);
+  const { join_token } = await plane.hoodctl.asks<JoinTokenView>('node', 'join-token', host.name);
+  const config = `control_plane: { address: '${plane.gateway}' }
+state_dir: /var/lib/hoodcloud
+allow_http_hosts: [${artifactHost}]
+components:
+  - binary_name: forkd
+    install_path: ${FORKD_ON_HOST.binary}
+    data_dir: ${FORKD_ON_HOST.home}
+    config_roots: [${FORKD_ON_HOST.home}/config]
+    metrics_url: ${validator.metricsUrl}
+    runtime: { type: systemd, unit: ${FORKD_ON_HOST.unit} }
+`;
+  await installAgent(host, config, join_token);
+}
+
+async function offer(
+  configDir: string,
+  artifacts: ArtifactServer,
+  release: SdkRelease,
+  fields: object,
+): Promise<SdkBinary> {
+  const binary = (await ensureSdkReleases([release]))[release];
+  const manifest = {
+    upgrade_id: release,
+    chain_profile_id: CHAIN,
+    node_type: NODE_TYPE,
+    binary_name: 'forkd',
+    target_version: release,
+    target_url: artifacts.publish(`forkd-${release}`, await readFile(binary.path)),
+    target_checksum: `sha256:${binary.sha256}`,
+    ...fields,
+  };
+  await writeFile(join(configDir, 'upgrades', CHAIN, `${release}.yaml`), JSON.stringify(manifest, null, 2));
+  return binary;
+}
+
+async function untilHealthy({ hoodctl }: ControlPlane, version: string): Promise<void> {
+  await until(`every validator to be healthy on ${version}`, async () => {
+    const { items } = await hoodctl.get<Page<NodeView>>('/nodes');
+    const seen = items.map(({ online, state, components }) => `${online && state} ${components[0]?.binary_version}`);
+    if (seen.every((one) => one === `healthy ${version}`)) return true;
+    throw new Error(seen.join(', '));
+  });
+}
