@@ -36,6 +36,7 @@ import type { RolloutSources } from './rollouts/prepare-rollout.ts';
 import { rolloutActivities } from './rollouts/rollout-activities.ts';
 import { rolloutMetrics } from './rollouts/rollout-metrics.ts';
 import { rolloutRoutes } from './rollouts/rollout-routes.ts';
+import { silentHosts } from './rollouts/silent/silent-hosts.ts';
 import { stagingLoop } from './staging/staging-loop.ts';
 import { queueMetrics } from './telemetry/queue-metrics.ts';
 import { metrics } from './telemetry/registry.ts';
@@ -142,6 +143,7 @@ function engineFeature(parts: Parts): Feature {
       activityHeartbeats(db, engine),
       engineSweep(db),
       commandExpiry(db),
+      silentHosts(db),
       queueMetrics(db, metrics),
     ],
   };

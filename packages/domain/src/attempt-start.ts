@@ -37,6 +37,8 @@ export function judgeAttemptStart({ rollout, controls, row, attempt, now }: Atte
   if (isInFlight(row.status) && row.attemptCount === attempt) return { kind: 'under_way' };
   if (!wantsAttempt(row) || nextAttempt(row) !== attempt) return refused(reason('superseded'));
   if (row.offeredAt !== null && now - row.offeredAt >= OFFER_AGAIN_AFTER_MS) return refused(reason('superseded'));
+  // The order of batches is kept by the rollout's offers, so a skipped node does not start without one.
+  if (row.status === 'skipped' && row.offeredAt === null) return refused(reason('superseded'));
   if (row.attemptDirection !== rollout.direction) return refused(reason('superseded'));
   const { cancel, rollback, pause } = effectiveControls(controls);
   if (cancel || rollout.status === 'canceled') return refused(reason('canceling', { count: 0 }));

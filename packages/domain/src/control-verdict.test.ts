@@ -77,8 +77,8 @@ describe('what the details add', () => {
     expect(refusal('rollback', 'canceled', { direction: 'rollback' })).toBe('legal');
   });
 
-  test('retry only for a failed or rolled back node that no newer rollout has touched (C8)', () => {
-    for (const status of ['pending', 'in_progress', 'validating', 'succeeded', 'skipped'] as const) {
+  test('retry only for a failed, rolled back or skipped node that no newer rollout has touched (C8)', () => {
+    for (const status of ['pending', 'in_progress', 'validating', 'succeeded'] as const) {
       expect(refusal('retry', 'running', { node: { status, attemptDirection: 'upgrade', newerRolloutId: null } })).toBe(
         'node_not_retryable',
       );
@@ -103,13 +103,31 @@ describe('what the details add', () => {
     expect(refusal('retry', 'failed', { ...back, node: { ...failed, attemptDirection: 'rollback' } })).toBe('legal');
   });
 
-  test('skip only for a pending node', () => {
+  test('skip only for a pending node, or an offline one that the rollout waits for', () => {
     expect(
       refusal('skip', 'running', {
         node: { status: 'in_progress', attemptDirection: 'upgrade', newerRolloutId: null },
       }),
     ).toBe('node_not_pending');
+    const offline = { attemptDirection: 'upgrade', newerRolloutId: null, offline: true } as const;
+    expect(refusal('skip', 'running', { node: { ...offline, status: 'validating' } })).toBe('legal');
+    expect(refusal('skip', 'running', { node: { ...offline, status: 'succeeded', attemptWanted: true } })).toBe(
+      'legal',
+    );
+    expect(refusal('skip', 'running', { node: { ...offline, status: 'succeeded' } })).toBe('node_not_pending');
     expect(refusal('skip', 'running', { node: null })).toBe('node_not_in_rollout');
+  });
+
+  test('a skipped node is retried unless its attempt may still run or its approval can no longer be given', () => {
+    const node = { status: 'skipped', attemptDirection: 'upgrade', newerRolloutId: null } as const;
+    const unapproved = { node: { ...node, approvalMissing: true } };
+    expect(refusal('retry', 'completed', { node })).toBe('legal');
+    expect(refusal('retry', 'running', unapproved)).toBe('legal');
+    expect(refusal('retry', 'completed', unapproved)).toBe('node_not_retryable');
+    expect(refusal('retry', 'failed', { node, startApprovalDue: true })).toBe('node_not_retryable');
+    expect(refusal('retry', 'running', { node: { ...node, statusReason: 'outcome_unknown' } })).toBe(
+      'node_not_retryable',
+    );
   });
 
   test('a pending cancel leaves only another cancel and a rollback legal (field-case 90)', () => {

@@ -1,8 +1,9 @@
-import { effectiveControls } from './effective-controls.ts';
-import type { NodeUpgradeStatus } from './node-upgrade-status.ts';
+import { type EffectiveControls, effectiveControls } from './effective-controls.ts';
+import { isInFlight, type NodeUpgradeStatus } from './node-upgrade-status.ts';
 import { CONTROL_LEGAL_IN, type RolloutControlKind } from './rollout-control.ts';
-import type { RolloutSnapshot } from './rollout-snapshot.ts';
-import type { RolloutDirection, RolloutStatus } from './rollout-status.ts';
+import { hasUnknownOutcome, wantsAttempt } from './rollout-rows.ts';
+import type { RolloutNodeFacts, RolloutSnapshot } from './rollout-snapshot.ts';
+import { isEndedRollout, type RolloutDirection, type RolloutStatus } from './rollout-status.ts';
 import { canaryBatchEnded } from './rollout-strategy/canary.ts';
 import type { MigrationType, RolloutStrategyName } from './rollout-strategy-name.ts';
 import { startApprovalDue } from './start-gates/trust.ts';
@@ -11,6 +12,14 @@ import { startApprovalDue } from './start-gates/trust.ts';
 export interface ControlNodeFacts {
   readonly status: NodeUpgradeStatus;
   readonly attemptDirection: RolloutDirection;
+  /** Code of the reason of its status. */
+  readonly statusReason?: string | null;
+  /** An attempt is wanted that has not begun. */
+  readonly attemptWanted?: boolean;
+  /** Its agent is known to be offline. */
+  readonly offline?: boolean;
+  /** Its batch needs an approval of the canaries, and none was ever given. */
+  readonly approvalMissing?: boolean;
   /** A newer rollout that has touched the node; null when none has. */
   readonly newerRolloutId: string | null;
 }
@@ -88,12 +97,22 @@ function rollback({ checkStalled, succeededNodes, newerRolloutId, status, direct
   return refuse('newer_rollout', `Rollout ${newerRolloutId} has changed nodes of this one since: roll that one back.`);
 }
 
-function retry({ node, direction }: ControlFacts): ControlVerdict {
+/** What stands against the retry of a skipped node beyond what stands against any retry; null when nothing does. */
+function refusalOfSkipped(node: ControlNodeFacts, { status, startApprovalDue }: ControlFacts): ControlVerdict | null {
+  if (hasUnknownOutcome(node)) {
+    return refuse('node_not_retryable', 'Its last attempt may still be running: wait until its agent has reported.');
+  }
+  if (!isEndedRollout(status) || !(startApprovalDue || node.approvalMissing)) return null;
+  return refuse('node_not_retryable', 'The rollout ended without the approval that the node needs: create a new one.');
+}
+
+function retry(facts: ControlFacts): ControlVerdict {
+  const { node, direction } = facts;
   if (node === null) return refuse('node_not_in_rollout', 'The node is not part of the rollout.');
-  if (node.status !== 'failed' && node.status !== 'rolled_back') {
+  if (node.status !== 'failed' && node.status !== 'rolled_back' && node.status !== 'skipped') {
     return refuse(
       'node_not_retryable',
-      `The node is ${node.status}: only failed and rolled_back nodes can be retried.`,
+      `The node is ${node.status}: only failed, rolled_back and skipped nodes can be retried.`,
     );
   }
   if (direction === 'rollback' && node.attemptDirection === 'upgrade') {
@@ -102,6 +121,8 @@ function retry({ node, direction }: ControlFacts): ControlVerdict {
       'The rollout was rolled back, so the node is not upgraded any more: create a new rollout.',
     );
   }
+  const refusal = node.status === 'skipped' ? refusalOfSkipped(node, facts) : null;
+  if (refusal) return refusal;
   if (node.newerRolloutId === null) return LEGAL;
   return refuse('newer_rollout', `Rollout ${node.newerRolloutId} has changed the node since: retry it there.`);
 }
@@ -109,7 +130,12 @@ function retry({ node, direction }: ControlFacts): ControlVerdict {
 function skip({ node }: ControlFacts): ControlVerdict {
   if (node === null) return refuse('node_not_in_rollout', 'The node is not part of the rollout.');
   if (node.status === 'pending') return LEGAL;
-  return refuse('node_not_pending', `The node is ${node.status}: only pending nodes can be skipped.`);
+  if (node.status === 'skipped' && node.attemptWanted) return LEGAL;
+  if (node.offline && (isInFlight(node.status) || node.attemptWanted)) return LEGAL;
+  return refuse(
+    'node_not_pending',
+    `The node is ${node.status}: only pending nodes can be skipped, and offline ones that the rollout waits for.`,
+  );
 }
 
 const DETAILS: Readonly<Record<RolloutControlKind, Details>> = {
@@ -176,9 +202,23 @@ export function controlFacts(
     checkStalled: (snapshot.stalledChecks ?? []).length > 0,
     inGroup: (snapshot.rollout.groupFailurePolicy ?? null) !== null,
     newerRolloutId: newer.rollout,
-    node:
-      row === undefined
-        ? null
-        : { status: row.status, attemptDirection: row.attemptDirection, newerRolloutId: newer.node },
+    node: row === undefined ? null : { ...nodeFacts(snapshot, row, controls), newerRolloutId: newer.node },
+  };
+}
+
+function nodeFacts(
+  { rollout, fleet }: RolloutSnapshot,
+  row: RolloutNodeFacts,
+  controls: EffectiveControls,
+): Omit<ControlNodeFacts, 'newerRolloutId'> {
+  const needsApproval = rollout.strategy === 'canary' && rollout.migrationType === 'breaking' && row.batchIndex !== 0;
+  const basics = { status: row.status, attemptDirection: row.attemptDirection };
+  if (row.status === 'pending') return basics;
+  return {
+    ...basics,
+    statusReason: row.statusReason ?? null,
+    attemptWanted: wantsAttempt(row),
+    offline: fleet.get(row.nodeId)?.online === false,
+    approvalMissing: needsApproval && row.attemptDirection === 'upgrade' && controls.approval === null,
   };
 }

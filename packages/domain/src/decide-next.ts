@@ -1,13 +1,15 @@
+import { selectRetries } from './decide-retries.ts';
 import { decideRollback } from './decide-rollback.ts';
-import { decideUpgrade, selectRetries } from './decide-upgrade.ts';
+import { decideUpgrade } from './decide-upgrade.ts';
 import { type DecisionContext, decisionContext } from './decision-context.ts';
 import { drain, underwayCount, waitForUnderway } from './drain.ts';
 import { pauseIfStalled } from './health/health-holds.ts';
 import { type Reason, type ReasonCode, reason } from './reasons.ts';
 import type { RolloutDecision } from './rollout-decision.ts';
-import { isFailure } from './rollout-rows.ts';
+import { SUMMARIES, withUnknownOutcomes } from './rollout-outcome.ts';
 import type { RolloutSnapshot } from './rollout-snapshot.ts';
 import { isEndedRollout, ROLLOUT_TRANSITIONS, type RolloutStatus } from './rollout-status.ts';
+import { rollbackIsDue } from './silent-attempts.ts';
 import { controlReason, isReasonCode } from './standing-pause.ts';
 import { canTransition } from './transition.ts';
 
@@ -22,15 +24,8 @@ const DEFAULT_END: Readonly<Partial<Record<RolloutStatus, ReasonCode>>> = {
 function endReason({ snapshot, controls }: DecisionContext): Reason {
   const { status, statusReason } = snapshot.rollout;
   const code = isReasonCode(statusReason) ? statusReason : (DEFAULT_END[status] ?? 'internal_error');
-  if (code === 'canceled_by_operator') return controlReason(code, controls.cancel);
-  const count = (accept: (row: (typeof snapshot.nodes)[number]) => boolean) => snapshot.nodes.filter(accept).length;
-  if (code === 'all_nodes_ended') {
-    const succeeded = count((row) => row.status === 'succeeded');
-    return reason(code, { succeeded, failed: count(isFailure), skipped: count((row) => row.status === 'skipped') });
-  }
-  if (code === 'rollback_completed') return reason(code, { count: count((row) => row.status === 'rolled_back') });
-  if (code === 'rollback_incomplete') return reason(code, { count: count((row) => row.status === 'failed') });
-  return reason(code);
+  if (code === 'canceled_by_operator') return withUnknownOutcomes(controlReason(code, controls.cancel), snapshot.nodes);
+  return SUMMARIES[code]?.(snapshot.nodes) ?? reason(code);
 }
 
 /** A rollout that is over stays so; only retries that a person ordered still run, and never after a cancel (C8). */
@@ -44,13 +39,6 @@ function decideEnded(context: DecisionContext): RolloutDecision {
   return { kind: 'finish', status, reason: endReason(context) };
 }
 
-/** Whether a rollback was ordered that has not begun; one that ended is begun again by a newer order only. */
-function rollbackIsDue({ snapshot: { rollout }, controls }: DecisionContext): boolean {
-  if (controls.rollback === null) return false;
-  if (rollout.direction === 'upgrade') return true;
-  return isEndedRollout(rollout.status) && controls.rollback.createdAt > rollout.statusChangedAt;
-}
-
 function beginRollback(context: DecisionContext): RolloutDecision {
   const draining = reason('rollback_draining', { count: underwayCount(context) });
   const why = controlReason('rollback_by_operator', context.controls.rollback);
@@ -60,7 +48,10 @@ function beginRollback(context: DecisionContext): RolloutDecision {
 /** Ends a cancelled rollout once nothing is under way: no forced cancellation of a node in the middle. */
 function cancel(context: DecisionContext): RolloutDecision {
   const canceling = reason('canceling', { count: underwayCount(context) });
-  const why = controlReason('canceled_by_operator', context.controls.cancel);
+  const why = withUnknownOutcomes(
+    controlReason('canceled_by_operator', context.controls.cancel),
+    context.snapshot.nodes,
+  );
   return drain(context, context.snapshot.rollout.status, [canceling], {
     kind: 'finish',
     status: 'canceled',
@@ -97,7 +88,7 @@ function throughRunning(context: DecisionContext, decision: RolloutDecision): Ro
 export function decideNext(snapshot: RolloutSnapshot, now: number): RolloutDecision {
   const context = decisionContext(snapshot, now);
   const { rollout } = snapshot;
-  if (rollbackIsDue(context)) return beginRollback(context);
+  if (rollbackIsDue(rollout, context.controls)) return beginRollback(context);
   if (isEndedRollout(rollout.status)) return decideEnded(context);
   if (context.controls.cancel) return cancel(context);
   if (rollout.status === 'pending') return decidePending(context);

@@ -2,6 +2,7 @@ import type { DecisionContext } from './decision-context.ts';
 import { drain, underwayCount, waitForUnderway } from './drain.ts';
 import { reason } from './reasons.ts';
 import type { RolloutDecision } from './rollout-decision.ts';
+import { notRolledBack, rollbackCompleted, rollbackIncomplete } from './rollout-outcome.ts';
 import { isOffered, wantsAttempt } from './rollout-rows.ts';
 import type { RolloutNodeFacts } from './rollout-snapshot.ts';
 import { standingPause } from './standing-pause.ts';
@@ -14,15 +15,9 @@ function rollbackOrder(a: RolloutNodeFacts, b: RolloutNodeFacts): number {
   return difference !== 0 ? difference : a.nodeId < b.nodeId ? -1 : 1;
 }
 
-function finish(context: DecisionContext): RolloutDecision {
-  const rows = context.snapshot.nodes.filter((row) => row.attemptDirection === 'rollback');
-  const failed = rows.filter((row) => row.status === 'failed');
-  if (failed.length > 0) {
-    const ids = failed.map((row) => row.nodeId);
-    return { kind: 'finish', status: 'failed', reason: reason('rollback_incomplete', { count: failed.length }, ids) };
-  }
-  const count = rows.filter((row) => row.status === 'rolled_back').length;
-  return { kind: 'finish', status: 'rolled_back', reason: reason('rollback_completed', { count }) };
+function finish({ snapshot: { nodes } }: DecisionContext): RolloutDecision {
+  if (notRolledBack(nodes).length > 0) return { kind: 'finish', status: 'failed', reason: rollbackIncomplete(nodes) };
+  return { kind: 'finish', status: 'rolled_back', reason: rollbackCompleted(nodes) };
 }
 
 /**
@@ -45,7 +40,11 @@ export function decideRollback(context: DecisionContext): RolloutDecision {
   const lapsed = wanted.filter((row) => row.offeredAt !== null);
   const room = snapshot.rollout.batchSize - underwayCount(context);
   const pool = underwayCount(context) > 0 ? lapsed.slice(0, Math.max(room, 0)) : wanted;
-  const candidates = pool.toSorted(rollbackOrder).map((row): StartCandidate => ({ row, purpose: 'rollback' }));
+  // Offline nodes come last, which gives them the most time to return.
+  const offline = ({ nodeId }: RolloutNodeFacts) => Number(!snapshot.fleet.get(nodeId)?.online);
+  const candidates = pool
+    .toSorted((a, b) => offline(a) - offline(b) || rollbackOrder(a, b))
+    .map((row): StartCandidate => ({ row, purpose: 'rollback' }));
   const { chosen, waiting, until } = selectStarts(candidates, context);
   const nodes = chosen.slice(0, snapshot.rollout.batchSize);
   if (nodes.length > 0) return { kind: 'run', status: 'running', nodes, reasons: waiting };

@@ -1,9 +1,11 @@
+import { NOTHING, selectRetries } from './decide-retries.ts';
 import type { DecisionContext } from './decision-context.ts';
 import { drain, earliest, underwayCount, underwayReasons } from './drain.ts';
 import { thresholdBreach } from './failure-threshold.ts';
 import { type Reason, type ReasonCode, reason } from './reasons.ts';
 import type { RolloutDecision } from './rollout-decision.ts';
-import { earliestOfferLapse, isFailure, isOffered, isSettled, wantsAttempt } from './rollout-rows.ts';
+import { allNodesEnded, noEligibleTargets } from './rollout-outcome.ts';
+import { earliestOfferLapse, isOffered, isSettled, wantsAttempt } from './rollout-rows.ts';
 import type { RolloutNodeFacts, RolloutSnapshot } from './rollout-snapshot.ts';
 import { type BatchVerdict, GO } from './rollout-strategy/rollout-strategy.ts';
 import { STRATEGIES } from './rollout-strategy/strategies.ts';
@@ -12,24 +14,9 @@ import type { StartCandidate } from './start-gates/start-gate.ts';
 import { type GateSelection, selectStarts } from './start-gates/start-gates.ts';
 import { NEXT_WAVE_MS, roomInWave } from './wave.ts';
 
-const NOTHING: GateSelection = { chosen: [], waiting: [], stop: null, until: null };
-
 /** Rows whose attempt is wanted and not offered, in the order in which they start. */
 function startable(context: DecisionContext, accept: (row: RolloutNodeFacts) => boolean): RolloutNodeFacts[] {
   return context.snapshot.nodes.filter((row) => wantsAttempt(row) && !isOffered(row, context.now) && accept(row));
-}
-
-/**
- * Retries that a person ordered start whatever their batch, and while the rollout is paused or over (C8). One that was
- * ordered on the way up is not begun on the way back, nor after it.
- */
-export function selectRetries(context: DecisionContext): GateSelection {
-  const { direction } = context.snapshot.rollout;
-  const rows = startable(context, (row) => row.status !== 'pending' && row.attemptDirection === direction);
-  return selectStarts(
-    rows.map((row): StartCandidate => ({ row, purpose: 'retry' })),
-    context,
-  );
 }
 
 /** The lowest batch with a row that has not ended; null when every row has. `retried` counts as not ended. */
@@ -103,19 +90,13 @@ function holdBack(
 
 /** The end of an upgrade whose nodes have all ended within the threshold, or were forced or acknowledged (C4). */
 function finish({ snapshot: { nodes } }: DecisionContext): RolloutDecision {
-  const count = (accept: (row: RolloutNodeFacts) => boolean) => nodes.filter(accept).length;
   const skipped = nodes.filter((row) => row.status === 'skipped');
   const nothingToDo = skipped.every((row) => row.statusReason === 'already_at_target');
   // Done with nothing done is no success, unless everything ran the target already (field-case 84).
   if (skipped.length === nodes.length && !(nodes.length > 0 && nothingToDo)) {
-    return { kind: 'finish', status: 'failed', reason: reason('no_eligible_targets') };
+    return { kind: 'finish', status: 'failed', reason: noEligibleTargets(nodes) };
   }
-  const counts = {
-    succeeded: count((row) => row.status === 'succeeded'),
-    failed: count(isFailure),
-    skipped: skipped.length,
-  };
-  return { kind: 'finish', status: 'completed', reason: reason('all_nodes_ended', counts) };
+  return { kind: 'finish', status: 'completed', reason: allNodesEnded(nodes) };
 }
 
 /** Next step of a started, neither cancelled nor reversed rollout on its way up. */
@@ -124,7 +105,8 @@ export function decideUpgrade(context: DecisionContext): RolloutDecision {
   const paused = standingPause(context);
   if (paused) return holdBack(context, paused, retries);
   const { verdict, selection } = takeTurn(context, retries);
-  const stopped = verdict.kind === 'stop' ? verdict.reason : (thresholdBreach(context) ?? selection.stop);
+  const stopped =
+    verdict.kind === 'stop' ? verdict.reason : (thresholdBreach(context) ?? selection.stop ?? retries.stop);
   if (stopped) return holdBack(context, stopped, retries, selection.waiting);
   const nodes = [...retries.chosen, ...selection.chosen];
   const waiting = [...retries.waiting, ...selection.waiting, ...(verdict.kind === 'wait' ? verdict.reasons : [])];

@@ -12,15 +12,16 @@ export const NODE_UPGRADE_STATUSES = [
 ] as const;
 export type NodeUpgradeStatus = (typeof NODE_UPGRADE_STATUSES)[number];
 
-/** Edges of the spec's diagram and of C10a (a rollback attempt, its success, a retry of what was rolled back). */
+/** Edges of the spec's diagram and of C10a (a rollback attempt, its success, a retry of what was rolled back).
+ * An attempt whose agent is silent can be suspended as `skipped`; it leaves that status when it resumes, as a retry does. */
 export const NODE_UPGRADE_TRANSITIONS: TransitionTable<NodeUpgradeStatus> = {
   pending: ['in_progress', 'skipped'],
-  in_progress: ['validating', 'failed', 'rolled_back'],
-  validating: ['succeeded', 'failed', 'rolled_back'],
+  in_progress: ['validating', 'failed', 'rolled_back', 'skipped'],
+  validating: ['succeeded', 'failed', 'rolled_back', 'skipped'],
   succeeded: ['in_progress'],
   failed: ['in_progress'],
   rolled_back: ['in_progress'],
-  skipped: [],
+  skipped: ['in_progress'],
 };
 
 /** An attempt is under way on the node; at most one such row per node, whatever the rollout (C2a). */

@@ -11,7 +11,7 @@ export const REASONS = {
   started_by_operator: { severity: 'info', sentence: 'Started by {actor}.' },
   paused_by_operator: { severity: 'info', sentence: 'Paused by {actor}: {why}' },
   resumed_by_operator: { severity: 'info', sentence: 'Resumed by {actor}.' },
-  canceled_by_operator: { severity: 'warning', sentence: 'Canceled by {actor}: {why}' },
+  canceled_by_operator: { severity: 'warning', sentence: 'Canceled by {actor}: {why}{detail?}' },
   rollback_by_operator: { severity: 'warning', sentence: 'Rollback ordered by {actor}: {why}' },
   skipped_by_operator: { severity: 'info', sentence: 'Left out by {actor}: {why}' },
   retry_by_operator: { severity: 'info', sentence: 'Attempt {attempt} ordered by {actor}.' },
@@ -183,11 +183,11 @@ export const REASONS = {
   canary_unhealthy: { severity: 'warning', sentence: 'A canary is not healthy after its upgrade: {node} is {state}.' },
   all_nodes_ended: {
     severity: 'info',
-    sentence: 'All nodes have ended: {succeeded} succeeded, {failed} failed, {skipped} skipped.',
+    sentence: 'All nodes have ended: {succeeded} succeeded, {failed} failed, {skipped} skipped.{detail?}',
   },
-  no_eligible_targets: { severity: 'warning', sentence: 'No node can be upgraded.' },
-  rollback_completed: { severity: 'info', sentence: 'Back on the previous version: {count nodes}.' },
-  rollback_incomplete: { severity: 'critical', sentence: 'Not rolled back: {count nodes}.' },
+  no_eligible_targets: { severity: 'warning', sentence: 'No node can be upgraded.{detail?}' },
+  rollback_completed: { severity: 'info', sentence: 'Back on the previous version: {count nodes}.{detail?}' },
+  rollback_incomplete: { severity: 'critical', sentence: 'Not rolled back: {count nodes}.{detail?}' },
   internal_error: { severity: 'critical', sentence: 'The control plane failed: {error}' },
   // a node
   batch_started: { severity: 'info', sentence: 'Its turn has come (batch {batch}).' },
@@ -211,6 +211,12 @@ export const REASONS = {
   health_failed: { severity: 'warning', sentence: 'Health was not proved: {error}' },
   maintenance_released: { severity: 'info', sentence: 'Its attempt is over, so its maintenance ends.' },
   agent_unreachable: { severity: 'critical', sentence: 'The agent did not answer before the deadline.' },
+  outcome_unknown: {
+    severity: 'warning',
+    sentence: 'Its agent went silent during the attempt, so what is on the host is unknown until it reports. {cause}',
+  },
+  attempt_not_started: { severity: 'warning', sentence: 'Its agent was silent and never started the attempt.' },
+  attempt_resumed: { severity: 'info', sentence: 'Its agent is back, so the attempt continues.' },
   superseded: { severity: 'info', sentence: 'A newer attempt or rollout took its place.' },
   ...FORK_REASONS,
   ...ATTEMPT_REASONS,
@@ -235,14 +241,24 @@ export function reason(code: ReasonCode, params: Reason['params'] = {}, nodeIds?
   return nodeIds ? { code, params, nodeIds: nodeIds.slice(0, MAX_NAMED_NODES) } : { code, params };
 }
 
+/** An end that leaves nodes behind is a warning, even where its code alone is good news. */
+export function severityOf({ code, params }: Pick<Reason, 'code' | 'params'>): ReasonDefinition['severity'] {
+  const { severity, sentence } = REASONS[code];
+  return severity === 'info' && params.detail !== undefined && sentence.endsWith('{detail?}') ? 'warning' : severity;
+}
+
 /**
  * The sentence that people read. `{name}` is a parameter, `{name nodes}` a count with its noun ("1 node", "2 nodes"); one
- * that is missing shows as `?`.
+ * that is missing shows as `?`. `{name?}` is a further sentence that may be missing.
  */
 export function sentenceOf({ code, params }: Pick<Reason, 'code' | 'params'>): string {
-  return REASONS[code].sentence.replace(/\{(\w+)(?: (\w+)s)?\}/g, (_, name: string, noun?: string) => {
-    const value = params[name] ?? '?';
-    if (noun === undefined) return String(value);
-    return `${value} ${noun}${value === 1 ? '' : 's'}`;
-  });
+  return REASONS[code].sentence.replace(
+    /\{(\w+)(\?)?(?: (\w+)s)?\}/g,
+    (_, name: string, optional?: string, noun?: string) => {
+      if (optional) return params[name] === undefined ? '' : ` ${params[name]}`;
+      const value = params[name] ?? '?';
+      if (noun === undefined) return String(value);
+      return `${value} ${noun}${value === 1 ? '' : 's'}`;
+    },
+  );
 }

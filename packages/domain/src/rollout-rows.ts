@@ -4,8 +4,18 @@ import type { RolloutNodeFacts } from './rollout-snapshot.ts';
 
 /** Whether a child workflow should be started for the row: its wanted attempt has not begun (C7, C8). */
 export function wantsAttempt(row: RolloutNodeFacts): boolean {
-  if (isInFlight(row.status) || row.status === 'skipped') return false;
+  if (isInFlight(row.status)) return false;
+  // Every row starts out wanting its first attempt, so the counters cannot show the retry of a skipped one.
+  if (row.status === 'skipped') return row.statusReason === 'retry_by_operator';
   return row.status === 'pending' || row.requestedAttempt > row.attemptCount;
+}
+
+/** Whether the row's attempt is suspended: its agent went silent, and what is on the host is not known. */
+export function hasUnknownOutcome({
+  status,
+  statusReason,
+}: Pick<RolloutNodeFacts, 'status' | 'statusReason'>): boolean {
+  return status === 'skipped' && statusReason === 'outcome_unknown';
 }
 
 /** Number of the attempt that a start of this row would be. */

@@ -63,8 +63,12 @@ const EDGES: Record<string, { table: TransitionTable<string>; edges: string[]; f
       'succeeded in_progress',
       'failed in_progress',
       'rolled_back in_progress',
+      // a retry of a skipped node, and an attempt that is suspended while its agent is silent
+      'skipped in_progress',
+      'in_progress skipped',
+      'validating skipped',
     ],
-    final: ['skipped'],
+    final: [],
   },
   upgrade_phase: {
     table: UPGRADE_PHASE_TRANSITIONS,

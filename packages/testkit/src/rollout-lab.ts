@@ -21,6 +21,7 @@ import type { TargetSources } from '@hoodcloud/controlplane/rollouts/judge-targe
 import { nodeUpgradeActivities } from '@hoodcloud/controlplane/rollouts/node-upgrade-activities';
 import { rolloutActivities } from '@hoodcloud/controlplane/rollouts/rollout-activities';
 import { transitionRollout } from '@hoodcloud/controlplane/rollouts/rollout-transition';
+import { silentHosts } from '@hoodcloud/controlplane/rollouts/silent/silent-hosts';
 import { stagingLoop } from '@hoodcloud/controlplane/staging/staging-loop';
 import {
   type AgentOperation,
@@ -71,6 +72,7 @@ export interface Scene {
 const SILENT_LOG = { info: () => undefined, warn: () => undefined, error: () => undefined };
 const POLL_MS = 15;
 const HEARTBEAT_MS = 5_000;
+const SILENT_SINCE = new Date('2020-01-01T00:00:00Z');
 
 /**
  * Workflows, worker, relay and Postgres as in production, with agents and health proofs that a test scripts. What they
@@ -182,6 +184,7 @@ export class RolloutLab {
         engineRelay({ db: this.db, log: this.#log }, this.client, this.taskQueue),
         activityHeartbeats(this.db, this.client),
         commandExpiry(this.db),
+        silentHosts(this.db),
         stagingLoop(this.db, this.sources(), this.#log),
       ],
     });
@@ -238,6 +241,12 @@ export class RolloutLab {
       await startNodeUpgrade(tx, rolloutId, nodeId);
       await wakeRollout(tx, rolloutId);
     });
+  }
+
+  /** The node sends no heartbeats from now on, as if for long, or sends them again. */
+  async setSilent(nodeId: string, isSilent: boolean): Promise<void> {
+    const last_heartbeat_at = isSilent ? SILENT_SINCE : new Date();
+    await this.db.updateTable('nodes').set({ last_heartbeat_at }).where('id', '=', nodeId).execute();
   }
 
   rollout(rolloutId: string) {
@@ -321,7 +330,11 @@ export class RolloutLab {
   async #keepOnline(): Promise<void> {
     if (Date.now() - this.#heartbeatsAt < HEARTBEAT_MS) return;
     this.#heartbeatsAt = Date.now();
-    await this.db.updateTable('nodes').set({ last_heartbeat_at: new Date() }).execute();
+    await this.db
+      .updateTable('nodes')
+      .set({ last_heartbeat_at: new Date() })
+      .where(sql<boolean>`last_heartbeat_at is distinct from ${SILENT_SINCE}`)
+      .execute();
   }
 
   async #answerCommands(): Promise<void> {

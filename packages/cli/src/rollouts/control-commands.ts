@@ -61,7 +61,7 @@ const CONTROLS: readonly ControlCommand[] = [
   {
     name: 'cancel',
     endpoint: 'cancel',
-    what: 'end it for good; those in flight finish',
+    what: 'end it for good; those in flight finish, unless their agent is offline',
     forNode: false,
     taken: (rollout) => isEndedRollout(rollout.status) || says(rollout, 'canceling'),
   },
@@ -73,8 +73,8 @@ const CONTROLS: readonly ControlCommand[] = [
     forNode: false,
     taken: (rollout) => rollout.direction === 'rollback' || says(rollout, 'rollback_draining'),
   },
-  { name: 'retry', endpoint: 'retry', what: 'try a node again that failed or was undone', forNode: true },
-  { name: 'skip', endpoint: 'skip', what: 'leave out a node that has not begun', forNode: true },
+  { name: 'retry', endpoint: 'retry', what: 'try a node again that failed, was undone or was skipped', forNode: true },
+  { name: 'skip', endpoint: 'skip', what: 'skip a node that has not begun, or whose agent is offline', forNode: true },
 ];
 
 /** The controls: one command each, all alike. */

@@ -45,7 +45,7 @@ export async function sweep(db: Database, silentMs: number): Promise<number> {
   return Number(numAffectedRows);
 }
 
-/** Rollouts that run or are paused, and ended ones with a rollback ordered since. */
+/** Rollouts that run or are paused, and ended ones with a rollback ordered since or a skipped node to retry. */
 function openRollouts() {
   return sql`
     select 'RolloutWorkflow' as workflow_type, 'rollout-' || r.id as workflow_id, 'wake' as signal, null as activity_id
@@ -54,6 +54,7 @@ function openRollouts() {
         or (r.status in ('completed', 'failed', 'canceled')
             and exists (select 1 from rollout_controls c
                          where c.rollout_id = r.id and c.kind = 'rollback' and c.created_at > r.status_changed_at))
+        or r.id in (select rollout_id from rollout_nodes where status = 'skipped' and status_reason = 'retry_by_operator')
         or (r.status = 'pending' and exists (select 1 from rollout_controls c
                          where c.rollout_id = r.id and c.kind in ('start', 'cancel')))`;
 }

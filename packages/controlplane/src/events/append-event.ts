@@ -1,6 +1,6 @@
 import type { EventData } from '@hoodcloud/contracts/events/event-data';
 import type { EventKind, SubjectType } from '@hoodcloud/contracts/events/event-kinds';
-import { REASONS, type Reason, type ReasonSeverity } from '@hoodcloud/domain/reasons';
+import { type Reason, type ReasonSeverity, severityOf } from '@hoodcloud/domain/reasons';
 import type { Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
 
@@ -44,7 +44,7 @@ function rowOf<Kind extends EventKind>(event: NewEvent<Kind>) {
     node_id: event.nodeId ?? null,
     reason: event.reason?.code ?? null,
     reason_params: json(event.reason?.params ?? {}),
-    severity: event.severity ?? (event.reason ? REASONS[event.reason.code].severity : 'info'),
+    severity: event.severity ?? (event.reason ? severityOf(event.reason) : 'info'),
     actor: event.actor,
     data: json(event.data ?? {}),
   };

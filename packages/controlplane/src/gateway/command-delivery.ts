@@ -14,7 +14,7 @@ import type { Logger } from '../feature.ts';
 import type { AgentStream } from './agent-stream.ts';
 import { batched } from './batched.ts';
 import { recordResult } from './command-result.ts';
-import { type DeliverableCommand, type DeliveryScope, takeDeliverable } from './command-store.ts';
+import { type DeliverableCommand, type DeliveryScope, findUnanswered, takeDeliverable } from './command-store.ts';
 import { countDelivery } from './gateway-metrics.ts';
 import type { StreamRegistry } from './stream-registry.ts';
 
@@ -68,7 +68,9 @@ export class CommandDelivery {
 
   async #deliver(scope: DeliveryScope): Promise<void> {
     const { db, gatewayId, streams, log } = this.#options;
-    for (const row of await takeDeliverable(db, gatewayId, scope)) {
+    const open = await takeDeliverable(db, gatewayId, scope);
+    const unanswered = scope.kind === 'hello' ? await findUnanswered(db, gatewayId, scope.nodeIds) : [];
+    for (const row of [...unanswered, ...open]) {
       const stream = streams.ofSession(row.nodeId, row.sessionId);
       if (!stream) continue; // it has just ended: the next hello takes the command
       const fields = { command_id: row.id, node_id: row.nodeId, session_id: row.sessionId };
@@ -88,7 +90,7 @@ export class CommandDelivery {
       commandId: row.id,
       // an agent that knows no steps of the vendor must not leave them out: it refuses a type that it doesn't know
       type: upgrade.hooks.length > 0 ? CommandType.UPGRADE_WITH_HOOKS : CommandType.UPGRADE,
-      expiresInMs: Math.min(MAX_EXPIRES_MS, Math.max(1, Math.round(row.expiresInMs))),
+      expiresInMs: Math.min(MAX_EXPIRES_MS, Math.max(0, Math.ceil(row.expiresInMs))),
       upgrade,
     });
     const bytes = toBinary(CommandSchema, command).length;

@@ -67,6 +67,17 @@ export async function recordResult(db: Database, nodeId: string, result: Command
   });
 }
 
+/** Ends a command that was reopened with the result that came while it was expired. */
+export async function applyLateResult(
+  tx: Db,
+  command: Parameters<typeof endCommand>[1],
+  result: CommandResult,
+): Promise<void> {
+  const outcome = OUTCOMES[result.outcome];
+  if (outcome) await endCommand(tx, command, outcome, result);
+  await tx.updateTable('agent_commands').set({ late_result: null }).where('id', '=', command.id).execute();
+}
+
 async function endCommand(
   tx: Db,
   command: {

@@ -43,6 +43,25 @@ export async function takeDeliverable(db: Db, gatewayId: string, scope: Delivery
   return result.rows;
 }
 
+/**
+ * The unanswered upgrade commands of suspended attempts on these nodes, to be sent with no time left. An agent that has run
+ * the command answers with its result, one that is running it answers when it is done, and one that never got it refuses it.
+ */
+export async function findUnanswered(
+  db: Db,
+  gatewayId: string,
+  nodeIds: readonly string[],
+): Promise<DeliverableCommand[]> {
+  const result = await sql<DeliverableCommand>`
+    select c.id, c.node_id as "nodeId", s.id as "sessionId", c.payload, 0 as "expiresInMs"
+      from rollout_nodes r
+      join agent_commands c on c.attempt_id = r.rollout_id || '.' || r.node_id || '.' || r.attempt_count
+      join agent_sessions s on s.node_id = r.node_id and s.ended_at is null and s.gateway_id = ${gatewayId}
+     where r.node_id = any(${nodeIds}::uuid[]) and r.status = 'skipped' and r.status_reason = 'outcome_unknown'
+       and c.operation = 'UPGRADE' and c.status = 'expired' and c.late_result is null`.execute(db);
+  return result.rows;
+}
+
 function scopeCondition(scope: DeliveryScope) {
   switch (scope.kind) {
     case 'nodes':

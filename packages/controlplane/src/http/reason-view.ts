@@ -1,9 +1,14 @@
 import type { ReasonView } from '@hoodcloud/contracts/http/common';
-import { REASONS, type Reason, type ReasonCode, sentenceOf } from '@hoodcloud/domain/reasons';
+import { REASONS, type Reason, type ReasonCode, sentenceOf, severityOf } from '@hoodcloud/domain/reasons';
 
 /** A reason as people and programs read it. */
 export function reasonView({ code, params }: Pick<Reason, 'code' | 'params'>): ReasonView {
-  return { code, params: { ...params }, sentence: sentenceOf({ code, params }), severity: REASONS[code].severity };
+  return {
+    code,
+    params: { ...params },
+    sentence: sentenceOf({ code, params }),
+    severity: severityOf({ code, params }),
+  };
 }
 
 /** A reason from its two columns; null when there is none, or its code is of a newer or older version than ours. */

@@ -67,7 +67,8 @@ function countsOf(events: readonly EventView[]): string {
 function headline(event: EventView): string {
   const chain = event.chain_profile_id ? `${event.chain_profile_id}: ` : '';
   const about = event.node_name ?? (event.rollout_id ? `rollout ${event.rollout_id.slice(0, 8)}` : '');
-  const what = words(event.kind);
+  const left = event.reason?.params.not_upgraded;
+  const what = words(event.kind) + (left === undefined ? '' : `, ${left} skipped and not upgraded`);
   return about === '' ? `${chain}${what}` : `${chain}${what} (${about})`;
 }
 

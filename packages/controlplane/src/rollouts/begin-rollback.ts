@@ -1,9 +1,9 @@
 import { effectiveControls } from '@hoodcloud/domain/effective-controls';
 import type { Reason } from '@hoodcloud/domain/reasons';
-import { isEndedRollout } from '@hoodcloud/domain/rollout-status';
-import { sql } from 'kysely';
+import { isEndedRollout, ROLLOUT_DIRECTIONS } from '@hoodcloud/domain/rollout-status';
 import type { Database, Db } from '../db/database.ts';
 import { loadControls } from './load-rollout-snapshot.ts';
+import { requestRollbacks } from './request-rollbacks.ts';
 import { actorOf } from './rollout-progress.ts';
 import { lockRollout, type RolloutRow } from './rollout-row.ts';
 import { transitionRollout } from './rollout-transition.ts';
@@ -19,14 +19,7 @@ export async function beginRollback(db: Database, rolloutId: string, reason: Rea
     // The last control wins (C6): a cancel may have come since the rollback was decided.
     if (effectiveControls(await loadControls(tx, rolloutId)).rollback === null) return;
     await turnRound(tx, rollout, reason);
-    await sql`
-      update rollout_nodes as mine
-         set requested_attempt = attempt_count + 1, attempt_direction = 'rollback', offered_at = null, updated_at = now()
-       where rollout_id = ${rolloutId} and status = 'succeeded'
-         and not exists (select 1 from rollout_nodes newer join rollouts r on r.id = newer.rollout_id
-                          where newer.node_id = mine.node_id and newer.attempt_count > 0
-                            and r.binary_name = ${rollout.binary_name} and newer.started_at > mine.ended_at
-                            and newer.rollout_id <> mine.rollout_id)`.execute(tx);
+    await requestRollbacks(tx, rollout, ROLLOUT_DIRECTIONS);
   });
 }
 

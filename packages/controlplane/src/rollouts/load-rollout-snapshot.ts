@@ -177,6 +177,10 @@ async function withDuties(
   return new Map([...fleet].map(([id, node]) => [id, { ...node, duties: duties.get(id) ?? [] }]));
 }
 
+/** The rollout whose suspended attempt may still be running on node `n`. */
+const SUSPENDED_IN = sql<string | null>`(select s.rollout_id from rollout_nodes s
+  where s.node_id = n.id and s.status = 'skipped' and s.status_reason = 'outcome_unknown' limit 1)`;
+
 async function loadFleet(
   db: Db,
   rolloutId: string,
@@ -206,6 +210,7 @@ async function loadFleet(
         .where('other.status', 'in', ['in_progress', 'validating'])
         .as('busy'),
     )
+    .select(SUSPENDED_IN.as('suspended_in'))
     .where('n.id', '=', sql<string>`any(${nodeIds}::uuid[])`)
     .execute();
   const holds = await loadHolds(
@@ -226,7 +231,8 @@ async function loadFleet(
         lastHeartbeatAt: row.last_heartbeat_at?.getTime() ?? null,
         reportsFault: row.application_health === 'critical' || row.application_health === 'degraded',
         quarantined: row.quarantined_at !== null,
-        busyWithRolloutId: row.busy,
+        // While the node is offline a suspended attempt holds nobody: the offline policy decides.
+        busyWithRolloutId: row.busy ?? (isOnline(row.last_heartbeat_at, now) ? row.suspended_in : null),
         hold: holds.get(row.id) ?? null,
         votingPower: row.power === null ? null : BigInt(row.power),
       },

@@ -129,6 +129,8 @@ export async function sendUpgradeCommand(
   operation: AgentOperation,
 ): Promise<SentCommand> {
   return db.transaction().execute(async (tx) => {
+    const suspended = await commandOfSuspended(tx, ref);
+    if (suspended) return { commandId: suspended.id, scheduleToCloseMs: ROW_DECIDES_MARGIN_MS, heartbeatTimeoutMs: 0 };
     const attempt = await latestAttempt(tx, ref);
     const sent = await findCommand(tx, ref, operation);
     if (!sent && hasEnded(attempt)) throw new AttemptNotUnderWayError(ref);
@@ -141,6 +143,15 @@ export async function sendUpgradeCommand(
       ...(isAwaited(operation, attempt) && { isAwaited: true }),
     };
   });
+}
+
+/**
+ * A health check that ended because its attempt was suspended asks for no undo. The workflow gets the upgrade command, which
+ * has ended, so it finishes without sending anything.
+ */
+async function commandOfSuspended(tx: Db, ref: AttemptRef): Promise<AgentCommandRow | null> {
+  const row = await lockRolloutNode(tx, ref);
+  return row?.status === 'skipped' && row.attempt_count === ref.attempt ? findCommand(tx, ref, 'UPGRADE') : null;
 }
 
 /** Nobody waits for a confirmation but where it runs steps of the vendor, which only go with a way to a new version. */

@@ -6,16 +6,16 @@ import type { RolloutSnapshot } from '@hoodcloud/domain/rollout-snapshot';
 import { startApprovalDue } from '@hoodcloud/domain/start-gates/trust';
 import { isSamePerson } from '../auth/same-person.ts';
 import type { Db } from '../db/database.ts';
-import { type RolloutSignal, startNodeUpgrade, wakeRollout } from '../engine/engine-outbox.ts';
+import { type RolloutSignal, wakeRollout } from '../engine/engine-outbox.ts';
 import { appendEvent } from '../events/append-event.ts';
 import { databaseNow } from './database-clock.ts';
 import type { TargetSources } from './judge-targets.ts';
 import { DECISION, loadRolloutSnapshot } from './load-rollout-snapshot.ts';
 import { newerRolloutOf, newerRolloutOfNode } from './newer-rollouts.ts';
+import { requestRetry, skipNode } from './order-node-control.ts';
 import type { RolloutSources } from './prepare-rollout.ts';
 import { ControlRefusedError } from './rollout-errors.ts';
-import { skipNodes } from './rollout-node-transition.ts';
-import { lockRollout, lockRolloutNode, type RolloutRow } from './rollout-row.ts';
+import { lockRollout, type RolloutRow } from './rollout-row.ts';
 import { transitionRollout } from './rollout-transition.ts';
 import { refuseWithoutTargets } from './start-targets.ts';
 
@@ -67,7 +67,8 @@ const SIGNALS: Readonly<Record<RolloutControlKind, RolloutSignal>> = {
 export async function orderControl(tx: Db, sources: RolloutSources, order: ControlOrder): Promise<void> {
   const rollout = await lockRollout(tx, order.rolloutId);
   const now = await databaseNow(tx);
-  const snapshot = await loadRolloutSnapshot(tx, rollout.id, sources.targets.chains, new Date(now), DECISION);
+  const scope = { asked: order.nodeId ? [order.nodeId] : [] };
+  const snapshot = await loadRolloutSnapshot(tx, rollout.id, sources.targets.chains, new Date(now), scope);
   if (!snapshot) throw new Error(`rollout ${rollout.id} vanished while its row was locked`);
   const newer = {
     rollout: await newerRolloutOf(tx, rollout.id),
@@ -81,7 +82,7 @@ export async function orderControl(tx: Db, sources: RolloutSources, order: Contr
   }
   if (order.kind === 'start') await refuseWithoutTargets(tx, sources.targets, rollout, now);
   await storeControl(tx, order, snapshot);
-  await applyAtOnce(tx, order, rollout);
+  await applyAtOnce(tx, sources.targets, order, rollout);
   await wakeRollout(tx, rollout.id, SIGNALS[order.kind]);
 }
 
@@ -117,32 +118,15 @@ async function storeControl(tx: Db, order: ControlOrder, snapshot: RolloutSnapsh
 }
 
 /** What a control changes in rows by itself; the others only make the workflow ask. */
-async function applyAtOnce(tx: Db, order: ControlOrder, rollout: RolloutRow): Promise<void> {
+async function applyAtOnce(tx: Db, sources: TargetSources, order: ControlOrder, rollout: RolloutRow): Promise<void> {
   const { actor, nodeId } = order;
   if (order.kind === 'start') {
     const why = reason('started_by_operator', { actor });
     await transitionRollout(tx, { rolloutId: rollout.id, from: 'pending', to: 'running', reason: why, actor });
   } else if (order.kind === 'skip' && nodeId) {
     const why = reason('skipped_by_operator', { actor, why: order.reason ?? 'no reason given' });
-    await skipNodes(tx, rollout.id, new Map([[nodeId, why]]), actor);
+    await skipNode(tx, rollout, nodeId, why, actor);
   } else if (order.kind === 'retry' && nodeId) {
-    await requestRetry(tx, rollout, nodeId);
+    await requestRetry(tx, sources, rollout, { nodeId, actor });
   }
-}
-
-/** Wants the node's next attempt, in the direction the rollout goes; its workflow is started even when the rollout ended (C8). */
-async function requestRetry(tx: Db, rollout: RolloutRow, nodeId: string): Promise<void> {
-  const row = await lockRolloutNode(tx, { rolloutId: rollout.id, nodeId });
-  if (!row) throw new Error(`node ${nodeId} vanished from rollout ${rollout.id}`);
-  await tx
-    .updateTable('rollout_nodes')
-    .set({
-      requested_attempt: row.attempt_count + 1,
-      attempt_direction: rollout.direction,
-      offered_at: null,
-      updated_at: new Date(),
-    })
-    .where('id', '=', row.id)
-    .execute();
-  await startNodeUpgrade(tx, rollout.id, nodeId);
 }

@@ -1,7 +1,9 @@
 import { judgeAttemptStart } from '@hoodcloud/domain/attempt-start';
 import { DomainError } from '@hoodcloud/domain/errors';
 import { type Reason, reason, sentenceOf } from '@hoodcloud/domain/reasons';
+import { hasUnknownOutcome } from '@hoodcloud/domain/rollout-rows';
 import { maySwapByItself } from '@hoodcloud/domain/staging';
+import { purposeOf } from '@hoodcloud/domain/start-gates/start-gate';
 import { artifactFor, type TargetArtifact } from '@hoodcloud/domain/target-artifact';
 import type { Database, Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
@@ -11,11 +13,14 @@ import { attemptIdOf } from './attempt-rows.ts';
 import { databaseNow } from './database-clock.ts';
 import { judgeTargets, type TargetSources } from './judge-targets.ts';
 import { loadControls } from './load-rollout-snapshot.ts';
+import { newerRolloutOfNode } from './newer-rollouts.ts';
 import { reserveStart } from './reserve-start.ts';
 import { previousVersions } from './resolve-targets.ts';
 import { nodeFacts, rolloutFacts } from './rollout-facts.ts';
-import { skipNodes, transitionRolloutNode } from './rollout-node-transition.ts';
+import { restateSkipped, skipNodes, transitionRolloutNode } from './rollout-node-transition.ts';
 import { lockRolloutNode, type RolloutNodeRow, type RolloutRow, shareRollout } from './rollout-row.ts';
+import { failOfflineRollback, isOffline } from './silent/offline-rollback.ts';
+import { resumeAttempt } from './silent/resume-attempt.ts';
 import { targetArtifacts } from './target-artifacts.ts';
 
 const ACTOR = 'system:rollout';
@@ -48,6 +53,8 @@ async function checkAndBegin(tx: Db, sources: TargetSources, ref: AttemptRef): P
   const rollout = await shareRollout(tx, ref.rolloutId);
   const row = await lockRolloutNode(tx, ref);
   if (!rollout || !row) return { kind: 'nothing_to_do' };
+  const go: PreCheck = { kind: 'go', direction: row.attempt_direction, attemptId: attemptIdOf(ref) };
+  if (hasUnknownOutcome(nodeFacts(row))) return (await resumeAttempt(tx, ref, row)) ? go : { kind: 'nothing_to_do' };
   const controls = await loadControls(tx, ref.rolloutId);
   const start = judgeAttemptStart({
     rollout: rolloutFacts(rollout),
@@ -56,27 +63,47 @@ async function checkAndBegin(tx: Db, sources: TargetSources, ref: AttemptRef): P
     attempt: ref.attempt,
     now: await databaseNow(tx),
   });
-  const go: PreCheck = { kind: 'go', direction: row.attempt_direction, attemptId: attemptIdOf(ref) };
   if (start.kind === 'under_way') return go;
   if (start.kind === 'refused') return { kind: 'nothing_to_do' };
+  return (await beginIfEligible(tx, sources, rollout, row, ref, whyBegun(row, controls)))
+    ? go
+    : { kind: 'nothing_to_do' };
+}
+
+/** @returns whether the attempt is in flight now; otherwise the row was skipped, failed or left as it was */
+async function beginIfEligible(
+  tx: Db,
+  sources: TargetSources,
+  rollout: RolloutRow,
+  row: RolloutNodeRow,
+  ref: AttemptRef,
+  why: Reason,
+): Promise<boolean> {
+  if (row.attempt_direction === 'rollback' && rollout.offline_policy === 'skip' && (await isOffline(tx, row.node_id))) {
+    await begin(tx, rollout, row, ref, why);
+    await failOfflineRollback(tx, ref);
+    await wakeRollout(tx, ref.rolloutId);
+    return false;
+  }
   const found = await whyNot(tx, sources, rollout, row);
   const held = found?.code === 'already_at_target' && maySwapByItself(row.stage_state) ? null : found;
-  if (held && row.status === 'pending' && held.code !== 'internal_error') {
-    await skipNodes(tx, ref.rolloutId, new Map([[ref.nodeId, held]]));
+  if (held && purposeOf(nodeFacts(row)) === 'first' && held.code !== 'internal_error') {
+    if (row.status === 'skipped') await restateSkipped(tx, ref, held, ACTOR);
+    else await skipNodes(tx, ref.rolloutId, new Map([[ref.nodeId, held]]));
     await wakeRollout(tx, ref.rolloutId);
-    return { kind: 'nothing_to_do' };
+    return false;
   }
   const hopeless = held !== null && HOPELESS.includes(held.code);
   if (!hopeless && !(await reserveStart(tx, sources.chains, row))) {
     await giveUpOffer(tx, ref);
-    return { kind: 'nothing_to_do' };
+    return false;
   }
-  await begin(tx, rollout, row, ref, whyBegun(row, controls));
-  if (!hopeless) return go;
+  await begin(tx, rollout, row, ref, why);
+  if (!hopeless) return true;
   const facts = { error_message: sentenceOf(held) };
   await transitionRolloutNode(tx, { ...ref, from: 'in_progress', to: 'failed', reason: held, actor: ACTOR, facts });
   await wakeRollout(tx, ref.rolloutId);
-  return { kind: 'nothing_to_do' };
+  return false;
 }
 
 /** The row stays as it is; its rollout asks again at once, and is told what the node waits for. */
@@ -97,6 +124,8 @@ async function whyNot(
   rollout: RolloutRow,
   row: RolloutNodeRow,
 ): Promise<Reason | null> {
+  // A retry may have waited at a gate for long enough that its version would now be a step back.
+  if (row.status === 'skipped' && (await newerRolloutOfNode(tx, rollout.id, row.node_id))) return reason('superseded');
   try {
     const judged = await judgeTargets(tx, sources, rollout, [row.node_id], await databaseNow(tx));
     const eligibility = judged.get(row.node_id);

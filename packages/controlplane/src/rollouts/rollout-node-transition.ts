@@ -7,7 +7,7 @@ import { sql, type Updateable } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { RolloutNodesTable } from '../db/generated/tables.ts';
 import { json } from '../db/json.ts';
-import { appendEvents } from '../events/append-event.ts';
+import { appendEvent, appendEvents } from '../events/append-event.ts';
 
 export interface RolloutNodeTransition {
   readonly rolloutId: string;
@@ -40,6 +40,42 @@ export async function skipNodes(
   actor = 'system:rollout',
 ): Promise<void> {
   if (reasons.size > 0) await transitionRolloutNodes(db, { rolloutId, from: 'pending', to: 'skipped', actor }, reasons);
+}
+
+/**
+ * Gives a skipped node another reason. The reason `retry_by_operator` asks for an attempt, and the control has its own event;
+ * any other withdraws that request and is reported as a new skip.
+ */
+export async function restateSkipped(
+  db: Db,
+  { rolloutId, nodeId }: Pick<RolloutNodeTransition, 'rolloutId' | 'nodeId'>,
+  reason: Reason,
+  actor: string,
+): Promise<void> {
+  const row = await db
+    .updateTable('rollout_nodes')
+    .set({
+      status_reason: reason.code,
+      status_reason_params: json(reason.params),
+      offered_at: null,
+      updated_at: sql<Date>`clock_timestamp()`,
+    })
+    .where('rollout_id', '=', rolloutId)
+    .where('node_id', '=', nodeId)
+    .where('status', '=', 'skipped')
+    .returning(['attempt_count', 'attempt_direction'])
+    .executeTakeFirst();
+  if (!row || reason.code === 'retry_by_operator') return;
+  await appendEvent(db, {
+    kind: 'node_upgrade_skipped',
+    subjectType: 'node',
+    subjectId: nodeId,
+    rolloutId,
+    nodeId,
+    reason,
+    actor,
+    data: { from: 'skipped', to: 'skipped', phase: null, attempt: row.attempt_count, direction: row.attempt_direction },
+  });
 }
 
 /**

@@ -1,10 +1,14 @@
 import { attemptId } from '@hoodcloud/domain/agent-operation';
 import { asksForApproval } from '@hoodcloud/domain/approval-reasons';
 import { decideNext } from '@hoodcloud/domain/decide-next';
+import { decisionContext } from '@hoodcloud/domain/decision-context';
 import { looksForLateNodes } from '@hoodcloud/domain/late-nodes';
 import { type Reason, reason } from '@hoodcloud/domain/reasons';
 import type { RolloutDecision } from '@hoodcloud/domain/rollout-decision';
 import type { RolloutSnapshot } from '@hoodcloud/domain/rollout-snapshot';
+import { isEndedRollout } from '@hoodcloud/domain/rollout-status';
+import { silentAttempts } from '@hoodcloud/domain/silent-attempts';
+import { controlReason } from '@hoodcloud/domain/standing-pause';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
@@ -17,8 +21,10 @@ import { DECISION, loadRolloutSnapshot } from './load-rollout-snapshot.ts';
 import { nameNodesOf } from './name-nodes.ts';
 import { pickUpLateNodes } from './pick-up-late-nodes.ts';
 import { recountRollout } from './recount-rollout.ts';
+import { requestRollbacks } from './request-rollbacks.ts';
 import { lockRollout, type RolloutRow } from './rollout-row.ts';
 import { transitionRollout } from './rollout-transition.ts';
+import { suspendAttempt } from './silent/suspend-attempt.ts';
 
 /**
  * Spec `UpdateRolloutProgress`, the one question of the workflow (C7a): recounts the rows, takes a snapshot, asks
@@ -35,8 +41,12 @@ export async function updateRolloutProgress(
     const locked = await lockRollout(tx, rolloutId);
     await storeControlsByHand(tx, locked, controlsByHand);
     const now = await databaseNow(tx);
-    let rollout = await recountRollout(tx, locked);
+    // An upgrade that was suspended may have succeeded since the rollback began.
+    if (locked.direction === 'rollback' && !isEndedRollout(locked.status))
+      await requestRollbacks(tx, locked, ['upgrade']);
     let snapshot = await snapshotOf(tx, rolloutId, chains, now);
+    if (await suspendSilentAttempts(tx, snapshot, now)) snapshot = await snapshotOf(tx, rolloutId, chains, now);
+    let rollout = await recountRollout(tx, locked);
     let decided = decideNext(snapshot, now);
     if (looksForLateNodes(snapshot.rollout, decided) && (await pickUpLateNodes(tx, rollout, now)) > 0) {
       rollout = await recountRollout(tx, rollout);
@@ -49,6 +59,18 @@ export async function updateRolloutProgress(
     await rememberDecision(tx, rollout.id, decision, now);
     return answerOf(rollout, decision, now);
   });
+}
+
+/** A cancel or a rollback does not wait for silent hosts. @returns whether any attempt was suspended */
+async function suspendSilentAttempts(tx: Db, snapshot: RolloutSnapshot, now: number): Promise<boolean> {
+  const context = decisionContext(snapshot, now);
+  const { cancel, rollback } = context.controls;
+  const cause = controlReason(cancel ? 'canceled_by_operator' : 'rollback_by_operator', cancel ?? rollback);
+  let changed = false;
+  for (const { nodeId } of silentAttempts(context)) {
+    if (await suspendAttempt(tx, { rolloutId: snapshot.rollout.id, nodeId }, cause, actorOf(cause))) changed = true;
+  }
+  return changed;
 }
 
 async function snapshotOf(tx: Db, rolloutId: string, chains: ChainFiles, now: number): Promise<RolloutSnapshot> {

@@ -1,12 +1,9 @@
 import type { Page, PageQuery } from '@hoodcloud/contracts/http/common';
 import type { RolloutDetail, RolloutView } from '@hoodcloud/contracts/http/rollout-views';
-import { controlFacts, controlVerdict } from '@hoodcloud/domain/control-verdict';
 import { isForced } from '@hoodcloud/domain/decision-context';
 import { effectiveControls } from '@hoodcloud/domain/effective-controls';
 import { judgedFailures } from '@hoodcloud/domain/failure-threshold';
 import { isInFlight } from '@hoodcloud/domain/node-upgrade-status';
-import { ROLLOUT_CONTROLS, type RolloutControlKind } from '@hoodcloud/domain/rollout-control';
-import type { RolloutSnapshot } from '@hoodcloud/domain/rollout-snapshot';
 import type { RolloutStatus } from '@hoodcloud/domain/rollout-status';
 import { whyRolloutWaits } from '@hoodcloud/domain/why/rollout-why';
 import { type Selectable, sql } from 'kysely';
@@ -17,7 +14,8 @@ import { reasonView, storedReason, storedReasons } from '../http/reason-view.ts'
 import { timestamp, timestampOrNull } from '../http/timestamps.ts';
 import type { ManifestReader } from '../manifests/manifest-reader.ts';
 import { storedBatchOrder } from './batch-order-of.ts';
-import { type ChainLimits, DECISION, loadRolloutSnapshot } from './load-rollout-snapshot.ts';
+import { legalControls, oneSilentNode } from './legal-controls.ts';
+import { type ChainLimits, loadRolloutSnapshot } from './load-rollout-snapshot.ts';
 import { nameNodesIn } from './name-nodes.ts';
 import { newerRolloutOf } from './newer-rollouts.ts';
 
@@ -56,7 +54,7 @@ export async function findRollout(db: Db, sources: RolloutReadSources, id: strin
   const row = await db.selectFrom('rollouts').selectAll().where('id', '=', id).executeTakeFirst();
   if (!row) return null;
   const now = new Date();
-  const snapshot = await loadRolloutSnapshot(db, id, sources.chains, now, DECISION);
+  const snapshot = await loadRolloutSnapshot(db, id, sources.chains, now, { asked: await oneSilentNode(db, id, now) });
   if (!snapshot) return null;
   const newer = { rollout: await newerRolloutOf(db, id), node: null };
   const controls = effectiveControls(snapshot.controls);
@@ -73,23 +71,6 @@ export async function findRollout(db: Db, sources: RolloutReadSources, id: strin
     legal_controls: legalControls(snapshot, newer),
     manifest_drift: await manifestDrift(sources, row),
   };
-}
-
-/** What a person may order now; `retry` and `skip` when there is a node for them. */
-function legalControls(
-  snapshot: RolloutSnapshot,
-  newer: { readonly rollout: string | null; readonly node: string | null },
-): RolloutControlKind[] {
-  const wanted: Partial<Record<RolloutControlKind, readonly string[]>> = {
-    retry: ['failed', 'rolled_back'],
-    skip: ['pending'],
-  };
-  const withoutNode = controlFacts(snapshot, newer);
-  return ROLLOUT_CONTROLS.filter((kind) => {
-    const statuses = wanted[kind];
-    const node = statuses && snapshot.nodes.find(({ status }) => statuses.includes(status));
-    return controlVerdict(kind, node ? controlFacts(snapshot, newer, node.nodeId) : withoutNode).legal;
-  });
 }
 
 async function manifestDrift(

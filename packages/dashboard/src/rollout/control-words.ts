@@ -81,12 +81,13 @@ export const CONTROL_WORDS: Readonly<Record<RolloutControlKind, ControlWords>> =
   retry: {
     endpoint: 'retry',
     button: 'Retry',
-    consequence: () => 'The node is stopped and upgraded once more.',
+    consequence: () => 'The node is stopped and upgraded, as soon as the start gates allow it.',
     grave: true,
   },
   skip: {
     endpoint: 'skip',
     button: 'Skip',
-    consequence: () => 'The node is left out of this rollout and keeps the version it has.',
+    consequence: () =>
+      'The rollout goes on without the node. An attempt that a silent host has begun ends when its agent is back.',
   },
 };

@@ -3,6 +3,7 @@ import { placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
 import { nodeBatchName, sentencesOf, stagedText } from '@hoodcloud/contracts/http/view-text';
 import { isInFlight } from '@hoodcloud/domain/node-upgrade-status';
+import { needsUpgrade } from '@hoodcloud/domain/rollout-outcome';
 import { Anchor } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { useState } from 'react';
@@ -98,7 +99,18 @@ export function RolloutNodeRows({ rollout }: { readonly rollout: RolloutDetail }
 }
 
 /** What can be ordered for the node now; the API has the last word. */
-function controlOf({ legal_controls }: RolloutDetail, { status }: RolloutNodeView): 'retry' | 'skip' | null {
-  if ((status === 'failed' || status === 'rolled_back') && legal_controls.includes('retry')) return 'retry';
-  return status === 'pending' && legal_controls.includes('skip') ? 'skip' : null;
+function controlOf({ legal_controls }: RolloutDetail, node: RolloutNodeView): 'retry' | 'skip' | null {
+  const kind = controlFor(node);
+  return kind !== null && legal_controls.includes(kind) ? kind : null;
+}
+
+function controlFor({ status, online, why }: RolloutNodeView): 'retry' | 'skip' | null {
+  const code = why[0]?.code;
+  if (status === 'failed' || status === 'rolled_back') return 'retry';
+  if (status === 'skipped') {
+    if (code === 'retry_by_operator') return 'skip';
+    return code !== 'outcome_unknown' && needsUpgrade(code) ? 'retry' : null;
+  }
+  const isAwaited = isInFlight(status) || why.some((one) => one.code === 'agent_offline');
+  return status === 'pending' || (!online && isAwaited) ? 'skip' : null;
 }

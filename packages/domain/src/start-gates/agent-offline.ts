@@ -19,8 +19,8 @@ export function waitingOutAnOutage(gate: StartGate): StartGate {
 
 /**
  * Waits for the agent of a node when the rollout's policy says so (field-case 109). Under policy `skip` the gate is
- * open: the node's own pre-check then leaves it out with the same reason (`pending`), or its command runs into its
- * deadline as `agent_unreachable` (retry, rollback), so that an offline node never hides and never holds the others.
+ * open: the node's own pre-check then leaves it out with the same reason (first start) or fails it (rollback), or its
+ * command runs into its deadline as `agent_unreachable` (retry), so that an offline node never hides and never holds the others.
  */
 export const agentOffline: StartGate = ({ row }, { snapshot, now }) => {
   const node = snapshot.fleet.get(row.nodeId);

@@ -3,13 +3,13 @@ import type { Reason } from '../reasons.ts';
 import type { RolloutNodeFacts } from '../rollout-snapshot.ts';
 import type { OverridableRule } from '../rule-override.ts';
 
-/** Why a node is about to start: its first turn, a retry that a person ordered, or the way back. */
+/** Why a node is about to start: its first turn (also after it was skipped), a retry after a failure, or the way back. */
 export type StartPurpose = 'first' | 'retry' | 'rollback';
 
 /** Why the row's wanted attempt is about to start. */
 export function purposeOf({ attemptDirection, status }: RolloutNodeFacts): StartPurpose {
   if (attemptDirection === 'rollback') return 'rollback';
-  return status === 'pending' ? 'first' : 'retry';
+  return status === 'pending' || status === 'skipped' ? 'first' : 'retry';
 }
 
 /** A row that would start now if every gate lets it. */

@@ -46,6 +46,14 @@ export type StartGateName = (typeof START_GATE_NAMES)[number];
 /** A node that swapped by itself at its height is not stopped any more: only its result is taken, and its health proved. */
 const GATES_AFTER_A_SWAP: readonly StartGateName[] = ['node_quarantined', 'node_busy'];
 
+/**
+ * A skipped node that is retried was neither staged nor armed, and its upgrade may be what a halted chain needs. Every other
+ * gate of a first start applies.
+ */
+const GATES_AFTER_A_SKIP = START_GATE_NAMES.filter(
+  (name) => name !== 'chain_halted' && name !== 'staging_ahead' && name !== 'activation_on_host',
+);
+
 /** What must be open for an agent to be told that it may swap by itself: afterwards nobody can be asked any more. */
 const GATES_OF_ARMING: readonly StartGateName[] = [
   'trust',
@@ -95,8 +103,9 @@ export interface GateAnswer {
 
 /** Whether the candidate may start now, and everything that says no. A rule that people set aside does not hold it. */
 export function askGates(candidate: StartCandidate, context: GateContext): GateAnswer {
-  const names = candidate.row.stageState === 'activated' ? GATES_AFTER_A_SWAP : START_GATE_NAMES;
-  return ask(names, candidate, context);
+  const { stageState, status } = candidate.row;
+  if (stageState === 'activated') return ask(GATES_AFTER_A_SWAP, candidate, context);
+  return ask(status === 'skipped' ? GATES_AFTER_A_SKIP : START_GATE_NAMES, candidate, context);
 }
 
 /** Whether the candidate's agent may be armed to swap by itself at the height: no rule of people or calendar holds the node. */

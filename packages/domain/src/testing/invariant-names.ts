@@ -10,7 +10,7 @@ export const INVARIANTS = {
   no_first_attempt_while_paused: 'No first attempt starts while the rollout is paused (C6).',
   same_answer: 'The same rows and time give the same answer (C7a).',
   asked_nodes_are_enough: 'A decision that knows of the fleet only the nodes it may ask about is the same decision.',
-  startable: 'Only a node that is neither in flight nor left out starts, each once.',
+  startable: 'Only a node that is not in flight starts, each once, and a skipped one only by a retry.',
   next_attempt: 'A start is the attempt after the last one (C8).',
   max_failures: 'No batch goes on beyond max_failures, unless forced or resumed (C5).',
   failure_threshold: 'No batch goes on beyond the threshold, unless forced or resumed (C5).',
@@ -23,6 +23,10 @@ export const INVARIANTS = {
   stands_still: 'A rollout pauses, turns round and ends with nothing in flight (spec, Cancellation).',
   completed_is_terminal: 'A completed rollout has no node that has not ended (C4).',
   rolled_back_is_back: 'A rolled back rollout has no node left on the new version (C10).',
+  silence_blocks_nothing: 'A cancel or a rollback waits for no attempt whose agent is offline.',
+  no_attempt_over_unknown: 'No attempt starts on a node whose last attempt has an unknown outcome.',
+  left_behind_is_named: 'A rollback that leaves a node on the new version, or on an unknown one, names it.',
+  skips_are_reported: 'A completed rollout says how many skipped nodes still need the upgrade, and owes no retry.',
   ended_starts_retries_only: 'A rollout that is over starts nothing but retries that a person ordered (C8).',
 } as const satisfies Readonly<Record<string, string>>;
 

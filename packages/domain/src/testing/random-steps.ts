@@ -56,6 +56,7 @@ function setHosts(world: RolloutWorld, what: Extract<Step, { do: 'host' }>): voi
   const { online, busy, state } = what;
   for (const { nodeId } of some(world.rows, what)) {
     world.fleet.set(nodeId, aNode(nodeId, { online, state, busyWithRolloutId: busy ? 'r0' : null }));
+    world.report(nodeId, state !== 'syncing');
   }
 }
 

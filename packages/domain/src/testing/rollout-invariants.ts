@@ -1,7 +1,8 @@
 import { isEndedNode, isInFlight } from '../node-upgrade-status.ts';
+import { MAX_NAMED_NODES, type Reason } from '../reasons.ts';
 import type { RolloutControlKind } from '../rollout-control.ts';
 import type { RolloutDecision } from '../rollout-decision.ts';
-import { isFailure } from '../rollout-rows.ts';
+import { hasUnknownOutcome, isFailure, wantsAttempt } from '../rollout-rows.ts';
 import type { RolloutNodeFacts } from '../rollout-snapshot.ts';
 import { isEndedRollout } from '../rollout-status.ts';
 import type { RolloutWorld } from './rollout-world.ts';
@@ -30,7 +31,8 @@ const lastEndOf = (rows: readonly RolloutNodeFacts[]) =>
 /** What must hold in the world whatever happened. */
 export function checkWorld(world: RolloutWorld): void {
   const { rollout, rows, coverage } = world;
-  const flying = world.inFlight();
+  // A resumed attempt has been running on its host all along; the limits are on what the rollout starts.
+  const flying = world.inFlight().filter((row) => row.statusReason !== 'attempt_resumed');
   const limit = rollout.maxInFlight;
   if (flying.length > 0) {
     if (limit !== null) coverage.hold('max_in_flight', flying.length <= limit, () => `${flying.length} of ${limit}`);
@@ -99,7 +101,11 @@ function checkRun(world: RolloutWorld, { nodes, status }: Run): void {
   coverage.hold('no_start_after_cancel', !isCanceled(world), told);
   const byId = new Map(rows.map((row) => [row.nodeId, row]));
   const chosen = nodes.flatMap(({ nodeId }) => byId.get(nodeId) ?? []);
-  const startable = chosen.every((row) => !isInFlight(row.status) && row.status !== 'skipped');
+  const isLeftOut = (row: RolloutNodeFacts) => row.status === 'skipped' && row.statusReason !== 'retry_by_operator';
+  const startable = chosen.every((row) => !isInFlight(row.status) && !isLeftOut(row));
+  if (rows.some(hasUnknownOutcome)) coverage.hold('no_attempt_over_unknown', !chosen.some(hasUnknownOutcome), told);
+  const retried = chosen.filter((row) => row.status === 'skipped' && row.attemptDirection === 'upgrade');
+  if (!isEndedRollout(rollout.status) && retried.length > 0) checkOrderOfBatches(world, retried, told);
   const once = new Set(nodes.map((node) => node.nodeId)).size === nodes.length;
   coverage.hold('startable', startable && once && nodes.length > 0 && chosen.length === nodes.length, told);
   const next = nodes.every(({ nodeId, attempt }) => attempt === (byId.get(nodeId)?.attemptCount ?? 0) + 1);
@@ -118,10 +124,15 @@ function checkFirstAttempts(
   status: string,
   told: () => string,
 ): void {
-  const { rows, coverage } = world;
+  const { coverage } = world;
   const paused = lastOf(world, 'pause') > Math.max(lastOf(world, 'resume'), lastOf(world, 'rollback'));
   coverage.hold('no_first_attempt_while_paused', !paused && status === 'running', told);
   checkThreshold(world);
+  checkOrderOfBatches(world, first, told);
+}
+
+function checkOrderOfBatches(world: RolloutWorld, first: readonly RolloutNodeFacts[], told: () => string): void {
+  const { rows, coverage } = world;
   const batch = first.reduce((highest, row) => Math.max(highest, row.batchIndex), 0);
   if (batch === 0) return;
   const before = rows.filter((row) => row.batchIndex < batch);
@@ -131,6 +142,29 @@ function checkFirstAttempts(
     told,
   );
   if (world.rollout.strategy === 'canary') checkCanaries(world);
+}
+
+/** A cancel, a rollback that is about to begin, and one with nodes still to go wait for online hosts only. */
+function checkSilence({ rollout, rows, fleet, coverage }: RolloutWorld, codes: readonly string[]): void {
+  const hasMoreToGo = rollout.direction === 'rollback' && !isEndedRollout(rollout.status) && rows.some(wantsRollback);
+  if (!hasMoreToGo && !codes.includes('canceling') && !codes.includes('rollback_draining')) return;
+  const silent = rows.filter((row) => isInFlight(row.status) && !fleet.get(row.nodeId)?.online);
+  coverage.hold('silence_blocks_nothing', silent.length === 0, () => JSON.stringify(silent));
+}
+
+const wantsRollback = (row: RolloutNodeFacts) => row.attemptDirection === 'rollback' && wantsAttempt(row);
+
+/** The end of a rollout hides no node that it left behind. */
+function checkSummary({ rollout, rows, coverage }: RolloutWorld, { code, params, nodeIds = [] }: Reason): void {
+  const seen = () => JSON.stringify({ code, params, rows });
+  const left = rows.filter((row) => row.status === 'succeeded' || hasUnknownOutcome(row));
+  if (rollout.direction === 'rollback' && rollout.status !== 'canceled' && code !== 'canceled_by_operator') {
+    const named = left.every(({ nodeId }) => nodeIds.includes(nodeId)) || nodeIds.length === MAX_NAMED_NODES;
+    if (left.length > 0) coverage.hold('left_behind_is_named', code === 'rollback_incomplete' && named, seen);
+  }
+  const skipped = rows.filter((row) => row.status === 'skipped');
+  if (code !== 'all_nodes_ended' || skipped.length === 0) return;
+  coverage.hold('skips_are_reported', params.not_upgraded === skipped.length && !skipped.some(wantsAttempt), seen);
 }
 
 /** What must hold for every answer, before it is obeyed. */
@@ -145,13 +179,24 @@ export function checkDecision(world: RolloutWorld, decision: RolloutDecision): v
   if (decision.kind === 'run') checkRun(world, decision);
   if (decision.kind === 'wait') {
     coverage.hold('wait_has_reason', decision.reasons.length > 0, () => JSON.stringify(decision));
+    checkSilence(
+      world,
+      decision.reasons.map(({ code }) => code),
+    );
     const { until } = decision;
     if (until !== null) coverage.hold('wait_for_later', until >= world.now, () => `${until}, now ${world.now}`);
   }
   if (decision.kind === 'pause' || decision.kind === 'finish' || decision.kind === 'roll_back') {
-    coverage.hold('stands_still', world.inFlight().length === 0, () => `${decision.kind} with nodes in flight`);
+    // An attempt that resumes after a cancel ends by itself.
+    const isOver = world.rollout.status === 'canceled' && decision.kind === 'finish';
+    coverage.hold(
+      'stands_still',
+      isOver || world.inFlight().length === 0,
+      () => `${decision.kind} with nodes in flight`,
+    );
   }
   if (decision.kind !== 'finish') return;
+  checkSummary(world, decision.reason);
   const seen = () => rows.map((row) => `${row.nodeId} ${row.status}`).join(', ');
   if (decision.status === 'completed') {
     coverage.hold(

@@ -2,10 +2,11 @@ import { askedNodes } from '../asked-nodes.ts';
 import { judgeAttemptStart } from '../attempt-start.ts';
 import { controlFacts, controlVerdict } from '../control-verdict.ts';
 import { decideNext } from '../decide-next.ts';
+import { decisionContext } from '../decision-context.ts';
 import { isInFlight, NODE_UPGRADE_TRANSITIONS, type NodeUpgradeStatus } from '../node-upgrade-status.ts';
 import type { RolloutControl, RolloutControlKind } from '../rollout-control.ts';
 import type { NodeToRun, RolloutDecision } from '../rollout-decision.ts';
-import { isFailure } from '../rollout-rows.ts';
+import { hasUnknownOutcome, isFailure, wantsAttempt } from '../rollout-rows.ts';
 import type {
   ChainFacts,
   FleetNodeFacts,
@@ -14,6 +15,8 @@ import type {
   RolloutSnapshot,
 } from '../rollout-snapshot.ts';
 import { isEndedRollout, ROLLOUT_TRANSITIONS, type RolloutStatus } from '../rollout-status.ts';
+import { silentAttempts } from '../silent-attempts.ts';
+import { purposeOf } from '../start-gates/start-gate.ts';
 import { assertTransition } from '../transition.ts';
 import { Coverage } from './coverage.ts';
 import { aChain, aControl, aNode } from './snapshot-builder.ts';
@@ -136,8 +139,23 @@ export class RolloutWorld {
     const failuresAcknowledged = kind === 'resume' ? this.rows.filter(isFailure).length : null;
     this.controls.push(aControl(kind, this.now, { nodeId: named, failuresAcknowledged }));
     const row = this.row(named);
-    if (kind === 'retry' && row) this.#change(row.nodeId, { requestedAttempt: row.attemptCount + 1, offeredAt: null });
-    if (kind === 'skip' && row) this.#setNode(row, 'skipped', { endedAt: this.now });
+    if (kind === 'retry' && row) this.#retry(row);
+    if (kind === 'skip' && row) this.#skip(row);
+    return true;
+  }
+
+  /** What the control plane does before each question: suspends silent attempts, and turns late successes round. */
+  prepare(): void {
+    if (this.rollout.direction === 'rollback' && !isEndedRollout(this.rollout.status)) this.#requestRollbacks(false);
+    for (const row of silentAttempts(decisionContext(this.snapshot(), this.now))) this.#suspend(row);
+  }
+
+  /** The agent of a suspended attempt is back, and says whether it had started it. False when there is no such attempt. */
+  report(nodeId: string, started: boolean): boolean {
+    const row = this.row(nodeId);
+    if (!row || !hasUnknownOutcome(row) || !this.fleet.get(nodeId)?.online) return false;
+    if (!started && row.attemptDirection === 'upgrade') this.#change(nodeId, { statusReason: 'attempt_not_started' });
+    else this.#setNode(row, 'in_progress', { statusReason: 'attempt_resumed', endedAt: null });
     return true;
   }
 
@@ -155,8 +173,9 @@ export class RolloutWorld {
     if (lost || child === undefined || row === undefined) return 'nothing';
     const { rollout, controls, now } = this;
     if (judgeAttemptStart({ rollout, controls, row, attempt: child.attempt, now }).kind !== 'start') return 'nothing';
-    if (row.status === 'pending' && !this.fleet.get(row.nodeId)?.online) {
-      this.#setNode(row, 'skipped', { statusReason: 'agent_offline', endedAt: this.now, offeredAt: null });
+    const isOffline = !this.fleet.get(row.nodeId)?.online;
+    if (isOffline && purposeOf(row) === 'first') {
+      this.#leaveOut(row, 'agent_offline');
       return 'skipped';
     }
     if (!mayBegin(row)) {
@@ -164,8 +183,10 @@ export class RolloutWorld {
       return 'nothing';
     }
     const begun = { attemptCount: child.attempt, startedAt: this.now, endedAt: null, offeredAt: null };
-    this.#setNode(row, 'in_progress', begun);
-    return 'started';
+    this.#setNode(row, 'in_progress', { ...begun, statusReason: null });
+    if (!isOffline || row.attemptDirection !== 'rollback' || rollout.offlinePolicy !== 'skip') return 'started';
+    this.#setNode({ ...row, status: 'in_progress' }, 'failed', { statusReason: 'agent_offline', endedAt: this.now });
+    return 'nothing';
   }
 
   /** The attempt of a row goes on: installed and being validated, or ended well or badly. */
@@ -184,16 +205,42 @@ export class RolloutWorld {
   /** Whoever had no turn has none any more: every node of an ended rollout is terminal. */
   #leaveOutPending(statusReason: string | null): void {
     if (isEndedRollout(this.rollout.status)) return;
-    for (const row of this.rows.filter(({ status }) => status === 'pending')) {
-      this.#setNode(row, 'skipped', { statusReason, endedAt: this.now, offeredAt: null });
+    for (const row of this.rows) {
+      if (row.status === 'pending' || (row.status === 'skipped' && wantsAttempt(row)))
+        this.#leaveOut(row, statusReason);
     }
+  }
+
+  #leaveOut(row: RolloutNodeFacts, statusReason: string | null): void {
+    if (row.status === 'skipped') this.#change(row.nodeId, { statusReason, offeredAt: null });
+    else this.#setNode(row, 'skipped', { statusReason, endedAt: this.now, offeredAt: null });
+  }
+
+  #suspend(row: RolloutNodeFacts): void {
+    this.#leaveOut(row, 'outcome_unknown');
+  }
+
+  #retry({ nodeId, status, attemptCount }: RolloutNodeFacts): void {
+    const marked = status === 'skipped' && { statusReason: 'retry_by_operator' };
+    this.#change(nodeId, { requestedAttempt: attemptCount + 1, offeredAt: null, ...marked });
+  }
+
+  #skip(row: RolloutNodeFacts): void {
+    if (isInFlight(row.status)) this.#suspend(row);
+    else if (row.status === 'pending' || row.status === 'skipped') this.#leaveOut(row, 'skipped_by_operator');
+    else this.#change(row.nodeId, { requestedAttempt: row.attemptCount, offeredAt: null });
   }
 
   #beginRollback(): void {
     this.#setStatus('running', 'rollback_by_operator');
     this.rollout = { ...this.rollout, direction: 'rollback' };
-    for (const { nodeId, status, attemptCount } of this.rows) {
-      if (status !== 'succeeded') continue;
+    this.#requestRollbacks(true);
+  }
+
+  /** @param again also of nodes whose rollback was requested before */
+  #requestRollbacks(again: boolean): void {
+    for (const { nodeId, status, attemptCount, attemptDirection: before } of this.rows) {
+      if (status !== 'succeeded' || (before === 'rollback' && !again)) continue;
       const attemptDirection = 'rollback' as const;
       this.#change(nodeId, { requestedAttempt: attemptCount + 1, attemptDirection, offeredAt: null });
     }

@@ -10,6 +10,7 @@ const MOST_IDLE_TURNS = 50;
 
 /** Asks, checks the answer and obeys it. */
 export function askAndObey(world: RolloutWorld): RolloutDecision {
+  world.prepare();
   const decision = world.ask();
   world.coverage.answer(decision.kind === 'finish' ? `answer: finish ${decision.status}` : `answer: ${decision.kind}`);
   checkDecision(world, decision);

@@ -1,5 +1,6 @@
 import { isInFlight } from '../node-upgrade-status.ts';
 import { ROLLOUT_CONTROLS } from '../rollout-control.ts';
+import { hasUnknownOutcome } from '../rollout-rows.ts';
 import { checkFirstStep } from './rollout-invariants.ts';
 import type { RolloutWorld } from './rollout-world.ts';
 import { askAndObey } from './settle.ts';
@@ -28,6 +29,7 @@ export function movesOf(world: RolloutWorld, budget: Budget): Move[] {
     { name: 'time passes', budget, make: passTime },
     ...childMoves(world, budget),
     ...attemptMoves(world, budget),
+    ...reportMoves(world, budget),
     ...orderMoves(world, budget),
     ...faultMoves(world, budget),
   ];
@@ -71,6 +73,13 @@ function attemptMoves({ rows }: RolloutWorld, budget: Budget): Move[] {
         return { name: `${nodeId} ${name}`, budget, make };
       }),
     );
+}
+
+function reportMoves({ rows }: RolloutWorld, budget: Budget): Move[] {
+  return rows.filter(hasUnknownOutcome).flatMap(({ nodeId }): Move[] => [
+    { name: `${nodeId} reports its attempt`, budget, make: (next) => next.report(nodeId, true) },
+    { name: `${nodeId} had not started`, budget, make: (next) => next.report(nodeId, false) },
+  ]);
 }
 
 function orderMoves(world: RolloutWorld, budget: Budget): Move[] {

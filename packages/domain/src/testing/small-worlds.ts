@@ -13,6 +13,8 @@ const ORDER: Budget = { orders: 1, faults: 0 };
 const FAULT: Budget = { orders: 0, faults: 1 };
 /** Two orders in every order of every kind. */
 const ORDERS: Budget = { orders: 2, faults: 0 };
+/** A silent host, and an order that must not wait for it. */
+const BOTH: Budget = { orders: 1, faults: 1 };
 
 const rolling = { strategy: 'rolling', batchSize: 2 } as const;
 const canary = { strategy: 'canary', batchSize: 2, canarySize: 1, healthWaitMs: 15_000 } as const;
@@ -35,4 +37,5 @@ export const SMALL_WORLDS: readonly SmallWorld[] = [
   { name: 'component of a group that goes back, one order', nodes: 2, rollout: component, budget: ORDER },
   { name: 'rolling, two orders', nodes: 2, rollout: { batchSize: 1 }, budget: ORDERS },
   { name: 'breaking canary, two orders', nodes: 2, rollout: { ...breaking, batchSize: 1 }, budget: ORDERS },
+  { name: 'rolling, one order and one fault', nodes: 2, rollout: { batchSize: 1 }, budget: BOTH },
 ];

@@ -109,6 +109,8 @@ export const NODE_CASES = {
   health_failed: failed(reason('health_failed', { error })),
   failed_rollback: failed(reason('failed_rollback', { error })),
   agent_unreachable: failed(reason('agent_unreachable')),
+  outcome_unknown: leftOut(reason('outcome_unknown', { cause: 'Canceled by ann: because' })),
+  attempt_not_started: leftOut(reason('attempt_not_started')),
   superseded: failed(reason('superseded')),
   not_in_rollout: (now) => ({
     kind: 'idle',

@@ -4,7 +4,7 @@ import { isInFlight } from '../node-upgrade-status.ts';
 import { type Reason, type ReasonCode, reason } from '../reasons.ts';
 import { isOffered, nextAttempt, wantsAttempt } from '../rollout-rows.ts';
 import type { RolloutNodeFacts } from '../rollout-snapshot.ts';
-import type { StartPurpose } from '../start-gates/start-gate.ts';
+import { purposeOf, type StartPurpose } from '../start-gates/start-gate.ts';
 import { askGates } from '../start-gates/start-gates.ts';
 import { type AgentFacts, type AttemptFacts, type UsualDuration, whyAttemptGoesOn } from './attempt-why.ts';
 import type { RolloutWhy } from './rollout-why.ts';
@@ -38,7 +38,7 @@ function whyNotStarted(why: RolloutWhy, row: RolloutNodeFacts): Reason[] {
     return [reason('batch_started', { batch: row.batchIndex })];
   }
   if (row.attemptDirection === 'rollback') return [...holds, ...whyNotBack(why, row)];
-  if (row.status !== 'pending') return gateReasons(why, row, 'retry');
+  if (row.status !== 'pending') return gateReasons(why, row, purposeOf(row));
   return holds.length > 0 ? [...holds, ...whyElse(why, row)] : whyPending(why, row);
 }
 

@@ -23,7 +23,7 @@ interface WaitingReason {
 
 const NOTHING = 'Nothing: it goes on by itself.';
 const READ_LOG = 'Read its log (hoodctl rollout logs), then retry it or leave it as it is.';
-const LEFT_OUT = 'Mend it and upgrade the node with a rollout of its own, if it should have the version.';
+const LEFT_OUT = 'If it should have the version, fix the cause and retry it (hoodctl rollout retry).';
 const LOOK_AT_HOST = 'Look at the host: its agent is down or can not reach the gateway.';
 const LOOK_AT_NODE = 'Look at the log of the node; past the window the upgrade is undone by itself.';
 const READ_NODE_LOG = "Read the node's log.";
@@ -54,7 +54,7 @@ export const WAITING_REASONS = {
   nodes_in_flight: { from: 'rollout', next: NOTHING },
   nodes_offered: { from: 'rollout', next: 'Nothing; if it lasts, see that a worker runs.' },
   internal_error: { from: 'rollout', next: "Read the worker's log, mend the cause, then resume or retry." },
-  all_nodes_ended: { from: 'rollout', next: 'Nothing: it is over.' },
+  all_nodes_ended: { from: 'rollout', next: 'Nothing, or retry failed and skipped nodes (hoodctl rollout retry).' },
   no_eligible_targets: { from: 'rollout', next: 'See for each node why it was left out (hoodctl rollout nodes).' },
   rollback_completed: { from: 'rollout', next: 'Nothing: it is over.' },
   rollback_incomplete: {
@@ -220,6 +220,8 @@ export const WAITING_REASONS = {
   health_failed: { from: 'end', next: READ_LOG },
   failed_rollback: { from: 'end', next: 'Go to the host and follow the incident (hoodctl incident list).' },
   agent_unreachable: { from: 'end', next: LOOK_AT_HOST },
+  outcome_unknown: { from: 'end', next: 'Bring its agent back: the attempt then ends with what the agent reports.' },
+  attempt_not_started: { from: 'end', next: 'Retry it when its agent is back (hoodctl rollout retry).' },
   superseded: { from: 'end', next: 'Nothing: the newer attempt counts.' },
   not_in_rollout: { from: 'end', next: 'Nothing: plan a rollout when it should change.' },
   // the group
@@ -246,6 +248,7 @@ export const HISTORY_ONLY: Readonly<Record<Exclude<ReasonCode, WaitingReasonCode
   started_by_group: 'a component waits for its start no moment longer',
   agent_completed: 'its proof of health begins at once',
   height_passed_idle: 'told by its incident; what holds the rollout has a reason of its own',
+  attempt_resumed: 'the attempt has reasons of its own from then on',
   picked_up_late: 'what its batch and its gates wait for has reasons of its own',
   maintenance_released: 'of the state of a node',
   health_observed: 'of the state of a node',

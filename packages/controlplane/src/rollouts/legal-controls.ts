@@ -1,0 +1,55 @@
+import { controlFacts, controlVerdict } from '@hoodcloud/domain/control-verdict';
+import { ROLLOUT_CONTROLS, type RolloutControlKind } from '@hoodcloud/domain/rollout-control';
+import { needsUpgrade } from '@hoodcloud/domain/rollout-outcome';
+import { hasUnknownOutcome, wantsAttempt } from '@hoodcloud/domain/rollout-rows';
+import type { RolloutNodeFacts, RolloutSnapshot } from '@hoodcloud/domain/rollout-snapshot';
+import type { Db } from '../db/database.ts';
+import { OFFLINE_AFTER_MS } from '../nodes/liveness.ts';
+
+type Wanted = (row: RolloutNodeFacts, snapshot: RolloutSnapshot) => boolean;
+
+/** Kinds of rows that a control may apply to; the first row of each kind stands for all. */
+const CANDIDATES: Partial<Record<RolloutControlKind, readonly Wanted[]>> = {
+  retry: [
+    (row, { rollout }) =>
+      (row.status === 'failed' || row.status === 'rolled_back') && row.attemptDirection === rollout.direction,
+    (row) => row.status === 'skipped' && needsUpgrade(row.statusReason) && !hasUnknownOutcome(row),
+    (row) => row.status === 'pending' && row.stageState === 'not_ready',
+  ],
+  skip: [
+    (row) => row.status === 'pending' || (row.status === 'skipped' && wantsAttempt(row)),
+    (row, { fleet }) => fleet.get(row.nodeId)?.online === false && wantsAttempt(row),
+    (row, { fleet }) =>
+      fleet.get(row.nodeId)?.online === false && (row.status === 'in_progress' || row.status === 'validating'),
+  ],
+};
+
+/** One node whose attempt is in flight and whose agent is offline, for the snapshot to include; none when there is none. */
+export async function oneSilentNode(db: Db, rolloutId: string, now: Date): Promise<string[]> {
+  const rows = await db
+    .selectFrom('rollout_nodes as r')
+    .innerJoin('nodes as n', 'n.id', 'r.node_id')
+    .select('r.node_id')
+    .where('r.rollout_id', '=', rolloutId)
+    .where('r.status', 'in', ['in_progress', 'validating'])
+    .where('n.last_heartbeat_at', '<=', new Date(now.getTime() - OFFLINE_AFTER_MS))
+    .limit(1)
+    .execute();
+  return rows.map(({ node_id }) => node_id);
+}
+
+/** What a person may order now; `retry` and `skip` when there is a node for them. */
+export function legalControls(
+  snapshot: RolloutSnapshot,
+  newer: { readonly rollout: string | null; readonly node: string | null },
+): RolloutControlKind[] {
+  const withoutNode = controlFacts(snapshot, newer);
+  return ROLLOUT_CONTROLS.filter((kind) => {
+    const candidates = CANDIDATES[kind];
+    if (!candidates) return controlVerdict(kind, withoutNode).legal;
+    return candidates.some((wanted) => {
+      const row = snapshot.nodes.find((one) => wanted(one, snapshot));
+      return row !== undefined && controlVerdict(kind, controlFacts(snapshot, newer, row.nodeId)).legal;
+    });
+  });
+}

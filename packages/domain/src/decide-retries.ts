@@ -1,0 +1,78 @@
+import type { DecisionContext } from './decision-context.ts';
+import { earliest } from './drain.ts';
+import type { NodeToRun } from './rollout-decision.ts';
+import { isOffered, wantsAttempt } from './rollout-rows.ts';
+import type { RolloutNodeFacts } from './rollout-snapshot.ts';
+import { isEndedRollout } from './rollout-status.ts';
+import { GO } from './rollout-strategy/rollout-strategy.ts';
+import { STRATEGIES } from './rollout-strategy/strategies.ts';
+import { purposeOf } from './start-gates/start-gate.ts';
+import { type GateSelection, selectStarts } from './start-gates/start-gates.ts';
+
+export const NOTHING: GateSelection = { chosen: [], waiting: [], stop: null, until: null };
+
+function merge(first: GateSelection, second: GateSelection): GateSelection {
+  return {
+    chosen: [...first.chosen, ...second.chosen],
+    waiting: [...first.waiting, ...second.waiting],
+    stop: first.stop ?? second.stop,
+    until: earliest(first.until, second.until),
+  };
+}
+
+/** Batches never overlap and go in order, so a batch waits for pending nodes before it and for any other under way. */
+function isTurnOf(batch: number, { snapshot, inFlight, offered }: DecisionContext): boolean {
+  if (snapshot.nodes.some((row) => row.status === 'pending' && row.batchIndex < batch)) return false;
+  return [...inFlight, ...offered].every((row) => row.batchIndex === batch);
+}
+
+/** What the strategy and the gates let start of skipped nodes of one batch. */
+function selectOfBatch(
+  context: DecisionContext,
+  batch: number,
+  rows: readonly RolloutNodeFacts[],
+  before: readonly NodeToRun[],
+): GateSelection {
+  const { rollout } = context.snapshot;
+  const strategy = STRATEGIES[rollout.strategy];
+  // Nobody can resume or approve a rollout that has ended; `controlVerdict` refuses the retry where an approval is missing.
+  const verdict = isEndedRollout(rollout.status) ? GO : strategy.beforeBatch(context, batch);
+  if (verdict.kind === 'stop') return { ...NOTHING, stop: verdict.reason };
+  if (verdict.kind === 'wait') return { ...NOTHING, waiting: verdict.reasons, until: verdict.until };
+  // Nodes that were skipped at the start share the index -1 however many they are.
+  const isUnbounded = batch < 0 && !strategy.inOneBatch;
+  const room = rollout.batchSize - context.inFlight.length - context.offered.length;
+  const candidates = rows.map((row) => ({ row, purpose: purposeOf(row) }));
+  return selectStarts(candidates, context, before, isUnbounded ? before.length + room : undefined);
+}
+
+/** A skipped node has never had its turn, so its retry keeps to the order and size of batches and to the canaries. */
+function selectSkipped(context: DecisionContext, rows: readonly RolloutNodeFacts[], others: GateSelection) {
+  let selection = others;
+  for (const batch of [...new Set(rows.map((row) => row.batchIndex))].sort((a, b) => a - b)) {
+    if (!isTurnOf(batch, context)) continue;
+    const ofBatch = rows.filter((row) => row.batchIndex === batch);
+    const own = selectOfBatch(context, batch, ofBatch, others.chosen);
+    selection = merge(selection, own);
+    if (own.chosen.length > 0) break;
+  }
+  return selection;
+}
+
+/**
+ * Retries that a person ordered start while the rollout is paused or over, those of failed nodes whatever their batch. One
+ * that was ordered on the way up is not begun on the way back, nor after it.
+ */
+export function selectRetries(context: DecisionContext): GateSelection {
+  const { rollout, nodes } = context.snapshot;
+  const rows = nodes.filter(
+    (row) =>
+      row.status !== 'pending' &&
+      row.attemptDirection === rollout.direction &&
+      wantsAttempt(row) &&
+      !isOffered(row, context.now),
+  );
+  const failed = rows.filter((row) => row.status !== 'skipped').map((row) => ({ row, purpose: 'retry' as const }));
+  const skipped = rows.filter((row) => row.status === 'skipped');
+  return selectSkipped(context, skipped, selectStarts(failed, context));
+}

@@ -1,0 +1,40 @@
+import type { DecisionContext } from './decision-context.ts';
+import type { EffectiveControls } from './effective-controls.ts';
+import { wantsAttempt } from './rollout-rows.ts';
+import type { RolloutFacts, RolloutNodeFacts } from './rollout-snapshot.ts';
+import { isEndedRollout } from './rollout-status.ts';
+import { isReconnecting } from './silence.ts';
+
+/** Whether a rollback was ordered that has not begun; one that ended is begun again by a newer order only. */
+export function rollbackIsDue(rollout: RolloutFacts, controls: EffectiveControls): boolean {
+  if (controls.rollback === null) return false;
+  if (rollout.direction === 'upgrade') return true;
+  return isEndedRollout(rollout.status) && controls.rollback.createdAt > rollout.statusChangedAt;
+}
+
+/** Whether a cancel or a rollback waits for the attempts in flight, so that a silent host would block it. */
+export function waitsForAttempts(
+  { rollout, nodes }: { readonly rollout: RolloutFacts; readonly nodes: readonly RolloutNodeFacts[] },
+  controls: EffectiveControls,
+): boolean {
+  if (rollbackIsDue(rollout, controls)) return true;
+  if (isEndedRollout(rollout.status)) return false;
+  if (controls.cancel !== null) return true;
+  if (rollout.direction !== 'rollback') return false;
+  // A rollout that waits for offline nodes does so on the way back too, once no other node is behind them.
+  const isWaiting = (row: RolloutNodeFacts) => row.attemptDirection === 'rollback' && wantsAttempt(row);
+  return rollout.offlinePolicy === 'skip' || nodes.some(isWaiting);
+}
+
+/**
+ * Attempts that a cancel or a rollback no longer waits for, because their agent is offline. The caller suspends them
+ * before it asks `decideNext`: the row becomes `skipped` with an unknown outcome, and the attempt is resumed when the
+ * agent reports again.
+ */
+export function silentAttempts({ snapshot, controls, inFlight, now }: DecisionContext): RolloutNodeFacts[] {
+  if (!waitsForAttempts(snapshot, controls)) return [];
+  return inFlight.filter(({ nodeId }) => {
+    const node = snapshot.fleet.get(nodeId);
+    return !node?.online && !isReconnecting(node, snapshot.silenceCountsFrom, now);
+  });
+}

@@ -1,0 +1,305 @@
+import { wakeRollout } from '@hoodcloud/controlplane/engine/engine-outbox';
+import type { EventView } from '@hoodcloud/contracts/http/events';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
+import { type Command, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import { GatewayFixture } from '@hoodcloud/controlplane/gateway/testing/gateway-fixture';
+import type { WireAgent } from '@hoodcloud/controlplane/gateway/testing/wire-agent';
+import { ApiFixture, TEST_PROFILE } from '@hoodcloud/controlplane/http/testing/api-fixture';
+import type { NotificationMessage } from '@hoodcloud/controlplane/notifications/notification-message';
+import { notificationText } from '@hoodcloud/controlplane/notifications/notification-text';
+import { type Reason, reason } from '@hoodcloud/domain/reasons';
+import { RolloutLab } from '@hoodcloud/testkit/rollout-lab';
+import { insertRollout } from '@hoodcloud/testkit/rows';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+
+let lab: RolloutLab;
+let api: ApiFixture;
+let gateways: GatewayFixture;
+let address: string;
+let scenes = 0;
+/** Nodes that answer over the wire, or not at all; the lab answers for the others. */
+const wired = new Set<string>();
+/** Nodes whose health check stays open (null) or fails. */
+const health = new Map<string, null | Reason[]>();
+
+beforeAll(async () => {
+  lab = await RolloutLab.open();
+  lab.script.agent = ({ nodeId }) => (wired.has(nodeId) ? 'silent' : { outcome: 'completed' });
+  lab.script.health = (nodeId) => (health.has(nodeId) ? (health.get(nodeId) ?? null) : []);
+  api = await ApiFixture.create({ database: lab.database, requestsPerMinute: 100_000 });
+  gateways = GatewayFixture.over(lab.database);
+  address = (await gateways.gateway()).address;
+});
+afterAll(async () => {
+  await api.dispose();
+  await gateways.dispose();
+  await lab.close();
+});
+
+/** A rollout over two nodes that the lab answers for, and the host that the test is about. */
+async function scene(options: Parameters<typeof insertRollout>[1] = {}) {
+  scenes += 1;
+  const chain = `silent-${scenes}`;
+  const name = `${chain}-host`;
+  await api.writeConfig(`${chain}/profile.yaml`, TEST_PROFILE.replace('testchain', chain));
+  const { nodeId, credential } = await gateways.joinedNode({ chain_profile_id: chain, name });
+  await Promise.all([1, 2].map(() => gateways.joinedNode({ chain_profile_id: chain })));
+  const id = await insertRollout(lab.db, { chain_profile_id: chain, batch_size: 3, ...options });
+  const others = async () => (await lab.rows(id)).filter((row) => row.node_id !== nodeId).map(({ status }) => status);
+  const post = async (path: string) => (await api.call('POST', `/rollouts/${id}/${path}`, { reason: 'test' })).status;
+  const shown = async () => (await api.call<RolloutDetail>('GET', `/rollouts/${id}`)).body;
+  return {
+    id,
+    nodeId,
+    name,
+    others,
+    shown,
+    order: async (control: string) => expect(await post(control)).toBe(200),
+    ofNode: (control: 'retry' | 'skip') => post(`nodes/${nodeId}/${control}`),
+    connect: async () => {
+      wired.add(nodeId);
+      await lab.setSilent(nodeId, false);
+      return gateways.agent(address, credential);
+    },
+    cut: async (agent?: WireAgent) => {
+      agent?.close();
+      await lab.waitFor('its session to end', async () => {
+        const open = lab.db.selectFrom('agent_sessions').select('id').where('node_id', '=', nodeId);
+        return (await open.where('ended_at', 'is', null).execute()).length === 0;
+      });
+      await lab.setSilent(nodeId, true);
+    },
+    untilRow: (status: string, why?: string) =>
+      lab.waitFor(`the host's row to be ${status} ${why ?? ''}`, async () => {
+        const row = (await lab.rows(id)).find((one) => one.node_id === nodeId);
+        return row?.status === status && (why === undefined || row.status_reason === why) && row;
+      }),
+    untilOthers: (status: string) =>
+      lab.waitFor(`the others to be ${status}`, async () => `${await others()}` === `${status},${status}`),
+    untilSaid: (text: RegExp) =>
+      lab.waitFor(`a status line like ${text}`, async () => text.test((await shown()).status_reason?.sentence ?? '')),
+  };
+}
+
+/** The host has been sent its upgrade and has gone silent; the others have succeeded. */
+async function silentInUpgrade(options: Parameters<typeof scene>[0] = {}) {
+  const run = await scene(options);
+  const agent = await run.connect();
+  await run.order('start');
+  await agent.command();
+  await run.cut(agent);
+  await run.untilOthers('succeeded');
+  return run;
+}
+
+function complete(agent: WireAgent, command: Command): void {
+  const checksum = command.upgrade?.artifact?.checksum ?? '';
+  agent.result(command, { outcome: Outcome.COMPLETED, installedChecksum: checksum, runningChecksum: checksum });
+}
+
+describe.concurrent('a host that goes silent in its attempt', () => {
+  it('does not block a cancel, and its upgrade is checked and recorded when it returns', async () => {
+    const run = await scene();
+    const agent = await run.connect();
+    await run.order('start');
+    await agent.command();
+    await run.untilOthers('succeeded');
+    await run.order('cancel');
+    await lab.waitFor('the cancel to wait', async () => (await run.shown()).waiting?.reasons[0]?.code === 'canceling');
+    await run.cut(agent);
+    await lab.until(run.id, 'canceled');
+    await run.untilSaid(new RegExp(`Outcome unknown, agent silent: ${run.name}`));
+
+    const back = await run.connect();
+    const asked = await back.command();
+    expect(asked.expiresInMs).toBe(0);
+    complete(back, asked);
+    expect(await run.untilRow('succeeded', 'health_passed')).toMatchObject({ attempt_count: 1 });
+    await run.untilSaid(/: test$/);
+    await lab.waitFor('three to be counted', async () => (await run.shown()).succeeded_nodes === 3);
+    expect(await run.shown()).toMatchObject({ status: 'canceled', skipped_nodes: 0 });
+  });
+
+  it('can be skipped, and is retried only once it has said that it never started', async () => {
+    const run = await silentInUpgrade();
+    expect((await run.shown()).legal_controls).toContain('skip');
+    expect(await run.ofNode('skip')).toBe(200);
+    await lab.until(run.id, 'completed');
+    expect(await run.ofNode('retry')).toBe(409);
+
+    const back = await run.connect();
+    back.result(await back.command(), { outcome: Outcome.REFUSED, errorCode: 'expired' });
+    await run.untilRow('skipped', 'attempt_not_started');
+    wired.delete(run.nodeId);
+    expect(await run.ofNode('retry')).toBe(200);
+    expect(await run.untilRow('succeeded')).toMatchObject({ attempt_count: 2 });
+  });
+
+  it('keeps another rollout off the node until it has reported', async () => {
+    const run = await silentInUpgrade();
+    await run.order('cancel');
+    await lab.until(run.id, 'canceled');
+    const back = await run.connect();
+    const asked = await back.command();
+    const { chain_profile_id } = await lab.rollout(run.id);
+    const next = await insertRollout(lab.db, { chain_profile_id, node_ids: [run.nodeId], retry_failed: true });
+    await lab.start(next);
+    await lab.waitFor('it to wait', async () =>
+      JSON.stringify((await lab.rollout(next)).last_decision).includes('node_busy'),
+    );
+    back.result(asked, { outcome: Outcome.ROLLED_BACK, errorMessage: 'it did not start' });
+    await run.untilRow('rolled_back', 'upgrade_rolled_back');
+    wired.delete(run.nodeId);
+    await wakeRollout(lab.db, next); // as the sweep does every minute
+    await lab.until(next, 'completed');
+  });
+
+  it('does not block the rollback of the others, is named, and goes back with the next order', async () => {
+    const run = await silentInUpgrade();
+    await run.order('rollback');
+    await lab.until(run.id, 'failed');
+    expect(await run.others()).toEqual(['rolled_back', 'rolled_back']);
+    await run.untilSaid(new RegExp(`May be on the new version: ${run.name}`));
+
+    const back = await run.connect();
+    complete(back, await back.command());
+    await run.untilSaid(new RegExp(`Still on the new version: ${run.name}`));
+    wired.delete(run.nodeId);
+    await run.order('rollback');
+    await lab.until(run.id, 'rolled_back');
+    await run.untilRow('rolled_back');
+  });
+
+  it('never gets a command that had not been sent before the cancel', async () => {
+    const run = await scene();
+    wired.add(run.nodeId);
+    await run.order('start');
+    await lab.waitFor('its command', async () => lab.commands.some(({ nodeId }) => nodeId === run.nodeId));
+    await run.cut();
+    await run.order('cancel');
+    await lab.until(run.id, 'canceled');
+    await run.untilRow('skipped', 'attempt_not_started');
+    const commands = await lab.db.selectFrom('agent_commands').selectAll().where('node_id', '=', run.nodeId).execute();
+    expect(commands).toMatchObject([{ status: 'expired', deliveries: 0 }]);
+  });
+
+  it('is not undone for a health check that was cut short: the check starts again', async () => {
+    const run = await scene();
+    health.set(run.nodeId, null);
+    await run.order('start');
+    await run.untilRow('validating');
+    await run.cut();
+    await run.order('cancel');
+    await lab.until(run.id, 'canceled');
+    await run.untilRow('skipped', 'outcome_unknown');
+    health.delete(run.nodeId);
+    await lab.setSilent(run.nodeId, false);
+    await run.untilRow('succeeded', 'health_passed');
+    expect(lab.commandsOf(run.id, 'COMPENSATE')).toEqual([]);
+  });
+
+  it('still gets the undo that it had missed', async () => {
+    const run = await scene({ failure_threshold: 1 });
+    health.set(run.nodeId, null);
+    await run.order('start');
+    await run.untilRow('validating');
+    wired.add(run.nodeId);
+    health.set(run.nodeId, [reason('crash_loop', { restarts: 4 })]);
+    await lab.waitFor('the undo', async () => lab.commandsOf(run.id, 'COMPENSATE').length > 0);
+    await run.cut();
+    expect(await run.ofNode('skip')).toBe(200);
+    await lab.until(run.id, 'completed');
+
+    const back = await run.connect();
+    const undo = await back.command();
+    expect(undo.upgrade?.operation).toBe(Operation.COMPENSATE);
+    expect(undo.expiresInMs).toBeGreaterThan(60_000);
+    back.result(undo, { outcome: Outcome.ROLLED_BACK });
+    expect(await run.untilRow('failed', 'health_failed')).toMatchObject({ upgrade_phase: 'ROLLED_BACK' });
+  });
+});
+
+describe.concurrent('a succeeded host that is offline when its rollback is due', () => {
+  async function rolledBackWithout(offline_policy: 'skip' | 'wait') {
+    const run = await scene({ batch_size: 1, offline_policy });
+    await run.order('start');
+    await lab.until(run.id, 'completed');
+    await run.cut();
+    await run.order('rollback');
+    await run.untilOthers('rolled_back');
+    return run;
+  }
+
+  it('is named, and goes back by a retry', async () => {
+    const run = await rolledBackWithout('skip');
+    await lab.until(run.id, 'failed');
+    await run.untilSaid(new RegExp(`Still on the new version: ${run.name}`));
+    const incidents = await lab.db
+      .selectFrom('incidents')
+      .select('category')
+      .where('node_id', '=', run.nodeId)
+      .execute();
+    expect(incidents).toEqual([{ category: 'upgrade_rollback_failed' }]);
+    await lab.setSilent(run.nodeId, false);
+    expect(await run.ofNode('retry')).toBe(200);
+    await run.untilRow('rolled_back');
+    await run.untilSaid(/^Not rolled back: 0 nodes\.$/);
+  });
+
+  it('can be skipped where the rollout waits for offline nodes', async () => {
+    const run = await rolledBackWithout('wait');
+    expect(await run.shown()).toMatchObject({ status: 'running', legal_controls: expect.arrayContaining(['skip']) });
+    expect(await run.ofNode('skip')).toBe(200);
+    await lab.until(run.id, 'failed');
+    await run.untilSaid(new RegExp(`Still on the new version: ${run.name}`));
+  });
+});
+
+describe.concurrent('a node that was skipped as offline', () => {
+  async function completedWithout() {
+    const run = await scene();
+    await run.cut();
+    await run.order('start');
+    await lab.until(run.id, 'completed');
+    return run;
+  }
+
+  it('is in the status line and the notification until a retry has upgraded it', async () => {
+    const run = await completedWithout();
+    const left = `1 skipped node still needs the upgrade: 1 offline (${run.name}).`;
+    expect((await run.shown()).status_reason?.sentence).toContain(left);
+    const events = await api.call<{ items: EventView[] }>('GET', `/events?rollout_id=${run.id}&kind=rollout_completed`);
+    const [event] = events.body.items;
+    expect(event?.severity).toBe('warning');
+    expect(event && notificationText({ kind: 'event', event } as NotificationMessage)).toEqual({
+      subject: expect.stringContaining('rollout completed, 1 skipped and not upgraded'),
+      body: expect.stringContaining(left),
+    });
+
+    expect(await run.ofNode('retry')).toBe(200);
+    await run.untilRow('skipped', 'agent_offline');
+    await lab.setSilent(run.nodeId, false);
+    expect((await run.shown()).legal_controls).toContain('retry');
+    expect(await run.ofNode('retry')).toBe(200);
+    await run.untilSaid(/^All nodes have ended: 3 succeeded, 0 failed, 0 skipped\.$/);
+    expect(await run.shown()).toMatchObject({ status: 'completed', succeeded_nodes: 3 });
+  });
+
+  it('is refused a retry, with the reason, when it is not eligible any more', async () => {
+    const run = await completedWithout();
+    await lab.db.updateTable('nodes').set({ node_type: 'archive' }).where('id', '=', run.nodeId).execute();
+    const { status, body } = await api.call('POST', `/rollouts/${run.id}/nodes/${run.nodeId}/retry`, {});
+    expect([status, body]).toMatchObject([409, { detail: expect.stringContaining('of type archive') }]);
+  });
+});
+
+it('waits for an agent that is still reconnecting after an outage, and upgrades it', async () => {
+  const run = await scene();
+  await run.cut();
+  await gateways.gateway();
+  await run.order('start');
+  await run.untilOthers('succeeded');
+  expect((await run.shown()).why.map(({ code }) => code)).toContain('agent_reconnecting');
+  await lab.setSilent(run.nodeId, false);
+  expect(await lab.until(run.id, 'completed')).toMatchObject({ succeeded_nodes: 3, skipped_nodes: 0 });
+});
