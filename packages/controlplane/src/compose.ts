@@ -37,6 +37,7 @@ import { rolloutActivities } from './rollouts/rollout-activities.ts';
 import { rolloutMetrics } from './rollouts/rollout-metrics.ts';
 import { rolloutRoutes } from './rollouts/rollout-routes.ts';
 import { silentHosts } from './rollouts/silent/silent-hosts.ts';
+import { stopWatchdog } from './rollouts/stop-watchdog.ts';
 import { stagingLoop } from './staging/staging-loop.ts';
 import { queueMetrics } from './telemetry/queue-metrics.ts';
 import { metrics } from './telemetry/registry.ts';
@@ -93,7 +94,12 @@ function rolloutsFeature(parts: Parts): Feature {
     name: 'rollouts',
     routes: rolloutRoutes({ db, sources, reads: { chains, manifests } }),
     activities: { ...rolloutActivities(db, targets), ...nodeUpgradeActivities(db, targets) },
-    reconcilers: [maintenanceCleanup(db, config.maintenanceCleanupMs), heightWatchdog(db), rolloutMetrics(db, metrics)],
+    reconcilers: [
+      maintenanceCleanup(db, config.maintenanceCleanupMs),
+      heightWatchdog(db),
+      stopWatchdog(db),
+      rolloutMetrics(db, metrics),
+    ],
   };
 }
 

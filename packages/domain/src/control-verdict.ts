@@ -20,6 +20,8 @@ export interface ControlNodeFacts {
   readonly offline?: boolean;
   /** Its batch needs an approval of the canaries, and none was ever given. */
   readonly approvalMissing?: boolean;
+  /** It has not started and its staging has failed; a retry stages it again. */
+  readonly stagingFailed?: boolean;
   /** A newer rollout that has touched the node; null when none has. */
   readonly newerRolloutId: string | null;
 }
@@ -109,6 +111,7 @@ function refusalOfSkipped(node: ControlNodeFacts, { status, startApprovalDue }: 
 function retry(facts: ControlFacts): ControlVerdict {
   const { node, direction } = facts;
   if (node === null) return refuse('node_not_in_rollout', 'The node is not part of the rollout.');
+  if (node.stagingFailed && direction === 'upgrade') return LEGAL;
   if (node.status !== 'failed' && node.status !== 'rolled_back' && node.status !== 'skipped') {
     return refuse(
       'node_not_retryable',
@@ -213,7 +216,7 @@ function nodeFacts(
 ): Omit<ControlNodeFacts, 'newerRolloutId'> {
   const needsApproval = rollout.strategy === 'canary' && rollout.migrationType === 'breaking' && row.batchIndex !== 0;
   const basics = { status: row.status, attemptDirection: row.attemptDirection };
-  if (row.status === 'pending') return basics;
+  if (row.status === 'pending') return { ...basics, ...(row.stageState === 'not_ready' && { stagingFailed: true }) };
   return {
     ...basics,
     statusReason: row.statusReason ?? null,

@@ -155,6 +155,10 @@ export const REASONS = {
     severity: 'info',
     sentence: 'The agent acknowledged the {operation} command at {since} and begins its first step.',
   },
+  stop_timed_out: {
+    severity: 'critical',
+    sentence: '{node} has not stopped within its stop timeout. The agent waits for it and never kills it.',
+  },
   agent_step: { severity: 'info', sentence: 'The agent is at {action} since {since}{done}; {usual}.' },
   agent_silent: {
     severity: 'warning',

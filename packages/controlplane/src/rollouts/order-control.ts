@@ -17,6 +17,7 @@ import type { RolloutSources } from './prepare-rollout.ts';
 import { ControlRefusedError } from './rollout-errors.ts';
 import { lockRollout, type RolloutRow } from './rollout-row.ts';
 import { transitionRollout } from './rollout-transition.ts';
+import { stageAgain } from './stage-again.ts';
 import { refuseWithoutTargets } from './start-targets.ts';
 
 export interface ControlOrder {
@@ -127,6 +128,8 @@ async function applyAtOnce(tx: Db, sources: TargetSources, order: ControlOrder, 
     const why = reason('skipped_by_operator', { actor, why: order.reason ?? 'no reason given' });
     await skipNode(tx, rollout, nodeId, why, actor);
   } else if (order.kind === 'retry' && nodeId) {
-    await requestRetry(tx, sources, rollout, { nodeId, actor });
+    if (!(await stageAgain(tx, rollout.id, nodeId))) await requestRetry(tx, sources, rollout, { nodeId, actor });
+  } else if (order.kind === 'resume') {
+    await stageAgain(tx, rollout.id);
   }
 }

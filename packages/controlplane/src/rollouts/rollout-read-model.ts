@@ -4,6 +4,7 @@ import { isForced } from '@hoodcloud/domain/decision-context';
 import { effectiveControls } from '@hoodcloud/domain/effective-controls';
 import { judgedFailures } from '@hoodcloud/domain/failure-threshold';
 import { isInFlight } from '@hoodcloud/domain/node-upgrade-status';
+import { reason } from '@hoodcloud/domain/reasons';
 import type { RolloutStatus } from '@hoodcloud/domain/rollout-status';
 import { whyRolloutWaits } from '@hoodcloud/domain/why/rollout-why';
 import { type Selectable, sql } from 'kysely';
@@ -18,6 +19,7 @@ import { legalControls, oneSilentNode } from './legal-controls.ts';
 import { type ChainLimits, loadRolloutSnapshot } from './load-rollout-snapshot.ts';
 import { nameNodesIn } from './name-nodes.ts';
 import { newerRolloutOf } from './newer-rollouts.ts';
+import { overdueStops } from './overdue-stops.ts';
 
 export interface RolloutFilter extends PageQuery {
   readonly chain_profile_id?: string | undefined;
@@ -60,10 +62,11 @@ export async function findRollout(db: Db, sources: RolloutReadSources, id: strin
   const controls = effectiveControls(snapshot.controls);
   const failures = judgedFailures(snapshot.nodes, snapshot.rollout, controls.resume);
   const told = storedReason(row.status_reason, row.status_reason_params);
+  const stops = snapshot.nodes.some(({ phase }) => phase === 'ROLLBACKING') ? await overdueStops(db, id) : [];
   const why = await nameNodesIn(db, whyRolloutWaits(snapshot, told, now.getTime()).reasons);
   return {
     ...rolloutView(row),
-    why: why.map(reasonView),
+    why: [...stops.map(({ nodeName }) => reason('stop_timed_out', { node: nodeName })), ...why].map(reasonView),
     in_flight_nodes: snapshot.nodes.filter(({ status }) => isInFlight(status)).length,
     attempted_nodes: failures.attempted,
     counted_failures: failures.failed,

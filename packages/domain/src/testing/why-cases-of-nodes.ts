@@ -1,3 +1,4 @@
+import { stopOverdueNote } from '../attempt/stop-timeout.ts';
 import { type Reason, reason } from '../reasons.ts';
 import type { RolloutNodeFacts } from '../rollout-snapshot.ts';
 import type { CommandFacts } from '../why/attempt-why.ts';
@@ -54,6 +55,10 @@ export const NODE_CASES = {
   command_undelivered: commanded({ status: 'pending', deliveredAt: null, acknowledgedAt: null }),
   command_unacknowledged: commanded({ status: 'delivered', acknowledgedAt: null }),
   command_begins: commanded({}),
+  stop_timed_out: (now) =>
+    commanded({
+      step: { action: 'stop_node', since: now - MINUTE, progressPct: 37, note: stopOverdueNote('a.service') },
+    })(now),
   agent_step: (now) => {
     const step = { action: 'acquire_artifact', since: now - 12 * SECOND, progressPct: 40, note: '10 of 26 MB' };
     const nodes = [inFlight('a', { startedAt: now - MINUTE, phase: 'PREPARING' })];

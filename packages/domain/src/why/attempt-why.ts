@@ -1,4 +1,5 @@
 import type { AgentOperation, CommandStatus } from '../agent-operation.ts';
+import { isStopOverdue } from '../attempt/stop-timeout.ts';
 import { renderDuration } from '../duration-text.ts';
 import { isoTime } from '../iso-time.ts';
 import { type Reason, reason } from '../reasons.ts';
@@ -65,6 +66,7 @@ function commandReasons(attempt: AttemptFacts, usual: UsualDuration): Reason[] {
     return [reason('command_undelivered', { operation, node, since: isoTime(command.createdAt) })];
   if (status === 'delivered') return [reason('command_unacknowledged', { operation, node, since: sent })];
   if (status !== 'acknowledged') return [];
+  if (command.step !== null && isStopOverdue(command.step)) return [reason('stop_timed_out', { node })];
   const step = stepReason(command, usual);
   if (step.length > 0) return step;
   const since = isoTime(command.acknowledgedAt ?? command.createdAt);

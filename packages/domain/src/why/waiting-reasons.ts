@@ -153,6 +153,10 @@ export const WAITING_REASONS = {
   command_undelivered: { from: 'command', next: LOOK_AT_HOST },
   command_unacknowledged: { from: 'command', next: LOOK_AT_HOST },
   command_begins: { from: 'command', next: NOTHING },
+  stop_timed_out: {
+    from: 'command',
+    next: 'Read its log on the host: wait if it is still flushing, otherwise end the process yourself.',
+  },
   agent_step: { from: 'command', next: 'Nothing; if it takes much longer than usual, look at the host.' },
   agent_silent: { from: 'command', next: LOOK_AT_HOST },
   result_arrived: { from: 'command', next: 'Nothing; if it lasts, see that worker and reconciler run.' },
