@@ -1,7 +1,8 @@
-import { wakeRollout } from '@hoodcloud/controlplane/engine/engine-outbox';
 import type { EventView } from '@hoodcloud/contracts/http/events';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { type Command, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import { wakeRollout } from '@hoodcloud/controlplane/engine/engine-outbox';
+import { publishEvents } from '@hoodcloud/controlplane/events/event-relay';
 import { GatewayFixture } from '@hoodcloud/controlplane/gateway/testing/gateway-fixture';
 import type { WireAgent } from '@hoodcloud/controlplane/gateway/testing/wire-agent';
 import { ApiFixture, TEST_PROFILE } from '@hoodcloud/controlplane/http/testing/api-fixture';
@@ -268,6 +269,7 @@ describe.concurrent('a node that was skipped as offline', () => {
     const run = await completedWithout();
     const left = `1 skipped node still needs the upgrade: 1 offline (${run.name}).`;
     expect((await run.shown()).status_reason?.sentence).toContain(left);
+    await publishEvents(lab.db);
     const events = await api.call<{ items: EventView[] }>('GET', `/events?rollout_id=${run.id}&kind=rollout_completed`);
     const [event] = events.body.items;
     expect(event?.severity).toBe('warning');
