@@ -538,7 +538,9 @@ CREATE INDEX rollout_nodes_by_node ON public.rollout_nodes USING btree (node_id,
 CREATE INDEX rollout_nodes_by_running_checksum ON public.rollout_nodes USING btree (running_checksum, ended_at) WHERE ((status)::text = 'succeeded'::text);
 CREATE INDEX rollout_nodes_of_stage_command ON public.rollout_nodes USING btree (stage_command_id) WHERE (stage_command_id IS NOT NULL);
 CREATE INDEX rollout_nodes_outcomes ON public.rollout_nodes USING btree (node_id, upgrade_outcome_at) WHERE (upgrade_outcome_at IS NOT NULL);
+CREATE INDEX rollout_nodes_skipped_retry ON public.rollout_nodes USING btree (rollout_id) WHERE (((status)::text = 'skipped'::text) AND ((status_reason)::text = 'retry_by_operator'::text));
 CREATE INDEX rollout_nodes_staged ON public.rollout_nodes USING btree (rollout_id) WHERE ((stage_goal)::text = ANY ((ARRAY['staged'::character varying, 'armed'::character varying])::text[]));
+CREATE INDEX rollout_nodes_unknown_outcome ON public.rollout_nodes USING btree (node_id) WHERE (((status)::text = 'skipped'::text) AND ((status_reason)::text = 'outcome_unknown'::text));
 CREATE INDEX rollout_nodes_unstaging ON public.rollout_nodes USING btree (rollout_id) WHERE (((stage_goal)::text = 'unstaged'::text) AND ((stage_state)::text <> ALL ((ARRAY['unstaged'::character varying, 'activated'::character varying])::text[])));
 CREATE INDEX rollout_nodes_with_log ON public.rollout_nodes USING btree (ended_at) WHERE (log_tail <> '[]'::jsonb);
 
