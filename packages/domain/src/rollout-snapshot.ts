@@ -1,5 +1,6 @@
 import type { BudgetFacts } from './disruption-budget-facts.ts';
 import type { FailureClass, FailureClassLimits } from './failure-class.ts';
+import type { ForkPosition } from './fork/fork-position.ts';
 import type { CatchingUp, StalledCheck } from './health/health-holds.ts';
 import type { LateNodePolicy } from './late-nodes.ts';
 import type { NodeDuty } from './node-duty.ts';
@@ -95,6 +96,8 @@ export interface RolloutFacts {
   readonly lateNodes?: LateNodePolicy | undefined;
   /** No node starts before its chain is at this height; null or left out: none was given. */
   readonly startAtHeight?: number | null;
+  /** The name of the plan that activates it; null or left out: no plan does. */
+  readonly forkPlan?: string | null;
   /** No node starts before this time; null or left out: none was given. */
   readonly startAt?: number | null;
   /** The rollout's own windows, one of which must be open; null or left out: it has none. */
@@ -153,6 +156,8 @@ export interface FleetNodeFacts extends ScopedNode {
   readonly duties?: readonly NodeDuty[];
   /** What it votes with in its chain; null or left out: nobody knows, or it does not vote. */
   readonly votingPower?: bigint | null;
+  /** Left out when the rollout has no height and no fork is near. */
+  readonly fork?: ForkPosition;
 }
 
 export interface ChainFacts {

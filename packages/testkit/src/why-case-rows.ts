@@ -85,6 +85,8 @@ async function placeNode({ db, chain, now }: Placing, nodeId: string, node: Part
     chain_profile_id: chain,
     state,
     last_heartbeat_at: online ? new Date(now + ONLINE_FOR_LONG) : at(lastHeartbeatAt),
+    height: node.fork?.height ?? null,
+    height_grew_at: at(node.fork?.heightGrewAt ?? null),
     quarantined_at: quarantined ? new Date(now) : null,
     labels: json(node.votingPower == null ? {} : { voting_power: String(node.votingPower) }),
   });

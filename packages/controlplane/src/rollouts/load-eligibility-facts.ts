@@ -115,6 +115,9 @@ async function loadFailedVersions(
     .where('n.previous_version', 'is distinct from', query.targetVersion)
     .where('n.upgrade_outcome_at', 'is not', null)
     .where('n.error_code', 'is distinct from', 'still_on_duty')
+    // While the chain is still halted at the fork that failed, there is nothing to protect from another try.
+    .where(sql<boolean>`not exists (select 1 from chain_heights h where h.chain_profile_id = r.chain_profile_id
+      and h.best_height <= r.start_at_height and h.grew_at < n.upgrade_outcome_at)`)
     .orderBy('n.node_id')
     .orderBy('n.upgrade_outcome_at', 'desc')
     .execute();

@@ -14,6 +14,7 @@ import { VOTING_POWER } from '../nodes/voting-power.ts';
 import { loadBudgets } from '../policies/load-budgets.ts';
 import { loadPolicies } from '../policies/load-policies.ts';
 import { loadQuorum } from '../policies/load-quorum.ts';
+import { withForkPositions } from './load-fork-positions.ts';
 import { loadHealthHolds } from './load-health-holds.ts';
 import { loadFactsOfStart, loadNodeFacts } from './load-node-facts.ts';
 import { loadTrust } from './release-trust.ts';
@@ -77,12 +78,13 @@ export async function loadRolloutSnapshot(
     (await chains.dutyNames?.(chainId)) ?? [],
     await loadFleet(db, rolloutId, now, fleetOf(scope, own, now)),
   );
+  const chain = await loadChain(db, chainId, chains);
   const quorum = (await chains.quorum?.(chainId)) ?? null;
   return {
     ...own,
     ...(only === null && (await loadHealthHolds(db, rolloutId))),
-    chain: await loadChain(db, chainId, chains),
-    fleet,
+    chain,
+    fleet: await withForkPositions(db, rollout, chain, fleet),
     overrides: await loadOverrides(db, rolloutId),
     trust: await loadTrustOf(db, rollout, chains),
     windows: await loadPolicies(db, 'maintenance_window'),

@@ -25,6 +25,7 @@ import {
 } from './attempt-rows.ts';
 import type { ChainFiles, RenderConfigs } from './chain-facts.ts';
 import { databaseNow } from './database-clock.ts';
+import { loadForkOfNode } from './load-fork-positions.ts';
 import { type CommandConfig, configsToRestore } from './rollback-configs.ts';
 import { storedHooks } from './rollout-hooks.ts';
 import { transitionRolloutNode } from './rollout-node-transition.ts';
@@ -176,6 +177,7 @@ async function writeCommand(
     stableMs: await sources.chains.stableMs(rollout.chain_profile_id),
     configs: operation === 'UPGRADE' ? await configsFor(tx, sources, ref, { rollout, row }) : [],
     lastWritten: await lastWrittenChecksums(tx, ref.nodeId, rollout.binary_name),
+    fork: await loadForkOfNode(tx, rollout, ref.nodeId),
   });
   const budgetMs = commandBudgetMs(operation, runtime, storedHooks(rollout));
   const command = await tx

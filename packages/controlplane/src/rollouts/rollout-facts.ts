@@ -3,6 +3,7 @@ import type { RolloutFacts, RolloutNodeFacts } from '@hoodcloud/domain/rollout-s
 import type { WeeklyWindow } from '@hoodcloud/domain/weekly-window';
 import type { Selectable } from 'kysely';
 import type { RolloutNodesTable, RolloutsTable } from '../db/generated/tables.ts';
+import { planNameOf } from './activation.ts';
 
 /** What a decision knows of a row; logs, hashes and targets stay in the database. */
 export const NODE_FACTS = [
@@ -46,6 +47,7 @@ export function rolloutFacts(row: Selectable<RolloutsTable>): RolloutFacts {
     offlinePolicy: row.offline_policy,
     lateNodes: row.late_nodes,
     startAtHeight: row.start_at_height,
+    forkPlan: planNameOf(row),
     startAt: row.start_at?.getTime() ?? null,
     windows: row.windows as readonly WeeklyWindow[] | null,
     stage: row.stage,

@@ -1,4 +1,5 @@
 import type { DecisionContext } from '../decision-context.ts';
+import { isHaltedForFork } from '../fork/halted-node.ts';
 import { type Reason, reason } from '../reasons.ts';
 import { MAX_NODES_PER_ANSWER, type NodeToRun } from '../rollout-decision.ts';
 import { nextAttempt } from '../rollout-rows.ts';
@@ -46,13 +47,17 @@ export type StartGateName = (typeof START_GATE_NAMES)[number];
 /** A node that swapped by itself at its height is not stopped any more: only its result is taken, and its health proved. */
 const GATES_AFTER_A_SWAP: readonly StartGateName[] = ['node_quarantined', 'node_busy'];
 
-/**
- * A skipped node that is retried was neither staged nor armed, and its upgrade may be what a halted chain needs. Every other
- * gate of a first start applies.
- */
-const GATES_AFTER_A_SKIP = START_GATE_NAMES.filter(
-  (name) => name !== 'chain_halted' && name !== 'staging_ahead' && name !== 'activation_on_host',
-);
+/** A skipped node that is retried was neither staged nor armed, and its upgrade may be what a halted chain needs. */
+const NOT_AFTER_A_SKIP: readonly StartGateName[] = ['chain_halted', 'staging_ahead', 'activation_on_host'];
+
+/** These protect what a running node does. A node that has halted for a fork does nothing until it is upgraded. */
+const GATES_OF_AVAILABILITY: readonly StartGateName[] = [
+  'chain_halted',
+  'on_duty',
+  'quorum_guard',
+  'disruption_budget',
+];
+const GATES_AT_A_FORK = START_GATE_NAMES.filter((name) => !GATES_OF_AVAILABILITY.includes(name));
 
 /** What must be open for an agent to be told that it may swap by itself: afterwards nobody can be asked any more. */
 const GATES_OF_ARMING: readonly StartGateName[] = [
@@ -103,9 +108,14 @@ export interface GateAnswer {
 
 /** Whether the candidate may start now, and everything that says no. A rule that people set aside does not hold it. */
 export function askGates(candidate: StartCandidate, context: GateContext): GateAnswer {
-  const { stageState, status } = candidate.row;
+  const { nodeId, stageState, status } = candidate.row;
   if (stageState === 'activated') return ask(GATES_AFTER_A_SWAP, candidate, context);
-  return ask(status === 'skipped' ? GATES_AFTER_A_SKIP : START_GATE_NAMES, candidate, context);
+  const names = isHaltedForFork(nodeId, context.snapshot) ? GATES_AT_A_FORK : START_GATE_NAMES;
+  return ask(
+    status === 'skipped' ? names.filter((name) => !NOT_AFTER_A_SKIP.includes(name)) : names,
+    candidate,
+    context,
+  );
 }
 
 /** Whether the candidate's agent may be armed to swap by itself at the height: no rule of people or calendar holds the node. */

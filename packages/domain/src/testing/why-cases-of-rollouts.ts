@@ -184,6 +184,24 @@ export const ROLLOUT_CASES = {
       nodes: [aRow('a', { stageState: 'armed' })],
       chain: { bestHeight: 500, heightGrewAt: now },
     }),
+  node_before_height: (now) =>
+    ofNode('a', {
+      rollout: { startAtHeight: 500 },
+      nodes: [aRow('a')],
+      fleet: [
+        aNode('a', { fork: { height: 420, heightGrewAt: now, down: false, notice: null, swappedBefore: false } }),
+      ],
+      chain: { bestHeight: 510, heightGrewAt: now },
+    }),
+  no_halt_at_height: (now) =>
+    ofNode('a', {
+      rollout: { strategy: 'all_at_once', stage: true, activation: 'plan', startAtHeight: 500 },
+      nodes: [aRow('a', { stageState: 'armed' })],
+      fleet: [
+        aNode('a', { fork: { height: 510, heightGrewAt: now, down: false, notice: null, swappedBefore: false } }),
+      ],
+      chain: { bestHeight: 510, heightGrewAt: now },
+    }),
   chain_height_unknown: () => ofNode('a', { rollout: { startAtHeight: 500 }, nodes: [aRow('a')] }),
   chain_halted: (now) =>
     ofRollout({

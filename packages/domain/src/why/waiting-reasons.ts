@@ -114,6 +114,14 @@ export const WAITING_REASONS = {
   waiting_for_height: { from: 'gate', next: NOTHING },
   staging_nodes: { from: 'gate', next: 'Nothing; which nodes are not ready and why: hoodctl rollout nodes.' },
   armed_for_height: { from: 'gate', next: 'Nothing; a pause or a cancel before the height disarms them.' },
+  node_before_height: {
+    from: 'gate',
+    next: 'Nothing while it catches up. If it is stuck, repair it or skip it (hoodctl rollout skip).',
+  },
+  no_halt_at_height: {
+    from: 'gate',
+    next: 'If the plan was moved or canceled, cancel the rollout. If the node has crossed the fork, override start_at_height.',
+  },
   chain_height_unknown: {
     from: 'gate',
     next: "See that the chain's height expression and a node's metrics can be read.",
