@@ -71,8 +71,8 @@ it('brings it again, under the same id, until it is acknowledged, and then no mo
 });
 
 it('is brought by the other gateway when the first one dies before the acknowledgement', async () => {
-  const dying = await fixture.gateway();
-  // Its sweep comes too late to be what brings the command.
+  // Neither sweep comes in time to deliver the command again, however slow the machine is.
+  const dying = await fixture.gateway({ redeliverAfterMs: 600_000 });
   const heir = await fixture.gateway({ redeliverAfterMs: 600_000 });
   const { nodeId, credential } = await fixture.joinedNode();
   const agent = await fixture.agent(dying.address, credential);
