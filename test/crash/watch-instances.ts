@@ -39,7 +39,14 @@ function instances(): string[] {
 }
 
 function isInstance(pid: string): boolean {
-  return tryTo(() => readlinkSync(`/proc/${pid}/exe`).replace(/ \(deleted\)$/, '') === executable) ?? false;
+  const runsIt = tryTo(() => readlinkSync(`/proc/${pid}/exe`).replace(/ \(deleted\)$/, '') === executable) ?? false;
+  return runsIt && !isTrialRun(pid);
+}
+
+/** An image's trial run has the service's path too, and only prints its version. An exiting process has no command line. */
+function isTrialRun(pid: string): boolean {
+  const commandLine = tryTo(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8')) ?? '';
+  return commandLine === '' || commandLine.endsWith('\0--version\0');
 }
 
 function parentOf(pid: string): string {

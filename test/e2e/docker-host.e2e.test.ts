@@ -102,7 +102,8 @@ describe.skipIf(!dockerAvailable())('a node in a container, upgraded by hoodctl'
       error_message: expect.stringContaining('panic: cannot open database: version mismatch'),
     });
     const now = await container(CONTAINER);
-    expect(now.Id).toBe(before.Id);
+    expect(now.Image).toBe(before.Image);
+    expect(now.Config.Env).toEqual(before.Config.Env);
     expect(now.HostConfig).toEqual(before.HostConfig);
     expect(await namesOfContainers()).toEqual([`/${CONTAINER}`]);
     expect(await starts()).toEqual(['v1', 'v2', 'v1', 'v1']);

@@ -57,7 +57,9 @@ const AGENT_ERROR_CLASSES = {
   stop_not_safe: 'node',
   stop_overrun: 'node',
   unit_not_supported: 'node',
+  user_changed: 'node',
   volumes_from_gone: 'node',
+  wrapper_dropped: 'node',
   writable_layer: 'node',
   wrong_artifact_running: 'node',
   // infrastructure

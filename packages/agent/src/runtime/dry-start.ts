@@ -15,7 +15,8 @@ export interface DryStart {
   readonly signal: AbortSignal;
 }
 
-const DEFAULT = { args: ['--version'], timeoutMs: 5_000 };
+/** How an artifact is tried when its chain does not say. */
+export const DEFAULT_DRY_START = { args: ['--version'], timeoutMs: 5_000 };
 /** What the loaders of glibc and musl say when a library, or a version of one, is missing. */
 const LOADER_TROUBLE =
   /error while loading shared libraries|version `[^']+' not found|symbol lookup error|Error (?:loading shared library|relocating)/;
@@ -42,8 +43,8 @@ export async function requireStarts(dryStart: DryStart): Promise<void> {
     const answer = await answerOf(dryStart, home);
     signal.throwIfAborted();
     if (dryStart.identity.guessed && answer.code === 126) return; // only the real user's rights would say something
-    requireRan(answer);
-    if (wanted !== null) requireAnswered(answer, wanted);
+    const error = dryStartError(answer, wanted);
+    if (error !== null) throw error;
   } finally {
     await rm(home, { recursive: true, force: true });
   }
@@ -73,7 +74,7 @@ function withoutPrivileges({ uid, gid, groups }: ServiceIdentity, drop: readonly
 }
 
 function run(program: readonly string[], { wanted, identity, signal }: DryStart, home: string): Promise<CommandEnd> {
-  const { args, timeoutMs } = wanted ?? DEFAULT;
+  const { args, timeoutMs } = wanted ?? DEFAULT_DRY_START;
   const [file = '', ...before] = program;
   const env = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', HOME: home, TMPDIR: home, LANG: 'C', ...identity.loaderEnv };
   const asUser = file !== 'setpriv' && process.getuid?.() === 0;
@@ -81,29 +82,34 @@ function run(program: readonly string[], { wanted, identity, signal }: DryStart,
   return runCommand({ program: file, args: [...before, ...args], env, cwd: home, timeoutMs, ...user }, signal);
 }
 
-function requireRan({ output, code, killedBy, timedOut }: CommandEnd): void {
-  if (timedOut) return;
+/** What speaks against the artifact in the result of its trial run; null when nothing does. */
+export function dryStartError(answer: CommandEnd, wanted: DryStart['wanted']): RuntimeError | null {
+  return cannotRun(answer) ?? (wanted === null ? null : wrongAnswer(answer, wanted));
+}
+
+function cannotRun({ output, code, killedBy, timedOut }: CommandEnd): RuntimeError | null {
+  if (timedOut) return null;
   const words = lastWords(output);
   if (killedBy !== null) {
-    throw new RuntimeError(
+    return new RuntimeError(
       'not_executable',
       `the new binary can't run on this host: it was ended by ${killedBy} at once${words}; was it built for another processor?`,
     );
   }
-  if (code !== 126 && code !== 127 && !LOADER_TROUBLE.test(output)) return;
-  throw new RuntimeError(
+  if (code !== 126 && code !== 127 && !LOADER_TROUBLE.test(output)) return null;
+  return new RuntimeError(
     'not_executable',
     `the new binary can't run on this host${words}: install what it misses, or take a build for this system`,
   );
 }
 
-function requireAnswered(
+function wrongAnswer(
   { output, code, timedOut }: CommandEnd,
   { args, timeoutMs }: NonNullable<DryStart['wanted']>,
-): void {
-  if (code === 0 && !timedOut) return;
+): RuntimeError | null {
+  if (code === 0 && !timedOut) return null;
   const how = timedOut ? `gave no answer within ${timeoutMs} ms` : `ended with exit status ${code}`;
-  throw new RuntimeError(
+  return new RuntimeError(
     'dry_start_failed',
     `the new binary ${how} when it was tried with "${args.join(' ')}"${lastWords(output)}: correct the binary, or dry_start in the chain's runtime.yaml`,
   );

@@ -35,7 +35,8 @@ export interface WrittenFile {
 
 /** 1 MB (A14). */
 export const WRITABLE_LAYER_LIMIT = 1_000_000;
-const TEMP_AND_LOG = ['/tmp', '/var/tmp', '/run', '/var/run', '/var/log', '/var/cache', '/dev/shm'];
+/** Directories whose content a container may lose. */
+export const TEMP_AND_LOG = ['/tmp', '/var/tmp', '/run', '/var/run', '/var/log', '/var/cache', '/dev/shm'];
 const ORCHESTRATORS = [
   ['com.docker.swarm.service.id', 'Docker Swarm'],
   ['io.kubernetes.pod.uid', 'Kubernetes'],

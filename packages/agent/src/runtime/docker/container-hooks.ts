@@ -1,19 +1,12 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { CommandEnd } from '../../host/run-command.ts';
 import type { HookCall, HookRunner } from '../hook-contract.ts';
 import { requireAllowed, withPlaces } from '../hook-runner.ts';
 import { RuntimeError } from '../runtime-adapter.ts';
-import { containerLog } from './container-log.ts';
 import type { ContainerView, Engine } from './engine.ts';
-import { EngineError, hasStatus } from './engine-error.ts';
-import { HOOK_LABEL, stepContainer } from './step-container.ts';
-
-const POLL_MS = 250;
-/** What is kept of a step's words, the end of them; as of a process. */
-const KEPT_LINES = 5_000;
-const KEPT_CHARACTERS = 64 * 1024;
-/** Exit status of a program that could not be run, as shells have it. */
-const NOT_RUN = 127;
+import { hasStatus } from './engine-error.ts';
+import { HOOK_LABEL } from './instances.ts';
+import { runContainer } from './run-container.ts';
+import { stepContainer } from './step-container.ts';
 
 export interface ContainerHookSettings {
   /** Name of the node's container. */
@@ -46,7 +39,7 @@ export class ContainerHooks implements HookRunner {
     await this.end(name);
     const id = await this.#make(name, command);
     try {
-      return await this.#watch(id, timeoutMs, signal);
+      return await runContainer(this.#engine, { id, what: 'a step of the vendor', timeoutMs }, signal);
     } finally {
       await this.end(name);
     }
@@ -84,41 +77,6 @@ export class ContainerHooks implements HookRunner {
       docker.createContainer(create),
     );
     return made.id;
-  }
-
-  /** Starts it and waits for its end, of its own accord or by us. */
-  async #watch(id: string, timeoutMs: number, signal: AbortSignal): Promise<CommandEnd> {
-    try {
-      await this.#engine.call('start a step of the vendor', null, (docker) => docker.getContainer(id).start());
-    } catch (error) {
-      if (!(error instanceof EngineError) || error.status === null) throw error;
-      return { code: NOT_RUN, killedBy: null, timedOut: false, output: error.said };
-    }
-    const until = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
-    let view = await this.#engine.container(id);
-    while (view?.State.Running && !until.aborted) {
-      await sleep(POLL_MS);
-      view = await this.#engine.container(id);
-    }
-    const timedOut = view?.State.Running === true;
-    if (timedOut) await this.#kill(id);
-    const lines = await containerLog(this.#engine, { id, tty: false }, KEPT_LINES, null);
-    const said = lines.map((line) => `${line}\n`).join('');
-    const output = (view?.State.OOMKilled ? `${said}it had no memory left\n` : said).slice(-KEPT_CHARACTERS);
-    return {
-      code: timedOut ? null : (view?.State.ExitCode ?? null),
-      killedBy: timedOut ? 'SIGKILL' : null,
-      timedOut,
-      output,
-    };
-  }
-
-  async #kill(id: string): Promise<void> {
-    try {
-      await this.#engine.call('end a step of the vendor', null, (docker) => docker.getContainer(id).kill());
-    } catch (error) {
-      if (!hasStatus(error, 409)) throw error; // it has ended meanwhile
-    }
   }
 
   #stepName(name: string): string {

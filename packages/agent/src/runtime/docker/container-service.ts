@@ -1,25 +1,27 @@
-import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { isAlive, isSameProcess, type ProcessIdentity, readProcess } from '../../host/process-table.ts';
 import { RuntimeError, type RuntimeStatus, type StartOptions } from '../runtime-adapter.ts';
 import { tellingLine } from '../telling-line.ts';
-import type { RestartPolicy } from './container-inspect.ts';
+import { eventsOfRun } from './container-events.ts';
+import type { ExitRecord } from './container-exit.ts';
+import type { ContainerHold } from './container-hold.ts';
 import { containerLog } from './container-log.ts';
-import { containerState } from './container-state.ts';
+import { containerState, healthCheckOf } from './container-state.ts';
 import type { ContainerView, Engine } from './engine.ts';
-import { EngineError } from './engine-error.ts';
+import { EngineError, hasStatus } from './engine-error.ts';
 import type { Instances } from './instances.ts';
-import { isNo, NO_RESTART, policyOf, setRestartPolicy } from './restart-policy.ts';
+import { isNo, policyOf, setRestartPolicy } from './restart-policy.ts';
 import type { ServiceRecord, ServiceRecordFile } from './service-record.ts';
 import { clearStaleNeighbours } from './stale-neighbour.ts';
 import { startFailed, watchStart } from './start-watch.ts';
+import { stopOverrun } from './stop-overrun.ts';
 
 const POLL_MS = 50;
 const LOG_LINES = 200;
 
 interface Look {
-  /** Null between the renames of a swap: the name stands for nothing then. */
+  /** Null in the middle of a swap: the name stands for nothing then. */
   readonly view: ContainerView | null;
   readonly record: ServiceRecord;
   readonly main: ProcessIdentity | null;
@@ -32,6 +34,8 @@ export class ContainerService {
   readonly #engine: Engine;
   readonly #instances: Instances;
   readonly #record: ServiceRecordFile;
+  readonly #hold: ContainerHold;
+  readonly #exits: ExitRecord;
   /** Our own call is still waiting for the container to end. */
   #stopping: Promise<void> | null = null;
 
@@ -40,11 +44,15 @@ export class ContainerService {
     readonly engine: Engine;
     readonly instances: Instances;
     readonly record: ServiceRecordFile;
+    readonly hold: ContainerHold;
+    readonly exits: ExitRecord;
   }) {
     this.name = parts.name;
     this.#engine = parts.engine;
     this.#instances = parts.instances;
     this.#record = parts.record;
+    this.#hold = parts.hold;
+    this.#exits = parts.exits;
   }
 
   /** @param checksumOf digest of the image that a container was made from */
@@ -52,10 +60,17 @@ export class ContainerService {
     const { view, record, main, state } = await this.#look();
     const installedChecksum = view === null ? null : await checksumOf(view);
     const alive = view !== null && (state === 'running' || state === 'stopping');
+    const held = isHeld(record, view);
+    const exited = view !== null && state === 'stopped' && !held && !wasAsked(view, record);
+    const crashed = exited && (await this.#exits.crashed(view));
+    const healthCheck = alive ? healthCheckOf(view) : undefined;
     return {
       state,
-      wantedRunning: state === 'running' || state === 'waiting_restart',
-      held: isHeld(record, view),
+      wantedRunning: state === 'running' || state === 'waiting_restart' || crashed,
+      crashed,
+      otherInstances: await this.#instances.duplicates(view),
+      ...(healthCheck !== undefined && { healthCheck }),
+      held,
       mainPid: alive ? view.State.Pid : null,
       mainPidStartedAt: alive ? (main?.startedAt ?? null) : null,
       restarts: view?.RestartCount ?? 0,
@@ -64,58 +79,21 @@ export class ContainerService {
     };
   }
 
-  /** The operator's policy is written down before it is taken away: a crash in between loses nothing. */
+  /** Also of a container that is gone, as after `compose down`: a rollback creates it again. */
   async hold(): Promise<void> {
-    const { view, record, main } = await this.#look();
-    await this.#record.change({
-      heldPolicy: view === null ? (record.heldPolicy ?? NO_RESTART) : await this.operatorsPolicy(view),
-      owedPolicy: null,
-      processes: await this.#with(record, main),
-    });
-    if (view !== null) await setRestartPolicy(this.#engine, view, NO_RESTART);
+    const [view, record] = await Promise.all([this.#engine.container(this.name), this.#record.read()]);
+    await this.#hold.take(view, await this.#with(record, await mainOf(view)));
   }
 
-  /** A container that is about to take the old one's place is made without a restart policy: this is the one to give it. */
-  async holdSuccessor(policy: RestartPolicy): Promise<void> {
-    if ((await this.#record.read()).heldPolicy === null) await this.#record.change({ heldPolicy: policy });
-  }
-
-  /** The policy comes back before the mark goes, for the same reason. */
   async release(): Promise<void> {
-    const { view, record } = await this.#look();
-    const policy = record.heldPolicy;
-    if (policy === null) return;
-    if (view !== null && neverRan(view) && !isNo(policy)) {
-      await this.#record.change({ heldPolicy: null, owedPolicy: { containerId: view.Id, policy } });
-      return;
-    }
-    if (view !== null) await setRestartPolicy(this.#engine, view, policy);
-    await this.#record.change({ heldPolicy: null });
+    await this.#hold.release((await this.#look()).view);
   }
 
-  /** Gives a container that was left stopped the policy that it is owed, once its operator has started it. */
-  async payOwedPolicy(): Promise<void> {
-    const { owedPolicy } = await this.#record.read();
-    if (owedPolicy === null) return;
-    const view = await this.#engine.container(owedPolicy.containerId);
-    if (view !== null && neverRan(view)) return;
-    if (view !== null) await setRestartPolicy(this.#engine, view, owedPolicy.policy);
-    await this.#record.change({ owedPolicy: null });
-  }
-
-  /** The restart policy that the operator has given the container, whatever the agent has made of it for now. */
-  async operatorsPolicy(view: ContainerView): Promise<RestartPolicy> {
-    const { heldPolicy, owedPolicy } = await this.#record.read();
-    if (owedPolicy?.containerId === view.Id) return owedPolicy.policy;
-    return isNo(policyOf(view)) ? (heldPolicy ?? policyOf(view)) : policyOf(view);
-  }
-
-  async leave(): Promise<void> {
-    const { heldPolicy, owedPolicy } = await this.#record.read();
-    const policy = heldPolicy ?? owedPolicy?.policy;
-    const view = policy === undefined ? null : await this.#engine.container(this.name);
-    if (view !== null && policy !== undefined) await setRestartPolicy(this.#engine, view, policy);
-    await this.#record.remove();
+  /** Stops a container that somebody started, or that Compose created, while the node is held. */
+  async stopIfStarted(signal: AbortSignal): Promise<void> {
+    if ((await this.#record.read()).heldPolicy === null || (await this.#look()).state === 'stopped') return;
+    await this.hold();
+    await this.stop(signal);
   }
 
   async start(options: StartOptions): Promise<void> {
@@ -129,27 +107,32 @@ export class ContainerService {
   }
 
   async stop(signal: AbortSignal): Promise<void> {
-    const { view, state, main, record } = await this.#look();
-    if (view === null || state === 'stopped') return;
-    // written before it is asked: whoever comes after us must not take a container that is ending for one that runs
-    await this.#record.change({ askedToStop: runOf(view), processes: await this.#with(record, main) });
-    this.#ask(view);
-    try {
-      await endedOrAborted(this.#stopping ?? Promise.resolve(), signal);
-      await this.#untilGone(signal);
-    } catch (error) {
-      if (!signal.aborted) throw error;
-      const sentence = `${this.name} has not stopped within its budget; it is not killed and goes on stopping by itself`;
-      throw new RuntimeError('stop_overrun', sentence, { cause: error });
+    // again when somebody restarts it meanwhile
+    for (let look = await this.#look(); look.view !== null && look.state !== 'stopped'; look = await this.#look()) {
+      const { view, main, record } = look;
+      // written before it is asked: whoever comes after us must not take a container that is ending for one that runs
+      await this.#record.change({ askedToStop: runOf(view), processes: await this.#with(record, main) });
+      this.#ask(view);
+      try {
+        await endedOrAborted(this.#stopping ?? Promise.resolve(), signal);
+        await this.#untilGone(signal);
+      } catch (error) {
+        if (!signal.aborted) throw error;
+        await this.#hold.suspend(view);
+        throw stopOverrun(view, error);
+      }
     }
   }
 
+  /** Also ends when the container was restarted: the run that was asked to stop is gone then. */
   async waitUntilGone(signal: AbortSignal): Promise<void> {
     const { view, state } = await this.#look();
     // an agent that died between its note and its order must not wait for a container that was never told
     if (view !== null && state === 'stopping' && this.#stopping === null && !(await this.#wasTold(view)))
       this.#ask(view);
     await this.#untilGone(signal);
+    const after = await this.#look();
+    if (after.record.heldPolicy !== null && !isHeld(after.record, after.view)) await this.hold();
   }
 
   async logTail(maxLines: number): Promise<string[]> {
@@ -162,7 +145,7 @@ export class ContainerService {
   async #launch(found: Look, signal: AbortSignal): Promise<void> {
     await this.#requireFence(found);
     const view = found.view ?? (await this.#require());
-    await setRestartPolicy(this.#engine, view, await this.operatorsPolicy(view));
+    await setRestartPolicy(this.#engine, view, await this.#hold.operatorsPolicy(view));
     await this.#record.change({
       heldPolicy: null,
       owedPolicy: null,
@@ -189,10 +172,8 @@ export class ContainerService {
       const pids = left.map(({ pid }) => pid).join(', ');
       throw fenceViolated(this.name, `an earlier instance still lives (pid ${pids || view?.State.Pid})`);
     }
-    for (const other of await this.#instances.besides(view?.Id ?? null)) {
-      if (other.State.Running) throw fenceViolated(this.name, `the container ${other.Name.slice(1)} still runs`);
-      await setRestartPolicy(this.#engine, other, NO_RESTART); // nobody starts it but an undo, which gives its policy back
-    }
+    const [duplicate] = await this.#instances.duplicates(view);
+    if (duplicate !== undefined) throw fenceViolated(this.name, `the container ${duplicate} still runs`);
   }
 
   /** Without a limit: the engine never kills (A7). The order isn't taken back when the budget ends. */
@@ -200,7 +181,7 @@ export class ContainerService {
     const asked = this.#engine
       .call(`stop ${this.name}`, null, (docker) => docker.getContainer(Id).stop({ t: -1 }), null)
       .catch((error) => {
-        if (!(error instanceof EngineError) || error.status !== 304) throw error; // it had ended by itself
+        if (!hasStatus(error, 304) && !hasStatus(error, 404)) throw error; // it had exited, or was removed
       })
       .finally(() => {
         this.#stopping = null;
@@ -209,26 +190,15 @@ export class ContainerService {
     this.#stopping = asked;
   }
 
-  /**
-   * Whether the engine has given the container its stop signal since it last started; it remembers the latest events.
-   * Asked for whole seconds, it also tells the signal that ended the run before, when that was a moment ago.
-   */
-  async #wasTold({ Id, State }: ContainerView): Promise<boolean> {
-    const startedAtMs = Date.parse(State.StartedAt);
-    const since = Math.floor(startedAtMs / 1000);
-    const until = Math.ceil(Date.now() / 1000);
-    const filters = JSON.stringify({ container: [Id], event: ['kill'] });
-    return this.#engine.call(`read the events of ${this.name}`, null, async (docker) => {
-      const stream = await docker.getEvents({ since, until, filters });
-      const told = (await text(stream)).split('\n').filter((line) => line.trim() !== '');
-      return told.some((line) => (JSON.parse(line) as { readonly timeNano: number }).timeNano / 1e6 >= startedAtMs);
-    });
+  /** Whether the engine has given the container its stop signal since it last started. */
+  async #wasTold(view: ContainerView): Promise<boolean> {
+    return (await eventsOfRun(this.#engine, view)).some(({ action }) => action === 'kill');
   }
 
   async #untilGone(signal: AbortSignal): Promise<void> {
     for (;;) {
       const { state, record } = await this.#look();
-      if (state === 'stopped' && (await this.#living(record)).length === 0) return;
+      if (state !== 'stopping' && (await this.#living(record)).length === 0) return;
       signal.throwIfAborted();
       await sleep(POLL_MS);
     }
@@ -256,9 +226,7 @@ export class ContainerService {
       if (record.heldPolicy === null) throw this.#notThere();
       return { view, record, main: null, state: 'stopped' };
     }
-    const main = view.State.Pid > 0 ? await readProcess(view.State.Pid) : null;
-    const asked = isDeepStrictEqual(runOf(view), record.askedToStop);
-    return { view, record, main, state: containerState(view, asked) };
+    return { view, record, main: await mainOf(view), state: containerState(view, wasAsked(view, record)) };
   }
 
   #notThere(): RuntimeError {
@@ -278,9 +246,12 @@ function runOf({ Id, State }: ContainerView): ServiceRecord['askedToStop'] {
   return { containerId: Id, startedAt: State.StartedAt };
 }
 
-/** Made, and never started. */
-function neverRan({ State }: ContainerView): boolean {
-  return State.Status === 'created' || State.StartedAt.startsWith('0001-');
+function wasAsked(view: ContainerView, { askedToStop }: ServiceRecord): boolean {
+  return isDeepStrictEqual(runOf(view), askedToStop);
+}
+
+async function mainOf(view: ContainerView | null): Promise<ProcessIdentity | null> {
+  return view !== null && view.State.Pid > 0 ? readProcess(view.State.Pid) : null;
 }
 
 function fenceViolated(name: string, why: string): RuntimeError {

@@ -13,6 +13,19 @@ export function containerState({ State }: ContainerView, askedToStop: boolean): 
   return 'stopped';
 }
 
+/** Made, and never started. */
+export function neverRan({ State }: ContainerView): boolean {
+  return State.Status === 'created' || State.StartedAt.startsWith('0001-');
+}
+
+/** The result of the container's own health check; undefined when it has none. */
+export function healthCheckOf({ State, Config }: ContainerView): RuntimeStatus['healthCheck'] {
+  const status = State.Health?.Status;
+  if (status !== 'starting' && status !== 'healthy' && status !== 'unhealthy') return undefined;
+  const startPeriodNs = Number(Config.Healthcheck?.StartPeriod ?? 0);
+  return { status, startPeriodMs: Math.ceil(startPeriodNs / 1e6) };
+}
+
 /** How the last main process ended, as an operator would say it. */
 export function describeEnd({ ExitCode, OOMKilled, Error: why }: Ended): string {
   if (why !== '') return `it could not be started: ${why}`;

@@ -1,27 +1,36 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { basename } from 'node:path';
 import { RuntimeError } from '../runtime-adapter.ts';
-import type { ContainerBackup } from './container-backup.ts';
-import { cloneOf, createClone } from './container-clone.ts';
+import { completeBackup } from './backup/complete-backup.ts';
+import type { ContainerBackup, KeptBackup } from './backup/container-backup.ts';
+import { loadImage } from './backup/saved-image.ts';
+import { restoreLayer, savedLayerHasFiles, saveLayer } from './backup/saved-layer.ts';
+import { restoreNetworks } from './backup/saved-networks.ts';
+import { type ContainerClone, cloneOf, createClone } from './container-clone.ts';
+import { removeContainer, settledContainer } from './container-removal.ts';
+import { neverRan } from './container-state.ts';
 import type { ContainerView, Engine } from './engine.ts';
-import { hasStatus, saidBy } from './engine-error.ts';
-import { ATTEMPT_LABEL, attemptOf, type Instances, LABEL_PREFIX, madeFor, nameOf, SERVICE_LABEL } from './instances.ts';
+import { hasStatus } from './engine-error.ts';
+import {
+  ATTEMPT_LABEL,
+  attemptOf,
+  type Instances,
+  LABEL_PREFIX,
+  madeFor,
+  nameOf,
+  PLACEHOLDER_LABEL,
+  SERVICE_LABEL,
+} from './instances.ts';
 import { isNo, policyOf } from './restart-policy.ts';
+import { isSameComposeService } from './same-node.ts';
 
-/** How long a container that is being removed may keep its name before another way is taken (field-case 73). */
-const REMOVAL_MS = 10_000;
-const POLL_MS = 100;
-
-/** What a swap is about. */
-export interface Swap {
-  readonly attemptId: string;
-  /** The old container, as it was before anything of it was changed. */
-  readonly backup: ContainerBackup;
-}
+/** The networks that a container must be on to be complete; only on one that is connected to some after its creation. */
+const NETWORKS_LABEL = `${LABEL_PREFIX}networks`;
+/** No image has this program, so a placeholder cannot be started. */
+const NO_PROGRAM = '/hoodcloud-placeholder-cannot-run';
 
 /**
- * Puts one container in another's place and takes it back (spec "Docker Adapter", field-cases 66 and 67). Nothing is
- * removed on the way forward. Each step leaves a state that the next call goes on from, whoever was killed in between:
- * the new container has its labels from the first moment, the old one is known by the id in the backup.
+ * Replaces the node's container and restores it from a backup (ADR 0057). The old container is removed before the new one
+ * is created under the same name, so there never are two that could run. A call that was interrupted can be repeated.
  */
 export class ContainerSwap {
   readonly #engine: Engine;
@@ -33,84 +42,77 @@ export class ContainerSwap {
   }
 
   /**
-   * `{name}.new` is made whole, the old one becomes `{name}.bak`, the new one gets the name. The old one stands still.
+   * Replaces the stopped container of the backup, or its absence, by a clone with another image.
    * @param image reference of the new image
    */
-  async install({ attemptId, backup }: Swap, image: string, signal: AbortSignal): Promise<void> {
-    const { name } = this.#instances;
-    const here = await this.#engine.container(name);
-    if (here !== null && attemptOf(here) === attemptId && here.Config.Image === image) return;
-    this.#requireReplaceable(here, { attemptId, backup });
-    await this.removeUnfinished();
-    signal.throwIfAborted();
-    const made = await this.#make({ attemptId, backup }, image);
-    if (here?.Id === backup.container.Id) await this.#rename(here.Id, await this.#freeBackupName());
-    else if (here !== null) await this.#remove(here, true); // an earlier try of this very attempt
-    await this.#rename(made, name);
-  }
-
-  /** The old container gets its name back, the new one goes; made anew from the backup when the old one is no more. */
-  async restore({ attemptId, backup }: Swap): Promise<void> {
-    const { name } = this.#instances;
-    await this.removeUnfinished();
-    const [here, old] = await Promise.all([this.#engine.container(name), this.#engine.container(backup.container.Id)]);
-    if (old !== null && here?.Id === old.Id) return;
-    const madeAnew = `${attemptId}.undo`;
-    if (here !== null && old === null && attemptOf(here) === madeAnew) return;
-    if (here !== null && attemptOf(here) !== attemptId) throw changedByOthers(name);
-    // what is to come back is known to be there before anything goes
-    const image = old === null ? await this.#oldImage(backup) : null;
-    if (here !== null) await this.#remove(here, true);
-    const id = image === null ? backup.container.Id : await this.#make({ attemptId: madeAnew, backup }, image);
-    await this.#rename(id, name);
-  }
-
-  /**
-   * Removes the old containers of finished attempts. Volumes stay: the new one has them.
-   * @param kept containers of the kept backups: whatever else has such a name is somebody else's
-   */
-  async removeBackups(kept: readonly ContainerBackup[]): Promise<void> {
-    const here = await this.#engine.container(this.#instances.name);
-    if (here === null) return; // never the last one (field-case 6)
-    const ours = idsOf(kept);
-    for (const other of await this.#setAside(here)) {
-      if (ours.has(other.Id) || madeFor(other, this.#instances.name)) await this.#remove(other, false);
+  async install(kept: KeptBackup, image: string, signal: AbortSignal): Promise<void> {
+    const { dir, backup } = kept;
+    const attemptId = basename(dir);
+    const here = await settledContainer(this.#engine, this.#instances.name);
+    const isOurs = here !== null && attemptOf(here) === attemptId;
+    if (isOurs && here.Config.Image === image && isComplete(here)) return this.removePlaceholder();
+    if (here !== null && !isOurs && here.Id !== backup.container.Id) throw changedByOthers(nameOf(here));
+    if (here?.State.Running) {
+      throw new RuntimeError('fence_violated', `${nameOf(here)} still runs, so it is not replaced: stop it first`);
     }
+    const original = here?.Id === backup.container.Id ? here : await this.#engine.container(backup.container.Id);
+    if (original !== null) await this.#saveFinalState(kept, original, signal);
+    signal.throwIfAborted();
+    const container = await restoreNetworks(this.#engine, backup.container, dir);
+    await this.#replace([original, isOurs ? here : null], this.#clone({ ...backup, container }, image, attemptId));
+    await this.removePlaceholder();
   }
 
   /**
-   * Removes the container that a backup leads back to, since the backup goes too; nobody would know afterwards that it is
-   * ours. One that serves, or that another backup leads back to, stays.
-   * @param kept containers of the other backups
-   * @throws RuntimeError `container_changed` when nothing serves in its place: it may be the last one (field-case 6)
+   * Brings back the container of the backup. One that runs the old image stays, whoever created it.
+   * @param stop stops and holds whatever has the node's name; called only when that is to be replaced
    */
-  async removeBackup({ container }: ContainerBackup, kept: readonly ContainerBackup[]): Promise<void> {
+  async restore(kept: KeptBackup, signal: AbortSignal, stop: () => Promise<void>): Promise<void> {
+    const { dir, backup } = kept;
     const { name } = this.#instances;
-    if (idsOf(kept).has(container.Id)) return;
-    const [here, old] = await Promise.all([this.#engine.container(name), this.#engine.container(container.Id)]);
-    if (old === null || here?.Id === old.Id) return;
-    if (here === null) throw new RuntimeError('container_changed', `there is no ${name}, so its old container stays`);
-    const found = (await this.#setAside(here)).find(({ Id }) => Id === old.Id);
-    if (found !== undefined) await this.#remove(found, false);
+    const here = await settledContainer(this.#engine, name);
+    if (here !== null && isRestored(here, kept)) return this.removePlaceholder();
+    if (here !== null && !isReplaceable(here, kept)) throw changedByOthers(name);
+    const setAside = await this.#engine.container(backup.container.Id);
+    if (setAside !== null) {
+      // release 0.1.0 kept it as `.bak`
+      await stop();
+      if (here !== null) await this.#remove(here);
+      await this.#engine.call(`rename a container to ${name}`, null, (docker) =>
+        docker.getContainer(setAside.Id).rename({ name }),
+      );
+    } else {
+      // what is to come back is known to be there before anything goes
+      const image = await this.#oldImage(kept, signal);
+      const container = await restoreNetworks(this.#engine, withNamespaceOf(here, backup.container), dir);
+      await stop();
+      const id = await this.#replace([here], this.#clone({ ...backup, container }, image, undoOf(dir)));
+      await restoreLayer(this.#engine, id, dir);
+    }
+    await this.removePlaceholder();
+  }
+
+  /** Removes the node's stopped container, which cannot start any more, so that it can be created again. */
+  async discard(view: ContainerView, { backup }: KeptBackup): Promise<void> {
+    await this.#keepVolumes(this.#clone(backup, view.Image, 'placeholder'));
+    await removeContainer(this.#engine, view, { volumes: false });
   }
 
   /**
-   * That the names that a swap needs are free, or ours; known before anything is stopped (A10). Somebody else's `.bak`
-   * that lies still is left alone, another name is taken (field-case 73); one that runs, or that the engine would start,
-   * may be a second instance of the node (A19).
+   * That the name which a swap needs is free, and that the engine would start no `.bak` beside the node.
    * @throws RuntimeError `name_taken`
    */
-  async requireNames(kept: readonly ContainerBackup[]): Promise<void> {
-    const { name, unfinishedName } = this.#instances;
-    const ours = idsOf(kept);
-    const unfinished = await this.#settled(unfinishedName);
-    if (unfinished !== null && !madeFor(unfinished, name)) {
+  async requireNames(kept: readonly KeptBackup[]): Promise<void> {
+    const { name, placeholderName } = this.#instances;
+    const placeholder = await settledContainer(this.#engine, placeholderName);
+    if (placeholder !== null && !madeFor(placeholder, name)) {
       throw new RuntimeError(
         'name_taken',
-        `there is a container ${unfinishedName} that this agent didn't make, and an upgrade of ${name} needs that name: rename or remove it`,
+        `there is a container ${placeholderName} that this agent didn't make, and an upgrade of ${name} needs that name: rename or remove it`,
       );
     }
-    for (const other of await this.#setAside(await this.#engine.container(name))) {
+    const ours = new Set(kept.map(({ backup }) => backup.container.Id));
+    for (const other of await this.#instances.besides(null)) {
       const liesStill = !other.State.Running && isNo(policyOf(other));
       if (ours.has(other.Id) || madeFor(other, name) || liesStill) continue;
       throw new RuntimeError(
@@ -120,112 +122,150 @@ export class ContainerSwap {
     }
   }
 
-  /** Makes the clone and removes it again: what the engine refuses is known before anything is stopped (A10). */
-  async rehearse(swap: Swap, image: string): Promise<void> {
-    await this.removeUnfinished();
-    await this.#make(swap, image);
-    await this.removeUnfinished();
+  /**
+   * Creates the clone as a placeholder, so that what the engine refuses is known before anything is stopped.
+   * @param examine gets the placeholder, which is removed afterwards
+   */
+  async rehearse<T>(
+    backup: ContainerBackup,
+    image: string,
+    examine: (placeholder: ContainerView) => Promise<T>,
+  ): Promise<T> {
+    await this.removePlaceholder();
+    try {
+      const made = await this.#createPlaceholder(this.#clone(backup, image, 'placeholder'));
+      const result = await examine(made);
+      // the files of a container that is gone look like files that the image lacks
+      return (await this.#engine.container(this.#instances.placeholderName)) === null ? fail(nameOf(made)) : result;
+    } finally {
+      await this.removePlaceholder();
+    }
   }
 
-  /** Removes what a swap, or a rehearsal of one, had begun to make. */
-  async removeUnfinished(): Promise<void> {
-    const unfinished = await this.#engine.container(this.#instances.unfinishedName);
-    if (unfinished !== null && madeFor(unfinished, this.#instances.name)) await this.#remove(unfinished, true);
+  /** Removes `{name}.new`, unless it is all that keeps the node's volumes in use. */
+  async removePlaceholder(): Promise<void> {
+    const { name, placeholderName } = this.#instances;
+    const placeholder = await this.#engine.container(placeholderName);
+    if (placeholder === null || !madeFor(placeholder, name)) return;
+    if (isPlaceholder(placeholder) && (await this.#engine.container(name)) === null) return;
+    await removeContainer(this.#engine, placeholder, { volumes: true });
+  }
+
+  /** The node may have written to its files until it stopped. Nearly all have none, and lose no time here. */
+  async #saveFinalState(kept: KeptBackup, original: ContainerView, signal: AbortSignal): Promise<void> {
+    const hasFiles = await savedLayerHasFiles(kept.dir);
+    if (hasFiles === null) await completeBackup(this.#engine, kept, signal);
+    else if (hasFiles) await saveLayer(this.#engine, original, kept.dir);
+  }
+
+  /** @returns the id of the new container */
+  async #replace(old: readonly (ContainerView | null)[], clone: ContainerClone): Promise<string> {
+    const { name } = this.#instances;
+    await this.#keepVolumes(clone);
+    for (const view of old) if (view !== null) await this.#remove(view, clone);
+    try {
+      const made = await this.#engine.call(`make the container ${name}`, null, (docker) => createClone(docker, clone));
+      return made.id;
+    } catch (error) {
+      throw hasStatus(error, 409) ? changedByOthers(name) : error;
+    }
+  }
+
+  /** Between the removal and the creation, `docker volume prune` would take the node's data for unused. */
+  async #keepVolumes(clone: ContainerClone): Promise<void> {
+    const found = await this.#engine.container(this.#instances.placeholderName);
+    if (found !== null && isPlaceholder(found)) return;
+    if (found !== null) await this.removePlaceholder(); // the unfinished clone of release 0.1.0
+    if (namesVolumes(clone)) await this.#createPlaceholder({ ...clone, connect: [], disconnect: [] });
+  }
+
+  /** Only a container that this very attempt installed takes its own anonymous volumes with it. */
+  #remove(view: ContainerView, successor?: ContainerClone): Promise<void> {
+    const attempt = successor?.create.Labels?.[ATTEMPT_LABEL];
+    return removeContainer(this.#engine, view, { volumes: attempt === `${attemptOf(view)}.undo` });
+  }
+
+  /** The clone without its program and without the labels by which Compose would take it for the node. */
+  async #createPlaceholder(clone: ContainerClone): Promise<ContainerView> {
+    const { name, placeholderName } = this.#instances;
+    const Labels = { [SERVICE_LABEL]: name, [PLACEHOLDER_LABEL]: 'true' };
+    const create = { ...clone.create, name: placeholderName, Labels, Entrypoint: [NO_PROGRAM], Cmd: [] };
+    const made = await this.#engine.call(`make the container ${placeholderName}`, null, (docker) =>
+      createClone(docker, { ...clone, create }),
+    );
+    return (await this.#engine.container(made.id)) ?? fail(placeholderName);
   }
 
   /** By the name that the operator gave it while that still means the same image. */
-  async #oldImage({ container, imageChecksum }: ContainerBackup): Promise<string> {
-    const named = String(container.Config.Image ?? '');
-    if (named !== '' && (await this.#engine.image(named))?.Id === container.Image) return named;
-    if ((await this.#engine.image(container.Image)) !== null) return container.Image;
-    throw new RuntimeError(
-      'image_gone',
-      `the old container of ${this.#instances.name} and its image ${imageChecksum} were both removed, so it can't be made again: pull the image, then try again`,
-    );
-  }
-
-  /** @returns its id */
-  async #make({ attemptId, backup }: Swap, image: string): Promise<string> {
-    const { name, unfinishedName } = this.#instances;
-    const clone = cloneOf({
-      container: backup.container,
-      oldImage: backup.image,
-      image,
-      labels: { [ATTEMPT_LABEL]: attemptId, [SERVICE_LABEL]: name },
-      ownLabelPrefix: LABEL_PREFIX,
-    });
-    const create = { ...clone.create, name: unfinishedName };
-    const made = await this.#engine.call(`make the container ${unfinishedName}`, null, (docker) =>
-      createClone(docker, { ...clone, create }),
-    );
-    return made.id;
-  }
-
-  /** A container under the service's name is the old one, or what an earlier try of this attempt made. */
-  #requireReplaceable(here: ContainerView | null, { attemptId, backup }: Swap): void {
-    if (here === null || here.Id === backup.container.Id || attemptOf(here) === attemptId) {
-      if (here === null || !here.State.Running) return;
+  async #oldImage(kept: KeptBackup, signal: AbortSignal): Promise<string> {
+    const { container, imageChecksum } = kept.backup;
+    if (!(await loadImage(this.#engine, kept, signal))) {
       throw new RuntimeError(
-        'fence_violated',
-        `${this.#instances.name} still runs, so it is not replaced: stop it first`,
+        'image_gone',
+        `the old container of ${this.#instances.name} and its image ${imageChecksum} were both removed, so it can't be made again: pull the image, then try again`,
       );
     }
-    throw changedByOthers(this.#instances.name);
+    const named = String(container.Config.Image ?? '');
+    return named !== '' && (await this.#engine.image(named))?.Id === container.Image ? named : container.Image;
   }
 
-  /** Those that have a name which our swaps give, beside the one that serves; some of them may be somebody else's. */
-  async #setAside(here: ContainerView | null): Promise<ContainerView[]> {
-    const others = await this.#instances.besides(here?.Id ?? null);
-    return others.filter((other) => this.#instances.isLeftOverName(nameOf(other)));
-  }
-
-  async #freeBackupName(): Promise<string> {
-    for (let number = 1; ; number++) {
-      const name = this.#instances.backupName(number);
-      if ((await this.#settled(name)) === null) return name;
-    }
-  }
-
-  async #rename(id: string, name: string): Promise<void> {
-    await this.#engine.call(`rename a container to ${name}`, null, (docker) =>
-      docker.getContainer(id).rename({ name }),
-    );
-  }
-
-  /** @param withVolumes anonymous volumes that were made with the container itself go too; those it was given stay */
-  async #remove(view: ContainerView, withVolumes: boolean): Promise<void> {
-    try {
-      await this.#engine.call(`remove the container ${nameOf(view)}`, null, (docker) =>
-        docker.getContainer(view.Id).remove({ v: withVolumes }),
-      );
-    } catch (error) {
-      if (hasStatus(error, 404)) return;
-      if (!hasStatus(error, 409) || !/removal .*in progress/i.test(saidBy(error))) throw error;
-    }
-    await this.#untilRemoved(view);
-  }
-
-  /** The container of a name, once no removal is under way any more. */
-  async #settled(name: string): Promise<ContainerView | null> {
-    const view = await this.#engine.container(name);
-    if (view === null || !isBeingRemoved(view)) return view;
-    return this.#untilRemoved(view);
-  }
-
-  async #untilRemoved(view: ContainerView): Promise<ContainerView | null> {
-    for (const until = Date.now() + REMOVAL_MS; ; await sleep(POLL_MS)) {
-      const now = await this.#engine.container(view.Id);
-      if (now === null || Date.now() > until) return now;
-    }
+  #clone({ container, image: oldImage }: ContainerBackup, image: string, attemptId: string): ContainerClone {
+    const { name } = this.#instances;
+    const labels = { [ATTEMPT_LABEL]: attemptId, [SERVICE_LABEL]: name };
+    const clone = cloneOf({ container, oldImage, image, labels, ownLabelPrefix: LABEL_PREFIX });
+    const inSteps = clone.connect.length + clone.disconnect.length > 0;
+    const Labels = { ...clone.create.Labels, ...(inSteps && { [NETWORKS_LABEL]: networksOf(container) }) };
+    return { ...clone, create: { ...clone.create, name, Labels } };
   }
 }
 
-function idsOf(backups: readonly ContainerBackup[]): ReadonlySet<string> {
-  return new Set(backups.map(({ container }) => container.Id));
+/** False for a container whose creation was interrupted before it was on all its networks. */
+export function isComplete(view: ContainerView): boolean {
+  const wanted = view.Config.Labels?.[NETWORKS_LABEL];
+  return wanted === undefined || !neverRan(view) || wanted === networksOf(view);
 }
 
-function isBeingRemoved({ State }: ContainerView): boolean {
-  return State.Status === 'removing' || State.Dead;
+function networksOf({ NetworkSettings }: ContainerView): string {
+  return Object.keys(NetworkSettings.Networks ?? {})
+    .sort()
+    .join(',');
+}
+
+function undoOf(backupDir: string): string {
+  return `${basename(backupDir)}.undo`;
+}
+
+/** One that this undo created and that has not run may still lack its files, and is created again. */
+function isRestored(here: ContainerView, { dir, backup }: KeptBackup): boolean {
+  if (here.Id === backup.container.Id) return true;
+  if (attemptOf(here) === undoOf(dir)) return !neverRan(here);
+  return here.Image === backup.container.Image && attemptOf(here) !== basename(dir);
+}
+
+/** Ours, or Compose's, whose definition stays in its file. One that somebody created by hand would be lost. */
+function isReplaceable(here: ContainerView, { dir, backup }: KeptBackup): boolean {
+  const isOurs = attemptOf(here) === basename(dir) || attemptOf(here) === undoOf(dir);
+  return isOurs || isSameComposeService(here.Config.Labels, backup.container.Config.Labels);
+}
+
+/** With `network_mode: service:…`, Compose may have recreated the container whose network the node uses. */
+function withNamespaceOf(here: ContainerView | null, old: ContainerView): ContainerView {
+  const NetworkMode = here?.HostConfig.NetworkMode ?? '';
+  const bothJoin = [NetworkMode, old.HostConfig.NetworkMode].every((mode) => mode.startsWith('container:'));
+  return bothJoin ? { ...old, HostConfig: { ...old.HostConfig, NetworkMode } } : old;
+}
+
+function isPlaceholder({ Config }: ContainerView): boolean {
+  return Config.Labels?.[PLACEHOLDER_LABEL] !== undefined;
+}
+
+function namesVolumes({ create: { HostConfig } }: ContainerClone): boolean {
+  const inBinds = (HostConfig?.Binds ?? []).some((bind) => !bind.startsWith('/'));
+  return inBinds || (HostConfig?.Mounts ?? []).some(({ Type }) => Type === 'volume');
+}
+
+function fail(name: string): never {
+  throw new RuntimeError('container_changed', `${name} was removed while the upgrade needed it: try again`);
 }
 
 function changedByOthers(name: string): RuntimeError {

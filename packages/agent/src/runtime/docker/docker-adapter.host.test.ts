@@ -6,27 +6,40 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 const inside = (name: string) => fileURLToPath(new URL(name, import.meta.url));
 
+/** Debian's Compose 1 runs the Compose tests, unless this names another binary. */
+const { COMPOSE_BIN } = process.env;
+const binds = [
+  ...CHECKOUT_BINDS,
+  ...(COMPOSE_BIN ? [{ source: COMPOSE_BIN, target: '/usr/local/bin/docker-compose' }] : []),
+];
+
 describe.skipIf(!dockerAvailable())('the Docker adapter inside a host', () => {
   let lab: DockerLab;
-  let hosts: Record<'contract' | 'trouble' | 'backups' | 'steps', Host>;
+  let first: Host | null;
 
   beforeAll(async () => {
-    const first = await createDockerLab('contract', { binds: CHECKOUT_BINDS });
-    lab = first.lab;
-    const up = async (name: string) => (await lab.up(name, { binds: CHECKOUT_BINDS })).host;
-    const [trouble, backups, steps] = await Promise.all([up('trouble'), up('backups'), up('steps')]);
-    hosts = { contract: first.host, trouble, backups, steps };
+    ({ lab, host: first } = await createDockerLab('first', { binds }));
   });
   afterAll(() => lab.clean());
 
-  // side by side, for most of the time is waiting; one of them kills the engine of its host
+  /** Each file has an engine of its own, which it may prune or kill. */
+  async function unusedHost(name: string): Promise<Host> {
+    const host = first;
+    first = null;
+    return host ?? (await lab.up(name, { binds })).host;
+  }
+
+  // side by side, for most of the time is waiting
   it.concurrent.each([
     ['keeps the contract of runtime adapters', 'contract', './docker-conformance.inside.ts'],
     ['copes with what hosts, engines and registries do to it', 'trouble', './docker-adapter.inside.ts'],
     ['leaves no old container behind, and removes nobody else’s', 'backups', './docker-backups.inside.ts'],
     ['runs steps of the vendor as the container runs', 'steps', './container-hooks.inside.ts'],
+    ['keeps one instance and the rollback under Compose and prune', 'compose', './docker-compose.inside.ts'],
+    ['reports crashes, duplicates, health and a stop that is ignored', 'status', './docker-status.inside.ts'],
+    ['refuses an unfit image before the stop', 'preflight', './preflight/preflight.inside.ts'],
   ] as const)('%s', { timeout: 600_000 }, async (_, host, file) => {
-    const tests = await vitestInside(hosts[host], inside(file));
+    const tests = await vitestInside(await unusedHost(host), inside(file));
     for (const { name, passed } of tests) console.log(`${passed ? '✓' : '✗'} ${name}`);
     expect(tests.filter(({ passed }) => !passed)).toEqual([]);
     expect(tests.length).toBeGreaterThan(0);

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { chmod, mkdir, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer, request, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
@@ -14,6 +14,7 @@ import { Engine } from './engine.ts';
 import { parsePinned } from './image-reference.ts';
 import {
   containersOf,
+  differencesFrom,
   docker,
   makeContainer,
   release,
@@ -80,6 +81,7 @@ class DeadlyEngine extends Engine {
 
   override async call<T>(...args: Parameters<Engine['call']>): Promise<T> {
     const changes = /^(make|rename|remove|start|stop|set) /.test(args[0]);
+    if (this.orders >= this.#fatal) throw new Error('the agent was killed');
     const fatal = changes && ++this.orders === this.#fatal;
     if (fatal && this.#when === 'before') throw new Error('the agent was killed');
     const answer = await super.call(...args);
@@ -89,30 +91,37 @@ class DeadlyEngine extends Engine {
 }
 
 describe('a swap of containers', () => {
-  it('keeps the old container, stopped and with its policy off, until it is confirmed (field-cases 66, 67)', async () => {
+  it('leaves one container, and the old one in the backup (field-cases 66, 67)', async () => {
     await adapter.start(START());
-    const old = (await shown())[node.name]?.id;
+    const old = await docker.getContainer(node.name).inspect();
     const artifact = await node.offer('runs');
     await upToStop(artifact);
     await swapTo(artifact);
     await adapter.start(START());
-
     expect(await shown()).toEqual({
-      [node.name]: { id: expect.not.stringMatching(old ?? '-'), running: true, policy: 'always' },
-      [`${node.name}.bak`]: { id: old, running: false, policy: 'no' },
+      [node.name]: { id: expect.not.stringMatching(old.Id), running: true, policy: 'always' },
     });
-    await adapter.confirm(node.backupDir);
-    expect(Object.keys(await shown())).toEqual([node.name]);
     expect((await adapter.status()).runningChecksum).toBe(artifact.checksum);
+
+    await adapter.restoreArtifact(node.backupDir, soon());
+    await adapter.start(START());
+    expect(await differencesFrom(old)).toEqual([]);
+    expect(await shown()).toMatchObject({ [node.name]: { running: true, policy: 'always' } });
   });
 
-  const steps = [1, 2, 3, 4];
+  const steps = [1, 2, 3, 4]; // placeholder made, old one removed, new one made, placeholder removed
   it.each(['before', 'after'] as const)(
     'goes on, or goes back, from wherever an agent was killed %s one of its orders (field-case 73, A2)',
     async (when) => {
+      await node.dispose();
+      node = await makeContainer(registry, { Mounts: [{ Type: 'volume', Source: '', Target: '/data' }] });
+      adapter = node.adapter();
       const artifact = await node.offer('runs');
       await adapter.start(START());
-      const old = (await shown())[node.name]?.id;
+      const old = await docker.getContainer(node.name).inspect();
+      const volume = docker.getVolume(old.Mounts.find(({ Name }) => Name)?.Name ?? '');
+      const marker = join((await volume.inspect()).Mountpoint, 'marker');
+      await writeFile(marker, 'data');
       await upToStop(artifact);
       for (const way of ['forward', 'back'] as const) {
         for (const step of steps) {
@@ -120,53 +129,45 @@ describe('a swap of containers', () => {
           await swapTo(artifact, node.adapter(deadly)).catch((error) => {
             if (error.message !== 'the agent was killed') throw error;
           });
+          await docker.pruneVolumes();
           const next = node.adapter();
           if (way === 'forward') {
             await swapTo(artifact, next);
             expect(await next.isArtifactInstalled(artifact.checksum)).toBe(true);
-            expect(Object.keys(await shown()).sort()).toEqual([node.name, `${node.name}.bak`]);
+            expect(Object.keys(await shown()).sort()).toEqual([node.name]);
           }
           const dying = new DeadlyEngine(step, when);
           await node
             .adapter(dying)
-            .restoreArtifact(node.backupDir)
+            .restoreArtifact(node.backupDir, soon())
             .catch(() => undefined);
-          await next.restoreArtifact(node.backupDir);
-          expect(await shown()).toEqual({ [node.name]: { id: old, running: false, policy: 'no' } });
+          await next.restoreArtifact(node.backupDir, soon());
+          expect(await shown()).toEqual({ [node.name]: { id: expect.any(String), running: false, policy: 'no' } });
+          // the next round begins from this container
+          await rm(node.backupDir, { recursive: true });
+          await next.backupState(node.backupDir, [], soon());
         }
       }
       await adapter.start(START());
-      expect(await shown()).toEqual({ [node.name]: { id: old, running: true, policy: 'always' } });
+      expect(await shown()).toMatchObject({ [node.name]: { running: true, policy: 'always' } });
+      expect(await differencesFrom(old)).toEqual([]);
+      expect(await readFile(marker, 'utf8')).toBe('data');
     },
   );
 
   it('goes back after the engine itself was killed in the middle of it', async () => {
     const artifact = await node.offer('runs');
     await upToStop(artifact);
-    await swapTo(artifact, node.adapter(new DeadlyEngine(2, 'after'))).catch(() => undefined); // the name stands for nothing
+    await swapTo(artifact, node.adapter(new DeadlyEngine(1, 'after'))).catch(() => undefined); // the name stands for nothing
     await promisify(execFile)('systemctl', ['kill', '--signal', 'KILL', 'docker.service']);
     await vi.waitFor(() => docker.ping(), { timeout: 60_000 });
 
     expect(await adapter.status()).toMatchObject({ state: 'stopped', held: true, installedChecksum: null });
-    await adapter.restoreArtifact(node.backupDir);
+    await adapter.restoreArtifact(node.backupDir, soon());
     expect((await adapter.status()).installedChecksum).toBe(node.installedChecksum);
     expect(Object.keys(await shown())).toEqual([node.name]);
-    await swapTo(artifact);
-    await adapter.start(START());
-    expect((await adapter.status()).runningChecksum).toBe(artifact.checksum);
-  });
-
-  it('makes the old container anew from the backup when somebody has removed it', async () => {
-    await adapter.start(START());
-    const artifact = await node.offer('runs');
-    await upToStop(artifact);
-    await swapTo(artifact);
-    await docker.getContainer(`${node.name}.bak`).remove();
-    await adapter.restoreArtifact(node.backupDir);
-    await node.adapter().restoreArtifact(node.backupDir);
     await adapter.start(START());
     expect((await adapter.status()).runningChecksum).toBe(node.installedChecksum);
-    expect(await shown()).toMatchObject({ [node.name]: { running: true, policy: 'always' } });
   });
 
   it.each([
@@ -198,17 +199,6 @@ describe('a swap of containers', () => {
     expect(await adapter.findAcquiredArtifact(artifact)).toBeNull();
   });
 
-  it('takes another name where an earlier attempt that nobody confirmed still has it', async () => {
-    await upToStop(await node.offer('runs'));
-    await swapTo(await acquired('runs'));
-    node = { ...node, backupDir: join(dirname(node.backupDir), 'attempt-2') };
-    await adapter.backupState(node.backupDir, [], soon());
-    await swapTo(await acquired('runs'));
-    expect(Object.keys(await shown()).sort()).toEqual([node.name, `${node.name}.bak`, `${node.name}.bak-2`]);
-    await adapter.confirm(node.backupDir);
-    expect(Object.keys(await shown())).toEqual([node.name]);
-  });
-
   it('is refused before the stop where data would be lost (A14)', async () => {
     const careless = await makeContainer(registry, { AutoRemove: true, RestartPolicy: { Name: 'no' } });
     try {
@@ -219,12 +209,6 @@ describe('a swap of containers', () => {
       await careless.dispose();
     }
   });
-
-  async function acquired(behaviour: 'runs'): Promise<WantedArtifact> {
-    const artifact = await node.offer(behaviour);
-    await adapter.acquireArtifact(artifact, acquiring);
-    return artifact;
-  }
 });
 
 describe('a container', () => {
@@ -260,8 +244,8 @@ describe('a container', () => {
     const artifact = await node.offer('runs');
     await upToStop(artifact);
     await swapTo(artifact);
-    const old = docker.getContainer(`${node.name}.bak`);
-    await old.update({ RestartPolicy: { Name: 'always' } });
+    const { Image, Config } = await docker.getContainer(node.name).inspect();
+    const old = await docker.createContainer({ name: `${node.name}.bak`, Image, Env: Config.Env });
     await old.start();
     await expect(adapter.start(START())).rejects.toMatchObject({
       code: 'fence_violated',
@@ -270,7 +254,7 @@ describe('a container', () => {
     expect(await node.livePids()).toHaveLength(1);
     await old.stop();
     await adapter.start(START());
-    expect(await shown()).toMatchObject({ [`${node.name}.bak`]: { running: false, policy: 'no' } });
+    expect(await node.livePids()).toHaveLength(1);
   });
 
   it('that ends while it is held and let go takes each order all the same, whatever the engine says to it (A18a)', async () => {

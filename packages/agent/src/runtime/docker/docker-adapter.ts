@@ -1,5 +1,7 @@
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { FileHashes } from '../../host/file-hash.ts';
+import { backupRoot } from '../../upgrade/backup-retention.ts';
 import { ConfigFileAdapter } from '../config-file-adapter.ts';
 import { backUpFiles } from '../file-backup.ts';
 import type { HookRunner } from '../hook-contract.ts';
@@ -12,18 +14,33 @@ import {
   type StartOptions,
   type WantedArtifact,
 } from '../runtime-adapter.ts';
-import { keptContainers, readableBackup, requireContainerBackup, writeContainerBackup } from './container-backup.ts';
+import { saveContents } from './backup/complete-backup.ts';
+import {
+  type ContainerBackup,
+  keptBackups,
+  readableBackup,
+  requireContainerBackup,
+  writeContainerBackup,
+} from './backup/container-backup.ts';
+import { LegacyBackups } from './backup/legacy-backups.ts';
+import { removeStagedImage, stageImage } from './backup/saved-image.ts';
+import { ExitRecord } from './container-exit.ts';
+import { ContainerHold } from './container-hold.ts';
 import { ContainerHooks } from './container-hooks.ts';
+import { ContainerInstaller } from './container-installer.ts';
 import { ContainerService } from './container-service.ts';
-import { ContainerSwap } from './container-swap.ts';
+import { ContainerSwap, isComplete } from './container-swap.ts';
 import type { ContainerView, Engine } from './engine.ts';
+import { ImageHistory } from './image-history.ts';
 import type { PullBackoff } from './image-pull.ts';
 import { ImageStore } from './image-store.ts';
 import { Instances } from './instances.ts';
-import { refusalsOnHost } from './refusals-on-host.ts';
+import { Preflight } from './preflight/preflight.ts';
 import { defaultDockerConfig } from './registry-credentials.ts';
-import { policyOf } from './restart-policy.ts';
 import { ServiceRecordFile } from './service-record.ts';
+
+/** So long the agent's start waits for the backups of release 0.1.0 to be converted; large images go on beside it. */
+const CONVERSION_WAIT_MS = 10_000;
 
 /** One component in a container, from the agent's own file (A17). */
 export interface DockerComponent {
@@ -48,6 +65,11 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
   readonly #images: ImageStore;
   readonly #swap: ContainerSwap;
   readonly #hashes: FileHashes;
+  readonly #hold: ContainerHold;
+  readonly #installer: ContainerInstaller;
+  readonly #preflight: Preflight;
+  readonly #legacy: LegacyBackups;
+  readonly #backupRoot: string | null;
 
   constructor(
     component: DockerComponent,
@@ -64,14 +86,29 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
     this.#engine = parts.engine;
     const { dataDir = null, hookPrograms = [] } = component;
     this.hooks = new ContainerHooks({ container: name, dataDir, hookPrograms }, this.#engine);
-    const instances = new Instances(name, this.#engine);
+    const { engine } = parts;
+    const instances = new Instances(name, engine, dataDir);
     this.#hashes = parts.hashes;
     const record = new ServiceRecordFile(join(folder, 'service.json'));
-    this.#service = new ContainerService({ name, engine: this.#engine, instances, record });
-    this.#swap = new ContainerSwap(this.#engine, instances);
+    const exits = new ExitRecord(engine, join(folder, 'last-exit.json'));
+    this.#hold = new ContainerHold(name, engine, record);
+    this.#service = new ContainerService({ name, engine, instances, record, hold: this.#hold, exits });
+    this.#swap = new ContainerSwap(engine, instances);
+    const history = new ImageHistory(join(folder, 'image-history.json'));
+    this.#installer = new ContainerInstaller({
+      engine,
+      record,
+      service: this.#service,
+      swap: this.#swap,
+      history,
+    });
+    this.#legacy = new LegacyBackups(engine, instances);
+    this.#backupRoot = dataDir === null ? null : backupRoot(dataDir);
+    this.#preflight = new Preflight({ name, engine, swap: this.#swap, history, backupRoot: this.#backupRoot });
     this.#images = new ImageStore({
       engine: this.#engine,
       recordFile: join(folder, 'images.json'),
+      history,
       dockerConfig: parts.dockerConfig ?? defaultDockerConfig(),
       ...(parts.backoff === undefined ? {} : { backoff: parts.backoff }),
     });
@@ -81,22 +118,40 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
     return this.#service.name;
   }
 
-  /** Nothing is laid in advance: the hold is the restart policy, which the engine keeps. */
-  prepare(): Promise<void> {
-    return this.#service.payOwedPolicy();
+  /** Nothing is laid in advance: the hold is the restart policy. Removes what a killed agent, or release 0.1.0, left. */
+  async prepare(): Promise<void> {
+    await this.#hold.payOwedPolicy();
+    // the engine may start after the agent; the next upgrade removes them then
+    await this.#preflight.cleanUp().catch(() => undefined);
+    if (this.#backupRoot === null) return;
+    await Promise.race([this.#legacy.convert(this.#backupRoot), sleep(CONVERSION_WAIT_MS, undefined, { ref: false })]);
   }
 
   leave(): Promise<void> {
-    return this.#service.leave();
+    return this.#hold.leave();
+  }
+
+  override async requireReady(): Promise<void> {
+    const { otherInstances = [] } = await this.status();
+    if (otherInstances.length === 0) return;
+    throw new RuntimeError(
+      'fence_violated',
+      `a second instance of ${this.#service.name} is running: ${otherInstances.join(', ')}; stop and remove it, then try again`,
+    );
+  }
+
+  override async warnings(): Promise<readonly string[]> {
+    return this.#legacy.warnings();
   }
 
   async status(): Promise<RuntimeStatus> {
-    await this.#service.payOwedPolicy();
+    await this.#hold.payOwedPolicy();
     return this.#service.status((view) => this.#images.checksumOf(view));
   }
 
-  start(options: StartOptions): Promise<void> {
-    return this.#service.start(options);
+  async start(options: StartOptions): Promise<void> {
+    await this.#installer.recreateIfRemoved(options.signal);
+    await this.#service.start(options);
   }
 
   stop(signal: AbortSignal): Promise<void> {
@@ -111,12 +166,16 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
     return this.#service.hold();
   }
 
-  release(): Promise<void> {
-    return this.#service.release();
+  async release(): Promise<void> {
+    await this.#installer.recreateIfRemoved();
+    await this.#service.release();
   }
 
-  acquireArtifact(artifact: WantedArtifact, options: AcquireOptions): Promise<ArtifactHandle> {
-    return this.#images.acquire(artifact, options);
+  async acquireArtifact(artifact: WantedArtifact, options: AcquireOptions): Promise<ArtifactHandle> {
+    const handle = await this.#images.acquire(artifact, options);
+    if (this.#backupRoot === null) return handle;
+    await stageImage(this.#engine, this.#backupRoot, (await this.#container()).Image, options.signal);
+    return handle;
   }
 
   findAcquiredArtifact(artifact: WantedArtifact): Promise<ArtifactHandle | null> {
@@ -125,56 +184,66 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
 
   /** An agent that was killed while it verified may have left a container of the image. */
   async discardArtifact(artifact: WantedArtifact): Promise<void> {
-    await this.#swap.removeUnfinished();
+    await this.#preflight.cleanUp();
     await this.#images.discard(artifact);
+    if (this.#backupRoot !== null) await removeStagedImage(this.#backupRoot);
   }
 
-  /** Besides its platform: the engine makes a container from it as the upgrade will, which is removed again. */
   async verifyArtifact(handle: ArtifactHandle, signal: AbortSignal): Promise<void> {
-    await this.#images.verify(handle, signal);
-    const container = await this.#container();
-    const backup = await this.#backupOf(container);
-    await this.#swap.rehearse({ attemptId: 'rehearsal', backup }, handle.location);
+    const image = await this.#images.verify(handle, signal);
+    await this.#preflight.requireImage(await this.#backupOf(await this.#container()), handle, image, signal);
   }
 
   async isArtifactInstalled(installedChecksum: string): Promise<boolean> {
     const container = await this.#engine.container(this.#service.name);
-    return container !== null && (await this.#images.checksumOf(container)) === installedChecksum;
+    if (container === null || !isComplete(container)) return false;
+    return (await this.#images.checksumOf(container)) === installedChecksum;
   }
 
-  async installArtifact(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void> {
-    const backup = await requireContainerBackup(backupDir);
-    await this.#service.holdSuccessor(policyOf(backup.container));
-    await this.#swap.install({ attemptId: basename(backupDir), backup }, handle.location, signal);
+  async installArtifact(handle: ArtifactHandle, dir: string, signal: AbortSignal): Promise<void> {
+    await this.#legacy.idle();
+    await this.#installer.install({ dir, backup: await requireContainerBackup(dir) }, handle.location, signal);
   }
 
   async backupState(backupDir: string, configPaths: readonly string[], signal: AbortSignal): Promise<void> {
     for (const path of configPaths) await this.confine(path);
     const container = await this.#container();
-    await this.#requireReplaceable(container, signal);
-    await this.#swap.requireNames(await keptContainers(dirname(backupDir)));
+    await this.#preflight.requireReplaceable(container, signal);
+    await this.#legacy.convert(dirname(backupDir));
+    await this.#swap.requireNames(await keptBackups(dirname(backupDir)));
     signal.throwIfAborted();
-    await writeContainerBackup(backupDir, await this.#backupOf(container));
+    const kept = { dir: backupDir, backup: await this.#backupOf(container) };
+    await writeContainerBackup(backupDir, kept.backup);
+    await saveContents(this.#engine, kept, signal);
+    await this.#installer.noteBackup(kept);
     await backUpFiles({ backupDir, artifactPath: null, configPaths, hashes: this.#hashes, signal });
   }
 
-  /** The container first: a backup that is gone could not say any more that the container is ours. */
-  override async removeBackup(backupDir: string): Promise<void> {
-    const backup = await readableBackup(backupDir);
-    if (backup !== null) {
-      const kept = await keptContainers(dirname(backupDir), basename(backupDir));
-      await this.#swap.removeBackup(backup, kept);
-    }
-    await super.removeBackup(backupDir);
+  override async removeBackup(dir: string): Promise<void> {
+    await this.#legacy.idle();
+    const backup = await readableBackup(dir);
+    const others = (await keptBackups(dirname(dir))).filter((other) => other.dir !== dir);
+    if (backup !== null) await this.#legacy.removeContainerOf({ dir, backup }, others);
+    await super.removeBackup(dir);
+  }
+
+  override async writeConfig(path: string, content: Uint8Array): Promise<void> {
+    await super.writeConfig(path, content);
+    await this.#installer.stopIfStartedEarly();
+  }
+
+  override async restoreConfig(backupDir: string, path: string): Promise<void> {
+    await super.restoreConfig(backupDir, path);
+    await this.#installer.stopIfStartedEarly();
   }
 
   override async isBackedUp(backupDir: string): Promise<boolean> {
     return (await super.isBackedUp(backupDir)) && (await readableBackup(backupDir)) !== null;
   }
 
-  async restoreArtifact(backupDir: string): Promise<void> {
-    const backup = await requireContainerBackup(backupDir);
-    await this.#swap.restore({ attemptId: basename(backupDir), backup });
+  async restoreArtifact(dir: string, signal: AbortSignal): Promise<void> {
+    await this.#legacy.idle();
+    await this.#installer.restore({ dir, backup: await requireContainerBackup(dir) }, signal);
   }
 
   /** There are no definitions to read again: the container's are in the engine. */
@@ -182,35 +251,25 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
     return;
   }
 
-  /** The old container may go now, and with it the images that no kept backup needs. */
+  /** The images that no kept backup needs may go now. */
   async confirm(backupDir: string): Promise<void> {
-    const kept = await keptContainers(dirname(backupDir));
-    await this.#swap.removeBackups(kept);
+    await this.#legacy.convert(dirname(backupDir));
+    await this.#preflight.cleanUp();
+    const kept = await keptBackups(dirname(backupDir));
     const current = await this.#images.checksumOf(await this.#container());
-    await this.#images.prune(new Set([current, ...kept.map(({ imageChecksum }) => imageChecksum)]));
+    await this.#images.prune(new Set([current, ...kept.map(({ backup }) => backup.imageChecksum)]));
   }
 
   logTail(maxLines: number): Promise<string[]> {
     return this.#service.logTail(maxLines);
   }
 
-  /** What a swap would lose is known before anything is stopped (A14). */
-  async #requireReplaceable(container: ContainerView, signal: AbortSignal): Promise<void> {
-    const oldImage = await this.#engine.image(container.Image);
-    const refusals = await this.#engine.call(`look what ${this.#service.name} would lose`, signal, (docker) =>
-      refusalsOnHost(docker, { container, oldImage }),
-    );
-    const [first] = refusals;
-    if (first === undefined) return;
-    throw new RuntimeError(first.code, refusals.map(({ reason }) => reason).join(' '));
-  }
-
-  async #backupOf(container: ContainerView) {
+  async #backupOf(container: ContainerView): Promise<ContainerBackup> {
     const [image, imageChecksum] = await Promise.all([
       this.#images.imageOf(container),
       this.#images.checksumOf(container),
     ]);
-    const RestartPolicy = await this.#service.operatorsPolicy(container);
+    const RestartPolicy = await this.#hold.operatorsPolicy(container);
     const asMade = { ...container, HostConfig: { ...container.HostConfig, RestartPolicy } };
     return { format: 1 as const, container: asMade, image, imageChecksum };
   }

@@ -1,112 +1,177 @@
+import { mkdir, readdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { create } from '@bufbuild/protobuf';
-import type { CommandResult } from '@hoodcloud/contracts/wire/agent-v1';
-import { ArtifactKind, CommandSchema, CommandType, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import { Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import type { TestRegistry } from '@hoodcloud/testkit/docker-lab/test-registry';
-import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { Hand } from '../../hand/hand.ts';
-import { AttemptStore } from '../../upgrade/attempt-store.ts';
-import { UpgradeHandler } from '../../upgrade/upgrade-handler.ts';
+import { FileHashes } from '../../host/file-hash.ts';
+import { backUpFiles } from '../file-backup.ts';
 import type { WantedArtifact } from '../runtime-adapter.ts';
-import type { DockerAdapter } from './docker-adapter.ts';
-import { containersOf, docker, makeContainer, startRegistry, type TestContainer } from './testing/test-container.ts';
+import { writeContainerBackup } from './backup/container-backup.ts';
+import { Engine } from './engine.ts';
+import { ATTEMPT_LABEL, SERVICE_LABEL } from './instances.ts';
+import { sh } from './testing/test-agent.ts';
+import { differencesFrom, docker, SOCKET, startRegistry } from './testing/test-container.ts';
+import { NODE, nodeImage, TestNode } from './testing/test-node.ts';
+
+const COMPLETED = { outcome: Outcome.COMPLETED, errorMessage: '' };
+const ALONE = [`${NODE} running`];
+const soon = () => AbortSignal.timeout(60_000);
 
 let registry: TestRegistry;
-let node: TestContainer;
-let adapter: DockerAdapter;
-let good: readonly [WantedArtifact, WantedArtifact];
-let attempts = 0;
+let node: TestNode;
+let v1: WantedArtifact;
+let v2: WantedArtifact;
 beforeAll(async () => {
   registry = await startRegistry();
+  [v1, v2] = [await nodeImage(registry, 'v1'), await nodeImage(registry, 'v2')];
 });
 afterAll(() => registry.stop());
 beforeEach(async () => {
-  node = await makeContainer(registry);
-  adapter = node.adapter();
-  await adapter.start({ signal: AbortSignal.timeout(60_000), stableMs: 100 });
-  good = [await node.offer('runs'), await node.offer('runs')];
+  node = await TestNode.create();
 });
 afterEach(() => node.dispose());
 
-/** The agent as it is started anew: handler, executor, records and adapter, without a stream. */
-async function agent() {
-  const results: CommandResult[] = [];
-  const store = await AttemptStore.open(join(node.folder, 'state'), () => undefined);
-  const environment = { store, log: pino({ level: 'silent' }), faultPoint: async () => undefined, now: Date.now };
-  const component = { binaryName: node.name, dataDir: join(node.folder, 'data'), runtime: adapter };
-  const handler = new UpgradeHandler(environment, [component], {
-    onProgress: () => undefined,
-    onResult: (result) => results.push(result),
-  });
-  return { handler, hand: new Hand({ store, handler, now: Date.now }), results };
+const runningChecksum = async () => (await node.agent.adapter().status()).runningChecksum;
+const backupDir = (attempt: string) => join(node.folder, 'data', '.upgrade-backup', attempt);
+
+async function withoutRegistry(work: () => Promise<void>): Promise<void> {
+  await registry.stop();
+  try {
+    await work();
+  } finally {
+    await registry.start();
+  }
 }
 
-async function told(operation: Operation, attemptId: string, artifact: WantedArtifact): Promise<CommandResult> {
-  const { handler, results } = await agent();
-  await handler.handle(
-    create(CommandSchema, {
-      commandId: `${Operation[operation]}-${attemptId}`,
-      type: CommandType.UPGRADE,
-      expiresInMs: 60_000,
-      upgrade: {
-        ...{ attemptId, operation, binaryName: node.name, budgets: { stableMs: 100 } },
-        artifact: { kind: ArtifactKind.IMAGE, url: artifact.url, checksum: artifact.checksum },
-      },
-    }),
-  );
-  return results[0] ?? expect.unreachable('no result');
-}
-
-/** To the other of two good images. @returns the attempt's id */
-async function upgrade(): Promise<string> {
-  const attemptId = `attempt-${++attempts}`;
-  const result = await told(Operation.UPGRADE, attemptId, good[attempts % 2] ?? good[0]);
-  expect(result).toMatchObject({ outcome: Outcome.COMPLETED, errorMessage: '' });
-  return attemptId;
-}
-
-async function undoneUpgrade(): Promise<void> {
-  const result = await told(Operation.UPGRADE, `attempt-${++attempts}`, await node.offer('crashes'));
-  expect(result).toMatchObject({ outcome: Outcome.ROLLED_BACK, failedAction: 'start_node' });
-}
-
-async function rollBackByHand(): Promise<void> {
-  const { hand } = await agent();
-  const { kind, attempt_id } = await hand.preview(node.name, null);
-  const agreed = { kind, attemptId: attempt_id, named: false };
-  expect(await hand.rollBack(node.name, agreed, () => undefined)).toMatchObject({ outcome: Outcome.COMPLETED });
-}
-
-const names = async () => (await containersOf(node.name)).map(({ Names }) => (Names[0] ?? '').slice(1)).sort();
-
-/** A container with such a name that the agent has nothing to do with. */
-async function foreign(name: string, policy: 'no' | 'always'): Promise<string> {
-  const { Image } = await docker.getContainer(node.name).inspect();
-  return (await docker.createContainer({ name, Image, HostConfig: { RestartPolicy: { Name: policy } } })).id;
-}
-
-describe('the old containers', () => {
-  it('go with the backups that know them, however often nobody confirms (A13, field-case 73)', async () => {
-    for (let round = 0; round < 4; round++) {
-      await upgrade();
-      await rollBackByHand();
-      await undoneUpgrade();
-    }
-    // the one that serves, and those of the kept backups that name a container set aside
-    expect((await names()).length).toBeLessThanOrEqual(1 + 3);
-    const attemptId = await upgrade();
-    await told(Operation.CONFIRM, attemptId, good[0]);
-    expect(await names()).toEqual([node.name]);
+describe('the backup of a container', () => {
+  it('brings the old image back after a prune, without the registry and under its own digest', async () => {
+    await node.run(v1.url);
+    expect(await node.agent.upgrade(v2)).toMatchObject(COMPLETED);
+    await node.agent.confirm(v2);
+    await withoutRegistry(async () => {
+      await sh('docker system prune --all --force');
+      expect(await new Engine(SOCKET).image(v1.url)).toBeNull();
+      expect(await node.agent.rollBackLocally()).toMatchObject(COMPLETED);
+    });
+    expect(await runningChecksum()).toBe(v1.checksum);
+    expect(await node.containers()).toEqual(ALONE);
   });
 
-  it('of somebody else with such a name stay, and stand in nobody’s way while they lie still', async () => {
-    const theirs = await foreign(`${node.name}.bak`, 'no');
-    let last = '';
-    for (let round = 0; round < 5; round++) last = await upgrade();
-    expect(await names()).toContain(`${node.name}.bak-2`);
-    await told(Operation.CONFIRM, last, good[0]);
-    expect(await names()).toEqual([node.name, `${node.name}.bak`]);
-    expect((await docker.getContainer(`${node.name}.bak`).inspect()).Id).toBe(theirs);
+  it('restores the files that were in the container itself, and none of its volumes', async () => {
+    await node.run(v1.url, '-v /home/node/chain');
+    const inside = (script: string) => sh(`docker exec ${NODE} sh -c '${script}'`);
+    await inside('mkdir -m 700 /home/node/keys; echo secret > /home/node/keys/key; echo added:x:7: >> /etc/group');
+    await inside('echo 1 > /home/node/chain/height');
+    const lastWrite = { 'before:stop_node': () => inside('echo final > /home/node/keys/state') };
+    expect(await node.agent.upgrade(v2, { at: lastWrite })).toMatchObject(COMPLETED);
+    await inside('echo 2 > /home/node/chain/height');
+    expect(await node.agent.compensate(v2)).toMatchObject({ outcome: Outcome.ROLLED_BACK });
+    const found = await inside(
+      'cd /home/node; stat -c %a keys; cat keys/key keys/state chain/height; tail -n1 /etc/group',
+    );
+    expect(found.split('\n')).toEqual(['700', 'secret', 'final', '2', 'added:x:7:']);
+  });
+
+  it('keeps one copy of an image for all attempts, and says so when that is damaged', async () => {
+    await node.run(v1.url);
+    await node.agent.upgrade(await nodeImage(registry, 'bad', { first: '[ "$1" = --version ] || exit 3' }));
+    await node.agent.upgrade(v2);
+    const archive = join(backupDir('attempt-2'), 'image.tar');
+    expect(await stat(archive)).toMatchObject({ nlink: 2, mode: 0o100600 });
+    await writeFile(archive, 'x'.repeat(4096));
+    await sh('docker image prune --all --force');
+    expect(await node.agent.rollBackLocally()).toMatchObject({ errorCode: 'backup_corrupt' });
+    expect(await node.starts()).toHaveLength(3);
+    expect(await runningChecksum()).toBe(v2.checksum);
+  });
+
+  it('takes over the export that was made when the upgrade was staged', async () => {
+    await node.run(v1.url);
+    const data = join(node.folder, 'data');
+    const exports = async () => (await readdir(data)).filter((name) => name.endsWith('.tar'));
+    const adapter = node.agent.adapter();
+    const stage = () => adapter.acquireArtifact(v2, { signal: soon(), backupDirs: [], onProgress: () => undefined });
+    await stage();
+    await adapter.discardArtifact(v2);
+    expect(await exports()).toEqual([]);
+    await stage();
+    const { ino } = await stat(join(data, (await exports())[0] ?? 'none'));
+    await adapter.backupState(backupDir('staged'), [], soon());
+    expect(await stat(join(backupDir('staged'), 'image.tar'))).toMatchObject({ ino, nlink: 1 });
+  });
+
+  it('leaves somebody else’s stopped .bak alone', async () => {
+    await node.run(v1.url);
+    await sh(`docker create --name ${NODE}.bak ${v1.url}`);
+    expect(await node.agent.upgrade(v2)).toMatchObject(COMPLETED);
+    await node.agent.confirm(v2);
+    expect(await node.containers()).toEqual([...ALONE, `${NODE}.bak created`]);
+  });
+});
+
+describe('what release 0.1.0 left', () => {
+  /** Its backup, and its swap as far as the rename of the old container. */
+  async function setAsideAsOfOld(): Promise<void> {
+    const engine = new Engine(SOCKET);
+    const container = (await engine.container(NODE)) ?? expect.unreachable();
+    const image = (await engine.image(container.Image)) ?? expect.unreachable();
+    const dir = backupDir('old');
+    await mkdir(dir, { recursive: true });
+    await writeContainerBackup(dir, { format: 1, container, image, imageChecksum: v1.checksum });
+    await backUpFiles({
+      backupDir: dir,
+      artifactPath: null,
+      configPaths: [],
+      hashes: new FileHashes(),
+      signal: soon(),
+    });
+    await sh(`docker update --restart no ${NODE}; docker stop ${NODE}; docker rename ${NODE} ${NODE}.bak`);
+  }
+  const LABELS = `--label ${ATTEMPT_LABEL}=old --label ${SERVICE_LABEL}=${NODE}`;
+
+  it('loses its .bak container when the agent starts, and still restores after a prune', async () => {
+    await node.run(v1.url, '--restart always --env KEY=1');
+    const old = await docker.getContainer(NODE).inspect();
+    await setAsideAsOfOld();
+    await node.run(v2.url, LABELS);
+    const { mtimeMs } = await stat(backupDir('old'));
+    const adapter = node.agent.adapter();
+    await adapter.prepare();
+    expect(await node.containers()).toEqual(ALONE);
+    expect((await stat(backupDir('old'))).mtimeMs).toBeCloseTo(mtimeMs, -1);
+    await withoutRegistry(async () => {
+      await sh('docker system prune --all --force');
+      await adapter.restoreArtifact(backupDir('old'), soon());
+      await adapter.start({ signal: soon(), stableMs: 100 });
+    });
+    expect(await differencesFrom(old)).toEqual([]);
+    expect((await docker.getContainer(NODE).inspect()).HostConfig.RestartPolicy?.Name).toBe('always');
+    expect(await runningChecksum()).toBe(v1.checksum);
+  });
+
+  it('gets the old container back when the swap was interrupted', async () => {
+    await node.run(v1.url);
+    const { Id } = await docker.getContainer(NODE).inspect();
+    await setAsideAsOfOld();
+    await sh(`docker create --name ${NODE}.new ${LABELS} ${v2.url}`);
+    const adapter = node.agent.adapter();
+    await adapter.prepare();
+    await adapter.restoreArtifact(backupDir('old'), soon());
+    expect(await node.containers()).toEqual([`${NODE} exited`]);
+    expect((await docker.getContainer(NODE).inspect()).Id).toBe(Id);
+  });
+
+  it('reports a .bak that runs, and removes it with its backup once it is stopped', async () => {
+    await node.run(v1.url);
+    await setAsideAsOfOld();
+    await node.run(v2.url, LABELS);
+    await sh(`docker start ${NODE}.bak`);
+    const adapter = node.agent.adapter();
+    await adapter.prepare();
+    expect((await adapter.status()).otherInstances).toEqual([`${NODE}.bak`]);
+    await sh(`docker stop ${NODE}.bak`);
+    await adapter.removeBackup(backupDir('old'));
+    expect(await node.containers()).toEqual(ALONE);
+    expect(await readdir(backupDir(''))).toEqual([]);
   });
 });

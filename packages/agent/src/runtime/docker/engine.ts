@@ -88,6 +88,11 @@ export class Engine {
     );
   }
 
+  /** The network as the engine shows it now; null when there is none of that name. */
+  network(name: string): Promise<Docker.NetworkInspectInfo | null> {
+    return orNull(this.call(`look at the network ${name}`, null, (docker) => docker.getNetwork(name).inspect()));
+  }
+
   /** Loaded when a node needs it: agents without Docker don't pay for it. */
   #docker(): Promise<Docker> {
     // an empty host keeps DOCKER_HOST of the agent's environment from leading elsewhere

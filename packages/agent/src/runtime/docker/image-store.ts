@@ -3,8 +3,11 @@ import { dirname } from 'node:path';
 import { replaceFile } from '../../host/atomic-file.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
 import { type AcquireOptions, type ArtifactHandle, RuntimeError, type WantedArtifact } from '../runtime-adapter.ts';
+import { readableBackup } from './backup/container-backup.ts';
+import { loadImage } from './backup/saved-image.ts';
 import type { ContainerView, Engine, ImageView } from './engine.ts';
 import { hasStatus } from './engine-error.ts';
+import type { ImageHistory } from './image-history.ts';
 import { DEFAULT_PULL_BACKOFF, type PullBackoff, pullImage } from './image-pull.ts';
 import { parsePinned, registryOf, requirePinned, withoutTag } from './image-reference.ts';
 import { credentialsFor } from './registry-credentials.ts';
@@ -13,6 +16,7 @@ export interface ImageStoreSettings {
   readonly engine: Engine;
   /** Names the images that the agent itself has pulled: only those are ever removed. */
   readonly recordFile: string;
+  readonly history: ImageHistory;
   /** Docker's `config.json` with the credentials of registries. */
   readonly dockerConfig: string;
   readonly backoff?: PullBackoff;
@@ -26,14 +30,11 @@ export class ImageStore {
     this.#settings = settings;
   }
 
-  /** An image that is here is not pulled, whoever brought it and under whatever name (A12a). */
-  async acquire(
-    artifact: WantedArtifact,
-    options: Pick<AcquireOptions, 'signal' | 'onProgress'>,
-  ): Promise<ArtifactHandle> {
+  /** An image that is here is not pulled, whoever brought it and under whatever name, nor one that a backup holds. */
+  async acquire(artifact: WantedArtifact, options: AcquireOptions): Promise<ArtifactHandle> {
     if (artifact.url !== '') requireSameDigest(artifact);
     if (artifact.signedBy !== undefined && artifact.signedBy.length > 0) throw unsigned(artifact);
-    const here = await this.find(artifact);
+    const here = (await this.find(artifact)) ?? (await this.#fromBackups(artifact, options));
     if (here !== null) return here;
     if (artifact.url === '') {
       throw new RuntimeError(
@@ -63,14 +64,14 @@ export class ImageStore {
   }
 
   /** @throws RuntimeError `wrong_platform` | `artifact_missing` */
-  async verify({ location }: ArtifactHandle, signal: AbortSignal): Promise<void> {
+  async verify({ location }: ArtifactHandle, signal: AbortSignal): Promise<ImageView> {
     const { engine } = this.#settings;
     const image = await engine.image(location);
     if (image === null) {
       throw new RuntimeError('artifact_missing', `the image ${location} is gone: somebody removed it; try again`);
     }
     const host = await engine.call("ask for the engine's platform", signal, (docker) => docker.version());
-    if (image.Os === host.Os && image.Architecture === host.Arch) return;
+    if (image.Os === host.Os && image.Architecture === host.Arch) return image;
     throw new RuntimeError(
       'wrong_platform',
       `${location} is built for ${image.Os}/${image.Architecture}, this host is ${host.Os}/${host.Arch}: give the image for this platform`,
@@ -97,7 +98,7 @@ export class ImageStore {
 
   /**
    * The digest by which a container's image is known (A6): the one it was named by, else one that a registry knows it
-   * by, else the engine's own id.
+   * by or knew it by, else the engine's own id.
    */
   async checksumOf({ Config, Image }: ContainerView): Promise<string> {
     const named = String(Config.Image ?? '');
@@ -106,7 +107,7 @@ export class ImageStore {
     const digests = ((await this.#settings.engine.image(Image))?.RepoDigests ?? []).map(parsePinned);
     const repository = withoutTag(named);
     const known = digests.find((digest) => digest?.repository === repository) ?? digests[0];
-    return known?.digest ?? Image;
+    return known?.digest ?? (await this.#settings.history.checksumOf(Image)) ?? Image;
   }
 
   /** The image that a container was made from. @throws RuntimeError when it is gone */
@@ -127,6 +128,22 @@ export class ImageStore {
       const named = (RepoDigests ?? []).find((reference) => parsePinned(reference)?.digest === checksum);
       if (named !== undefined) return named;
       if (Id === checksum) return Id;
+    }
+    const id = await this.#settings.history.idOf(checksum);
+    return images.some(({ Id }) => Id === id) ? id : null;
+  }
+
+  async #fromBackups(artifact: WantedArtifact, { backupDirs, signal }: AcquireOptions): Promise<ArtifactHandle | null> {
+    const { engine, history } = this.#settings;
+    for (const dir of backupDirs) {
+      const backup = await readableBackup(dir);
+      if (backup?.imageChecksum !== artifact.checksum) continue;
+      await history.add(backup.container.Image, backup.imageChecksum);
+      try {
+        if (await loadImage(engine, { dir, backup }, signal)) return await this.find(artifact);
+      } catch (error) {
+        if (artifact.url === '' || signal.aborted) throw error; // otherwise the registry may still have it
+      }
     }
     return null;
   }

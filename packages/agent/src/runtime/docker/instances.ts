@@ -1,4 +1,8 @@
+import { readFile } from 'node:fs/promises';
+import type Docker from 'dockerode';
+import { commandOf } from './command-line.ts';
 import type { ContainerView, Engine } from './engine.ts';
+import { isSameComposeService, runsSameNode, sharesData, type Workload } from './same-node.ts';
 
 /** Every label of ours begins so. */
 export const LABEL_PREFIX = 'io.hoodcloud.';
@@ -6,47 +10,91 @@ export const LABEL_PREFIX = 'io.hoodcloud.';
 export const ATTEMPT_LABEL = `${LABEL_PREFIX}attempt`;
 /** Name under which the container serves, whatever it is called in the middle of a swap. */
 export const SERVICE_LABEL = `${LABEL_PREFIX}service`;
+/** Service whose hook runs in the container, which is no instance of the node. */
+export const HOOK_LABEL = `${LABEL_PREFIX}hook`;
+/** Service whose new image is tried in the container, which is no instance of the node. */
+export const TRIAL_LABEL = `${LABEL_PREFIX}trial`;
+/** Marks a clone of the node that has no program to run. */
+export const PLACEHOLDER_LABEL = `${LABEL_PREFIX}placeholder`;
 
 /**
- * All containers of one service: the one that has its name, and those that the agent's swaps leave until they are
- * confirmed: `{name}.bak` the old one, `{name}.new` one that is not finished. Told by name and by label.
+ * The containers of one service beside the one that has its name: `{name}.new`, the placeholder of a swap; `{name}.bak`,
+ * the old container that release 0.1.0 kept; and whatever else runs the same node.
  */
 export class Instances {
   readonly name: string;
   readonly #engine: Engine;
+  readonly #dataDir: string | null;
 
-  constructor(name: string, engine: Engine) {
+  /** @param dataDir the node's data directory on the host; null: unknown */
+  constructor(name: string, engine: Engine, dataDir: string | null) {
     this.name = name;
     this.#engine = engine;
+    this.#dataDir = dataDir;
   }
 
-  get unfinishedName(): string {
+  get placeholderName(): string {
     return `${this.name}.new`;
   }
 
-  /** `{name}.bak`; where that is taken by an earlier attempt's, `{name}.bak-2` and so on. */
-  backupName(number: number): string {
-    return number === 1 ? `${this.name}.bak` : `${this.name}.bak-${number}`;
+  /** `{name}.bak`, `{name}.bak-2` and so on. */
+  isBackupName(name: string): boolean {
+    return name.startsWith(`${this.name}.bak`) && /^(-\d+)?$/.test(name.slice(`${this.name}.bak`.length));
   }
 
-  /** Whether a swap of ours gives such a name to what it leaves. */
-  isLeftOverName(name: string): boolean {
-    const backup = this.backupName(1);
-    const isNumbered = name.startsWith(`${backup}-`) && /^\d+$/.test(name.slice(backup.length + 1));
-    return name === this.unfinishedName || name === backup || isNumbered;
-  }
-
-  /** The service's other containers, as the engine shows them now. */
+  /** The containers that have a name which a swap gives, running or not; some of them may be somebody else's. */
   async besides(id: string | null): Promise<ContainerView[]> {
-    const all = await this.#engine.call('list the containers', null, (docker) => docker.listContainers({ all: true }));
-    const others = all.filter(({ Id, Names, Labels }) => {
-      const name = (Names[0] ?? '').slice(1);
-      const ours = Labels[SERVICE_LABEL] === this.name || this.isLeftOverName(name);
-      return Id !== id && name !== this.name && ours;
-    });
+    const others = (await this.#others(id, true)).filter((other) => this.#hasSwapName(other));
     const views = await Promise.all(others.map(({ Id }) => this.#engine.container(Id)));
     return views.filter((view) => view !== null);
   }
+
+  /**
+   * Names of the other running containers that are this node, however they came about. One request, and one more for each
+   * container that can write to the node's data.
+   * @param node null when no container has the node's name
+   */
+  async duplicates(node: ContainerView | null): Promise<string[]> {
+    const running = await this.#others(node?.Id ?? null, false);
+    const found = await Promise.all(running.map((other) => this.#isDuplicate(node, other)));
+    return running
+      .filter((_, index) => found[index])
+      .map(listedName)
+      .sort();
+  }
+
+  async #isDuplicate(node: ContainerView | null, other: Docker.ContainerInfo): Promise<boolean> {
+    const labels = other.Labels ?? {};
+    if ([HOOK_LABEL, TRIAL_LABEL, PLACEHOLDER_LABEL].some((label) => label in labels)) return false;
+    if (this.#hasSwapName(other) || labels[SERVICE_LABEL] === this.name) return true;
+    if (node === null) return false;
+    if (isSameComposeService(node.Config.Labels, labels)) return true;
+    const listedMounts = Array.isArray(other.Mounts) ? other.Mounts : [];
+    if (!sharesData(node.Mounts, listedMounts, this.#dataDir)) return false;
+    const view = await this.#engine.container(other.Id);
+    return view !== null && runsSameNode(await workloadOf(node), await workloadOf(view));
+  }
+
+  #hasSwapName(container: Docker.ContainerInfo): boolean {
+    const name = listedName(container);
+    return name === this.placeholderName || this.isBackupName(name);
+  }
+
+  async #others(id: string | null, all: boolean): Promise<Docker.ContainerInfo[]> {
+    const listed = await this.#engine.call('list the containers', null, (docker) => docker.listContainers({ all }));
+    return listed.filter((other) => other.Id !== id && listedName(other) !== this.name);
+  }
+}
+
+/** Legacy links add names of the form `/other/alias`. */
+function listedName({ Names }: Docker.ContainerInfo): string {
+  return (Names.find((name) => name.lastIndexOf('/') === 0) ?? '').slice(1);
+}
+
+async function workloadOf({ Config, Mounts, State }: ContainerView): Promise<Workload> {
+  // the process may have exited, or be hidden from the agent: the configured command is left then
+  const actual = await readFile(`/proc/${State.Pid}/cmdline`, 'utf8').catch(() => '');
+  return { mounts: Mounts, commands: [commandOf(Config), actual.split('\0').filter((word) => word !== '')] };
 }
 
 /** The name that people see, without the engine's slash. */

@@ -6,6 +6,7 @@ import {
   WRITABLE_LAYER_LIMIT,
   type WrittenFile,
 } from './clone-refusals.ts';
+import { CHANGE, IS_FOLDER, pathStat } from './container-files.ts';
 import type { ContainerInspect, ImageInspect } from './container-inspect.ts';
 
 export interface RefusalQuestion {
@@ -49,10 +50,6 @@ async function otherContainers(engine: Docker, id: string): Promise<ContainerIns
   return inspects.filter((inspect) => inspect !== undefined);
 }
 
-/** Go's `os.ModeDir`, as the engine's stat of a path uses it. */
-const IS_FOLDER = 2 ** 31;
-const DELETED = 2;
-
 /**
  * Files that a container wrote outside its mounts, temporary ones and logs left out; none when its whole layer is within
  * the limit, and no more than it takes to pass the limit.
@@ -65,18 +62,11 @@ export async function writtenFiles(engine: Docker, id: string, limit: number): P
   const written: WrittenFile[] = [];
   let bytes = 0;
   for (const { Path, Kind } of changes) {
-    if (Kind === DELETED || isTempOrLog(Path) || bytes > limit) continue;
+    if (Kind === CHANGE.deleted || isTempOrLog(Path) || bytes > limit) continue;
     const { size, mode } = await pathStat(container, Path);
     if (mode >= IS_FOLDER) continue;
     written.push({ path: Path, bytes: size });
     bytes += size;
   }
   return written;
-}
-
-/** `HEAD /containers/{id}/archive` answers in a header. */
-async function pathStat(container: Docker.Container, path: string): Promise<{ size: number; mode: number }> {
-  const answer = (await container.infoArchive({ path })) as { headers?: Record<string, string> };
-  const header = answer.headers?.['x-docker-container-path-stat'] ?? '';
-  return JSON.parse(Buffer.from(header, 'base64').toString('utf8'));
 }

@@ -20,6 +20,11 @@ export interface ServiceRecord {
   readonly askedToStop: { readonly containerId: string; readonly startedAt: string } | null;
   /** Time of the latest deliberate start in milliseconds since 1970; null when there was none. */
   readonly startedAtMs: number | null;
+  /**
+   * What the container is created from again when it is removed while it is held: a backup, and the image that was
+   * installed over it, null for the backup's own.
+   */
+  readonly source?: { readonly backupDir: string; readonly image: string | null };
 }
 
 const EMPTY: ServiceRecord = {

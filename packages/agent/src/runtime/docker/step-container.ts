@@ -1,13 +1,7 @@
 import type Docker from 'dockerode';
 import { cloneOf } from './container-clone.ts';
 import type { ContainerView, ImageView } from './engine.ts';
-import { LABEL_PREFIX } from './instances.ts';
-
-/**
- * Service whose step of the vendor runs in the container. Never the label of the service itself: it is no instance of the
- * node.
- */
-export const HOOK_LABEL = `${LABEL_PREFIX}hook`;
+import { HOOK_LABEL } from './instances.ts';
 
 /** What nobody may say of a container that shares another one's network: it is the other's. */
 const OF_THE_NETWORK = { Dns: [], DnsOptions: [], DnsSearch: [], ExtraHosts: [], Links: [] };

@@ -12,9 +12,11 @@ import type { ArtifactBehaviour, ConformanceService } from '../../contract/contr
 import type { WantedArtifact } from '../../runtime-adapter.ts';
 import { TEST_NODE_SCRIPT } from '../../test-artifacts.ts';
 import { layServiceConfigs } from '../../testing/service-configs.ts';
+import { cloneDifferences, type Inspected } from '../clone-differences.ts';
 import { DockerAdapter } from '../docker-adapter.ts';
 import { Engine } from '../engine.ts';
 import { parsePinned } from '../image-reference.ts';
+import { LABEL_PREFIX } from '../instances.ts';
 
 export const SOCKET = '/run/docker.sock';
 const SERVICE = 'CONFORMANCE_SERVICE';
@@ -53,7 +55,13 @@ export async function makeContainer(
     Env: [`${SERVICE}=${name}`],
     HostConfig: { RestartPolicy: { Name: 'always' }, Binds: [`${configRoot}:/etc/node`], ...more },
   });
-  const component = { binaryName: name, container: name, configRoots: [configRoot], stateDir: join(folder, 'state') };
+  const component = {
+    binaryName: name,
+    container: name,
+    configRoots: [configRoot],
+    stateDir: join(folder, 'state'),
+    dataDir: join(folder, 'data'),
+  };
   return {
     ...configs,
     name,
@@ -79,6 +87,18 @@ export async function makeContainer(
 /** Every container whose name begins with the service's, as `docker ps -a` shows them. */
 export function containersOf(name: string): Promise<Docker.ContainerInfo[]> {
   return docker.listContainers({ all: true, filters: { name: [`^/${name}(\\.|$)`] } });
+}
+
+/** How the container that has the name of an earlier one differs from it, its image included. */
+export async function differencesFrom(earlier: Docker.ContainerInspectInfo): Promise<string[]> {
+  const now = await docker.getContainer(earlier.Name.slice(1)).inspect();
+  if (now.Image !== earlier.Image) return [`Image: ${earlier.Image} became ${now.Image}`];
+  const image = await docker.getImage(now.Image).inspect();
+  const [before, after] = [earlier, now].map((container) => ({ container, image })) as unknown as [
+    Inspected,
+    Inspected,
+  ];
+  return cloneDifferences(before, after, LABEL_PREFIX);
 }
 
 /** An image of its own each time, pushed and not pulled: the test node behaves as told. */

@@ -1,11 +1,11 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { replaceFile, syncFolder } from '../../host/atomic-file.ts';
-import { checksumOf } from '../../host/file-hash.ts';
-import { explainingHostErrors, HostError } from '../../host/host-error.ts';
-import { namesInFolder, readTextIfThere } from '../../host/read-if-there.ts';
-import { BACKUP_FILE_MODE } from '../../upgrade/backup-manifest.ts';
-import type { ContainerView, ImageView } from './engine.ts';
+import { replaceFile, syncFolder } from '../../../host/atomic-file.ts';
+import { checksumOf } from '../../../host/file-hash.ts';
+import { explainingHostErrors, HostError } from '../../../host/host-error.ts';
+import { namesInFolder, readTextIfThere } from '../../../host/read-if-there.ts';
+import { BACKUP_FILE_MODE } from '../../../upgrade/backup-manifest.ts';
+import type { ContainerView, ImageView } from '../engine.ts';
 
 /** A container as it was before an attempt, and the image that it was made from: enough to make it anew. */
 export interface ContainerBackup {
@@ -14,6 +14,12 @@ export interface ContainerBackup {
   readonly image: ImageView;
   /** Digest of the image, in the words of `RuntimeStatus` (A6). */
   readonly imageChecksum: string;
+}
+
+/** A backup and its directory, whose name is the attempt's id. */
+export interface KeptBackup {
+  readonly dir: string;
+  readonly backup: ContainerBackup;
 }
 
 /** The backup with the checksum of its text, so that a damaged one is told from a whole one (A12). */
@@ -31,10 +37,24 @@ export async function writeContainerBackup(backupDir: string, backup: ContainerB
     await mkdir(backupDir, { recursive: true, mode: 0o700 });
     await syncFolder(dirname(backupDir)); // its own name, before anything in it counts
     const sealed: Sealed = { checksum: sealOf(backup), backup };
-    const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
-    // environment variables are in it, some of them secret
-    await replaceFile(path, `${JSON.stringify(sealed)}\n`, { mode: BACKUP_FILE_MODE, ...owner });
+    await writeBackupFile(path, sealed);
   });
+}
+
+/** Writes a JSON file of a backup. Only the agent may read it: environment variables and keys are in these. */
+export function writeBackupFile(path: string, content: unknown): Promise<void> {
+  const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
+  return replaceFile(path, `${JSON.stringify(content)}\n`, { mode: BACKUP_FILE_MODE, ...owner });
+}
+
+/** Null when the backup has no such file. @throws HostError `backup_corrupt` when it is damaged */
+export async function readBackupFile<T>(path: string): Promise<T | null> {
+  const text = await readTextIfThere(path);
+  try {
+    return text === null ? null : (JSON.parse(text) as T);
+  } catch (error) {
+    throw corrupt(path, error);
+  }
 }
 
 /** The container of a backup; null when the backup has none. @throws HostError `backup_corrupt` when it is damaged */
@@ -61,14 +81,11 @@ export async function requireContainerBackup(backupDir: string): Promise<Contain
   );
 }
 
-/**
- * The containers of all backups in a folder that can be read; a damaged one is of no use to anybody.
- * @param without name of the one that is left out
- */
-export async function keptContainers(backupRoot: string, without?: string): Promise<ContainerBackup[]> {
-  const names = (await namesInFolder(backupRoot)).filter((name) => name !== without);
-  const found = await Promise.all(names.map((name) => readableBackup(join(backupRoot, name))));
-  return found.filter((backup) => backup !== null);
+/** All backups in a folder that can be read; a damaged one is of no use to anybody. */
+export async function keptBackups(backupRoot: string): Promise<KeptBackup[]> {
+  const dirs = (await namesInFolder(backupRoot)).map((name) => join(backupRoot, name));
+  const found = await Promise.all(dirs.map(async (dir) => ({ dir, backup: await readableBackup(dir) })));
+  return found.filter((kept): kept is KeptBackup => kept.backup !== null);
 }
 
 /** Null also when it is damaged. */

@@ -1,0 +1,32 @@
+import { stat, utimes } from 'node:fs/promises';
+import { readBackupManifest } from '../../../upgrade/backup-manifest.ts';
+import type { Engine } from '../engine.ts';
+import type { KeptBackup } from './container-backup.ts';
+import { saveImage } from './saved-image.ts';
+import { savedLayerHasFiles, saveLayer } from './saved-layer.ts';
+import { saveNetworks } from './saved-networks.ts';
+
+/** Saves all that it takes, beside its configuration, to create the container again whatever is pruned from the engine. */
+export async function saveContents(engine: Engine, kept: KeptBackup, signal: AbortSignal): Promise<void> {
+  const { dir, backup } = kept;
+  await saveImage(engine, kept, signal);
+  await saveNetworks(engine, backup.container, dir);
+  const original = await engine.container(backup.container.Id);
+  if (original !== null) await saveLayer(engine, original, dir);
+}
+
+/** Adds the contents to a backup of release 0.1.0, which relied on the engine to keep the container and its image. */
+export async function completeBackup(engine: Engine, kept: KeptBackup, signal: AbortSignal): Promise<void> {
+  const { dir, backup } = kept;
+  // one without a manifest was never finished, so no swap was made on it
+  if ((await readBackupManifest(dir).catch(() => 'damaged')) === null) return;
+  const before = await stat(dir);
+  try {
+    const isComplete =
+      (await savedLayerHasFiles(dir)) !== null || (await engine.container(backup.container.Id)) === null;
+    await (isComplete ? saveImage : saveContents)(engine, kept, signal);
+  } finally {
+    // retention orders the backups by this time
+    if ((await stat(dir)).mtimeMs !== before.mtimeMs) await utimes(dir, before.atimeMs / 1000, before.mtimeMs / 1000);
+  }
+}

@@ -1,0 +1,76 @@
+import { describeError } from '../../../agent-error.ts';
+import { removeContainer } from '../container-removal.ts';
+import type { Engine } from '../engine.ts';
+import { type Instances, madeFor, nameOf } from '../instances.ts';
+import { completeBackup } from './complete-backup.ts';
+import { type KeptBackup, keptBackups } from './container-backup.ts';
+
+/** So long for all exports together; they run beside the agent's other work. */
+const CONVERSION_MS = 3_600_000;
+
+/**
+ * Release 0.1.0 kept the old container as `{name}.bak`, which Compose and `docker start` would run beside the node. This
+ * moves what a rollback needs of it into its backup and removes it.
+ */
+export class LegacyBackups {
+  readonly #engine: Engine;
+  readonly #instances: Instances;
+  #latest: Promise<void> = Promise.resolve();
+  #failure: string | null = null;
+
+  constructor(engine: Engine, instances: Instances) {
+    this.#engine = engine;
+    this.#instances = instances;
+  }
+
+  /** Runs after any earlier call. Never rejects: a container whose backup cannot be completed stays, and is warned of. */
+  convert(backupRoot: string): Promise<void> {
+    this.#latest = this.#latest.then(async () => {
+      this.#failure = null;
+      try {
+        const kept = await keptBackups(backupRoot);
+        const signal = AbortSignal.timeout(CONVERSION_MS);
+        for (const backup of kept) await completeBackup(this.#engine, backup, signal);
+        await this.#removeContainers(kept);
+      } catch (error) {
+        this.#failure = describeError(error).message;
+      }
+    });
+    return this.#latest;
+  }
+
+  /** Resolves when no conversion is under way. */
+  idle(): Promise<void> {
+    return this.#latest;
+  }
+
+  warnings(): string[] {
+    if (this.#failure === null) return [];
+    return [`an older backup of ${this.#instances.name} is not yet safe from Docker commands: ${this.#failure}`];
+  }
+
+  /**
+   * Removes the container of a backup that is being removed: afterwards nothing would show that it is ours.
+   * @param others the backups that stay
+   */
+  async removeContainerOf({ backup }: KeptBackup, others: readonly KeptBackup[]): Promise<void> {
+    const { Id } = backup.container;
+    if (!others.some((other) => other.backup.container.Id === Id)) await this.#removeSetAside((id) => id === Id);
+  }
+
+  #removeContainers(kept: readonly KeptBackup[]): Promise<void> {
+    const ids = new Set(kept.map(({ backup }) => backup.container.Id));
+    return this.#removeSetAside((id, madeByAgent) => madeByAgent || ids.has(id));
+  }
+
+  /** Never the last container of the node, which an interrupted swap needs, and none that runs: the operator decides. */
+  async #removeSetAside(isOurs: (id: string, madeByAgent: boolean) => boolean): Promise<void> {
+    const { name } = this.#instances;
+    const here = await this.#engine.container(name);
+    if (here === null) return;
+    for (const other of await this.#instances.besides(here.Id)) {
+      if (other.State.Running || !this.#instances.isBackupName(nameOf(other))) continue;
+      if (isOurs(other.Id, madeFor(other, name))) await removeContainer(this.#engine, other, { volumes: false });
+    }
+  }
+}

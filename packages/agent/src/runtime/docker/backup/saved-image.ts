@@ -1,0 +1,157 @@
+import { createReadStream } from 'node:fs';
+import { link, mkdir, open, rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { attributesOf, renameDurably, syncFolder, tempBeside } from '../../../host/atomic-file.ts';
+import { explainingHostErrors } from '../../../host/host-error.ts';
+import { namesInFolder } from '../../../host/read-if-there.ts';
+import { BACKUP_FILE_MODE } from '../../../upgrade/backup-manifest.ts';
+import { RuntimeError } from '../../runtime-adapter.ts';
+import type { Engine } from '../engine.ts';
+import { withoutTag } from '../image-reference.ts';
+import { type KeptBackup, keptBackups } from './container-backup.ts';
+
+const NAME = 'image.tar';
+const STAGED_PREFIX = '.upgrade-image-';
+
+/**
+ * Exports the backup's image to `{dir}/image.tar`, where no `docker image prune` reaches it. Backups of one image share one
+ * file. Does nothing when the file is there, or when the engine no longer has the image.
+ */
+export async function saveImage(engine: Engine, { dir, backup }: KeptBackup, signal: AbortSignal): Promise<void> {
+  const path = join(dir, NAME);
+  const id = backup.container.Image;
+  if (await hasSavedImage(dir)) return;
+  await explainingHostErrors(`save the image to ${path}`, async () => {
+    const existing = await savedCopyOf(dirname(dir), id);
+    const isLinked = existing !== null && (await tryLink(existing, path));
+    if (!isLinked && (await engine.image(id)) !== null) await exportImage(engine, id, path, signal);
+    await rm(stagedPath(dirname(dir), id), { force: true });
+  });
+}
+
+/**
+ * Exports the node's image ahead of its backup, unless a backup has it. A staged upgrade makes its backup when the chain
+ * has halted, and must not spend that time on the export.
+ */
+export async function stageImage(engine: Engine, backupRoot: string, id: string, signal: AbortSignal): Promise<void> {
+  if ((await savedCopyOf(backupRoot, id)) !== null) return;
+  const path = stagedPath(backupRoot, id);
+  await explainingHostErrors(`save the image to ${path}`, async () => {
+    await removeStagedImage(backupRoot);
+    await mkdir(dirname(path), { recursive: true });
+    await exportImage(engine, id, path, signal);
+  });
+}
+
+/** Removes an export that no backup has taken over. */
+export async function removeStagedImage(backupRoot: string): Promise<void> {
+  for (const name of await namesInFolder(dirname(backupRoot))) {
+    if (name.includes(STAGED_PREFIX)) await rm(join(dirname(backupRoot), name), { force: true });
+  }
+}
+
+/**
+ * Makes sure that the engine has the backup's image, without the network.
+ * @returns false when neither the engine nor the backup has it
+ * @throws RuntimeError `backup_corrupt` when the archive does not yield the image; the engine checks every layer's digest
+ */
+export async function loadImage(engine: Engine, { dir, backup }: KeptBackup, signal: AbortSignal): Promise<boolean> {
+  const { Image: id, Config } = backup.container;
+  if ((await engine.image(id)) !== null) return true;
+  if (!(await hasSavedImage(dir))) return false;
+  const path = join(dir, NAME);
+  const output = await engine.call(
+    `load the image from ${path}`,
+    signal,
+    async (docker, options) => text(await docker.loadImage(createReadStream(path), { quiet: true, ...options })),
+    null,
+  );
+  if ((await engine.image(id)) === null) {
+    const lastLine = output.trim().split('\n').at(-1)?.slice(0, 300);
+    throw new RuntimeError(
+      'backup_corrupt',
+      `${path} is damaged (${lastLine}): pull the image ${backup.imageChecksum}, then try again`,
+    );
+  }
+  await restoreTag(engine, id, String(Config.Image ?? ''));
+  return true;
+}
+
+/** A Compose file names the image by its tag, and a locally built one cannot be pulled again. */
+async function restoreTag(engine: Engine, id: string, name: string): Promise<void> {
+  if (name === '' || name.includes('@') || (await engine.image(name)) !== null) return;
+  const repo = withoutTag(name);
+  const tag = name.slice(repo.length + 1) || 'latest';
+  await engine.call(`tag the image ${name}`, null, (docker) => docker.getImage(id).tag({ repo, tag }));
+}
+
+async function hasSavedImage(dir: string): Promise<boolean> {
+  return (await attributesOf(join(dir, NAME))) !== null;
+}
+
+/** Beside the backups, on their file system. */
+function stagedPath(backupRoot: string, imageId: string): string {
+  return join(dirname(backupRoot), `${STAGED_PREFIX}${imageId.replace('sha256:', '')}.tar`);
+}
+
+async function savedCopyOf(backupRoot: string, imageId: string): Promise<string | null> {
+  const inBackups = (await keptBackups(backupRoot))
+    .filter(({ backup }) => backup.container.Image === imageId)
+    .map(({ dir }) => join(dir, NAME));
+  for (const path of [stagedPath(backupRoot, imageId), ...inBackups]) {
+    if ((await attributesOf(path)) !== null) return path;
+  }
+  return null;
+}
+
+async function tryLink(existing: string, path: string): Promise<boolean> {
+  try {
+    await link(existing, path);
+  } catch {
+    return false; // a file system without hard links gets an export of its own
+  }
+  await syncFolder(dirname(path));
+  return true;
+}
+
+/** By id, so that the archive holds no tag, which loading it would take away from a newer image. */
+async function exportImage(engine: Engine, id: string, path: string, signal: AbortSignal): Promise<void> {
+  const archive = await engine.call(
+    `export the image ${id}`,
+    signal,
+    (docker, options) => requestExport(docker.modem, id, options.abortSignal),
+    null,
+  );
+  await writeDurably(path, archive);
+}
+
+interface Modem {
+  readonly dial: (options: never, callback: (error: Error | null, result: unknown) => void) => void;
+}
+
+/** dockerode's own `image.get()` takes no abort signal. */
+function requestExport(modem: Modem, id: string, abortSignal: AbortSignal): Promise<AsyncIterable<Buffer>> {
+  const request = { path: `/images/${id}/get`, method: 'GET', isStream: true, statusCodes: { 200: true }, abortSignal };
+  return new Promise((resolve, reject) => {
+    modem.dial(request as never, (error, stream) => (error ? reject(error) : resolve(stream as AsyncIterable<Buffer>)));
+  });
+}
+
+async function writeDurably(path: string, content: AsyncIterable<Buffer>): Promise<void> {
+  const temp = tempBeside(path);
+  try {
+    await rm(temp, { force: true });
+    const file = await open(temp, 'wx', BACKUP_FILE_MODE);
+    try {
+      await writeFile(file, content);
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    await renameDurably(temp, path);
+  } catch (error) {
+    await rm(temp, { force: true });
+    throw error;
+  }
+}

@@ -1,0 +1,61 @@
+import { join, posix } from 'node:path';
+import { TEMP_AND_LOG } from '../clone-refusals.ts';
+import { CHANGE, ContainerFiles, type LayerChange } from '../container-files.ts';
+import type { ContainerView, Engine } from '../engine.ts';
+import { isWithin } from '../same-node.ts';
+import { readBackupFile, writeBackupFile } from './container-backup.ts';
+
+const NAME = 'layer.json';
+const INIT = '/sbin/docker-init';
+/** The engine mounts these into containers, and leaves empty files of their names in the layer. */
+const ENGINE_MOUNTS = ['/etc/hosts', '/etc/hostname', '/etc/resolv.conf', INIT, '/dev', '/proc', '/sys'];
+
+/** Path in the container → its tar archive in base64. Small: a container with more than 1 MB of them is refused. */
+type SavedLayer = Readonly<Record<string, string>>;
+
+/** Saves the files that the container has outside its image and its mounts, such as a key that `docker cp` put there. */
+export async function saveLayer(engine: Engine, view: ContainerView, dir: string): Promise<void> {
+  const files = new ContainerFiles(engine, view);
+  const mounts = [...view.Mounts.map(({ Destination }) => Destination), ...Object.keys(view.HostConfig.Tmpfs ?? {})];
+  const candidates = withoutMounts(await files.changes(), [...mounts, ...ENGINE_MOUNTS, ...TEMP_AND_LOG]);
+  // a mount behind a symbolic link shows under its real path, and the node's data must never be copied back over it
+  const realMounts =
+    candidates.length === 0 ? [] : await Promise.all([...mounts, INIT].map((path) => files.realPath(path)));
+  const saved: Record<string, string> = {};
+  for (const { Path, Kind } of topmost(withoutMounts(candidates, realMounts))) {
+    if (Kind === CHANGE.modified && !(await files.isFile(Path))) continue;
+    const archive = await files.archive(Path);
+    if (archive !== null) saved[Path] = archive.toString('base64');
+  }
+  // of a container that was removed meanwhile nothing is found, and the earlier copy is all there is
+  if ((await engine.container(view.Id)) !== null) await writeBackupFile(join(dir, NAME), saved);
+}
+
+/** Whether the saved layer holds any files; null when none was saved. */
+export async function savedLayerHasFiles(dir: string): Promise<boolean | null> {
+  const saved = await readBackupFile<SavedLayer>(join(dir, NAME));
+  return saved === null ? null : Object.keys(saved).length > 0;
+}
+
+/** Copies the saved files into a container that has not been started yet. */
+export async function restoreLayer(engine: Engine, containerId: string, dir: string): Promise<void> {
+  for (const [path, archive] of Object.entries((await readBackupFile<SavedLayer>(join(dir, NAME))) ?? {})) {
+    await engine.call(`restore ${path} in the container`, null, (docker) =>
+      docker.getContainer(containerId).putArchive(Buffer.from(archive, 'base64'), { path: posix.dirname(path) }),
+    );
+  }
+}
+
+/** An archive of a directory includes what is mounted below it, so a directory above a mount is left out too. */
+function withoutMounts(changes: readonly LayerChange[], mounts: readonly string[]): LayerChange[] {
+  return changes.filter(
+    ({ Path, Kind }) =>
+      Kind !== CHANGE.deleted && !mounts.some((mount) => isWithin(Path, mount) || isWithin(mount, Path)),
+  );
+}
+
+/** An added directory stands for all that is in it. */
+function topmost(changes: readonly LayerChange[]): LayerChange[] {
+  const added = new Set(changes.filter(({ Kind }) => Kind === CHANGE.added).map(({ Path }) => Path));
+  return changes.filter(({ Path }) => !added.has(posix.dirname(Path)));
+}

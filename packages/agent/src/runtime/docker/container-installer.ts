@@ -1,0 +1,77 @@
+import { type KeptBackup, readableBackup } from './backup/container-backup.ts';
+import { hasLostNetwork } from './backup/saved-networks.ts';
+import type { ContainerService } from './container-service.ts';
+import type { ContainerSwap } from './container-swap.ts';
+import type { Engine } from './engine.ts';
+import type { ImageHistory } from './image-history.ts';
+import { isNo, policyOf } from './restart-policy.ts';
+import type { ServiceRecordFile } from './service-record.ts';
+
+/** For the calls of the adapter that have no signal; the timeout of their action ends the waiting sooner. */
+const UNSIGNALLED_MS = 600_000;
+
+export interface InstallerParts {
+  readonly engine: Engine;
+  readonly record: ServiceRecordFile;
+  readonly service: ContainerService;
+  readonly swap: ContainerSwap;
+  readonly history: ImageHistory;
+}
+
+/** Installs and restores the held container, whatever Docker and Compose commands do to it between the stop and the start. */
+export class ContainerInstaller {
+  readonly #parts: InstallerParts;
+
+  constructor(parts: InstallerParts) {
+    this.#parts = parts;
+  }
+
+  /** From now on the container can be created again from this backup. */
+  async noteBackup({ dir, backup }: KeptBackup): Promise<void> {
+    await this.#parts.history.add(backup.container.Image, backup.imageChecksum);
+    await this.#parts.record.change({ source: { backupDir: dir, image: null } });
+  }
+
+  /** The new container is made without a restart policy; the record has the one to give it. */
+  async install(kept: KeptBackup, image: string, signal: AbortSignal): Promise<void> {
+    const { record, service, swap } = this.#parts;
+    await service.stopIfStarted(signal);
+    const { heldPolicy } = await record.read();
+    await record.change({
+      heldPolicy: heldPolicy ?? policyOf(kept.backup.container),
+      source: { backupDir: kept.dir, image },
+    });
+    await swap.install(kept, image, signal);
+  }
+
+  async restore(kept: KeptBackup, signal: AbortSignal): Promise<void> {
+    const { record, service, swap } = this.#parts;
+    await this.noteBackup(kept);
+    await swap.restore(kept, signal, async () => {
+      await service.hold();
+      await service.stop(signal);
+      await record.change({ heldPolicy: policyOf(kept.backup.container) });
+    });
+  }
+
+  /** After a config was changed: a container that somebody started during the hold has read the file as it was before. */
+  stopIfStartedEarly(): Promise<void> {
+    return this.#parts.service.stopIfStarted(AbortSignal.timeout(UNSIGNALLED_MS));
+  }
+
+  /** A held container is stopped, so `prune` and `compose down` remove it, or its network. */
+  async recreateIfRemoved(signal: AbortSignal = AbortSignal.timeout(UNSIGNALLED_MS)): Promise<void> {
+    const { engine, record, service, swap } = this.#parts;
+    const { heldPolicy, source } = await record.read();
+    if (heldPolicy === null || source === undefined) return;
+    const view = await engine.container(service.name);
+    if (view !== null && (view.State.Running || !(await hasLostNetwork(engine, view)))) return;
+    const backup = await readableBackup(source.backupDir);
+    if (backup === null) return;
+    const kept = { dir: source.backupDir, backup };
+    if (view !== null) await swap.discard(view, kept);
+    // a hold that was taken when the container was gone already has not seen its policy
+    if (isNo(heldPolicy)) await record.change({ heldPolicy: policyOf(backup.container) });
+    await (source.image === null ? this.restore(kept, signal) : swap.install(kept, source.image, signal));
+  }
+}

@@ -1,0 +1,80 @@
+import { type ArtifactHandle, RuntimeError } from '../../runtime-adapter.ts';
+import { type ContainerBackup, keptBackups } from '../backup/container-backup.ts';
+import { commandOf } from '../command-line.ts';
+import { ContainerFiles } from '../container-files.ts';
+import type { ContainerSwap } from '../container-swap.ts';
+import type { ContainerView, Engine, ImageView } from '../engine.ts';
+import type { ImageHistory } from '../image-history.ts';
+import { refusalsOnHost } from '../refusals-on-host.ts';
+import { commandWith } from './image-change.ts';
+import { requireSameSetUp } from './image-refusals.ts';
+import { ImageTrial, trialSubject } from './image-trial.ts';
+
+export interface PreflightParts {
+  /** Name of the node's container. */
+  readonly name: string;
+  readonly engine: Engine;
+  readonly swap: ContainerSwap;
+  readonly history: ImageHistory;
+  /** Directory of the node's backups; null: unknown. */
+  readonly backupRoot: string | null;
+}
+
+/** Everything that can be known of a swap before the node is stopped. */
+export class Preflight {
+  readonly #parts: PreflightParts;
+  readonly #trial: ImageTrial;
+
+  constructor(parts: PreflightParts) {
+    this.#parts = parts;
+    this.#trial = new ImageTrial(parts.engine, parts.name);
+  }
+
+  /** That a clone of the container would lose nothing. */
+  async requireReplaceable(container: ContainerView, signal: AbortSignal): Promise<void> {
+    const { engine, name } = this.#parts;
+    const oldImage = await engine.image(container.Image);
+    const refusals = await engine.call(`look what ${name} would lose`, signal, (docker) =>
+      refusalsOnHost(docker, { container, oldImage }),
+    );
+    const [first] = refusals;
+    if (first === undefined) return;
+    throw new RuntimeError(first.code, refusals.map(({ reason }) => reason).join(' '));
+  }
+
+  /**
+   * That the engine accepts the clone, the node keeps its user and its wrapper, and the image's program runs on this host.
+   * Of a rollback only the first: its image has run here, and what it changes back must not stand in its way.
+   * @param node the container as it is now
+   */
+  async requireImage(
+    node: ContainerBackup,
+    handle: ArtifactHandle,
+    image: ImageView,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { engine, swap } = this.#parts;
+    const { container } = node;
+    if (await this.#isRollback(handle, image)) return swap.rehearse(node, handle.location, async () => undefined);
+    const next = await swap.rehearse(node, handle.location, async (placeholder) => {
+      await requireSameSetUp(engine, node, { container: placeholder, image });
+      return trialSubject(image, commandWith(container, node.image, image), new ContainerFiles(engine, placeholder));
+    });
+    const present = await trialSubject(node.image, commandOf(container.Config), new ContainerFiles(engine, container));
+    await this.#trial.require({ node: container, present, next, wanted: handle.artifact.dryStart }, signal);
+  }
+
+  /** Removes the containers that an interrupted check or swap left. */
+  async cleanUp(): Promise<void> {
+    await this.#parts.swap.removePlaceholder();
+    await this.#trial.remove();
+  }
+
+  /** An artifact without a URL can only come from this host. The backups of release 0.1.0 are in no history. */
+  async #isRollback({ artifact }: ArtifactHandle, { Id }: ImageView): Promise<boolean> {
+    const { history, backupRoot } = this.#parts;
+    if (artifact.url === '' || (await history.checksumOf(Id)) !== null) return true;
+    const kept = backupRoot === null ? [] : await keptBackups(backupRoot);
+    return kept.some(({ backup }) => backup.container.Image === Id);
+  }
+}

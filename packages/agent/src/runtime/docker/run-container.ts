@@ -1,0 +1,55 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { CommandEnd } from '../../host/run-command.ts';
+import { containerLog } from './container-log.ts';
+import type { Engine } from './engine.ts';
+import { EngineError, hasStatus } from './engine-error.ts';
+
+const POLL_MS = 250;
+/** What is kept of the output, the end of it; as of a process. */
+const KEPT_LINES = 5_000;
+const KEPT_CHARACTERS = 64 * 1024;
+/** Exit status of a program that could not be run, as shells have it. */
+export const NOT_RUN = 127;
+
+/**
+ * Starts a short-lived container of ours and waits for its exit; kills it when its time is up.
+ * @param run.what names it in errors
+ */
+export async function runContainer(
+  engine: Engine,
+  run: { readonly id: string; readonly what: string; readonly timeoutMs: number },
+  signal: AbortSignal,
+): Promise<CommandEnd> {
+  const { id, what, timeoutMs } = run;
+  try {
+    await engine.call(`start ${what}`, null, (docker) => docker.getContainer(id).start());
+  } catch (error) {
+    if (!(error instanceof EngineError) || error.status === null || error.status === 404) throw error;
+    return { code: NOT_RUN, killedBy: null, timedOut: false, output: error.said };
+  }
+  const until = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
+  let view = await engine.container(id);
+  while (view?.State.Running && !until.aborted) {
+    await sleep(POLL_MS);
+    view = await engine.container(id);
+  }
+  const timedOut = view?.State.Running === true;
+  if (timedOut) await kill(engine, id, what);
+  const lines = await containerLog(engine, { id, tty: false }, KEPT_LINES, null);
+  const said = lines.map((line) => `${line}\n`).join('');
+  const output = (view?.State.OOMKilled ? `${said}it had no memory left\n` : said).slice(-KEPT_CHARACTERS);
+  return {
+    code: timedOut ? null : (view?.State.ExitCode ?? null),
+    killedBy: timedOut ? 'SIGKILL' : null,
+    timedOut,
+    output,
+  };
+}
+
+async function kill(engine: Engine, id: string, what: string): Promise<void> {
+  try {
+    await engine.call(`end ${what}`, null, (docker) => docker.getContainer(id).kill());
+  } catch (error) {
+    if (!hasStatus(error, 409)) throw error; // it has ended meanwhile
+  }
+}
