@@ -10,15 +10,12 @@ import { StopGuard } from './stop-guard.ts';
 import type { Systemctl } from './systemctl.ts';
 import { refusalOf, warningsOf } from './unit-checks.ts';
 import { UnitEnd } from './unit-end.ts';
-import { exitByJournal, exitOf } from './unit-exit.ts';
+import { exitByJournal, exitOf, type UnitEvent } from './unit-exit.ts';
 import { UnitLog } from './unit-log.ts';
 import { type Look, UnitLooks } from './unit-look.ts';
 import { UnitNeighbours } from './unit-neighbours.ts';
-import { isActivating, wantedRunning } from './unit-properties.ts';
+import { isActivating, type UnitView, wantedRunning } from './unit-properties.ts';
 import type { UnitSettings } from './unit-settings.ts';
-
-/** What the units around it get when the unit itself has used up its start timeout. */
-const NEIGHBOURS_MS = 5_000;
 
 /** One unit and where its parts lie. */
 export interface SystemdUnit {
@@ -52,6 +49,7 @@ export class SystemdService {
   readonly #looks: UnitLooks;
   readonly #end: UnitEnd;
   readonly #node: NodeProcessTracker;
+  #journalRead: { readonly changed: number; readonly event: UnitEvent | null } | null = null;
 
   constructor(where: SystemdUnit, { systemctl, hashes }: SystemdParts) {
     const { unit, holdDir } = where;
@@ -149,10 +147,11 @@ export class SystemdService {
       tellingLine: () => this.#log.tellingLine(),
       startAgain: () => this.#startAgain(signal),
     });
-    // The guard stays until `confirm`: with its own TimeoutStartSec= back, systemd would kill the unit.
-    if (reached === 'activating') return this.#neighbours.queueStarts();
-    await this.#neighbours.bringBack(signal.aborted ? AbortSignal.timeout(NEIGHBOURS_MS) : signal);
-    await this.#guard.lower();
+    // With the timeout used up there is no time to wait for them, and that must not undo a good start.
+    if (signal.aborted) await this.#neighbours.queueStarts();
+    else await this.#neighbours.bringBack(signal);
+    // Otherwise the guard stays until `confirm`: with its own TimeoutStartSec= back, systemd would kill the unit.
+    if (reached === 'stable') await this.#guard.lower();
   }
 
   async stop(signal: AbortSignal): Promise<void> {
@@ -237,8 +236,15 @@ export class SystemdService {
   async #hasCrashed({ view, state }: Look): Promise<boolean> {
     if (state === 'running' || state === 'starting') return false;
     if (state === 'waiting_restart') return true;
-    // Without a journal the unit's state decides alone.
-    return (exitOf(view) ?? exitByJournal(view, await this.#log.lastEvent().catch(() => null))) === 'crashed';
+    return (exitOf(view) ?? exitByJournal(view, await this.#lastEvent(view))) === 'crashed';
+  }
+
+  /** Read once per state of a loaded unit, since reading syncs the journal. Null too when it cannot be read. */
+  async #lastEvent({ times: { changed } }: UnitView): Promise<UnitEvent | null> {
+    if (changed === 0 || this.#journalRead?.changed !== changed) {
+      this.#journalRead = { changed, event: await this.#log.lastEvent().catch(() => null) };
+    }
+    return this.#journalRead.event;
   }
 }
 

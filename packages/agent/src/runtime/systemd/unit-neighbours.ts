@@ -73,7 +73,7 @@ export class UnitNeighbours {
     }
   }
 
-  /** Queues their starts without waiting, for a unit that is still activating: those ordered after it wait for it. */
+  /** Queues their starts without waiting. Those ordered after a unit that is still activating wait for it. */
   async queueStarts(): Promise<void> {
     const { triggers, dependents } = await this.#remembered();
     await this.#startAll([...triggers, ...dependents]);

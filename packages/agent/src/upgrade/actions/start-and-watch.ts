@@ -83,7 +83,10 @@ function timeoutCause({ crashed, runningChecksum }: RuntimeStatus, { startMs, st
 
 async function startFailed({ runtime }: Start, cause: string): Promise<AgentError> {
   // An unreadable log must not hide the cause.
-  const line = tellingLine(await runtime.logTail(LOG_LINES).catch(() => []));
+  const lines = await runtime.logTail(LOG_LINES).catch(() => []);
+  // systemd's own lines name the unit and come last, but say only that it failed.
+  const own = lines.filter((line) => runtime.runtimeType !== 'systemd' || !line.includes(runtime.serviceName()));
+  const line = tellingLine(own);
   const said = line === undefined ? '' : `; its log says: ${line}`;
   return new AgentError('start_failed', `${runtime.serviceName()} did not stay up: ${cause}${said}`);
 }
