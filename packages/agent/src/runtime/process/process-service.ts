@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { removeDurably, replaceFile, syncFolder } from '../../host/atomic-file.ts';
 import type { FileHashes } from '../../host/file-hash.ts';
-import { ageMs, bootId, isAlive, type ProcessIdentity } from '../../host/process-table.ts';
+import { bootId, isAlive, type ProcessIdentity } from '../../host/process-table.ts';
 import { instancesOutside, type NodeFiles, requireNoInstanceOutside } from '../data-dir-fence.ts';
 import { NodeProcessTracker } from '../node-process.ts';
 import { RuntimeError, type RuntimeStatus, type StartOptions } from '../runtime-adapter.ts';
@@ -14,7 +14,7 @@ import { tellingLine } from '../telling-line.ts';
 import { ServiceFiles, type ServiceSpec, type SupervisorState } from './service-files.ts';
 import { tailOfLog } from './service-log.ts';
 import { processesOfService } from './service-processes.ts';
-import { stateOf } from './service-state.ts';
+import { executableAge, stateOf } from './service-state.ts';
 
 /** What is waited for is looked at again after a hundredth of the time waited so far: looking makes no wait much longer. */
 const SHARE_OF_WAIT = 0.01;
@@ -211,6 +211,7 @@ export class ProcessService {
     signal: AbortSignal,
   ): Promise<void> {
     let last: SupervisorState | null = null;
+    const ageMs = executableAge();
     await this.#until(
       signal,
       async () => {

@@ -1,4 +1,4 @@
-import type { ProcessIdentity } from '../../host/process-table.ts';
+import { ageMs, executableOf, type ProcessIdentity } from '../../host/process-table.ts';
 import type { RuntimeStatus } from '../runtime-adapter.ts';
 
 /**
@@ -14,4 +14,15 @@ export function stateOf(
   if (main !== null) return wantedRunning ? 'running' : 'stopping';
   if (processes.length > 0) return 'stopping';
   return wantedRunning ? 'waiting_restart' : 'stopped';
+}
+
+/** Measures how long a process has run its present executable: a script that ends in `exec` keeps its pid and its age. */
+export function executableAge(): (process: ProcessIdentity) => Promise<number> {
+  let seen: { pid: number; path: string | null; sinceMs: number } | undefined;
+  return async (process) => {
+    const [path, age] = await Promise.all([executableOf(process.pid), ageMs(process)]);
+    if (seen?.pid !== process.pid) seen = { pid: process.pid, path, sinceMs: 0 };
+    else if (seen.path !== path) seen = { pid: process.pid, path, sinceMs: age };
+    return age - seen.sinceMs;
+  };
 }

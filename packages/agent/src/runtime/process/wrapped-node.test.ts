@@ -1,4 +1,4 @@
-import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
@@ -107,6 +107,13 @@ it('undoes a release that dies behind a wrapper that lives on', async () => {
     outcome: 'rolled_back',
     failure: { code: 'start_failed', message: expect.stringContaining('panic: bad data') },
   });
+});
+
+it('counts the stable time from the exec of a script, not from its start', async () => {
+  const { upgrade, settled, folder } = await wrappedBy('sleep 4; touch about-to-exec; exec $NODE');
+  await settled();
+  expect(await upgrade('runs')).toMatchObject({ outcome: 'completed' });
+  expect(Date.now() - (await stat(join(folder, 'about-to-exec'))).mtimeMs).toBeGreaterThanOrEqual(STABLE_MS);
 });
 
 it('says that a script runs another copy of the node', async () => {

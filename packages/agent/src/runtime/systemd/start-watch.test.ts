@@ -30,6 +30,14 @@ describe('a start (A15, D4c)', () => {
     expect(judge.judge(look({}), 1800).kind).toBe('stable');
   });
 
+  it('counts from the moment that a script has become the node by exec', () => {
+    const judge = new StartJudge(1000);
+    judge.judge(look({}, { checksum: null }), 0);
+    judge.judge(look({}, { checksum: 'sha256:a' }), 800);
+    expect(judge.judge(look({}, { checksum: 'sha256:a' }), 1000).kind).toBe('wait');
+    expect(judge.judge(look({}, { checksum: 'sha256:a' }), 1800).kind).toBe('stable');
+  });
+
   it('failed at the first restart, though the unit is active again', () => {
     const judge = new StartJudge(1000);
     judge.judge(look({}), 0);

@@ -11,6 +11,8 @@ export interface StartLook {
   readonly main: ProcessIdentity | null;
   /** The process that runs the artifact, when that is another one than the main process. */
   readonly worker: ProcessIdentity | null;
+  /** What the node runs; null before it does. A script that ends in `exec` changes this and no process. */
+  readonly checksum?: string | null;
   /** How often a wrapper has started the worker again. */
   readonly respawns?: number;
   readonly activating?: boolean;
@@ -44,7 +46,7 @@ export class StartJudge {
     this.#conditionsCheckedBefore = conditionsCheckedBefore;
   }
 
-  judge({ view, main, worker, respawns = 0 }: StartLook, nowMs: number): StartVerdict {
+  judge({ view, main, worker, checksum, respawns = 0 }: StartLook, nowMs: number): StartVerdict {
     // systemd counts a restart when it queues the job for it, not while the unit waits for that
     const awaited = view.subState.startsWith('auto-restart') && !view.jobQueued;
     const restarts = this.#restartsBefore + view.restarts + Number(awaited);
@@ -58,7 +60,7 @@ export class StartJudge {
       return { kind: 'failed', cause: 'the node exited, and its script or supervisor started it again' };
     }
     if (view.activeState !== 'active' || main === null) return this.#startOver();
-    const processes = JSON.stringify([main, worker]);
+    const processes = JSON.stringify([main, worker, checksum]);
     if (processes !== this.#processes) {
       this.#processes = processes; // a wrapper's child that is restarted again and again never gets past this
       this.#sinceMs = nowMs;

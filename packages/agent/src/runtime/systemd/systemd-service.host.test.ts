@@ -76,6 +76,9 @@ describe.skipIf(!hostsAvailable())('a systemd unit', () => {
       restarts: 0,
       runningChecksum: checksumOf(await release('v1')),
       installedChecksum: checksumOf(v2),
+      crashed: false,
+      activating: false,
+      nodeProcess: { pid, startedAt: expect.any(Number) },
     });
   });
 

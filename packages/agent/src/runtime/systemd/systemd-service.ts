@@ -222,7 +222,8 @@ export class SystemdService {
     const { view, processes } = found;
     const { main, node } = await this.#observe(found);
     const worker = node.process && main && isSameProcess(node.process, main) ? null : node.process;
-    return { view, main, worker, respawns: node.respawns, activating: isActivating(view, processes.length) };
+    const { checksum, respawns } = node;
+    return { view, main, worker, checksum, respawns, activating: isActivating(view, processes.length) };
   }
 
   async #observe({ view: { mainPid, rootDirectory }, processes }: Look) {

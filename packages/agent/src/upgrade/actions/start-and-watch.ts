@@ -45,6 +45,7 @@ export async function startAndWatch(start: Start, wanted: string | null): Promis
 async function watchNode(start: Start, wanted: string | null): Promise<RuntimeStatus> {
   const { runtime, budgets, before, signal, onProgress } = start;
   let first: RuntimeStatus | undefined;
+  const upMs = nodeUptime();
   for (;;) {
     const status = await runtime.status();
     const willRestart = status.state === 'stopping' && budgets.toleratedRestarts > 0;
@@ -57,7 +58,7 @@ async function watchNode(start: Start, wanted: string | null): Promise<RuntimeSt
         `the node exited and was restarted (tolerated_restarts is ${budgets.toleratedRestarts})`,
       );
     }
-    if (!willRestart && (await isStable(status, budgets.stableMs))) {
+    if (!willRestart && runningChecksum !== null && (await upMs(status, status === first)) >= budgets.stableMs) {
       if (wanted === null || runningChecksum === wanted) return status;
       // An unknown binary gets the whole time: it may be a launcher that has the node's name.
       const isKnown = [before.runningChecksum, before.installedChecksum].includes(runningChecksum);
@@ -69,10 +70,18 @@ async function watchNode(start: Start, wanted: string | null): Promise<RuntimeSt
   }
 }
 
-/** Where the runtime names no process of the node, its own start has watched it for the stable time. */
-async function isStable({ nodeProcess, runningChecksum }: RuntimeStatus, stableMs: number): Promise<boolean> {
-  if (runningChecksum === null || nodeProcess === null) return false;
-  return nodeProcess === undefined || (await ageMs(nodeProcess)) >= stableMs;
+/**
+ * Measures how long the node has run. A main process that is the node at the first status was watched by the runtime's
+ * start. One that becomes the node later, by `exec`, is older than the node, so its time counts from when it is seen.
+ */
+function nodeUptime(): (status: RuntimeStatus, isFirst: boolean) => Promise<number> {
+  let seen = { node: '', sinceMs: 0 };
+  return async ({ nodeProcess, mainPid, runningChecksum }, isFirst) => {
+    if (nodeProcess && nodeProcess.pid !== mainPid) return ageMs(nodeProcess);
+    const node = `${mainPid} ${runningChecksum}`;
+    if (node !== seen.node) seen = { node, sinceMs: isFirst ? Number.NEGATIVE_INFINITY : performance.now() };
+    return performance.now() - seen.sinceMs;
+  };
 }
 
 function timeoutCause({ crashed, runningChecksum }: RuntimeStatus, { startMs, stableMs }: ActionBudgets): string {
