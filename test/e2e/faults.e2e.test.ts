@@ -51,6 +51,47 @@ const FAULTS: readonly [what: string, fault: () => Fault][] = [
   ['all four roles are killed', () => killed(...ROLES)],
 ];
 
+/** Kills the host's agent, and spares the test the 30 s until it counts as offline. */
+async function silence(host: TinyHost): Promise<void> {
+  await host.agent.kill();
+  await until('the host to be offline', async () => {
+    const last_heartbeat_at = new Date(Date.now() - 60_000);
+    await stack.plane.db.updateTable('nodes').set({ last_heartbeat_at }).where('name', '=', host.name).execute();
+    return !(await host.view()).online;
+  });
+}
+
+// Before the faults: for a while after an outage no host counts as offline.
+it('two hosts go silent in a rollout: it ends without them, and each is recorded as it really is', async () => {
+  const [begun, unaware, third] = hosts as [TinyHost, TinyHost, TinyHost];
+  const next = tinyRelease('v2');
+  const rowOf = async (host: TinyHost) => (await stack.nodesOf(id)).find(({ node_name }) => node_name === host.name);
+  const untilRow = (host: TinyHost, code: string) =>
+    until(`${host.name} to be ${code}`, async () => (await rowOf(host))?.why[0]?.code === code);
+  begun.stopSlowly();
+  process.kill(unaware.agent.pid, 'SIGSTOP');
+  const id = await stack.create(CHAIN, stack.offer(CHAIN, next), '--strategy', 'all_at_once', '--start');
+  await until('the node to be stopping', async () => begun.isClosing());
+  await until('the command to be sent', async () =>
+    (await rowOf(unaware))?.why.some(({ code }) => code === 'command_unacknowledged'),
+  );
+  await Promise.all([silence(begun), silence(unaware)]);
+  begun.stopAtLast();
+  for (const host of [begun, unaware]) await stack.plane.hoodctl.does('rollout', 'skip', id, host.name);
+  await stack.untilStatus(id, 'completed');
+  expect((await rowOf(third))?.status).toBe('succeeded');
+  expect(await stack.plane.hoodctl.does('rollout', 'status', id)).toContain('2 skipped nodes still need the upgrade');
+
+  for (const host of [begun, unaware]) host.agent.start();
+  await untilRow(unaware, 'attempt_not_started');
+  expect(unaware.journal('stops')).toEqual([]);
+  await stack.plane.hoodctl.does('rollout', 'retry', id, unaware.name);
+  await until('all three to succeed', async () => (await stack.rollout(id)).succeeded_nodes === 3);
+  expect(hosts.map((host) => host.journal('stops').length)).toEqual([1, 1, 1]);
+  await Promise.all(hosts.map((host) => stack.untilKnown(host, next)));
+  release = next;
+});
+
 it.each(FAULTS)(
   '%s in the middle of a batch: it ends right, no node is commanded twice, nothing is lost',
   async (_, fault) => {

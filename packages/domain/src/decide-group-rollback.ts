@@ -33,6 +33,7 @@ function bringBack(context: GroupContext, component: BegunComponent): GroupDecis
   // One that runs has nodes in flight which may still succeed: it drains them and takes them back itself.
   if (!isEndedRollout(rollout.status)) return steer(context, backwards(context, component), goingBack, 'running');
   if (endedIncomplete(context, component)) {
+    if (rollout.leftOnlySilentNodes) return null;
     const why = reason('group_rollback_incomplete', { binary, why: rollout.why });
     return { kind: 'finish', status: 'failed', reason: why };
   }
@@ -43,7 +44,8 @@ function bringBack(context: GroupContext, component: BegunComponent): GroupDecis
 /**
  * Next step of a group that goes back (C10): the component that failed first, then those that were upgraded, in reverse
  * order, each when the one after it is back. One that can't be brought back wholly ends the group: what the others
- * stand on must not go from under them.
+ * stand on must not go from under them. Silent hosts are the exception: they keep the earlier components, and the other
+ * nodes go on.
  */
 export function decideGroupRollback(context: GroupContext): GroupDecision {
   const paused = obeyPause(context);
@@ -54,6 +56,11 @@ export function decideGroupRollback(context: GroupContext): GroupDecision {
   for (const component of begun.toReversed()) {
     const decision = bringBack(context, component);
     if (decision) return decision;
+  }
+  const incomplete = begun.findLast(({ rollout }) => rollout.leftOnlySilentNodes);
+  if (incomplete) {
+    const params = { binary: incomplete.binaryName, where: 'on those nodes', why: incomplete.rollout.why };
+    return { kind: 'finish', status: 'failed', reason: reason('group_rollback_incomplete', params) };
   }
   const why = reason('group_rolled_back', { why: sentenceOf(whyBack(context)) });
   return { kind: 'finish', status: 'rolled_back', reason: why };

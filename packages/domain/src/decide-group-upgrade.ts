@@ -79,7 +79,11 @@ function finish({ snapshot: { components } }: GroupContext): GroupDecision {
   const of = components.length;
   if (completed === 0) return { kind: 'finish', status: 'canceled', reason: reason('all_components_skipped') };
   const counts = { completed, of, skipped: of - completed };
-  return { kind: 'finish', status: 'completed', reason: reason('all_components_ended', counts) };
+  const left = components.flatMap(({ binaryName, rollout }) =>
+    rollout?.notUpgraded ? [`${binaryName}: ${rollout.notUpgraded}`] : [],
+  );
+  const params = { ...counts, ...(left.length > 0 && { detail: left.join(' ') }) };
+  return { kind: 'finish', status: 'completed', reason: reason('all_components_ended', params) };
 }
 
 /** Next step of a started, neither cancelled nor reversed group: its components one after the other, in their order. */

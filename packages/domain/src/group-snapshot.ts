@@ -45,6 +45,10 @@ export interface ComponentRolloutFacts {
   readonly statusChangedAt: number;
   readonly direction: RolloutDirection;
   readonly succeededNodes: number;
+  /** Which skipped nodes still need its upgrade, as a message; left out: none. */
+  readonly notUpgraded?: string;
+  /** Its rollback left nodes behind only because they were silent or skipped; none of them failed to go back. */
+  readonly leftOnlySilentNodes?: boolean;
   /** When a pause was ordered that is not in its status yet; null when none was. */
   readonly pauseOrderedAt: number | null;
   /** It is paused and a resume was ordered since. */

@@ -53,13 +53,13 @@ export const REASONS = {
   component_rolling_back: { severity: 'info', sentence: '{binary} goes back to its previous version.' },
   all_components_ended: {
     severity: 'info',
-    sentence: '{completed} of {of components} upgraded, {skipped} skipped.',
+    sentence: '{completed} of {of components} upgraded, {skipped} skipped.{detail?}',
   },
   all_components_skipped: { severity: 'warning', sentence: 'Every component was skipped: nothing was upgraded.' },
   group_rolled_back: { severity: 'info', sentence: 'Every component is back on its previous version. {why}' },
   group_rollback_incomplete: {
     severity: 'critical',
-    sentence: '{binary} is not back everywhere, so the components before it were left as they are: {why}',
+    sentence: '{binary} is not back everywhere, so the components before it were left as they are{where?}: {why}',
   },
   earlier_component_failed: {
     severity: 'warning',
@@ -253,7 +253,7 @@ export function severityOf({ code, params }: Pick<Reason, 'code' | 'params'>): R
 
 /**
  * The sentence that people read. `{name}` is a parameter, `{name nodes}` a count with its noun ("1 node", "2 nodes"); one
- * that is missing shows as `?`. `{name?}` is a further sentence that may be missing.
+ * that is missing shows as `?`. `{name?}` is further text that may be missing.
  */
 export function sentenceOf({ code, params }: Pick<Reason, 'code' | 'params'>): string {
   return REASONS[code].sentence.replace(

@@ -106,9 +106,19 @@ function unanswered(rows: Rows): Rows {
   );
 }
 
+/** Of a node that is not rolled back: whether no rollback command ever reached it. */
+function isUntouched(row: RolloutNodeFacts): boolean {
+  return row.status === 'succeeded' || row.statusReason === 'agent_offline';
+}
+
+/** Whether a rollback left nodes behind, and none of them because its rollback was tried and failed. */
+export function leftOnlySilentNodes(rows: Rows): boolean {
+  const left = notRolledBack(rows);
+  return left.length > 0 && left.every((row) => isUntouched(row) || hasUnknownOutcome(row));
+}
+
 export function rollbackIncomplete(rows: Rows): Reason {
   const left = notRolledBack(rows);
-  const isUntouched = (row: RolloutNodeFacts) => row.status === 'succeeded' || row.statusReason === 'agent_offline';
   const failed = left.filter((row) => !isUntouched(row) && !hasUnknownOutcome(row));
   const sentences = [
     ...listed('Still on the new version', left.filter(isUntouched)),

@@ -1,6 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { decideNext } from './decide-next.ts';
+import { type BegunComponent, groupContext } from './group-context.ts';
+import { judgeGate } from './group-gate.ts';
 import { OFFLINE_AFTER_MS } from './silence.ts';
+import { GroupWorld } from './testing/group-world.ts';
 import { aBudget, aNode, aRow, aSnapshot, ended, type SnapshotParts } from './testing/snapshot-builder.ts';
 
 const HOUR = 3_600_000;
@@ -16,6 +19,21 @@ function decide(parts: SnapshotParts, silenceCountsFrom: number) {
 }
 
 const WAITS = { kind: 'wait', codes: ['agent_reconnecting'], until: expect.any(Number) };
+
+it('the gate of a group counts its timeout from the end of an outage', () => {
+  const world = new GroupWorld('manual', 2);
+  const snapshot = world.snapshot();
+  const gateNodes = [{ ...silent('a'), runsTarget: true, leftStopped: false }];
+  const component = {
+    binaryName: 'execution',
+    gateNodes,
+    rollout: { statusChangedAt: 0 },
+  } as unknown as BegunComponent;
+  const gate = (silenceCountsFrom: number) =>
+    judgeGate(groupContext({ ...snapshot, silenceCountsFrom }, NOW), component).kind;
+  expect(gate(RECOVERING)).toBe('wait');
+  expect(gate(NOW - HOUR)).toBe('fail');
+});
 
 describe('a rollout after an outage of the control plane', () => {
   it('waits for an agent that has not reconnected, then hands it to the offline policy', () => {

@@ -7,10 +7,12 @@ import type {
   GroupSnapshot,
 } from '@hoodcloud/domain/group-snapshot';
 import type { RolloutGroupControl } from '@hoodcloud/domain/rollout-group-control';
+import { leftOnlySilentNodes } from '@hoodcloud/domain/rollout-outcome';
 import { isEndedRollout } from '@hoodcloud/domain/rollout-status';
 import type { Db } from '../db/database.ts';
 import { storedReason } from '../http/reason-view.ts';
 import { isOnline, silenceCountsFrom } from '../nodes/liveness.ts';
+import { loadNodeFacts } from '../rollouts/load-node-facts.ts';
 import { loadControls } from '../rollouts/load-rollout-snapshot.ts';
 import { newerRolloutOf } from '../rollouts/newer-rollouts.ts';
 import type { RolloutRow } from '../rollouts/rollout-row.ts';
@@ -63,13 +65,17 @@ async function rolloutFacts(db: Db, row: RolloutRow): Promise<ComponentRolloutFa
   const controls = effectiveControls(await loadControls(db, row.id));
   const statusChangedAt = row.status_changed_at.getTime();
   const ended = isEndedRollout(row.status);
+  const stored = storedReason(row.status_reason, row.status_reason_params);
+  const isIncomplete = row.status === 'failed' && stored?.code === 'rollback_incomplete';
   return {
     id: row.id,
     status: row.status,
-    why: storedReason(row.status_reason, row.status_reason_params)?.sentence ?? row.status,
+    why: stored?.sentence ?? row.status,
     statusChangedAt,
     direction: row.direction,
     succeededNodes: row.succeeded_nodes,
+    ...(stored?.params.not_upgraded !== undefined && { notUpgraded: String(stored.params.detail) }),
+    ...(isIncomplete && { leftOnlySilentNodes: leftOnlySilentNodes(await loadNodeFacts(db, row.id)) }),
     pauseOrderedAt: row.status === 'running' ? (controls.pause?.createdAt ?? null) : null,
     resumeOrdered: row.status === 'paused' && (controls.resume?.createdAt ?? 0) >= statusChangedAt,
     cancelOrdered: !ended && controls.cancel !== null,

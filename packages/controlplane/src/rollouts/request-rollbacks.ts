@@ -4,7 +4,8 @@ import type { Db } from '../db/database.ts';
 import type { RolloutRow } from './rollout-row.ts';
 
 /**
- * Requests a rollback attempt of every node that succeeded and that no newer rollout has changed since.
+ * Requests a rollback attempt of every node that succeeded and that no newer rollout has changed since. In a group, a
+ * node keeps this component for as long as a later one has not gone back on it because it was silent.
  * @param directions of the rows to take; a succeeded row with `rollback` was requested before, and perhaps skipped
  */
 export async function requestRollbacks(
@@ -19,5 +20,11 @@ export async function requestRollbacks(
        and not exists (select 1 from rollout_nodes newer join rollouts r on r.id = newer.rollout_id
                         where newer.node_id = mine.node_id and newer.attempt_count > 0
                           and r.binary_name = ${rollout.binary_name} and newer.started_at > mine.ended_at
-                          and newer.rollout_id <> mine.rollout_id)`.execute(tx);
+                          and newer.rollout_id <> mine.rollout_id)
+       and not exists (select 1 from rollouts r join rollout_nodes later on later.rollout_id = r.id
+                        where r.group_id = ${rollout.group_id} and r.component_index > ${rollout.component_index}
+                          and r.direction = 'rollback' and later.node_id = mine.node_id
+                          and (later.status in ('succeeded', 'in_progress', 'validating')
+                               or later.status_reason = 'outcome_unknown'
+                               or (later.status = 'failed' and later.status_reason = 'agent_offline')))`.execute(tx);
 }

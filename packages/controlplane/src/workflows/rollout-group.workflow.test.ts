@@ -72,6 +72,39 @@ it('its rollouts are children of its workflow, found by the search attribute Gro
   await groups.until(groupId, 'canceled');
 });
 
+it('rolls back every component on the other nodes while one host is offline, and leaves that host whole', async () => {
+  const { groupId, nodes } = await groups.companionsTurn('manual', () => ({ outcome: 'completed' }));
+  const [offline = '', other = ''] = nodes;
+  await groups.until(groupId, 'completed');
+  const [execution = '', companion = ''] = (await groups.rollouts(groupId)).map(({ id }) => id);
+  const statusesOf = (nodeId: string) =>
+    Promise.all([execution, companion].map(async (id) => (await lab.row(id, nodeId)).status));
+  await lab.setSilent(offline, true);
+  await groups.order(groupId, 'rollback');
+  expect(await groups.until(groupId, 'failed')).toMatchObject({ status_reason: 'group_rollback_incomplete' });
+  expect(await statusesOf(other)).toEqual(['rolled_back', 'rolled_back']);
+  expect(await statusesOf(offline)).toEqual(['succeeded', 'failed']);
+
+  await lab.setSilent(offline, false);
+  await lab.retry(companion, offline);
+  await lab.waitFor('its companion', async () => (await lab.row(companion, offline)).status === 'rolled_back');
+  await groups.order(groupId, 'rollback');
+  await groups.until(groupId, 'rolled_back');
+  expect(await statusesOf(offline)).toEqual(['rolled_back', 'rolled_back']);
+});
+
+it('says which skipped nodes still need a component', async () => {
+  const { groupId, nodes } = await groups.scene(2);
+  const [offline = '', other = ''] = nodes;
+  await lab.setSilent(offline, true);
+  await groups.order(groupId, 'start');
+  await groups.untilReason(groupId, 'component_gate');
+  await groups.heartbeat(other);
+  expect((await groups.until(groupId, 'completed')).status_reason_params).toMatchObject({
+    detail: expect.stringMatching(/^execution: 1 skipped node still needs .* companion: 1 skipped node/),
+  });
+});
+
 describe('failure_policy partial_ok', () => {
   it('a second component that fails leaves the first one upgraded and the group partial', async () => {
     const { groupId } = await groups.companionsTurn('partial_ok', fails);

@@ -83,6 +83,7 @@ async function reopenValidation(tx: Db, ref: AttemptRef): Promise<void> {
     .set({
       status: 'open',
       reasons: json([]),
+      stalled_at: null,
       since: sql<Date>`clock_timestamp()`,
       ended_at: null,
       result_taken_at: null,
