@@ -26,7 +26,7 @@ import { ActivationWatch } from './upgrade/activation-watch.ts';
 import { AttemptStore } from './upgrade/attempt-store.ts';
 import { haltNoticeReader } from './upgrade/fork/halt-notice.ts';
 import { StagedOrders } from './upgrade/staged-orders.ts';
-import { otherPlan, Staging } from './upgrade/staging.ts';
+import { notSwapped, otherPlan, Staging } from './upgrade/staging.ts';
 import { type HandlerReports, UpgradeHandler } from './upgrade/upgrade-handler.ts';
 
 /**
@@ -138,6 +138,7 @@ async function serve(
     activate: (order) => handler.activate(order),
     now: Date.now,
     tellOtherPlan: (order, message) => router.onResult(otherPlan(order, message)),
+    reportRefusal: (order, error) => router.onResult(notSwapped(order, error)),
     log,
   });
   const activated = activations.run(signal);

@@ -5,6 +5,9 @@ import { explainingHostErrors } from '../host/host-error.ts';
 import { partBeside } from '../host/part-file.ts';
 import { ArtifactAttributes } from './artifact-attributes.ts';
 import { ConfigFileAdapter } from './config-file-adapter.ts';
+import { Cosmovisor } from './cosmovisor/cosmovisor.ts';
+import { findLayout } from './cosmovisor/layout.ts';
+import { planRecordToCarry } from './cosmovisor/plan-record.ts';
 import { requireStarts } from './dry-start.ts';
 import { requireExecutable } from './elf-header.ts';
 import { fetchArtifact, fetchedPath } from './fetch-artifact.ts';
@@ -50,6 +53,11 @@ export abstract class FileAdapter extends ConfigFileAdapter {
   /** `sha256:<hex>` of the installed binary; null when there is none. */
   protected async installedChecksum(): Promise<string | null> {
     return this.#settings.hashes.of(await this.target());
+  }
+
+  async cosmovisor(): Promise<Cosmovisor | null> {
+    const layout = await findLayout(this.#settings.installPath);
+    return layout && new Cosmovisor(layout, this.#settings.hashes);
   }
 
   override async warnings(): Promise<readonly string[]> {
@@ -137,8 +145,10 @@ export abstract class FileAdapter extends ConfigFileAdapter {
       }
       const place = await this.#place(handle.artifact);
       if (handle.location !== place?.binary) await this.#attributes.give(target, handle.location);
-      if (place === null) await renameDurably(handle.location, target);
-      else await switchRelease(place, handle.location, backupDir);
+      if (place === null) return renameDurably(handle.location, target);
+      const layout = place.inside === '' ? null : await findLayout(this.#settings.installPath);
+      const plan = layout && (await planRecordToCarry(layout, place.oldRoot, place.newRoot));
+      await switchRelease(place, handle.location, backupDir, plan);
     });
   }
 
@@ -157,8 +167,8 @@ export abstract class FileAdapter extends ConfigFileAdapter {
 
   /** Beside the binary, so that the swap is a rename (spec: `{InstallTarget}/.download-{name}`). */
   async #downloadPath(artifact: WantedArtifact): Promise<string> {
-    const folder = (await this.#place(artifact))?.folder ?? dirname(await this.target());
-    return join(folder, `.download-${basename(artifact.name)}`);
+    const folder = artifact.release?.directory ?? (await this.#place(artifact))?.folder ?? dirname(await this.target());
+    return join(folder, downloadName(artifact.name));
   }
 
   /** Where a version goes whose link is replaced; null when links are followed. */
@@ -166,7 +176,7 @@ export abstract class FileAdapter extends ConfigFileAdapter {
     const { release } = artifact;
     if (release === undefined) return null;
     const { installPath, releasesDir = null, hashes } = this.#settings;
-    const named = await releasePlace(installPath, releasesDir, release.name);
+    const named = await releasePlace(installPath, release.directory ?? releasesDir, release.name);
     if (!release.anyWithContent) return named;
     for (const name of await otherReleases(named)) {
       const other = await releasePlace(installPath, releasesDir, name);
@@ -182,7 +192,7 @@ export abstract class FileAdapter extends ConfigFileAdapter {
   async #requirePlace(artifact: WantedArtifact, installedChecksum: string | null): Promise<ReleasePlace | null> {
     const place = await this.#place(artifact);
     if (place === null) return null;
-    const occupiedBy = await this.#settings.hashes.of(place.binary);
+    const occupiedBy = artifact.release?.replacesOther ? null : await this.#settings.hashes.of(place.binary);
     await checkPlace(place, occupiedBy, installedChecksum ?? occupiedBy ?? '');
     return place;
   }
@@ -193,6 +203,11 @@ export abstract class FileAdapter extends ConfigFileAdapter {
     if (old !== null) return { mode: old.mode, uid: old.uid, gid: old.gid };
     return { mode: 0o755, uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
   }
+}
+
+/** The name of a component's binary between its download and its install. */
+export function downloadName(binaryName: string): string {
+  return `.download-${basename(binaryName)}`;
 }
 
 async function copyKept(kept: string, target: string, attributes: FileAttributes, checksum: string): Promise<string> {

@@ -13,16 +13,19 @@ import {
 import { HostError } from '../host/host-error.ts';
 import { readTextIfThere } from '../host/read-if-there.ts';
 import { BACKUP_FILE_MODE } from '../upgrade/backup-manifest.ts';
+import { readPlanRecord, writePlanRecord } from './cosmovisor/plan-record.ts';
 import type { ReleasePlace } from './release-place.ts';
 
 /** What `release.json` in a backup says: written before the first change, so that an undo knows what was ours. */
-interface ReleaseRecord {
+export interface ReleaseRecord {
   readonly format: 1;
   readonly link: LinkAsFound;
   /** The binary's new place; null when it was there before. */
   readonly binary: string | null;
   /** Folders that weren't there before, the outermost first. */
   readonly folders: readonly string[];
+  /** Under Cosmovisor: the `upgrade-info.json` that an undo leaves in each directory; null removes it. */
+  readonly plans?: readonly { readonly directory: string; readonly text: string | null }[];
 }
 
 interface LinkAsFound {
@@ -39,22 +42,34 @@ const NAME = 'release.json';
  * Brings an acquired binary to its place and points the link there; every step by a rename, the link last. Safe to
  * repeat at any point.
  * @param acquired where the binary lies: the download, or the new place itself
+ * @param plan under Cosmovisor, the `upgrade-info.json` that the new place must have before the link leads there
  */
-export async function switchRelease(place: ReleasePlace, acquired: string, backupDir: string): Promise<void> {
-  const record = (await readRecord(backupDir)) ?? (await writeRecord(place, backupDir));
-  for (const folder of record.folders) await makeFolderLike(folder, place);
-  if (acquired !== place.binary) {
-    await renameDurably(acquired, place.binary);
-    await syncFolder(dirname(acquired));
-  }
+export async function switchRelease(
+  place: ReleasePlace,
+  acquired: string,
+  backupDir: string,
+  plan: string | null = null,
+): Promise<void> {
+  const record = (await readRecord(backupDir)) ?? (await writeRecord(place, backupDir, plan !== null));
+  await placeRelease(place, record, acquired);
+  if (plan !== null) await writePlanRecord(place.newRoot, plan);
   const { path, uid, gid } = record.link;
   await pointLink({ path, text: place.linkText, uid, gid, mtimeMs: Date.now() });
+}
+
+/** Brings an acquired binary to its place and leaves the link as it is. */
+export async function placeRelease(place: ReleasePlace, { folders }: ReleaseRecord, acquired: string): Promise<void> {
+  for (const folder of folders) await makeFolderLike(folder, place);
+  if (acquired === place.binary) return;
+  await renameDurably(acquired, place.binary);
+  await syncFolder(dirname(acquired));
 }
 
 /** Puts the link back as it was found, and removes what the switch has made. Does nothing when there was no switch. */
 export async function undoRelease(backupDir: string): Promise<void> {
   const record = await readRecord(backupDir);
   if (record === null) return;
+  for (const { directory, text } of record.plans ?? []) await writePlanRecord(directory, text);
   await rm(tempBeside(record.link.path), { force: true });
   if ((await textOf(record.link.path)) !== record.link.text) await pointLink(record.link);
   const { binary, folders } = record;
@@ -62,7 +77,16 @@ export async function undoRelease(backupDir: string): Promise<void> {
   for (const folder of folders.toReversed()) await removeIfEmpty(folder);
 }
 
-async function writeRecord(place: ReleasePlace, backupDir: string): Promise<ReleaseRecord> {
+async function writeRecord(place: ReleasePlace, backupDir: string, writesPlan: boolean): Promise<ReleaseRecord> {
+  const { newRoot: directory } = place;
+  const plans = writesPlan && [{ directory, text: (await readPlanRecord(directory))?.text ?? null }];
+  const record = { ...(await surveyRelease(place)), ...(plans && { plans }) };
+  await keepReleaseRecord(backupDir, record);
+  return record;
+}
+
+/** The link as it is now, and what a switch to this place would create. */
+export async function surveyRelease(place: ReleasePlace): Promise<ReleaseRecord> {
   const { uid, gid, mtimeMs } = await lstat(place.link);
   const link = { path: place.link, text: await readlink(place.link), uid, gid, mtimeMs };
   const binary = (await attributesOf(place.binary)) === null ? place.binary : null;
@@ -70,13 +94,16 @@ async function writeRecord(place: ReleasePlace, backupDir: string): Promise<Rele
   for (let at = dirname(place.binary); at !== place.folder && (await attributesOf(at)) === null; at = dirname(at)) {
     folders.unshift(at);
   }
-  const record: ReleaseRecord = { format: 1, link, binary, folders };
+  return { format: 1, link, binary, folders };
+}
+
+/** Writes what `undoRelease` goes by. */
+export async function keepReleaseRecord(backupDir: string, record: ReleaseRecord): Promise<void> {
   const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
   await replaceFile(join(backupDir, NAME), `${JSON.stringify(record, null, 2)}\n`, {
     mode: BACKUP_FILE_MODE,
     ...owner,
   });
-  return record;
 }
 
 async function readRecord(backupDir: string): Promise<ReleaseRecord | null> {
@@ -115,7 +142,7 @@ async function makeFolderLike(folder: string, { oldRoot, newRoot, inside }: Rele
 }
 
 /** A link can't be changed, only replaced: the new one beside it, then a rename. */
-async function pointLink({ path, text, uid, gid, mtimeMs }: LinkAsFound): Promise<void> {
+export async function pointLink({ path, text, uid, gid, mtimeMs }: LinkAsFound): Promise<void> {
   const temp = tempBeside(path);
   await rm(temp, { force: true });
   await symlink(text, temp);
@@ -138,7 +165,7 @@ async function textOf(path: string): Promise<string | null> {
 }
 
 /** What somebody put there meanwhile stays. */
-async function removeIfEmpty(folder: string): Promise<void> {
+export async function removeIfEmpty(folder: string): Promise<void> {
   try {
     await rmdir(folder);
   } catch (error) {

@@ -1,4 +1,5 @@
 import { AgentError } from '../agent-error.ts';
+import type { Cosmovisor } from './cosmovisor/cosmovisor.ts';
 import type { HookRunner } from './hook-contract.ts';
 
 /**
@@ -16,6 +17,9 @@ export interface RuntimeAdapter {
   readonly artifactKind: 'file' | 'image';
   /** Runs steps of the vendor as this runtime runs the node. */
   readonly hooks: HookRunner;
+
+  /** The node's Cosmovisor directories; null, or absent, when it is not laid out for Cosmovisor. */
+  cosmovisor?(): Promise<Cosmovisor | null>;
 
   /** Unit, container or process name, for people. */
   serviceName(): string;
@@ -191,6 +195,10 @@ export interface WantedRelease {
   readonly name: string;
   /** A place that holds the wanted content already is taken, whatever its name: the way back to it. */
   readonly anyWithContent: boolean;
+  /** Holds the releases, instead of `releases_dir`. Never from the wire. */
+  readonly directory?: string;
+  /** Another binary in the place is no obstacle: it is that of a failed fork. */
+  readonly replacesOther?: boolean;
 }
 
 export interface AcquireOptions {

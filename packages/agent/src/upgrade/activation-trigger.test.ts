@@ -20,6 +20,7 @@ const nothing: NodeSight = {
   haltMessage: null,
   unappliedForMs: 0,
   swappedBefore: false,
+  switched: false,
 };
 
 const exit = (kind: NodeExit['kind'], more: Partial<NodeExit> = {}) => ({

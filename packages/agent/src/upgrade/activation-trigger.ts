@@ -32,6 +32,8 @@ export interface NodeSight {
   readonly unappliedForMs: number;
   /** An earlier attempt has swapped this node for the same fork, so this order carries a fixed binary. */
   readonly swappedBefore: boolean;
+  /** Cosmovisor has switched to the staged release, and only the check of the result is left. */
+  readonly switched: boolean;
 }
 
 export interface NodeExit {
@@ -63,6 +65,7 @@ export type Verdict =
  */
 export function judgeActivation(activation: Activation, seen: NodeSight, nowMs: number): Verdict {
   const { planName, lapsesAtMs } = activation;
+  if (seen.switched) return { kind: 'swap', why: 'Cosmovisor has switched to the staged release' };
   if (lapsesAtMs !== null && nowMs >= lapsesAtMs) return { kind: 'lapsed' };
   const why =
     failedForkEvidence(activation, seen) ??

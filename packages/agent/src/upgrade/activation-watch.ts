@@ -1,6 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isPermanentError } from '@hoodcloud/domain/attempt/permanent-error';
 import type { Logger } from 'pino';
+import { describeError } from '../agent-error.ts';
 import { type Activation, judgeActivation, type NodeSight } from './activation-trigger.ts';
+import { hasCosmovisorSwitched } from './cosmovisor/cosmovisor-staging.ts';
 import { NodeObserver, type WatchedComponent } from './fork/node-observer.ts';
 import type { StagedOrder, StagedOrders } from './staged-orders.ts';
 import { activationOf } from './staging.ts';
@@ -18,6 +21,8 @@ export interface ActivationWatchParts {
   readonly activate: (order: StagedOrder) => Promise<void>;
   /** Tells the control plane of a plan that is not ours; once for each. */
   readonly tellOtherPlan: (order: StagedOrder, message: string) => void;
+  /** Reports that the height has come and the swap could not begin; once for each cause. */
+  readonly reportRefusal?: (order: StagedOrder, error: { code: string; message: string }) => void;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
   readonly log: Logger;
@@ -28,6 +33,8 @@ interface Remembered {
   readonly fork: string;
   readonly observer: NodeObserver;
   reported: string | null;
+  /** Why the order that was staged at this time could not be carried out. */
+  refused: { readonly stagedAtMs: number; readonly code: string } | null;
 }
 
 /**
@@ -65,13 +72,14 @@ export class ActivationWatch {
 
   /** @returns milliseconds until it is worth looking again */
   async #look(component: WatchedComponent): Promise<number> {
-    const { orders, activate, tellOtherPlan, now, log } = this.#parts;
+    const { orders, tellOtherPlan, now, log } = this.#parts;
     const order = await orders.of(component.binaryName);
     const activation = order && activationOf(order);
     if (!order || !activation) return FAR_MS;
     const memory = this.#memoryOf(component, order, activation);
     const observed = await memory.observer.observe(order.stagedAtMs, now);
-    const seen = { ...observed, swappedBefore: order.swappedBefore ?? false };
+    const switched = await hasCosmovisorSwitched(order, component.runtime);
+    const seen = { ...observed, switched, swappedBefore: order.swappedBefore ?? false };
     const verdict = judgeActivation(activation, seen, now());
     if (verdict.kind === 'other_plan' && memory.reported !== `${order.stagedAtMs} ${verdict.message}`) {
       // Again after a renewal, whose result clears the message in the control plane.
@@ -81,16 +89,33 @@ export class ActivationWatch {
     }
     if (verdict.kind === 'lapsed') return FAR_MS;
     if (verdict.kind !== 'swap') return pollDelay(activation, seen);
-    log.info({ component: component.binaryName, attempt: order.attemptId, why: verdict.why }, 'the height has come');
-    await activate(seen.haltMessage?.exitsCleanly ? { ...order, wantedRunning: true } : order);
+    await this.#swap(seen.haltMessage?.exitsCleanly ? { ...order, wantedRunning: true } : order, verdict.why, memory);
     return FAR_MS;
+  }
+
+  /** After a permanent error only a new order tries again. */
+  async #swap(order: StagedOrder, why: string, memory: Remembered): Promise<void> {
+    const { activate, reportRefusal, log } = this.#parts;
+    const { binaryName: component, attemptId: attempt, stagedAtMs } = order;
+    const refusedFor = memory.refused?.stagedAtMs === stagedAtMs ? memory.refused.code : null;
+    if (isPermanentError(refusedFor)) return;
+    if (refusedFor === null) log.info({ component, attempt, why }, 'the height has come');
+    try {
+      await activate(order);
+    } catch (error) {
+      const { code, message } = describeError(error);
+      memory.refused = { stagedAtMs, code };
+      if (code === refusedFor) return;
+      log.error({ err: error, component, attempt }, 'the swap could not begin');
+      reportRefusal?.(order, { code, message: `the height has come, but the swap could not begin: ${message}` });
+    }
   }
 
   #memoryOf(component: WatchedComponent, { attemptId }: StagedOrder, activation: Activation): Remembered {
     const fork = JSON.stringify([attemptId, activation.height, activation.planName, activation.heightMetric]);
     const known = this.#remembered.get(component.binaryName);
     if (known?.fork === fork) return known;
-    const memory = { fork, observer: new NodeObserver(component, activation), reported: null };
+    const memory = { fork, observer: new NodeObserver(component, activation), reported: null, refused: null };
     this.#remembered.set(component.binaryName, memory);
     return memory;
   }

@@ -3,14 +3,23 @@ import { type CommandResult, CommandResultSchema } from '@hoodcloud/contracts/wi
 import type { OperationOutcome } from '@hoodcloud/domain/agent-operation';
 import { confirmationRunsSteps } from '@hoodcloud/domain/vendor-hook';
 import { AgentError } from '../agent-error.ts';
+import type { CosmovisorFork } from '../runtime/cosmovisor/cosmovisor.ts';
 import { actionsWith } from './action-list.ts';
 import { wentAllTheWay } from './attempt-progress.ts';
-import { type AttemptRecord, openOperations, reopen, undoneByHand, unknownAttempt } from './attempt-record.ts';
+import {
+  type AttemptRecord,
+  goBackFromHere,
+  openOperations,
+  reopen,
+  undoneByHand,
+  unknownAttempt,
+} from './attempt-record.ts';
 import { resultOf } from './attempt-result.ts';
 import { backupDirOf, type RunEnvironment, runAttempt } from './attempt-run.ts';
 import { backupRoot, neededBackups, pruneBackups } from './backup-retention.ts';
 import { beginAttempt } from './begin-attempt.ts';
 import type { Component } from './component.ts';
+import { withCosmovisorFork } from './cosmovisor/cosmovisor-fork.ts';
 import type { ExecutionProgress } from './executor.ts';
 import { rebuildLostRecord } from './lost-record.ts';
 import { recordedRequest, type UpgradeRequest } from './upgrade-request.ts';
@@ -29,6 +38,8 @@ export interface Order {
   readonly undoes?: string;
   /** The node stopped by itself for this upgrade: how it was found before that. */
   readonly wantedRunning?: boolean;
+  /** What staging found under Cosmovisor, which may have switched since. */
+  readonly stagedFork?: CosmovisorFork | null;
 }
 
 type OnProgress = (commandId: string, attemptId: string, progress: ExecutionProgress) => void;
@@ -97,7 +108,7 @@ export class AttemptOperations {
     const record =
       found ??
       (await rebuildLostRecord(component, request.attemptId, payload, now)) ??
-      (await beginAttempt(order, now));
+      (await withCosmovisorFork(await beginAttempt(order, now), order));
     if (record.operations.COMPENSATE !== undefined) {
       throw new AgentError('attempt_undone', `attempt ${record.attemptId} was undone: upgrade again by a new attempt`);
     }
@@ -274,6 +285,7 @@ export class AttemptOperations {
   async resume(record: AttemptRecord, order: Order): Promise<CommandResult> {
     const { operation } = order.request;
     if (operation === 'CONFIRM') return this.#confirm(order, record);
+    if (record.cosmovisor !== undefined) return this.#run(record, order); // Cosmovisor goes on whatever the deadline
     const { direction } = record.progress;
     const unfinished = direction === 'forward' && !wentAllTheWay(record.progress, actionsWith(order.request.hooks));
     if (operation === 'UPGRADE' && unfinished && this.#environment.now() > order.deadlineAtMs) {
@@ -285,15 +297,4 @@ export class AttemptOperations {
     }
     return this.#run(record, order);
   }
-}
-
-/** From now on the attempt is undone; an earlier reason stays. */
-function goBackFromHere(
-  record: AttemptRecord,
-  code = 'compensate_ordered',
-  message = 'the control plane ordered the undo',
-): void {
-  record.outcome = null;
-  record.progress.direction = 'undo';
-  record.progress.failure ??= { code, message, action: null };
 }

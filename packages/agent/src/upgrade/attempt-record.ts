@@ -1,6 +1,7 @@
 import type { JsonValue } from '@bufbuild/protobuf';
 import type { AgentOperation } from '@hoodcloud/domain/agent-operation';
 import { AgentError } from '../agent-error.ts';
+import type { CosmovisorFork } from '../runtime/cosmovisor/cosmovisor.ts';
 import type { BeforeState } from './action.ts';
 import type { AttemptProgress } from './attempt-progress.ts';
 import type { ConfigDrift } from './drift-reporting.ts';
@@ -28,6 +29,8 @@ export interface AttemptRecord {
   readonly createdAtMs: number;
   /** Of a rollback that an operator ordered on the host: the attempt as before which everything is put back. */
   readonly undoes?: string;
+  /** Of an upgrade for a plan on a node under Cosmovisor. */
+  readonly cosmovisor?: CosmovisorFork;
 }
 
 /** One operation that was commanded for the attempt (B2). */
@@ -68,6 +71,17 @@ export function undoneByHand(records: readonly AttemptRecord[], attemptId: strin
 export function reopen(record: AttemptRecord): void {
   record.outcome = null;
   for (const step of record.progress.steps) if (step.state === 'executed') step.state = 'intended';
+}
+
+/** From now on the attempt is undone; an earlier reason stays. */
+export function goBackFromHere(
+  record: AttemptRecord,
+  code = 'compensate_ordered',
+  message = 'the control plane ordered the undo',
+): void {
+  record.outcome = null;
+  record.progress.direction = 'undo';
+  record.progress.failure ??= { code, message, action: null };
 }
 
 /** The answer to whoever names an attempt that this host knows nothing of. */

@@ -8,6 +8,7 @@ import { replaceFile } from '../host/atomic-file.ts';
 import type { FaultPoint } from '../host/fault-point.ts';
 import { readTextIfThere } from '../host/read-if-there.ts';
 import { tellingLines } from '../runtime/telling-line.ts';
+import type { UpgradeAction } from './action.ts';
 import { actionsOfConfirmation, actionsWith, undoableActions } from './action-list.ts';
 import { hookLogName } from './actions/vendor-hook.ts';
 import type { AttemptRecord } from './attempt-record.ts';
@@ -15,6 +16,8 @@ import type { AttemptStore } from './attempt-store.ts';
 import { BACKUP_FILE_MODE } from './backup-manifest.ts';
 import { backupRoot, listBackups } from './backup-retention.ts';
 import type { Component } from './component.ts';
+import { underCosmovisor } from './cosmovisor/cosmovisor-actions.ts';
+import { artifactFor } from './cosmovisor/cosmovisor-fork.ts';
 import { runErrorSteps } from './error-steps.ts';
 import { type ExecutionOutcome, type ExecutionParams, type ExecutionProgress, execute } from './executor.ts';
 import { recordedRequest, type UpgradeRequest } from './upgrade-request.ts';
@@ -47,11 +50,14 @@ export async function runAttempt(
   const { store, log, faultPoint, now } = environment;
   const onSaveFailed = (error: unknown) =>
     log.error({ err: error, attempt: record.attemptId }, 'the record could not be written');
-  const actions = way === 'upgrade' ? actionsWith(request.hooks) : actionsOfConfirmation(request.hooks);
+  const cosmovisor = record.cosmovisor && (await component.runtime.cosmovisor?.());
+  const fork = record.cosmovisor && cosmovisor && { ...record.cosmovisor, cosmovisor, hooks: request.hooks };
+  const adapted = (list: readonly UpgradeAction[]) => (fork ? underCosmovisor(list, fork) : list);
+  const actions = way === 'upgrade' ? adapted(actionsWith(request.hooks)) : actionsOfConfirmation(request.hooks);
   const params = await paramsOfAttempt(environment, component, record, request);
   return execute({
     actions,
-    undo: undoableActions(request.hooks),
+    undo: adapted(undoableActions(request.hooks)),
     params,
     progress: record.progress,
     save: () => store.save(record),
@@ -87,7 +93,7 @@ export async function paramsOfAttempt(
   const putBack = await putBackByHand(store, record);
   return {
     runtime: component.runtime,
-    artifact: request.artifact,
+    artifact: artifactFor(request.artifact, record.cosmovisor),
     configFiles: request.configFiles.map(({ restoreAttemptId, ...file }) => ({
       ...file,
       lastWrittenChecksum: putBack.has(file.path) ? (putBack.get(file.path) ?? null) : file.lastWrittenChecksum,

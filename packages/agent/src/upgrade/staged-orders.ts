@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { JsonValue } from '@bufbuild/protobuf';
 import { errnoOf } from '../agent-error.ts';
 import { removeDurably, replaceFile, syncFolder } from '../host/atomic-file.ts';
+import type { CosmovisorFork } from '../runtime/cosmovisor/cosmovisor.ts';
 
 const SUFFIX = '.json';
 
@@ -20,6 +21,8 @@ export interface StagedOrder {
   readonly wantedRunning: boolean;
   /** An earlier attempt has swapped the node for the same fork. */
   readonly swappedBefore?: boolean;
+  /** Of an upgrade for a plan on a node under Cosmovisor. */
+  readonly cosmovisor?: CosmovisorFork;
   /** Milliseconds since the epoch, the host's clock. */
   readonly stagedAtMs: number;
 }

@@ -22,7 +22,7 @@ import { FakeRuntime } from '../runtime/fake/fake-runtime.ts';
 import { ActivationWatch } from './activation-watch.ts';
 import { AttemptStore } from './attempt-store.ts';
 import { StagedOrders } from './staged-orders.ts';
-import { otherPlan, Staging } from './staging.ts';
+import { notSwapped, otherPlan, Staging } from './staging.ts';
 import { UpgradeHandler } from './upgrade-handler.ts';
 
 const URL = 'https://releases/new';
@@ -62,6 +62,7 @@ async function agent(metricsUrl: string | null = null, at: () => number = Date.n
     components: [{ ...component, metricsUrl }],
     activate: (order) => handler.activate(order),
     tellOtherPlan: (order, message) => reports.onResult(otherPlan(order, message)),
+    reportRefusal: (order, error) => reports.onResult(notSwapped(order, error)),
     now: at,
     log,
   });
@@ -200,6 +201,19 @@ test('an armed node that stopped by itself runs again after the swap, though it 
   await writePlan('v19');
   await watching(watch, () => results.length === 2);
   expect(last()).toMatchObject({ outcome: Outcome.COMPLETED, leftStopped: false, runningChecksum: target });
+});
+
+test('a swap that cannot begin is reported once, and happens when the cause is gone', async () => {
+  const { handle, watch } = await agent();
+  await handle(command(Operation.STAGE, ATTEMPT, '', PLANNED));
+  host.held = true;
+  await writePlan('v19');
+  await watching(watch, () => results.length === 2);
+  calls.length = 0;
+  await watching(watch, () => calls.includes('status'));
+  host.held = false;
+  await watching(watch, () => last()?.operation === Operation.UPGRADE);
+  expect(results.map(({ errorCode }) => errorCode)).toEqual(['', 'host_unsettled', '']);
 });
 
 test('a plan of another name is told once and not acted on', async () => {

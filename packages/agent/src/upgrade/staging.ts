@@ -9,17 +9,22 @@ import {
   UpgradePayloadSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { AgentError, describeError } from '../agent-error.ts';
+import type { CosmovisorFork } from '../runtime/cosmovisor/cosmovisor.ts';
+import type { WantedArtifact } from '../runtime/runtime-adapter.ts';
 import type { Activation } from './activation-trigger.ts';
 import type { Order } from './attempt-operations.ts';
+import type { AttemptRecord } from './attempt-record.ts';
 import { refusal, resultOf } from './attempt-result.ts';
 import { paramsOfAttempt, type RunEnvironment } from './attempt-run.ts';
 import { beginAttempt } from './begin-attempt.ts';
 import type { Component } from './component.ts';
+import { artifactFor, withCosmovisorFork } from './cosmovisor/cosmovisor-fork.ts';
+import { offerToCosmovisor, withdrawFromCosmovisor } from './cosmovisor/cosmovisor-staging.ts';
 import { type ExecutionProgress, execute } from './executor.ts';
 import { earlierSwap } from './fork/earlier-swap.ts';
 import { STAGE_ACTIONS } from './stage-actions.ts';
 import type { StagedOrder, StagedOrders } from './staged-orders.ts';
-import { readPayload } from './upgrade-request.ts';
+import { readPayload, type UpgradeRequest } from './upgrade-request.ts';
 
 /** A STAGE or UNSTAGE that passed its checks. */
 export type StageOrder = Omit<Order, 'undoes' | 'wantedRunning'>;
@@ -51,12 +56,16 @@ export class Staging {
     const { attemptId, binaryName } = request;
     await this.#refuseBegun(attemptId);
     const found = await this.#orders.of(binaryName);
-    if (found !== null && found.attemptId !== attemptId) await this.#discard(found, component);
-    await this.#orders.forget(binaryName); // until it is proved again, nothing is
-    const record = await beginAttempt(order, this.#environment.now());
+    const renewed = found?.attemptId === attemptId ? found : null;
+    if (found !== null && renewed === null) await this.#discard(found, component);
+    // Until it is verified again nothing is staged. Only the order knows which of Cosmovisor's files are ours, so that one stays.
+    if (!renewed?.cosmovisor) await this.#orders.forget(binaryName);
+    const begun = await beginAttempt(order, this.#environment.now());
+    const record = await withCosmovisorFork(begun, { ...order, stagedFork: renewed?.cosmovisor ?? null });
+    const params = await paramsOfAttempt(this.#environment, component, record, request);
     const outcome = await execute({
       actions: STAGE_ACTIONS,
-      params: await paramsOfAttempt(this.#environment, component, record, request),
+      params,
       progress: record.progress,
       save: async () => undefined, // after a crash it is done again from its beginning
       onSaveFailed: () => undefined,
@@ -67,28 +76,29 @@ export class Staging {
     });
     const { failure, installedChecksum } = record.progress;
     if (outcome !== 'completed' || installedChecksum === null) {
+      if (renewed?.cosmovisor) await this.#discard(renewed, component);
       const why = failure ?? describeError(new Error('what was acquired has no checksum'));
       return refusal({ commandId, attemptId, operation: Operation.STAGE }, why);
     }
-    const { activation } = fromJson(UpgradePayloadSchema, payload);
-    const earlier =
-      activation && earlierSwap(await this.#environment.store.list(), binaryName, Number(activation.height));
-    // A failed rollback leaves the service stopped, although nobody wanted that.
-    const leftDown = earlier?.outcome === 'failed_rollback' && earlier.before.wantedRunning;
-    // A renewal may find a node that has exited at the height a moment ago.
-    const ranBefore = found?.attemptId === attemptId && found.wantedRunning;
-    const wantedRunning = record.before.wantedRunning || leftDown || ranBefore;
     const stagedAtMs = this.#environment.now();
-    await this.#orders.keep({
+    const { cosmovisor } = record;
+    const staged: StagedOrder = {
       format: 1,
       attemptId,
       binaryName,
       payload,
       installedChecksum,
-      wantedRunning,
-      swappedBefore: earlier !== undefined,
+      ...(await this.#history(record, renewed)),
+      ...(cosmovisor && { cosmovisor }),
       stagedAtMs,
-    });
+    };
+    await this.#orders.keep(staged);
+    try {
+      await offerToCosmovisor(staged, activationOf(staged) !== null, request.hooks, params);
+    } catch (error) {
+      await this.#discard(staged, component);
+      throw error;
+    }
     const told = { commandId, operation: 'STAGE', outcome } as const;
     const result = await resultOf(told, record, component.runtime, [], stagedAtMs);
     return { ...result, installedChecksum };
@@ -129,9 +139,36 @@ export class Staging {
     await this.#orders.forget(component.binaryName);
   }
 
-  async #discard({ binaryName, payload }: StagedOrder, { runtime }: Component): Promise<void> {
-    await this.#orders.forget(binaryName);
-    await runtime.discardArtifact(readPayload(fromJson(UpgradePayloadSchema, payload)).artifact);
+  /** What staging found under Cosmovisor for the release of this UPGRADE. Another staged release is taken out of its way. */
+  async forkFor({ artifact }: UpgradeRequest, component: Component): Promise<CosmovisorFork | null> {
+    const staged = await this.#orders.of(component.binaryName);
+    if (!staged?.cosmovisor) return null;
+    if (stagedArtifact(staged).checksum === artifact.checksum) return staged.cosmovisor;
+    await this.#discard(staged, component);
+    return null;
+  }
+
+  /** What earlier orders and attempts say about a node that is being staged. */
+  async #history(
+    { binaryName, payload, before, cosmovisor }: AttemptRecord,
+    renewed: StagedOrder | null,
+  ): Promise<Pick<StagedOrder, 'wantedRunning' | 'swappedBefore'>> {
+    const { activation } = fromJson(UpgradePayloadSchema, payload);
+    const records = activation ? await this.#environment.store.list() : [];
+    const earlier = earlierSwap(records, binaryName, Number(activation?.height));
+    // A failed rollback leaves the service stopped, although nobody wanted that.
+    const leftDown = earlier?.outcome === 'failed_rollback' && earlier.before.wantedRunning;
+    return {
+      // A renewal may find a node that has exited at the height a moment ago.
+      wantedRunning: before.wantedRunning || leftDown || (renewed?.wantedRunning ?? false),
+      swappedBefore: earlier !== undefined || cosmovisor?.move === null,
+    };
+  }
+
+  async #discard(order: StagedOrder, { runtime }: Component): Promise<void> {
+    await withdrawFromCosmovisor(order, runtime);
+    await this.#orders.forget(order.binaryName);
+    await runtime.discardArtifact(stagedArtifact(order));
   }
 
   async #refuseBegun(attemptId: string): Promise<void> {
@@ -141,6 +178,10 @@ export class Staging {
       `attempt ${attemptId} has begun on this host already: its own result says how it ends`,
     );
   }
+}
+
+function stagedArtifact({ payload, cosmovisor }: StagedOrder): WantedArtifact {
+  return artifactFor(readPayload(fromJson(UpgradePayloadSchema, payload)).artifact, cosmovisor);
 }
 
 /** When the agent is to carry a staged order out by itself; null: it waits for its command. */
@@ -158,7 +199,11 @@ export function upgradeOf(payload: UpgradePayload): JsonValue {
 }
 
 /** Tells, unasked, that a node stopped for another plan than the one it is armed for. */
-export function otherPlan({ attemptId }: StagedOrder, message: string): CommandResult {
-  const named = { commandId: randomUUID(), attemptId, operation: Operation.STAGE };
-  return refusal(named, { code: 'other_plan', message });
+export function otherPlan(order: StagedOrder, message: string): CommandResult {
+  return notSwapped(order, { code: 'other_plan', message });
+}
+
+/** Reports, without a command, why an armed node is not swapped. */
+export function notSwapped({ attemptId }: StagedOrder, why: { code: string; message: string }): CommandResult {
+  return refusal({ commandId: randomUUID(), attemptId, operation: Operation.STAGE }, why);
 }

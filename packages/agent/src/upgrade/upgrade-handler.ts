@@ -88,6 +88,7 @@ export class UpgradeHandler {
         payload: toJson(UpgradePayloadSchema, payload),
         component,
         wantedRunning: order.wantedRunning,
+        stagedFork: order.cosmovisor ?? null,
       });
       await staging.used(component);
       return done;
@@ -169,7 +170,9 @@ export class UpgradeHandler {
       return await this.#inTurn(component, async () => {
         const known = request.operation === 'UPGRADE' ? await this.#staging?.withLearned(sent) : sent;
         const payload = toJson(UpgradePayloadSchema, known ?? sent);
-        const result = await this.#operations.perform({ commandId, deadlineAtMs, request, payload, component });
+        const stagedFork = request.operation === 'UPGRADE' ? await this.#staging?.forkFor(request, component) : null;
+        const order = { commandId, deadlineAtMs, request, payload, component, stagedFork: stagedFork ?? null };
+        const result = await this.#operations.perform(order);
         if (request.operation === 'UPGRADE') await this.#staging?.used(component);
         return result;
       });

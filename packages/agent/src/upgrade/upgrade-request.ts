@@ -43,6 +43,8 @@ export interface UpgradeRequest {
   readonly budgets: ActionBudgets;
   /** Steps of the vendor, in their order. */
   readonly hooks: readonly VendorHook[];
+  /** The upgrade plan of the chain that this upgrade is for; null when it is for none. */
+  readonly planName: string | null;
 }
 
 /** The specification's time-outs of the actions, and ten seconds of life before a start counts (D4c). */
@@ -112,6 +114,7 @@ export function readPayload(payload: UpgradePayload): UpgradeRequest {
     showDrift: payload.showDrift,
     budgets: readBudgets(payload),
     hooks: readHooks(payload.hooks),
+    planName: payload.fork?.planName || payload.activation?.planName || null,
   };
 }
 

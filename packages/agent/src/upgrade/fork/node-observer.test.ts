@@ -48,7 +48,7 @@ function watch(planName: string | null, heightMetric = 'height{status="best"}') 
   return async (afterMs = 1_000) => {
     nowMs += afterMs;
     const seen = await observer.observe(0, () => nowMs);
-    return judgeActivation(activation, { ...seen, swappedBefore: false }, nowMs).kind;
+    return judgeActivation(activation, { ...seen, swappedBefore: false, switched: false }, nowMs).kind;
   };
 }
 

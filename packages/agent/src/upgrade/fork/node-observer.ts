@@ -48,7 +48,7 @@ export class NodeObserver {
     this.#log = new HaltLog(component.runtime);
   }
 
-  async observe(stagedAtMs: number, now: () => number): Promise<Omit<NodeSight, 'swappedBefore'>> {
+  async observe(stagedAtMs: number, now: () => number): Promise<Omit<NodeSight, 'swappedBefore' | 'switched'>> {
     // The file first: a height that is read afterwards is at least the one at which the file was written.
     const plan = await readPlanFile(this.#component.dataDir);
     const reading = await this.#readHeight();
@@ -101,9 +101,9 @@ export class NodeObserver {
 
   /** Of a node that does not answer. A restart by an operator is not counted by the runtime, so it never makes a loop. */
   async #exit(nowMs: number): Promise<NodeExit | null> {
-    const { state, restarts } = await this.#statusAt(nowMs);
+    const { state, restarts, crashed } = await this.#statusAt(nowMs);
     this.#restartsWhenWell = Math.min(this.#restartsWhenWell ?? restarts, restarts);
-    if (state !== 'stopped' && state !== 'waiting_restart') {
+    if (state !== 'stopped' && state !== 'waiting_restart' && !crashed) {
       this.#downSinceMs = null;
       // With a short restart delay no poll finds the service down, but the count shows it.
       if (restarts - this.#restartsWhenWell < 3) return null;

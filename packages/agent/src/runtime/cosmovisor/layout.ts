@@ -1,0 +1,71 @@
+import { readlink } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import { errnoOf } from '../../agent-error.ts';
+import { readTextIfThere } from '../../host/read-if-there.ts';
+
+const BEHIND_CURRENT = /^(.*)\/cosmovisor\/current\/(bin\/[^/]+)$/;
+const MAX_LINKS = 8;
+/** The bytes that Go's `url.PathEscape` leaves as they are. */
+const UNESCAPED = /[A-Za-z0-9\-_.~$&+=:@]/;
+/** What Go's `strconv.ParseBool` takes for true. */
+const TRUE = /^(1|t|true)$/i;
+
+/** Absolute paths of a node that is laid out for Cosmovisor. */
+export interface CosmovisorLayout {
+  /** `DAEMON_HOME` */
+  readonly home: string;
+  /** The link to the release that runs. */
+  readonly current: string;
+  readonly upgrades: string;
+  /** From a release's directory to its binary: `bin/DAEMON_NAME`. */
+  readonly inside: string;
+}
+
+/** Recognises an install path that is, or is a link to, `HOME/cosmovisor/current/bin/NAME`. */
+export async function findLayout(installPath: string): Promise<CosmovisorLayout | null> {
+  let path: string | null = resolve(installPath);
+  for (let links = 0; path !== null && links < MAX_LINKS; links++) {
+    const [, home, inside] = BEHIND_CURRENT.exec(path) ?? [];
+    if (home !== undefined && inside !== undefined) {
+      const root = `${home}/cosmovisor`;
+      return { home: home || '/', current: join(root, 'current'), upgrades: join(root, 'upgrades'), inside };
+    }
+    path = await linkTarget(path);
+  }
+  return null;
+}
+
+/** The name of a plan's directory in `upgrades`; null for a name that would lead out of it. */
+export function planDirectoryName(planName: string, keepsCase: boolean): string | null {
+  const bytes = [...Buffer.from(keepsCase ? planName : planName.toLowerCase())];
+  const name = bytes.map(escapeByte).join('');
+  return ['', '.', '..'].includes(name) || name.length > 255 ? null : name;
+}
+
+/**
+ * Whether Cosmovisor keeps the case of plan names. Its environment wins over its `config.toml`.
+ * @param pid a process that has Cosmovisor's environment; null when none runs
+ */
+export async function keepsCase({ current }: CosmovisorLayout, pid: number | null): Promise<boolean> {
+  // The process may exit at any moment, and an agent that is not root may not read it.
+  const environment = pid === null ? null : await readTextIfThere(`/proc/${pid}/environ`).catch(() => null);
+  const set = /(?:^|\0)COSMOVISOR_DISABLE_RECASE=([^\0]+)/.exec(environment ?? '')?.[1];
+  if (set !== undefined) return TRUE.test(set);
+  const config = await readTextIfThere(join(dirname(current), 'config.toml'));
+  return /^\s*(cosmovisor_)?disable_recase\s*=\s*true\b/m.test(config ?? '');
+}
+
+/** Where a link points, as an absolute path; null when the path is no link. */
+export async function linkTarget(path: string): Promise<string | null> {
+  try {
+    return resolve(dirname(path), await readlink(path));
+  } catch (error) {
+    if (['ENOENT', 'ENOTDIR', 'EINVAL'].includes(errnoOf(error) ?? '')) return null;
+    throw error;
+  }
+}
+
+function escapeByte(byte: number): string {
+  const character = String.fromCharCode(byte);
+  return UNESCAPED.test(character) ? character : `%${byte.toString(16).toUpperCase().padStart(2, '0')}`;
+}

@@ -1,0 +1,117 @@
+import { hookPointOf } from '@hoodcloud/domain/vendor-hook';
+import { AgentError } from '../../agent-error.ts';
+import type { Cosmovisor, CosmovisorFork } from '../../runtime/cosmovisor/cosmovisor.ts';
+import type { ActionParams, UpgradeAction } from '../action.ts';
+import { checkBeforeBackup } from '../actions/backup-state.ts';
+import { ensureStopped } from '../actions/ensure-stopped.ts';
+import { knownArtifact, requireWantedChecksum, wantedChecksum } from '../actions/wanted-checksum.ts';
+import { withinBudget } from '../time-budget.ts';
+import type { UpgradeRequest } from '../upgrade-request.ts';
+import { awaitSwitch } from './await-switch.ts';
+import { needsStoppedNode } from './cosmovisor-fork.ts';
+
+/** Stands for no limit, and is within what a timer takes. */
+const TWO_WEEKS_MS = 14 * 24 * 3_600_000;
+
+interface Fork extends CosmovisorFork {
+  readonly cosmovisor: Cosmovisor;
+  readonly hooks: UpgradeRequest['hooks'];
+}
+
+type Variant = (action: UpgradeAction, fork: Fork) => Partial<UpgradeAction>;
+
+const never = async (): Promise<boolean> => false;
+
+/**
+ * What Cosmovisor does counts as executed by the attempt, never as found done: the executor does not undo a step that
+ * it found done.
+ */
+const VARIANTS: Readonly<Partial<Record<UpgradeAction['name'], Variant>>> = {
+  backup_state: (action, { cosmovisor, planName, move }) => ({
+    execute: async (params) => {
+      if (move === null) return action.execute(params);
+      await checkBeforeBackup(params);
+      const { backupDir, configFiles, signal } = params;
+      await cosmovisor.backUp(planName, move, { backupDir, configPaths: configFiles.map(({ path }) => path), signal });
+    },
+  }),
+  acquire_artifact: (action, fork) => ({
+    isAlreadyDone: async (params) => {
+      if (!(await isPlaced(fork, params))) return action.isAlreadyDone(params);
+      params.learn({ installedChecksum: wantedChecksum(params) });
+      return true;
+    },
+  }),
+  // Cosmovisor starts a binary in its directory whatever a check says, and may move `current` in the middle of one.
+  verify_artifact: (_, fork) => ({ isAlreadyDone: (params) => isPlaced(fork, params) }),
+  stop_node: (action, fork) => ({
+    timeoutMs: () => TWO_WEEKS_MS,
+    execute: async (params) => {
+      if (await letCosmovisorSwitch(fork, params)) return;
+      await withinBudget(action.name, action.timeoutMs(params), (signal) => action.execute({ ...params, signal }));
+    },
+    compensate: async (params) => {
+      // Cosmovisor may have switched during this step, in which case the install has no undo of its own.
+      await params.runtime.restoreArtifact(params.backupDir, params.signal);
+      await action.compensate(params);
+    },
+  }),
+  install_artifact: (action, fork) => ({
+    isAlreadyDone: never,
+    execute: async (params) => {
+      const isInstalled = await isWantedInstalled(params);
+      if (isInstalled && !(await params.runtime.status()).held) return;
+      await ensureStopped(params);
+      if (fork.move !== null) await place(fork, params);
+      else if (!isInstalled) await action.execute(params);
+      await fork.cosmovisor.switchTo(fork);
+    },
+  }),
+  // Starting a service that runs only watches it.
+  start_node: (action) => ({
+    isAlreadyDone: async (params) => !params.before.wantedRunning && action.isAlreadyDone(params),
+  }),
+};
+
+/** The actions of an upgrade for a plan under Cosmovisor: the same steps, of which Cosmovisor does what it can. */
+export function underCosmovisor(actions: readonly UpgradeAction[], fork: Fork): readonly UpgradeAction[] {
+  return actions.map((action) => {
+    // A node that has halted has no duty, and Cosmovisor does not wait for the answer.
+    if (hookPointOf(action.name) === 'duty') return { ...action, isAlreadyDone: async () => true };
+    return { ...action, ...VARIANTS[action.name]?.(action, fork) };
+  });
+}
+
+/** @returns whether the new binary is installed and nothing is left that needs a stop */
+async function letCosmovisorSwitch(fork: Fork, params: ActionParams): Promise<boolean> {
+  const { cosmovisor, planName, move } = fork;
+  if (await needsStoppedNode(fork.hooks, params)) {
+    // Without a binary Cosmovisor finishes its backup and exits. With one it has to be stopped before it starts it.
+    if (move !== null && !(await isPlaced(fork, params))) await awaitSwitch(cosmovisor, fork, params);
+    return false;
+  }
+  if (move !== null && (await cosmovisor.isDue(planName))) await place(fork, params);
+  else if (!(await isWantedInstalled(params))) return false;
+  await awaitSwitch(cosmovisor, fork, params);
+  const { runningChecksum } = await params.runtime.status();
+  const runsOther = runningChecksum !== null && runningChecksum !== requireWantedChecksum(params);
+  // No stop even if Cosmovisor has exited after its switch: the runtime may be starting the new binary right now.
+  return !runsOther && (await isWantedInstalled(params)) && !(await cosmovisor.isDue(planName));
+}
+
+async function place(fork: Fork, params: ActionParams): Promise<void> {
+  if (fork.move === null || (await isPlaced(fork, params))) return;
+  const handle = await params.runtime.findAcquiredArtifact(knownArtifact(params));
+  if (handle === null) {
+    throw new AgentError('artifact_missing', `the acquired ${params.artifact.name} disappeared: try again`);
+  }
+  await fork.cosmovisor.place(fork.move, handle.location);
+}
+
+async function isPlaced({ cosmovisor, move }: Fork, params: ActionParams): Promise<boolean> {
+  return move !== null && cosmovisor.holds(move, wantedChecksum(params));
+}
+
+function isWantedInstalled(params: ActionParams): Promise<boolean> {
+  return params.runtime.isArtifactInstalled(requireWantedChecksum(params));
+}

@@ -1,0 +1,39 @@
+import { downloadName } from '../../runtime/file-adapter.ts';
+import type { RuntimeAdapter } from '../../runtime/runtime-adapter.ts';
+import type { ExecutionParams } from '../executor.ts';
+import type { StagedOrder } from '../staged-orders.ts';
+import type { UpgradeRequest } from '../upgrade-request.ts';
+import { needsStoppedNode } from './cosmovisor-fork.ts';
+
+/**
+ * Puts a staged release where Cosmovisor looks, or takes it away. Cosmovisor starts whatever is there at the height, so
+ * it is there only while the order is armed and the new binary needs nothing else.
+ */
+export async function offerToCosmovisor(
+  order: StagedOrder,
+  isArmed: boolean,
+  hooks: UpgradeRequest['hooks'],
+  params: ExecutionParams,
+): Promise<void> {
+  const { runtime, artifact } = params;
+  const move = order.cosmovisor?.move;
+  if (!move || move.followsFailure) return;
+  if (!isArmed || (await needsStoppedNode(hooks, params))) return withdrawFromCosmovisor(order, runtime);
+  const handle = await runtime.findAcquiredArtifact({ ...artifact, installedChecksum: order.installedChecksum });
+  if (handle !== null) await (await runtime.cosmovisor?.())?.place(move, handle.location);
+}
+
+/** The release stays on the disk as a download. */
+export async function withdrawFromCosmovisor(order: StagedOrder, runtime: RuntimeAdapter): Promise<void> {
+  const move = order.cosmovisor?.move;
+  if (!move) return;
+  await (await runtime.cosmovisor?.())?.withdraw(move, order.installedChecksum, downloadName(order.binaryName));
+}
+
+/** Whether Cosmovisor has moved on to the staged release by itself. */
+export async function hasCosmovisorSwitched(order: StagedOrder, runtime: RuntimeAdapter): Promise<boolean> {
+  if (order.cosmovisor === undefined) return false;
+  const { move } = order.cosmovisor;
+  if (move !== null && !(await (await runtime.cosmovisor?.())?.hasSwitched(move))) return false;
+  return runtime.isArtifactInstalled(order.installedChecksum);
+}
