@@ -99,8 +99,8 @@ export interface RuntimeAdapter {
   /** Whether the backup is whole: manifest there, every checksum right. */
   isBackedUp(backupDir: string): Promise<boolean>;
   /**
-   * Removes a backup that nothing needs any more (A13), and before it what only a restore from it would use (Docker's
-   * `.bak`). The service stays as it is. Idempotent.
+   * Removes a backup that nothing needs any more (A13), and before it what only a restore from it would use.
+   * The service stays as it is. Idempotent.
    */
   removeBackup(backupDir: string): Promise<void>;
   /**
@@ -123,7 +123,7 @@ export interface RuntimeAdapter {
   /** Makes the runtime read changed definitions (`systemctl daemon-reload`); a no-op where there are none. */
   reloadDaemon(signal: AbortSignal): Promise<void>;
 
-  /** The attempt is proved good: leftovers that only an undo needs may go (Docker's `.bak`) (B2). */
+  /** The attempt is proved good: leftovers that only an undo needs may go (Docker's unused images) (B2). */
   confirm(backupDir: string): Promise<void>;
 
   /** Last lines of the service's log since its latest start, oldest first (A18). */
