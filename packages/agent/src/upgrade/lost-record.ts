@@ -4,6 +4,7 @@ import { undoableActions } from './action-list.ts';
 import type { AttemptRecord } from './attempt-record.ts';
 import { backupDirOf } from './attempt-run.ts';
 import { readBackupManifest } from './backup-manifest.ts';
+import { shouldRun } from './begin-attempt.ts';
 import type { Component } from './component.ts';
 import { readPayload } from './upgrade-request.ts';
 
@@ -28,7 +29,7 @@ export async function rebuildLostRecord(
     binaryName: component.binaryName,
     payload,
     before: {
-      wantedRunning: status.wantedRunning || status.held, // held: the attempt stopped it
+      wantedRunning: shouldRun(status) || status.held, // held: the attempt stopped it
       mainPid: null,
       mainPidStartedAt: null,
       installedChecksum: manifest.artifact?.content?.originalChecksum ?? null,
