@@ -12,6 +12,7 @@ const INNER_PORTS = [0, 1, 2, 3, 100, 101, 102, 103];
 const PORT_TRIES = 50;
 const FIRST_PORT = 12_000;
 const PORT_SPAN = 18_000; // ends below the range from which systems hand out ports of their own accord
+const ONE_PARTITION = ['matching.numTaskqueueReadPartitions=1', 'matching.numTaskqueueWritePartitions=1'];
 
 /** The keyword search attributes of the product's workflows (spec, "Search attributes"). */
 export const SEARCH_ATTRIBUTES = ['GroupID', 'ChainProfileID', 'RolloutID', 'Strategy', 'NodeID', 'CorrelationID'];
@@ -130,9 +131,8 @@ function cliArgs(port: number, { folder, uiPort, durable }: TemporalServerOption
     ...(uiPort === undefined ? ['--headless'] : ['--ui-port', String(uiPort)]),
     ...['--db-filename', join(folder, TEMPORAL_DATABASE), '--sqlite-pragma', `synchronous=${durable ? 2 : 1}`],
     ...['--sqlite-pragma', 'journal_mode=WAL'],
-    // One process needs no partitions. Durable data may hold tasks in the others, so those are still read.
-    ...['--dynamic-config-value', 'matching.numTaskqueueWritePartitions=1'],
-    ...(durable ? [] : ['--dynamic-config-value', 'matching.numTaskqueueReadPartitions=1']),
+    // One process is faster without partitions, but durable data may hold tasks in each of the default four.
+    ...(durable ? [] : ONE_PARTITION.flatMap((setting) => ['--dynamic-config-value', setting])),
     ...SEARCH_ATTRIBUTES.flatMap((name) => ['--search-attribute', `${name}=Keyword`]),
   ];
 }
