@@ -1,0 +1,59 @@
+import type { Page } from '@hoodcloud/contracts/http/common';
+import { lostValues } from '../../tools/compat/differences.ts';
+import type { Hoodctl } from '../e2e/stack/hoodctl.ts';
+
+/** API path → its answer. */
+export type Answers = Record<string, unknown>;
+
+/** Fields that change while a fleet runs. They must still be there, with any value. */
+const LIVE = new Set([
+  ...['last_heartbeat_at', 'last_used_at', 'clock_skew_ms'],
+  ...['height', 'best_height', 'height_grew_at', 'best', 'left', 'eta', 'until'],
+]);
+
+/** Of the staged rollouts. It is the one height that is stored rather than measured. */
+export const FORK_HEIGHT = 100_000;
+
+/** Reads everything that the API has stored. */
+export async function readAnswers(api: Hoodctl): Promise<Answers> {
+  const paths = ['/events?limit=1000', '/audit', '/policies', '/api-keys', '/identity', '/nodes/summary'];
+  const each = async (collection: string, more: (id: string) => string[] | Promise<string[]>) => {
+    paths.push(collection);
+    for (const item of (await api.get<Page<Record<string, string>>>(collection)).items) {
+      const path = `${collection}/${item.id ?? item.chain_profile_id}`;
+      paths.push(path, ...(await more(path)).map((suffix) => `${path}/${suffix}`));
+    }
+  };
+  await each('/rollouts', async (path) => {
+    const { items } = await api.get<Page<{ node_id: string }>>(`${path}/nodes`);
+    return ['nodes', 'batches', 'overrides', ...items.map(({ node_id }) => `nodes/${node_id}/logs`)];
+  });
+  await each('/nodes', () => ['upgrades']);
+  await each('/chains', () => ['manifests']);
+  await each('/incidents', () => []);
+  await each('/rollout-plans', () => []);
+  return Object.fromEntries(await Promise.all(paths.map(async (path) => [path, await api.get(path)])));
+}
+
+/** Asks again for each of `before`. @returns one line for each field that is gone or has another value */
+export async function lostAnswers(before: Answers, api: Hoodctl): Promise<string[]> {
+  const lost: string[] = [];
+  for (const [path, answer] of Object.entries(before)) {
+    lost.push(...lostValues(comparable(answer), comparable(await api.get(path)), path));
+  }
+  return lost;
+}
+
+function comparable(answer: unknown): unknown {
+  return JSON.parse(JSON.stringify(answer), (key, value) => {
+    if (LIVE.has(key) && value !== FORK_HEIGHT) return 'any value';
+    // Messages are rendered from a code and its parameters, which are compared. Their wording may improve.
+    if (key === 'sentence' && typeof value === 'string') return /^[^{}]+$/.test(value) ? 'a complete message' : value;
+    // Lists grow, at either end.
+    if (key === 'items')
+      return Object.fromEntries(
+        value.map((item: Record<string, unknown>, index: number) => [item.seq ?? item.id ?? index, item]),
+      );
+    return value;
+  });
+}

@@ -1,0 +1,34 @@
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+
+/** The metrics pages of tiny nodes, with heights that a test can move forward instead of waiting for the blocks. */
+export class HeightExporter {
+  readonly #skipped = new Map<string, number>();
+  readonly #server = createServer((request, response) => {
+    const dataDir = decodeURIComponent((request.url ?? '').slice(1));
+    readFile(join(dataDir, 'height'), 'utf8').then(
+      (height) => response.end(`tiny_height ${Number(height) + (this.#skipped.get(dataDir) ?? 0)}\n`),
+      (error: Error) => response.writeHead(503).end(error.message),
+    );
+  });
+
+  async listen(): Promise<void> {
+    await once(this.#server.listen(0, '127.0.0.1'), 'listening');
+  }
+
+  urlOf(dataDir: string): string {
+    return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}/${encodeURIComponent(dataDir)}`;
+  }
+
+  skipBlocks(dataDir: string, blocks: number): void {
+    this.#skipped.set(dataDir, blocks);
+  }
+
+  close(): void {
+    this.#server.closeAllConnections();
+    this.#server.close();
+  }
+}

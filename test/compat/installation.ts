@@ -1,0 +1,152 @@
+import { execFile } from 'node:child_process';
+import { chmodSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import type { Page } from '@hoodcloud/contracts/http/common';
+import type { NodeView } from '@hoodcloud/contracts/http/nodes';
+import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
+import { freePorts } from '@hoodcloud/controlplane/dev/child-server';
+import type { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
+import { until } from '@hoodcloud/testkit/until';
+import { ROOT } from '../../tools/bootstrap/paths.mjs';
+import { checkOutRelease } from '../../tools/compat/release-tree.ts';
+import type { Hoodctl } from '../e2e/stack/hoodctl.ts';
+import type { TinyHost } from '../e2e/stack/tiny-host.ts';
+import type { TinyBehaviour } from '../e2e/stack/tiny-release.ts';
+import { DevPlane } from './dev-plane.ts';
+import { HeightExporter } from './height-exporter.ts';
+import { PatientHoodctl } from './patient-hoodctl.ts';
+
+const POLL_MS = 500;
+
+/** The release's own test fixtures write the config files, so these are in its format whatever today's fixtures do. */
+type Fixtures = typeof import('../e2e/stack/chain-folder.ts') &
+  typeof import('../e2e/stack/tiny-host.ts') &
+  typeof import('../e2e/stack/tiny-release.ts');
+
+/** An installation of 0.1.0 whose control plane and agents can be upgraded to today's code. Its hoodctl stays old. */
+export class Installation {
+  readonly exporter = new HeightExporter();
+  readonly #folder = mkdtempSync(join(tmpdir(), 'hoodcloud-compat-'));
+  readonly #dataDir = join(this.#folder, 'data');
+  readonly #agent = join(this.#folder, 'hoodcloud-agent.mjs');
+  readonly #hosts: TinyHost[] = [];
+  #disposeRelease = (): void => undefined;
+  #ports: number[] = [];
+  #fixtures!: Fixtures;
+  plane!: DevPlane;
+  hoodctl!: Hoodctl;
+
+  async startRelease(): Promise<void> {
+    chmodSync(this.#folder, 0o755); // Postgres runs as its own user
+    const { root, dispose } = await checkOutRelease();
+    this.#disposeRelease = dispose;
+    const fixtures = ['chain-folder', 'tiny-host', 'tiny-release'].map(
+      (name) => import(join(root, `test/e2e/stack/${name}.ts`)),
+    );
+    this.#fixtures = Object.assign({}, ...(await Promise.all(fixtures)));
+    await this.exporter.listen();
+    this.#ports = await freePorts(3);
+    this.plane = new DevPlane(root, this.#dataDir, this.#ports);
+    const cli = join(this.#folder, 'hoodctl.mjs');
+    await Promise.all([bundle(root, 'cli', cli), bundle(root, 'agent', this.#agent), this.plane.start()]);
+    this.hoodctl = new PatientHoodctl([process.execPath, cli], {
+      url: this.plane.state.url,
+      apiKey: this.plane.state.api_key,
+    });
+  }
+
+  /** The agents keep running and reconnect by themselves. */
+  async upgradeControlPlane(): Promise<void> {
+    await this.plane.stop();
+    this.plane = new DevPlane(ROOT, this.#dataDir, this.#ports);
+    await this.plane.start();
+  }
+
+  /** Replaces the program and restarts these agents, as a package upgrade does. Nodes and their supervisors keep running. */
+  async upgradeAgents(hosts: readonly TinyHost[]): Promise<void> {
+    await bundle(ROOT, 'agent', `${this.#agent}.new`);
+    await Promise.all(hosts.map(({ agent }) => agent.stop()));
+    renameSync(`${this.#agent}.new`, this.#agent);
+    const restarted = new Date();
+    for (const { agent } of hosts) agent.start();
+    await this.untilReporting(hosts, restarted);
+  }
+
+  /** A chain whose hosts have joined and are healthy on v1. */
+  async addChain(chain: string, size: number): Promise<TinyHost[]> {
+    const { TinyHost, tinyRelease, writeChain } = this.#fixtures;
+    const { config_dir, gateway } = this.plane.state;
+    writeChain(config_dir, chain, { known: [tinyRelease('v1')] });
+    const parts = {
+      plane: { gateway, hoodctl: this.hoodctl },
+      programs: { agent: [process.execPath, this.#agent] },
+      exporter: this.exporter,
+      folder: this.#folder,
+    } as unknown as ConstructorParameters<typeof TinyHost>[0];
+    const hosts = Array.from({ length: size }, (_, index) => new TinyHost(parts, chain, `${chain}-${index}`));
+    this.#hosts.push(...hosts);
+    for (const host of hosts) {
+      host.install(tinyRelease('v1'));
+      await host.join();
+      host.agent.start();
+    }
+    await this.untilReporting(hosts, new Date());
+    return hosts;
+  }
+
+  /** Publishes v2 and starts its rollout. @returns the rollout's id */
+  async rollOut(chain: string, server: ArtifactServer, behaviour: TinyBehaviour, ...flags: string[]): Promise<string> {
+    const { manifestFor, NODE_TYPE, tinyRelease, writeManifest } = this.#fixtures;
+    const release = tinyRelease('v2', behaviour);
+    const url = server.publish(`${chain}/v2`, release.content);
+    const upgrade = writeManifest(this.plane.state.config_dir, manifestFor(chain, release, url));
+    const words = ['--chain', chain, '--type', NODE_TYPE, '--upgrade', upgrade, ...flags];
+    const { id } = await this.hoodctl.asks<RolloutDetail>('rollout', 'create', ...words);
+    await this.hoodctl.does('rollout', 'start', id);
+    return id;
+  }
+
+  async nodesOf(rollout: string): Promise<RolloutNodeView[]> {
+    return (await this.hoodctl.get<Page<RolloutNodeView>>(`/rollouts/${rollout}/nodes`)).items;
+  }
+
+  untilStatus(id: string, ...statuses: string[]): Promise<RolloutDetail> {
+    return poll(`rollout ${id} to be ${statuses.join(' or ')}`, async () => {
+      const rollout = await this.hoodctl.get<RolloutDetail>(`/rollouts/${id}`);
+      if (statuses.includes(rollout.status)) return rollout;
+      throw new Error(JSON.stringify({ rollout, nodes: await this.nodesOf(id) }));
+    });
+  }
+
+  /** Waits until each host is healthy by a heartbeat later than `since`. */
+  async untilReporting(hosts: readonly TinyHost[], since: Date): Promise<void> {
+    for (const { name, agent } of hosts) {
+      await poll(`${name} to report as healthy`, async () => {
+        const node = (await this.hoodctl.get<Page<NodeView>>('/nodes')).items.find((it) => it.name === name);
+        const reported = new Date(node?.last_heartbeat_at ?? 0) > since;
+        if (reported && node?.state === 'healthy' && node.components[0]?.binary_version) return true;
+        throw new Error(`${JSON.stringify(node)}\n${agent.logTail()}`);
+      });
+    }
+  }
+
+  async dispose(): Promise<void> {
+    await Promise.allSettled(this.#hosts.map((host) => host.dispose()));
+    await this.plane?.stop();
+    this.exporter.close();
+    this.#disposeRelease();
+    rmSync(this.#folder, { recursive: true, force: true });
+  }
+}
+
+async function bundle(root: string, program: 'cli' | 'agent', file: string): Promise<void> {
+  await promisify(execFile)(process.execPath, [join(root, 'tools/build/bundle-program.mjs'), program, file]);
+}
+
+/** `until` at a slower pace: seven rollouts are polled at once, and one process runs every role. */
+export function poll<T>(what: string, probe: () => Promise<T | false>): Promise<T> {
+  return until(what, () => sleep(POLL_MS).then(probe));
+}
