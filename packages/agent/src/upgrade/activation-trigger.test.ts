@@ -50,7 +50,8 @@ describe('a node without a plan is swapped', () => {
     ['when it exits there again and again', { height: 499, ...exit('looping') }, 'swap'],
     ['not by one crash just before the height', { height: 499, ...exit('restarting') }, 'wait'],
     ['not in the middle of a restart', { height: 499, ...exit('final', { downForMs: 500 }) }, 'wait'],
-    ['not by a stop during a pause', { height: 499, ...exit('final', { duringPause: true }) }, 'wait'],
+    ['not when somebody stops it at the height', { height: 500, ...exit('stopped') }, 'wait'],
+    ['not by a crash during a pause', { height: 499, ...exit('final', { duringPause: true }) }, 'wait'],
     ['not when it exits earlier', { height: 498, ...exit('looping') }, 'wait'],
     ['not when it exits and nobody knows its height', exit('looping'), 'wait'],
     ['when it stored the block and does not apply it', { height: 499, unappliedForMs: UNAPPLIED_MS }, 'swap'],
@@ -107,7 +108,7 @@ describe('for any fork', () => {
     planName: fc.option(fc.string({ minLength: 1 })),
   });
   const exits = fc.record({
-    kind: fc.constantFrom('final', 'restarting', 'looping'),
+    kind: fc.constantFrom('stopped', 'final', 'restarting', 'looping'),
     downForMs: fc.nat(1e6),
     duringPause: fc.boolean(),
   });

@@ -38,8 +38,11 @@ export interface NodeSight {
 
 export interface NodeExit {
   readonly downForMs: number;
-  /** `restarting`: the runtime will start it again. `looping`: it did, and the node exited again without a new block. */
-  readonly kind: 'final' | 'restarting' | 'looping';
+  /**
+   * `stopped`: by somebody. `final`: by itself, and nothing restarts it. `restarting`: the runtime will start it again.
+   * `looping`: it did, and the node exited again without a new block.
+   */
+  readonly kind: 'stopped' | 'final' | 'restarting' | 'looping';
   /** The chain had paused before, so the exit did not follow from a block. */
   readonly duringPause: boolean;
 }
@@ -111,7 +114,7 @@ function haltEvidence(activation: Activation, seen: NodeSight, nowMs: number): s
   if (seen.height === null || seen.height < height - 1) return null;
   if (seen.height > height) return `the node is past height ${height}`;
   if (seen.unappliedForMs >= UNAPPLIED_MS) return `the node stored block ${seen.height + 1} and does not apply it`;
-  if (exit === null) return null;
+  if (exit === null || exit.kind === 'stopped') return null;
   // One block before the height, the old binary may still have a block to apply: a restart must get its chance.
   const isForGood = exit.kind === 'final' && !exit.duringPause && exit.downForMs >= EXIT_GRACE_MS;
   return seen.height === height || exit.kind === 'looping' || isForGood

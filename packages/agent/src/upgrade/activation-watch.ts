@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isPermanentError } from '@hoodcloud/domain/attempt/permanent-error';
 import type { Logger } from 'pino';
@@ -51,19 +52,22 @@ export class ActivationWatch {
 
   /** Until the signal aborts; trouble with one look is logged and looked at again. */
   async run(signal: AbortSignal): Promise<void> {
-    await Promise.all(this.#parts.components.map((component) => this.#watch(component, signal)));
+    if (signal.aborted) return;
+    // A swap can wait hours for Cosmovisor's backup. The agent's next start resumes it, so a shutdown does not wait.
+    for (const component of this.#parts.components) void this.#watch(component, signal);
+    await once(signal, 'abort');
   }
 
   /** Each component has its own loop, so that one slow probe or swap delays no other. */
   async #watch(component: WatchedComponent, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await sleep(await this.#lookSafely(component), undefined, { signal }).catch(() => undefined); // only the signal ends it early
+      await sleep(await this.#lookSafely(component, signal), undefined, { signal }).catch(() => undefined); // only the signal ends it early
     }
   }
 
-  async #lookSafely(component: WatchedComponent): Promise<number> {
+  async #lookSafely(component: WatchedComponent, signal: AbortSignal): Promise<number> {
     try {
-      return await this.#look(component);
+      return await this.#look(component, signal);
     } catch (error) {
       this.#parts.log.warn({ err: error, component: component.binaryName }, 'an armed upgrade could not be looked at');
       return FAR_MS;
@@ -71,7 +75,7 @@ export class ActivationWatch {
   }
 
   /** @returns milliseconds until it is worth looking again */
-  async #look(component: WatchedComponent): Promise<number> {
+  async #look(component: WatchedComponent, signal: AbortSignal): Promise<number> {
     const { orders, tellOtherPlan, now, log } = this.#parts;
     const order = await orders.of(component.binaryName);
     const activation = order && activationOf(order);
@@ -80,6 +84,7 @@ export class ActivationWatch {
     const observed = await memory.observer.observe(order.stagedAtMs, now);
     const switched = await hasCosmovisorSwitched(order, component.runtime);
     const seen = { ...observed, switched, swappedBefore: order.swappedBefore ?? false };
+    if (signal.aborted) return FAR_MS;
     const verdict = judgeActivation(activation, seen, now());
     if (verdict.kind === 'other_plan' && memory.reported !== `${order.stagedAtMs} ${verdict.message}`) {
       // Again after a renewal, whose result clears the message in the control plane.

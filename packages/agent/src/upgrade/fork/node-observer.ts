@@ -112,8 +112,9 @@ export class NodeObserver {
     this.#downSinceMs ??= nowMs;
     // Runtimes differ in whether a pending restart is counted already.
     const isLooping = restarts - this.#restartsWhenWell >= 2;
+    const once = state === 'stopped' ? 'final' : 'restarting';
     return {
-      kind: isLooping ? 'looping' : state === 'stopped' ? 'final' : 'restarting',
+      kind: state === 'stopped' && crashed === false ? 'stopped' : isLooping ? 'looping' : once,
       downForMs: nowMs - this.#downSinceMs,
       duringPause: this.#answeredAtMs - this.#heightChangedAtMs > Math.max(SHORTEST_PAUSE_MS, 3 * this.#blockTimeMs),
     };
