@@ -31,9 +31,9 @@ export function judgeHealth(input: HealthInput): HealthVerdict {
     .toSorted((a, b) => a.receivedAt - b.receivedAt);
   const crash = crashOf(readings, input);
   if (crash) return { kind: 'failed', reasons: [crash] };
-  const process = currentProcess(readings, input);
-  const firstAnswer = process.findIndex((reading) => isAnswered(reading, input));
-  const answered = firstAnswer < 0 ? [] : process.slice(firstAnswer);
+  const life = currentProcess(readings, input);
+  const firstAnswer = life.findIndex((reading) => isAnswered(reading, input));
+  const answered = firstAnswer < 0 ? [] : life.slice(firstAnswer);
   const last = readings.at(-1);
   const starting = answered.length === 0 && last !== undefined && mayBeStarting(last, input);
   const verdict = starting ? whileStarting(readings, last, input) : afterStart(readings, answered, input);

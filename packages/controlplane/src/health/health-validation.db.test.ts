@@ -212,6 +212,24 @@ it.each([
   expect(await fixture.validationRow(id)).toMatchObject({ status, codes, baseline: { healthy: before === 'ok' } });
 });
 
+it.each([
+  [100, 'open'],
+  [50, 'failed'],
+  [200, 'failed'],
+])(
+  'a node at height 99 with a halt notice for %i that does not answer after the swap is %s',
+  async (notice, status) => {
+    const { node, id } = await upgradedNode();
+    await fixture.beats(node, -20, -5, () => ({
+      component: { haltNotice: { height: BigInt(notice) } },
+      judged: { height: 99 },
+    }));
+    await fixture.beats(node, 5, 60, () => ({ judged: { application_health: 'unknown', height: null } }));
+    await validator.run(fixture.at(61));
+    expect((await fixture.validationRow(id)).status).toBe(status);
+  },
+);
+
 it('judges 500 open validations in one tick', async () => {
   const { node, id } = await upgradedNode();
   await fixture.beats(node, 5, 30);

@@ -8,7 +8,7 @@ import { readingsOf, type StoredReading, toReading } from './stored-readings.ts'
 
 /** `health_validations.baseline` */
 export interface StoredBaseline extends Baseline {
-  /** The fork that the node had announced it stops for. */
+  /** The height of the fork for which the node had halted. */
   readonly haltHeight?: number;
 }
 
@@ -17,6 +17,8 @@ interface Row {
   readonly chainProfileId: string;
   /** The new release, if the agent may have started it before its command was written. */
   readonly startedEarly: string | null;
+  /** The last height that the node has ever reported. */
+  readonly lastHeight: number | null;
   readonly readings: StoredReading[] | null;
 }
 
@@ -29,10 +31,14 @@ const PAGE = 200;
 export async function recordBaselines(db: Db, judges: ChainJudges): Promise<void> {
   for (let rows = await withoutBaseline(db); rows.length > 0; rows = await withoutBaseline(db)) {
     const baselines: { id: string; baseline: StoredBaseline }[] = [];
-    for (const { id, chainProfileId, startedEarly, readings } of rows) {
+    for (const { id, chainProfileId, startedEarly, lastHeight, readings } of rows) {
       const before = (readings ?? []).filter(({ report }) => report.running_checksum !== startedEarly);
-      const haltHeight = Math.max(0, ...before.map(({ report }) => Number(report.halt_notice?.height ?? 0)));
-      const baseline = baselineOf(before.map(toReading), maxBlockIntervalMs(await judges.of(chainProfileId)));
+      const seen = before.map(toReading);
+      const baseline = baselineOf(seen, maxBlockIntervalMs(await judges.of(chainProfileId)));
+      const noticed = Math.max(0, ...before.map(({ report }) => Number(report.halt_notice?.height ?? 0)));
+      const height = Math.max(0, ...seen.map((reading) => reading.height ?? 0)) || lastHeight;
+      // The plan file of an earlier fork stays on the host, and one may be written ahead of its height.
+      const haltHeight = height === null || height === noticed || height === noticed - 1 ? noticed : 0;
       baselines.push({ id, baseline: { ...baseline, ...(haltHeight > 0 && { haltHeight }) } });
     }
     await sql`
@@ -44,10 +50,11 @@ export async function recordBaselines(db: Db, judges: ChainJudges): Promise<void
 
 async function withoutBaseline(db: Db): Promise<Row[]> {
   const { rows } = await sql<Row>`
-    select v.id, o.chain_profile_id as "chainProfileId", r.readings,
+    select v.id, o.chain_profile_id as "chainProfileId", n.height as "lastHeight", r.readings,
            case when o.activation <> 'rollout' and rn.attempt_direction = 'upgrade'
                 then v.expected_checksum end as "startedEarly"
       from (select * from health_validations where status = 'open' and baseline is null limit ${PAGE}) v
+      join nodes n on n.id = v.node_id
       join rollouts o on o.id = v.rollout_id
       join rollout_nodes rn on rn.id = v.rollout_node_id
      cross join lateral (

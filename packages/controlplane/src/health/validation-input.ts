@@ -26,13 +26,13 @@ function policyOf({ healthWaitMs, binaryName, kind }: PolicyFacts, chain: KnownC
 }
 
 /**
- * A rollout at a height crosses a fork when all nodes switch there together, or the node had stopped for it. A failed
- * rollback stops nothing, so its check may end by a timer.
+ * A node crosses a fork when it had halted for one, whatever its rollout says, or when all nodes switch at one height. A
+ * failed rollback stops nothing, so its check may end by a timer.
  */
 function kindOf(validation: OpenValidation): UpgradeKind {
   const { direction, migrationType, activation, startAtHeight, strategy, baseline } = validation;
   if (direction === 'rollback') return migrationType === 'none' ? 'none' : 'compatible';
-  const atFork = startAtHeight !== null && (strategy === 'all_at_once' || baseline.haltHeight === startAtHeight);
+  const atFork = baseline.haltHeight !== undefined || (startAtHeight !== null && strategy === 'all_at_once');
   return activation !== 'rollout' || atFork ? 'fork' : migrationType;
 }
 

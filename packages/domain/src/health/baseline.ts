@@ -15,16 +15,6 @@ export interface Baseline {
   readonly othersDown: readonly string[];
 }
 
-export const UNKNOWN_BASELINE: Baseline = {
-  healthy: null,
-  synced: null,
-  ready: null,
-  runtimeHealthy: null,
-  heightGrowing: false,
-  blockIntervalMs: null,
-  othersDown: [],
-};
-
 /** So many of the last readings vote, so that one odd reading does not set the baseline. */
 const VOTES = 3;
 /** How long a node may stay at one height before that means something, unless its blocks are rarer. */

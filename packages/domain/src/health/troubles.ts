@@ -48,8 +48,8 @@ export function doubts(readings: readonly HealthReading[], input: HealthInput): 
   const down = isDown(input) ? [reason('node_down', { state: nodeState })] : [];
   const found = [...down, ...silence(readings, input), ...recentFailures(readings, input)];
   if (found.length > 0) return found;
-  const process = currentProcess(readings, input);
-  const stableMs = (process.at(-1)?.receivedAt ?? 0) - (process[0]?.receivedAt ?? 0);
+  const life = currentProcess(readings, input);
+  const stableMs = (life.at(-1)?.receivedAt ?? 0) - (life[0]?.receivedAt ?? 0);
   if (stableMs >= policy.minStableMs) return [];
   const wanted = Math.ceil(policy.minStableMs / 1000);
   return [reason('not_stable_yet', { seconds: Math.floor(stableMs / 1000), wanted })];
