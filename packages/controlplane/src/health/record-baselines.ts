@@ -1,3 +1,4 @@
+import { hasHalted } from '@hoodcloud/domain/fork/fork-position';
 import { type Baseline, baselineOf } from '@hoodcloud/domain/health/baseline';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
@@ -33,19 +34,26 @@ export async function recordBaselines(db: Db, judges: ChainJudges): Promise<void
     const baselines: { id: string; baseline: StoredBaseline }[] = [];
     for (const { id, chainProfileId, startedEarly, lastHeight, readings } of rows) {
       const before = (readings ?? []).filter(({ report }) => report.running_checksum !== startedEarly);
-      const seen = before.map(toReading);
-      const baseline = baselineOf(seen, maxBlockIntervalMs(await judges.of(chainProfileId)));
-      const noticed = Math.max(0, ...before.map(({ report }) => Number(report.halt_notice?.height ?? 0)));
-      const height = Math.max(0, ...seen.map((reading) => reading.height ?? 0)) || lastHeight;
-      // The plan file of an earlier fork stays on the host, and one may be written ahead of its height.
-      const haltHeight = height === null || height === noticed || height === noticed - 1 ? noticed : 0;
-      baselines.push({ id, baseline: { ...baseline, ...(haltHeight > 0 && { haltHeight }) } });
+      const baseline = baselineOf(before.map(toReading), maxBlockIntervalMs(await judges.of(chainProfileId)));
+      const haltHeight = haltedAt(before, lastHeight);
+      baselines.push({ id, baseline: { ...baseline, ...(haltHeight !== null && { haltHeight }) } });
     }
     await sql`
       update health_validations v set baseline = b.baseline
         from jsonb_to_recordset(${storableJson(baselines)}::jsonb) as b(id uuid, baseline jsonb)
        where v.id = b.id`.execute(db);
   }
+}
+
+function haltedAt(before: readonly StoredReading[], lastHeight: number | null): number | null {
+  const sorted = before.toSorted((a, b) => a.received_at - b.received_at);
+  const noticed = sorted.findLast(({ report }) => report.halt_notice)?.report.halt_notice;
+  if (!noticed) return null;
+  const heights = sorted.map((reading) => toReading(reading).height);
+  const notice = { height: Number(noticed.height), plan: noticed.plan_name || null };
+  const height = heights.findLast((known) => known !== null) ?? lastHeight;
+  const position = { height, heightGrewAt: null, down: heights.at(-1) === null, notice, swappedBefore: false };
+  return hasHalted(position, { height: null, plan: null }, null) ? notice.height : null;
 }
 
 async function withoutBaseline(db: Db): Promise<Row[]> {

@@ -18,7 +18,7 @@ export interface StoredReading {
     readonly other_instances?: readonly string[];
     readonly runtime_health?: string;
     readonly start_period_ms?: number;
-    readonly halt_notice?: { readonly height: string };
+    readonly halt_notice?: { readonly height: string; readonly plan_name: string };
   };
   readonly judged: Partial<Judgement>;
 }
