@@ -196,7 +196,10 @@ describe.concurrent('a node that was skipped as offline', () => {
     const left = `1 skipped node still needs the upgrade: 1 offline (${run.name}).`;
     expect((await run.shown()).status_reason?.sentence).toContain(left);
     await publishEvents(lab.db);
-    const events = await api.call<{ items: EventView[] }>('GET', `/audit?rollout_id=${run.id}&kind=rollout_completed`);
+    const events = await api.call<{ items: EventView[] }>(
+      'GET',
+      `/audit?by=system&rollout_id=${run.id}&kind=rollout_completed`,
+    );
     const [event] = events.body.items;
     expect(event?.severity).toBe('warning');
     expect(event && notificationText({ kind: 'event', event } as NotificationMessage)).toEqual({
