@@ -170,6 +170,28 @@ it('canaries of a breaking migration are approved, a node is left out, the thres
   expect(complaints).toEqual([]);
 });
 
+it('a silent host is skipped, named at the end, and retried when it is back', async () => {
+  const { page, complaints } = tab;
+  const { rolloutId, answer } = await scene('live-silent', ['live-s', 'live-t'], { batch_size: 2 });
+  answer('live-t', DONE);
+  await order(page, 'Start', 'a new release');
+  await rowSays(page, 'live-t', 'succeeded');
+  const { node_id: silent } = await lab.waitFor('the other command', async () => {
+    const row = (await lab.rows(rolloutId)).find(({ status }) => status === 'in_progress');
+    return lab.commands.some(({ nodeId }) => nodeId === row?.node_id) && row;
+  });
+  await lab.setSilent(silent, true);
+  await page.reload();
+  await order(page, 'Skip live-s', 'its host is down');
+  await says(page, /1 skipped node still needs the upgrade: .*live-s/);
+  await stands(page, 'completed');
+  await lab.setSilent(silent, false);
+  answer('live-s', DONE);
+  await order(page, 'Retry live-s', 'its host is back');
+  await says(page, 'All nodes have ended: 2 succeeded, 0 failed, 0 skipped.');
+  expect(complaints).toEqual([]);
+});
+
 /** A pending group of two components on one node, its page open; agents answer what `answers` holds by component. */
 async function groupScene(): Promise<{ groups: GroupLab; scene: GroupScene; answers: Map<string, ScriptedAnswer> }> {
   const groups = new GroupLab(lab);

@@ -14,8 +14,10 @@ export function outcomeOf(rollout: RolloutView & { readonly in_flight_nodes?: nu
   const why = rollout.status_reason ? ` ${rollout.status_reason.sentence}` : '';
   const order = (command: string) => `hoodctl rollout ${command} ${rollout.id}`;
   switch (rollout.status) {
-    case 'completed':
-      return { exitCode: EXIT.done, sentence: `Completed.${why}`, next: null };
+    case 'completed': {
+      const next = rollout.status_reason?.params.not_upgraded === undefined ? null : `${order('retry')} NODE`;
+      return { exitCode: EXIT.done, sentence: `Completed.${why}`, next };
+    }
     case 'rolled_back':
       return { exitCode: EXIT.done, sentence: `Rolled back.${why}`, next: null };
     case 'failed':

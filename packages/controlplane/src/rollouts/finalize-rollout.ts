@@ -1,19 +1,17 @@
 import type { Reason } from '@hoodcloud/domain/reasons';
-import { SUMMARIES } from '@hoodcloud/domain/rollout-outcome';
 import { ROLLOUT_TRANSITIONS, type RolloutStatus } from '@hoodcloud/domain/rollout-status';
 import { canTransition } from '@hoodcloud/domain/transition';
 import type { Database, Db } from '../db/database.ts';
-import { json } from '../db/json.ts';
 import { loadControls } from './load-rollout-snapshot.ts';
 import { recountRollout } from './recount-rollout.ts';
 import { restateSkipped, skipNodes } from './rollout-node-transition.ts';
 import { actorOf, reasonToRun } from './rollout-progress.ts';
-import { lockRollout, type RolloutRow } from './rollout-row.ts';
+import { lockRollout } from './rollout-row.ts';
 import { transitionRollout } from './rollout-transition.ts';
 
 /**
  * Spec `FinalizeRollout`: writes the terminal status, after nodes that never had their turn are left out with the same
- * reason, so that every node of an ended rollout is terminal. A later call only updates the summary in its reason.
+ * reason, so that every node of an ended rollout is terminal. A second call changes nothing.
  * @returns false when the row has moved on to where this end isn't legal: the workflow asks again
  */
 export async function finalizeRollout(
@@ -24,10 +22,7 @@ export async function finalizeRollout(
 ): Promise<boolean> {
   return db.transaction().execute(async (tx) => {
     const rollout = await lockRollout(tx, rolloutId);
-    if (rollout.status === status) {
-      await updateSummary(tx, rollout, reason);
-      return true;
-    }
+    if (rollout.status === status) return true;
     const retried = await skippedWithRetry(tx, rolloutId);
     // A retry that was ordered since the question is part of the rollout still.
     if (status === 'completed' && retried.length > 0) return false;
@@ -50,17 +45,6 @@ export async function finalizeRollout(
 /** What a rollout's reason says about other nodes does not belong in the reason of a node. */
 function withoutSummary({ code, params: { detail: _, ...params } }: Reason): Reason {
   return { code, params };
-}
-
-/** Retries and late reports change rows after the end, and the status line follows them. */
-async function updateSummary(db: Db, rollout: RolloutRow, { code, params }: Reason): Promise<void> {
-  const isSummary = SUMMARIES[code] !== undefined || code === 'canceled_by_operator';
-  if (!isSummary || rollout.status_reason !== code) return;
-  await db
-    .updateTable('rollouts')
-    .set({ status_reason_params: json(params) })
-    .where('id', '=', rollout.id)
-    .execute();
 }
 
 async function skippedWithRetry(db: Db, rolloutId: string): Promise<string[]> {

@@ -5,6 +5,7 @@ import { decisionContext } from '@hoodcloud/domain/decision-context';
 import { looksForLateNodes } from '@hoodcloud/domain/late-nodes';
 import { type Reason, reason } from '@hoodcloud/domain/reasons';
 import type { RolloutDecision } from '@hoodcloud/domain/rollout-decision';
+import { SUMMARIES } from '@hoodcloud/domain/rollout-outcome';
 import type { RolloutSnapshot } from '@hoodcloud/domain/rollout-snapshot';
 import { isEndedRollout } from '@hoodcloud/domain/rollout-status';
 import { silentAttempts } from '@hoodcloud/domain/silent-attempts';
@@ -55,6 +56,7 @@ export async function updateRolloutProgress(
     }
     const decision = await nameNodesOf(tx, decided);
     await applyStatus(tx, rollout, decision, snapshot);
+    if (decision.kind === 'finish' && isEndedRollout(rollout.status)) await updateSummary(tx, rollout, decision.reason);
     await tellApprovalIsDue(tx, rollout, decision);
     await rememberDecision(tx, rollout.id, decision, now);
     return answerOf(rollout, decision, now);
@@ -90,6 +92,17 @@ async function applyStatus(db: Db, rollout: RolloutRow, decision: RolloutDecisio
     reason: why,
     actor: actorOf(why),
   });
+}
+
+/** Retries and late reports change rows after the end, and the status line follows them. */
+async function updateSummary(db: Db, rollout: RolloutRow, { code, params }: Reason): Promise<void> {
+  const isSummary = SUMMARIES[code] !== undefined || code === 'canceled_by_operator';
+  if (!isSummary || rollout.status_reason !== code) return;
+  await db
+    .updateTable('rollouts')
+    .set({ status_reason_params: json(params) })
+    .where('id', '=', rollout.id)
+    .execute();
 }
 
 /** Who made a pending or paused rollout run: the newest control that can. */
