@@ -123,6 +123,7 @@ describe('hoodctl import upgrade-plan', () => {
     expect({ code, out }).toEqual({ code: 0, out: manifest });
     expect(out).toContain('upgrade_id: v2');
     expect(out).toContain('# Announced for block height 77.');
+    expect(out).toContain('# fork: { plan: "v2", height: 77 }');
   });
 
   it('follows an address whose content the chain voted on too, and no other', async () => {

@@ -31,10 +31,20 @@ export function manifestYaml(
       : `${line('released_at', releasedAt)} # published, or when its newest file was put there`,
     'artifacts:',
     ...artifacts.flatMap(artifactLines),
+    ...forkLines(announcement),
     '# Not in the announcement: whether the old version reads what the new one wrote. Say so before you use this.',
     '# state_compatibility: { migration_type: none | compatible | breaking }',
   ];
   return `${lines.join('\n')}\n`;
+}
+
+/** A height does not say whether the old binary halts there or the new one is installed ahead, so the operator decides. */
+function forkLines({ name, height }: Announcement): string[] {
+  if (name === null || height === null) return [];
+  return [
+    '# If this is a governance plan, uncomment the next line. A node that gets the binary before the height crashes.',
+    `# fork: { plan: ${JSON.stringify(name)}, height: ${height} }`,
+  ];
 }
 
 function artifactLines({ platform, url, checksum, member, announced }: ImportedArtifact): string[] {
