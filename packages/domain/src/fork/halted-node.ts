@@ -4,18 +4,8 @@ import { type ForkPosition, hasHalted, hasStoodFor } from './fork-position.ts';
 /** Longer than a heartbeat interval, so that a node whose report is merely old does not count as stuck. */
 const STUCK_AFTER_MS = 30_000;
 
-type ForkSnapshot = Pick<RolloutSnapshot, 'chain'> & {
-  readonly rollout: RolloutSnapshot['rollout'] & { readonly forkPlan?: string | null };
-  readonly fleet: ReadonlyMap<string, { readonly nodeId: string; readonly fork?: ForkPosition }>;
-};
-
-/** Undefined when the rollout has no height and no fork is near. */
-export function positionOf(nodeId: string, { fleet }: ForkSnapshot): ForkPosition | undefined {
-  return fleet.get(nodeId)?.fork;
-}
-
 /** Whether the node has stopped for the rollout's fork. It then signs and serves nothing until it gets a new binary. */
-export function isHaltedForFork(nodeId: string, { rollout, chain, fleet }: ForkSnapshot): boolean {
+export function isHaltedForFork(nodeId: string, { rollout, chain, fleet }: RolloutSnapshot): boolean {
   const position = fleet.get(nodeId)?.fork;
   const wanted = { height: rollout.startAtHeight ?? null, plan: rollout.forkPlan ?? null };
   return position !== undefined && hasHalted(position, wanted, chain.bestHeight);

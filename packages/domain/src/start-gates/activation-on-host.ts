@@ -1,5 +1,5 @@
 import { hasStoodFor } from '../fork/fork-position.ts';
-import { isHaltedForFork, positionOf } from '../fork/halted-node.ts';
+import { isHaltedForFork } from '../fork/halted-node.ts';
 import { reason } from '../reasons.ts';
 import type { RolloutNodeFacts, RolloutSnapshot } from '../rollout-snapshot.ts';
 import { onceAQuestion } from './once-a-question.ts';
@@ -35,7 +35,7 @@ export const activationOnHost: StartGate = ({ row, purpose }, context) => {
 
 function isOverdue({ nodeId, stageState }: RolloutNodeFacts, { snapshot, now }: GateContext): boolean {
   const { rollout, chain } = snapshot;
-  const position = positionOf(nodeId, snapshot);
+  const position = snapshot.fleet.get(nodeId)?.fork;
   if (position !== undefined && isHaltedForFork(nodeId, snapshot)) {
     return stageState !== 'armed' || hasStoodFor(position, LEFT_TO_THE_AGENT_MS, now);
   }

@@ -1,6 +1,6 @@
 import { expectedAt } from '../block-rate.ts';
 import { hasStoodFor, isSameHeight } from '../fork/fork-position.ts';
-import { isHaltedForFork, isLeftAtFork, positionOf } from '../fork/halted-node.ts';
+import { isHaltedForFork, isLeftAtFork } from '../fork/halted-node.ts';
 import { isoTime } from '../iso-time.ts';
 import { reason } from '../reasons.ts';
 import type { RolloutSnapshot } from '../rollout-snapshot.ts';
@@ -43,7 +43,7 @@ export const scheduledHeight: StartGate = ({ row, purpose }, context) => {
  * nothing points to a fork, only a node that is catching up is waited for: a stuck one may need this very upgrade.
  */
 function untilNodeArrives(nodeId: string, height: number, { snapshot, now }: GateContext): GateVerdict {
-  const position = positionOf(nodeId, snapshot);
+  const position = snapshot.fleet.get(nodeId)?.fork;
   if (position === undefined || position.height === null) return OPEN;
   if (isLeftAtFork(position, height, snapshot.chain.bestHeight, now)) return OPEN;
   const params = { node: nodeId, at: position.height, height };
