@@ -29,6 +29,7 @@ beforeAll(async () => {
   await api.writeConfig('upgrades/testchain/v2.yaml', manifest('v2'));
   const breaking = 'state_compatibility: { migration_type: breaking }\nrecovery_plan: restore the snapshot\n';
   await api.writeConfig('upgrades/testchain/v3.yaml', manifest('v3', breaking));
+  await api.writeConfig('upgrades/testchain/v4.yaml', manifest('v4', 'fork: { plan: V4 Final, height: 500 }\n'));
   const variables = JSON.stringify({ rpc_password: SECRET });
   for (let index = 1; index <= 7; index += 1) {
     const labels = JSON.stringify({ zone: index < 5 ? 'eu' : 'us' });
@@ -98,6 +99,21 @@ it('a rollout is planned, saved and started in the browser, and no secret is eve
   expect(stored).toEqual([{ kind: 'start', actor: 'key:test', reason: 'the fork is tonight' }]);
   await page.goto(`${url}/plans`);
   await page.getByRole('table', { name: 'plans' }).getByText('started').waitFor();
+  expect(await accessibilityViolations(page)).toEqual([]);
+  expect(complaints).toEqual([]);
+  await close();
+});
+
+it('a fork fixes the strategy in the form, and its plan says when nodes are swapped', async () => {
+  const { page, complaints, close } = await enter();
+  await describeRollout(page);
+  await choose(page, 'Strategy', /^canary/);
+  await choose(page, 'Upgrade', 'v4');
+  await page.getByText('This upgrade is a fork: plan "V4 Final" at height 500.').waitFor();
+  expect(await page.getByLabel('Strategy', { exact: true }).first().isDisabled()).toBe(true);
+  await button(page, 'Show the plan').click();
+  await page.getByText('swapped when the node halts for plan "V4 Final" at height 500').waitFor();
+  expect(await button(page, 'Save the plan').isDisabled()).toBe(false);
   expect(await accessibilityViolations(page)).toEqual([]);
   expect(complaints).toEqual([]);
   await close();

@@ -70,6 +70,23 @@ describe('hoodctl apply', () => {
     expect(run.out).toMatch(/^= disruption_budget\/one-a-zone: unchanged/m);
   });
 
+  it('a fork is unchanged although its manifest has set the staging and the activation', async () => {
+    const spec = { chain_profile_id: 'gaia', node_type: 'full', upgrade_id: 'v20' };
+    const implied = { strategy: 'all_at_once', stage: true, activation: 'plan', start_at_height: 500 } as const;
+    const known = rolloutView({
+      name: 'gaia-v20',
+      ...spec,
+      ...implied,
+      batch_size: 1,
+      canary_size: 1,
+      failure_threshold: 0,
+    });
+    const manifests = [{ upgrade_id: 'v20', upgrade: { fork: { plan: 'v20', height: 500 } } }];
+    const document = await file(JSON.stringify({ kind: 'rollout', name: 'gaia-v20', spec }));
+    const run = await runWith(server(manifests, [known]), 'apply', '-f', document);
+    expect([run.code, run.out]).toEqual([0, expect.stringMatching(/^= rollout\/gaia-v20: unchanged/m)]);
+  });
+
   it('a rollout that was created otherwise is never created again', async () => {
     const run = await runWith(server([], [rolloutView({ name: 'gaia-v20' })]), 'apply', '-f', await file(ROLLOUT));
     expect([run.code, written(run.requests)]).toEqual([1, []]);

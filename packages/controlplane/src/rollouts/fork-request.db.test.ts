@@ -137,6 +137,12 @@ it('a request without a fork still needs a strategy', async () => {
   });
 });
 
+it('a plan with a height and batches warns that a halted chain would hold the first batch', async () => {
+  await manifest('');
+  const { warnings } = await plan({ strategy: 'rolling', start_at_height: 500 });
+  expect(warnings).toContainEqual(expect.stringContaining('If the chain halts at height 500'));
+});
+
 async function decision(id: string) {
   const now = new Date();
   const snapshot = await loadRolloutSnapshot(api.database.db, id, chains(), now, DECISION);

@@ -77,7 +77,12 @@ export function haltHeightProblems(
 }
 
 /** What a plan should point out about a fork. */
-export function forkWarnings({ upgrade: { fork, hooks }, configChanges }: RolloutDraft): string[] {
+export function forkWarnings({ request, upgrade: { fork, hooks }, configChanges }: RolloutDraft): string[] {
+  if (request.start_at_height !== undefined && request.strategy !== 'all_at_once') {
+    return [
+      `If the chain halts at height ${request.start_at_height}, the first batch waits for blocks that need the other nodes. Declare a fork in the manifest, or use all_at_once.`,
+    ];
+  }
   if (fork?.plan !== null) return [];
   const set = `The rollout does not set the halt height: every node must be running with halt height ${fork.height} before then.`;
   if (configChanges.length > 0 || hooks.some(({ at }) => at === 'after_install')) return [set];
