@@ -16,6 +16,7 @@ interface PositionRow {
   readonly haltHeight: number | null;
   readonly haltPlan: string | null;
   readonly swappedBefore: boolean;
+  readonly binaryChanged: boolean;
 }
 
 /** By node id: where each node is relative to a fork. Nodes that lack the rollout's component are absent. */
@@ -31,7 +32,10 @@ export async function loadForkPositions(
                     where rn.node_id = n.id and r.id <> ${rollout.id} and r.binary_name = c.binary_name
                       and r.start_at_height = ${rollout.start_at_height}
                       and (rn.stage_state = 'activated' or (rn.attempt_count > 0 and r.activation <> 'rollout'))
-                  ) as "swappedBefore"
+                  ) as "swappedBefore",
+           exists (select 1 from rollout_nodes rn
+                    where rn.rollout_id = ${rollout.id} and rn.node_id = n.id
+                      and rn.previous_installed_checksum <> c.running_checksum) as "binaryChanged"
       from nodes n join node_components c on c.node_id = n.id and c.binary_name = ${rollout.binary_name}
      where n.id = any(${[...nodeIds]}::uuid[])`.execute(db);
   return new Map(

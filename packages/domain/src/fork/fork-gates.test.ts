@@ -114,6 +114,12 @@ describe('a rollout that a plan activates', () => {
     expect(decide({ height: H + 20, notice: plan }, { rollout })).toBe('wait no_halt_at_height (running)');
   });
 
+  test('takes the result of a node that is past the fork on a new binary before its agent has reported the swap', () => {
+    const row = { stageState: 'armed' } as const;
+    expect(decide({ height: H + 4, notice: plan, binaryChanged: true }, { rollout, row })).toBe(STARTS);
+    expect(decide({ height: H + 4, binaryChanged: true }, { rollout, row })).toBe('wait no_halt_at_height (running)');
+  });
+
   test('upgrades a node that an earlier rollout took across the fork', () => {
     expect(decide({ height: H + 20, notice: plan, swappedBefore: true }, { rollout })).toBe(STARTS);
   });

@@ -12,6 +12,8 @@ export interface ForkPosition {
   readonly notice: Fork | null;
   /** An earlier rollout for the same height has already tried to swap it. */
   readonly swappedBefore: boolean;
+  /** It runs another binary than when the rollout started: its agent or Cosmovisor has swapped it, and the result is on its way. */
+  readonly binaryChanged?: boolean;
 }
 
 /** The fork that a rollout is scheduled for. */

@@ -50,7 +50,10 @@ function untilNodeArrives(nodeId: string, height: number, { snapshot, now }: Gat
   const until = now + SLEEP_FOR_LAGGING_NODE_MS;
   if (position.height > height && snapshot.rollout.activation === 'plan') {
     // A plan can be moved or canceled, so a node past its height has crossed it only if it was swapped there.
-    return position.swappedBefore ? OPEN : wait({ reason: reason('no_halt_at_height', params), until, rule: RULE });
+    const hasCrossed =
+      position.swappedBefore ||
+      (position.binaryChanged && position.notice !== null && isSameHeight(position.notice.height, height));
+    return hasCrossed ? OPEN : wait({ reason: reason('no_halt_at_height', params), until, rule: RULE });
   }
   if (position.height >= height && snapshot.rollout.activation !== 'plan') return OPEN;
   if (!pointsToFork(snapshot, height) && hasStoodFor(position, CATCHING_UP_WITHIN_MS, now)) return OPEN;
