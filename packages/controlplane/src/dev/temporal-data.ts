@@ -37,7 +37,10 @@ export function lastWriterOf(folder: string): TemporalBuild | null {
   return usesWriteAheadLog(database) ? { kind: 'go', version: FIRST_GO_BUILD_VERSION } : { kind: 'cli', version: null };
 }
 
-/** Whether `program` is known to be an older server than `writer`. */
+/**
+ * Whether `program` is known to be an older server than `writer`.
+ * @public loaded at run time by tools/temporal/stored-data.mjs
+ */
 export async function isOlderThan(program: string, writer: TemporalBuild | null): Promise<boolean> {
   return writer?.version != null && isOlder(await buildOf(program), writer);
 }
