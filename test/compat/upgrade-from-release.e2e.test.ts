@@ -61,7 +61,7 @@ const hostsOf = (rollouts: Rollouts) => Object.values(rollouts).flatMap(({ hosts
 beforeAll(async () => {
   releases = { gone: await ArtifactServer.listen(), kept: await ArtifactServer.listen() };
   await site.startRelease();
-  const [old, next] = await Promise.all([
+  const [old, next, failed] = await Promise.all([
     storeRollouts('old'),
     storeRollouts('new'),
     storeEnded('failing', 'crashes', 'paused', 'failed'),
@@ -70,7 +70,7 @@ beforeAll(async () => {
   [answers, columns] = [await readAnswers(site.hoodctl), await site.plane.columns()];
   await releases.gone.close();
   await site.upgradeControlPlane();
-  await site.untilReporting([...hostsOf(old), ...hostsOf(next)], new Date());
+  await site.untilReporting([...hostsOf(old), ...hostsOf(next), ...failed.hosts], new Date());
 }, SET_UP_MS);
 
 afterAll(async () => {
