@@ -20,6 +20,12 @@ let stored: Record<'old' | 'new', Rollouts>;
 let answers: Answers;
 let columns: string[];
 
+/** Promise.all that fails only once all have ended, so that none starts a host after the clean-up. */
+async function allEnded<T extends readonly unknown[] | []>(work: T) {
+  await Promise.allSettled(work);
+  return Promise.all(work);
+}
+
 async function storeEnded(chain: string, behaviour: 'runs' | 'crashes', ...statuses: string[]): Promise<Stored> {
   const hosts = await site.addChain(chain, 1);
   const id = await site.rollOut(chain, releases.gone, behaviour, '--strategy', 'rolling');
@@ -48,7 +54,7 @@ async function storeStaged(chain: string): Promise<Stored> {
 }
 
 async function storeRollouts(prefix: string): Promise<Rollouts> {
-  const [finished, paused, staged] = await Promise.all([
+  const [finished, paused, staged] = await allEnded([
     storeEnded(`${prefix}-finished`, 'runs', 'completed'),
     storePaused(`${prefix}-paused`),
     storeStaged(`${prefix}-staged`),
@@ -61,7 +67,7 @@ const hostsOf = (rollouts: Rollouts) => Object.values(rollouts).flatMap(({ hosts
 beforeAll(async () => {
   releases = { gone: await ArtifactServer.listen(), kept: await ArtifactServer.listen() };
   await site.startRelease();
-  const [old, next, failed] = await Promise.all([
+  const [old, next, failed] = await allEnded([
     storeRollouts('old'),
     storeRollouts('new'),
     storeEnded('failing', 'crashes', 'paused', 'failed'),
