@@ -224,6 +224,8 @@ export class CrashLane {
   #middleOf(point: string): number {
     const [kind = '', step = ''] = point.split(':');
     if (!kind.startsWith('during')) return 0;
+    // these undo nothing, however long their export or trial run took
+    if (kind === 'during-undo' && (step === 'backup_state' || step === 'verify_artifact')) return 1;
     const opposite: Readonly<Record<string, string>> = { start_node: 'stop_node', stop_node: 'start_node' };
     const measured = kind === 'during-undo' ? (opposite[step] ?? step) : step;
     return Math.max(1, Math.floor((this.#stepTimes[measured] ?? 0) / 2));
