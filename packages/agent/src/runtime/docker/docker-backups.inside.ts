@@ -58,16 +58,16 @@ describe('the backup of a container', () => {
   });
 
   it('restores the files that were in the container itself, and none of its volumes', async () => {
-    await node.run(v1.url, '-v /home/node/chain');
+    await node.run(v1.url, '-v /srv/node/chain');
     const inside = (script: string) => sh(`docker exec ${NODE} sh -c '${script}'`);
-    await inside('mkdir -m 700 /home/node/keys; echo secret > /home/node/keys/key; echo added:x:7: >> /etc/group');
-    await inside('echo 1 > /home/node/chain/height');
-    const lastWrite = { 'before:stop_node': () => inside('echo final > /home/node/keys/state') };
+    await inside('mkdir -m 700 /srv/node/keys; echo secret > /srv/node/keys/key; echo added:x:7: >> /etc/group');
+    await inside('echo 1 > /srv/node/chain/height');
+    const lastWrite = { 'before:stop_node': () => inside('echo final > /srv/node/keys/state') };
     expect(await node.agent.upgrade(v2, { at: lastWrite })).toMatchObject(COMPLETED);
-    await inside('echo 2 > /home/node/chain/height');
+    await inside('echo 2 > /srv/node/chain/height');
     expect(await node.agent.compensate(v2)).toMatchObject({ outcome: Outcome.ROLLED_BACK });
     const found = await inside(
-      'cd /home/node; stat -c %a keys; cat keys/key keys/state chain/height; tail -n1 /etc/group',
+      'cd /srv/node; stat -c %a keys; cat keys/key keys/state chain/height; tail -n1 /etc/group',
     );
     expect(found.split('\n')).toEqual(['700', 'secret', 'final', '2', 'added:x:7:']);
   });
