@@ -43,6 +43,8 @@ const UNHARMED: readonly Fault[] = ['agent_killed', 'power_lost', 'network_cut',
 const HELD =
   /^(after:stop_node|(before|during|after):(install_artifact|write_configs|reload_daemon)|before:start_node)$/;
 
+const SHORT_STEP_MIDDLE_MS = 30;
+
 /** One host under one runtime, on which faults happen one after another. */
 export class CrashLane {
   readonly adapter: Adapter;
@@ -224,8 +226,11 @@ export class CrashLane {
   #middleOf(point: string): number {
     const [kind = '', step = ''] = point.split(':');
     if (!kind.startsWith('during')) return 0;
-    // these undo nothing, however long their export or trial run took
-    if (kind === 'during-undo' && (step === 'backup_state' || step === 'verify_artifact')) return 1;
+    // only the first upgrade exports the image and gives it a trial run; later ones, and these undos, take moments
+    if (step === 'backup_state' || step === 'verify_artifact') {
+      if (kind === 'during-undo') return 1;
+      if (this.adapter === 'docker') return SHORT_STEP_MIDDLE_MS;
+    }
     const opposite: Readonly<Record<string, string>> = { start_node: 'stop_node', stop_node: 'start_node' };
     const measured = kind === 'during-undo' ? (opposite[step] ?? step) : step;
     return Math.max(1, Math.floor((this.#stepTimes[measured] ?? 0) / 2));
