@@ -31,7 +31,9 @@ const SETUP_ERRORS: ReadonlySet<string> = new Set<AgentErrorCode>([
   'unit_not_supported',
   'unknown_component',
   'unknown_user',
+  'user_changed',
   'volumes_from_gone',
+  'wrapper_dropped',
   'writable_layer',
 ]);
 
