@@ -67,7 +67,7 @@ const pureDomain: ImportRule = {
   broken(it) {
     if (packageOf(it.file) !== 'domain' || isTest(it.file) || it.specifier.startsWith('.') || ownPackage(it))
       return undefined;
-    // What the language itself has on later platforms: pure, and without it the domain would do zone arithmetic (ADR 0031).
+    // What the language itself has on later platforms: pure, and without it the domain would do zone arithmetic.
     if (it.specifier === 'temporal-polyfill') return undefined;
     return 'domain has no dependencies and does no I/O, so it may not even take node: modules';
   },

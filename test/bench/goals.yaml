@@ -42,7 +42,7 @@ goals:
     missed: |
       Profiled on 2026-12-01: of 4.4 s a host, the agent's steps take 1.2 s (the stop, which is the node's own, 0.4), the proof 2.9 s, and all of the control plane 0.3 s. The node shows its metrics half a second and its height two
       seconds after its start, and a proof wants two good readings: Ansible's steps end at the restart and prove nothing. Mended: `stable_seconds: 0` was taken for ten seconds; agents report at once after a
-      change and again soon, and such reports wake the loop that judges (ADR 0053), so a proof ends within a second of the node's being ready. Tried: without the proof (`skip_validation`, "unproved") a host still takes 2.9 s.
+      change and again soon, and such reports wake the loop that judges, so a proof ends within a second of the node's being ready. Tried: without the proof (`skip_validation`, "unproved") a host still takes 2.9 s.
       It would take that, a start that isn't watched, and the next host's download and backup done ahead. Ansible took 36 s on that day's machine and 57 s in the kept run: that, not our speed,
       is why both ratios to it have improved (from 1.31 and 0.86).
   - what: "ten hosts, batch 1, stable time 10 s ÷ Ansible with `serial: 1`"
@@ -59,7 +59,7 @@ goals:
     figures: [node_workflows_ratio_to_bare_1000]
     missed: |
       Profiled at 1,000 nodes: a node costs 180 ms of processor time (worker 63, Temporal 50, Postgres 46, gateway and reconciler 10 each) and 120 statements. Mended: offers that lapsed in the
-      engine's queue and what grew with the nodes in flight (ADR 0054). It would take the steps of many nodes in one transaction.
+      engine's queue and what grew with the nodes in flight. It would take the steps of many nodes in one transaction.
   - what: "`all_at_once` over 10,000 simulated agents, until all are commanded ÷ the bare rate"
     goal: ≤ 1.25
     bench: workflows
@@ -115,7 +115,7 @@ goals:
     bench: plan
     figures: [first_page_p95_10000, first_page_unwatched_10000]
     missed: |
-      A page that is watched reads only the rows that changed (ADR 0055); left are some thirty statements and two decisions over 10,000 rows. The first look in 30 s reads all rows.
+      A page that is watched reads only the rows that changed; left are some thirty statements and two decisions over 10,000 rows. The first look in 30 s reads all rows.
       It would take a decision that reads the current batch alone.
   - what: "cost per node beyond its idle agent, at 10,000 nodes ÷ at 100"
     goal: ≤ 1.2
@@ -170,7 +170,7 @@ goals:
 open: |
   - 10,000 nodes that prove their health. The agents of `workflows` answer at once, skip validation and report every 20 s, where real ones do every 10 s at least;
     with validation and reports every 10 s, 2,500 nodes are measured (`in-flight`).
-  - Reconnects with resumed TLS sessions (B6): agents make a whole handshake each time. Simulated ones offer X25519; where OpenSSL is set to prefer P-384 a handshake costs twice as much.
+  - Reconnects with resumed TLS sessions: agents make a whole handshake each time. Simulated ones offer X25519; where OpenSSL is set to prefer P-384 a handshake costs twice as much.
   - An hour of soak without kills, for slopes under work: `npm run bench -- soak 60 1 quiet`. What an idle fleet holds over an hour is measured (`idle`).
 # A line a series over what its names end with (`plan_1000`, `plan_10000` …), both axes logarithmic.
 plots:

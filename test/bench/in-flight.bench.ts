@@ -50,7 +50,7 @@ async function measure(stand: RolloutStand): Promise<Figure[]> {
   ];
 }
 
-/** Once more nodes have begun. @returns milliseconds until the pause was answered: from then on none begins (C6) */
+/** Once more nodes have begun. @returns milliseconds until the pause was answered: from then on none begins */
 async function pauseAndResume({ api, pool }: RolloutStand, id: string): Promise<number> {
   const begun = async () => (await pool.query('select count(started_at) from rollout_nodes')).rows[0].count;
   const more = (await begun()) + NODES / 20;

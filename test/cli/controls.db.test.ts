@@ -4,7 +4,7 @@ import { ROLLOUT_STATUSES, type RolloutStatus } from '@hoodcloud/domain/rollout-
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-/** Where each command is allowed for a breaking canary rollout with a succeeded, a failed and a pending node (C3, C6, C8). */
+/** Where each command is allowed for a breaking canary rollout with a succeeded, a failed and a pending node. */
 const ALLOWED: Readonly<Record<string, readonly RolloutStatus[]>> = {
   start: ['pending'],
   pause: ['running'],

@@ -35,7 +35,7 @@ export const FORWARD_POINTS: readonly string[] = [
   'after-outcome',
 ];
 
-/** Before, in the middle of and after the undo of each step, in the order of the undo (A1). */
+/** Before, in the middle of and after the undo of each step, in the order of the undo. */
 export const UNDO_POINTS: readonly string[] = [
   'before-undo',
   ...UNDONE.flatMap((name) => [`before-undo:${name}`, `during-undo:${name}`, `after-undo:${name}`]),

@@ -105,7 +105,7 @@ systemctl start ${AGENT_ON_HOST.unit}`);
     return operations.length > 0 && operations.flat().length > 0 && !operations.flat().some(open);
   }
 
-  /** Something keeps the service from starting by itself (A18a). */
+  /** Something keeps the service from starting by itself. */
   async isHeld(): Promise<boolean> {
     if (this.#adapter !== 'docker') return (await this.leftovers()).some((path) => path.includes('/hold'));
     const engine = await engineOf(this.host);

@@ -39,7 +39,7 @@ interface Ordered {
 
 /** Faults by which the agent is held up, and not its way forward. */
 const UNHARMED: readonly Fault[] = ['agent_killed', 'power_lost', 'network_cut', 'control_plane_gone'];
-/** Where the enabled service must not come up by itself: something may be half changed (A18a). */
+/** Where the enabled service must not come up by itself: something may be half changed. */
 const HELD =
   /^(after:stop_node|(before|during|after):(install_artifact|write_configs|reload_daemon)|before:start_node)$/;
 
@@ -133,7 +133,7 @@ export class CrashLane {
     let reported = await this.#result(harmed.commandId);
     await this.#endRow(harmed.rolloutNodeId);
     if (reported === 'failed_rollback') {
-      // a disk that refuses an undo needs a person, who frees it and goes back by hand (ADR 0013)
+      // a disk that refuses an undo needs a person, who frees it and goes back by hand
       reported = `failed_rollback, then ${await this.#crash.rollBackByHand()}`;
     }
     const isNew = reported === 'completed' && cell.release === 'good';
@@ -162,7 +162,7 @@ export class CrashLane {
     throw new Error(`it ended ${seen.row.outcome} before it came to the point:\n${record.stdout}`);
   }
 
-  /** The upgrade is done, and its validation has failed (C10b). @returns the order to undo it */
+  /** The upgrade is done, and its validation has failed. @returns the order to undo it */
   async #recall({ commandId, attemptId, rolloutNodeId }: Ordered, to: Release): Promise<Ordered> {
     const reported = await this.#result(commandId);
     if (reported !== 'completed') throw new Error(`the upgrade that is to be recalled ended ${reported}`);
@@ -181,7 +181,7 @@ export class CrashLane {
     const wanted = release === 'recalled' ? 2 : 1;
     // an undo that the disk refused may have left the new version running, which the undo by hand then stops
     const most = reported.startsWith('failed_rollback') ? wanted + 1 : wanted;
-    // the power may go before the service was asked, and a hold keeps down what it took with it (A18a)
+    // the power may go before the service was asked, and a hold keeps down what it took with it
     const least = fault === 'power_lost' && atBoot === 'down' && mayLieInStop(release, point) ? wanted - 1 : wanted;
     if (goesOn ? stops < least || stops > wanted : stops > most)
       found.push(`the service was asked to stop ${stops} times`);
@@ -241,7 +241,7 @@ export class CrashLane {
     this.#states.set(to.version, await this.#crash.snapshot());
   }
 
-  /** As after a passed health validation: a container that only an undo needs goes (B2). */
+  /** As after a passed health validation: a container that only an undo needs goes. */
   async #confirm(to: Release, attemptId: string): Promise<void> {
     const { commandId, rolloutNodeId } = await this.#command('CONFIRM', to, attemptId);
     const reported = await this.#result(commandId);
@@ -301,7 +301,7 @@ export class CrashLane {
     await writeFile(file, `${parts.join('\n\n')}\n`);
   }
 
-  /** The next attempt on the node may begin (C2a). */
+  /** The next attempt on the node may begin. */
   async #endRow(rolloutNodeId: string): Promise<void> {
     const { db } = this.#ground.fixture;
     await db.updateTable('rollout_nodes').set({ status: 'succeeded' }).where('id', '=', rolloutNodeId).execute();

@@ -23,7 +23,7 @@ const CELLS: readonly CrashCell[] = WHOLE
   ? EVERY_CELL
   : COLUMNS.flatMap(({ all, begin }) => sampleCells(all, SAMPLE, begin));
 const titleOf = (cell: CrashCell) => `${nameOf(cell)}: all old or all new, told as it is`;
-const SUMMARY = 'no two instances ever lived at once (A19)';
+const SUMMARY = 'no two instances ever lived at once';
 
 describe.skipIf(!dockerAvailable())('a fault in an upgrade', () => {
   let ground: CrashGround;

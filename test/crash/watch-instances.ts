@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, readlinkSync, renameSync, writeFileSync } fr
 
 /**
  * Runs inside a lab host as a process of its own: looks every few milliseconds which processes were started from one
- * executable, and keeps what it saw in a file. Two that live at the same time would sign twice (A19).
+ * executable, and keeps what it saw in a file. Two that live at the same time would sign twice.
  * Arguments: path of the executable, file.
  */
 export interface WatchReport {

@@ -14,7 +14,7 @@ import { type TinyRelease, tinyRelease } from '../e2e/stack/tiny-release.ts';
 import type { ComposeProject } from './compose-project.ts';
 
 const CHAIN = 'deployed';
-/** An attempt whose workflow is not there any more is taken up after ten minutes of silence (B4). */
+/** An attempt whose workflow is not there any more is taken up after ten minutes of silence. */
 const LONG_MS = 900_000;
 
 /** Two agents with tiny nodes that joined the control plane of a compose project by TLS, and an operator with hoodctl. */

@@ -78,7 +78,7 @@ describe.skipIf(!hostsAvailable())('the agent as operators install it, on a fres
 
   const newer = () => releaseOf('0.2.0', Buffer.concat([shipped.content, Buffer.from('newer')]));
 
-  it('is upgraded itself by a rollout like any other, through a power loss in the middle (field-cases 14, 126)', async () => {
+  it('is upgraded itself by a rollout like any other, through a power loss in the middle', async () => {
     await host.writeFile(STAND_STILL.dropIn, STAND_STILL.content);
     await host.must('systemctl', 'daemon-reload');
     const { id } = await begin(AGENT, newer());
@@ -91,7 +91,7 @@ describe.skipIf(!hostsAvailable())('the agent as operators install it, on a fres
     await host.sh(`rm -r ${dirname(STAND_STILL.dropIn)} ${STAND_STILL.reached}; systemctl daemon-reload`);
   });
 
-  it('is put back when the new agent runs and never comes back to its control plane (field-cases 77, 126)', async () => {
+  it('is put back when the new agent runs and never comes back to its control plane', async () => {
     const node = await nodeProcess();
     writePackagedChain(plane.configDir, [first, second], shipped, 20);
     const { id } = await begin(AGENT, releaseOf('0.3.0', agentThatStaysAway(shipped.content)));
@@ -105,7 +105,7 @@ describe.skipIf(!hostsAvailable())('the agent as operators install it, on a fres
     expect(await nodeProcess()).toBe(node);
   });
 
-  it('ends and is not restarted when its own file can not be read, and its node runs on (field-case 25)', async () => {
+  it('ends and is not restarted when its own file can not be read, and its node runs on', async () => {
     const node = await nodeProcess();
     const file = await host.readFile('/etc/hoodcloud/agent.yaml');
     await host.writeFile('/etc/hoodcloud/agent.yaml', 'components: none\n');

@@ -83,7 +83,7 @@ describe.skipIf(!dockerAvailable())('a node in a container, upgraded by hoodctl'
     expect(await starts()).toEqual(['v1', 'v2']);
   });
 
-  it('goes back to the image that is still here, with the registry gone (A12a)', async () => {
+  it('goes back to the image that is still here, with the registry gone', async () => {
     await lab.registry.stop();
     const [upgrade] = (await plane.hoodctl.get<{ items: RolloutDetail[] }>('/rollouts')).items;
     await plane.hoodctl.does('rollout', 'rollback', upgrade?.id ?? '', '--reason', 'the test says so');
@@ -93,7 +93,7 @@ describe.skipIf(!dockerAvailable())('a node in a container, upgraded by hoodctl'
     await lab.registry.start();
   });
 
-  it('has its old container again when the new image crashes, and its operator reads why (field-case 67)', async () => {
+  it('has its old container again when the new image crashes, and its operator reads why', async () => {
     const before = await container(CONTAINER);
     const { id } = await upgradeTo(broken);
     await untilEnded(id);

@@ -47,7 +47,7 @@ function ended(row: () => Promise<RolloutNodeView>): Promise<RolloutNodeView> {
 }
 
 describe.concurrent('an upgraded node is judged by what its process does', () => {
-  it('one in a crash loop goes back at once, before its time is over (D3, field-case 134)', async () => {
+  it('one in a crash loop goes back at once, before its time is over', async () => {
     const { host, row } = await upgradeOne('looping', 'loops');
     const failed = await ended(row);
     expect(failed).toMatchObject({ upgrade_phase: 'ROLLED_BACK', status_reason: { code: 'health_failed' } });
@@ -58,7 +58,7 @@ describe.concurrent('an upgraded node is judged by what its process does', () =>
     await stack.untilKnown(host, OLD);
   });
 
-  it('one that stands while its chain grows goes back when its time is over (D4a)', async () => {
+  it('one that stands while its chain grows goes back when its time is over', async () => {
     const { host, other, row } = await upgradeOne('standing', 'stalls');
     const failed = await ended(row);
     expect(failed).toMatchObject({ upgrade_phase: 'ROLLED_BACK', status_reason: { code: 'health_failed' } });

@@ -91,7 +91,7 @@ describe.skipIf(!hostsAvailable())('a live chain on four systemd hosts', () => {
   }
 
   it(
-    'goes from v0.38.17 to v0.38.21, a member of an archive, node by node without ever standing still (A6)',
+    'goes from v0.38.17 to v0.38.21, a member of an archive, node by node without ever standing still',
     async () => {
       const watcher = watch();
       const { code, rollout } = await rollOut('--upgrade', 'v0.38.21', '--strategy', 'rolling', '--batch-size', '1');
@@ -110,7 +110,7 @@ describe.skipIf(!hostsAvailable())('a live chain on four systemd hosts', () => {
   );
 
   it(
-    'goes back to v0.38.17 by the backups on the hosts: nobody asks the server of the releases (A12a)',
+    'goes back to v0.38.17 by the backups on the hosts: nobody asks the server of the releases',
     async () => {
       const asked = artifacts.requests.length;
       await plane.hoodctl.does('rollout', 'rollback', 'latest', '--reason', 'shown to work');

@@ -82,7 +82,7 @@ describe.skipIf(!hostsAvailable())('a live chain that is swapped at a height', (
   );
 
   it(
-    'is swapped all the same while the control plane is gone, which is told afterwards (B2)',
+    'is swapped all the same while the control plane is gone, which is told afterwards',
     async () => {
       await until('every node to be known by what a person put there', async () => {
         const { items } = await fleet.plane.hoodctl.get<Page<{ components: { binary_version: string }[] }>>('/nodes');

@@ -80,7 +80,7 @@ export class Receivers {
     return (await this.#outbox(db)).map(({ seq }) => seq).filter((seq) => !had.has(seq));
   }
 
-  /** In the order of their numbers, which is the order for readers: ids of transactions side by side commit in any (C11). */
+  /** In the order of their numbers, which is the order for readers: ids of transactions side by side commit in any. */
   async #outbox(db: Database): Promise<OutboxEvent[]> {
     const events = db.selectFrom('events').select(['published_seq', 'rollout_id']);
     const rows = await events.orderBy('published_seq').execute();

@@ -23,7 +23,7 @@ it('there is a recorded history of every scene, of the rollout and of a node', (
   }
 });
 
-it('there are recorded histories of every scene of a group, one for each component and the end (field-case 113)', () => {
+it('there are recorded histories of every scene of a group, one for each component and the end', () => {
   for (const scene of Object.keys(GROUP_HISTORY_SCENES)) {
     const runs = files.filter((file) => file.startsWith(`${scene}.`) && file.endsWith('.group.json'));
     expect(runs.length, scene).toBeGreaterThanOrEqual(3);

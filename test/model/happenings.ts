@@ -32,7 +32,7 @@ export function order(kind: RolloutControlKind, at: number): Happening {
   };
 }
 
-/** A signal that somebody sends straight to the workflow (C7a). */
+/** A signal that somebody sends straight to the workflow. */
 export function signal(kind: (typeof BY_HAND)[number]): Happening {
   return {
     name: `${kind} by hand`,

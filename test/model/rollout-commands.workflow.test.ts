@@ -60,7 +60,7 @@ async function play(seed: number, coverage: Coverage): Promise<void> {
 }
 
 it(
-  'whatever people order, signal, answer and lose, model, API, rows and workflow agree, and no rule is broken (C2-C13)',
+  'whatever people order, signal, answer and lose, model, API, rows and workflow agree, and no rule is broken',
   async () => {
     const coverage = new Coverage();
     const began = Date.now();

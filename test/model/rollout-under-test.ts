@@ -81,12 +81,12 @@ export class RolloutUnderTest {
     return this.bench.api.call('POST', path, { reason: 'the model says so' });
   }
 
-  /** Sends a signal straight to the workflow, past the API (C7a). */
+  /** Sends a signal straight to the workflow, past the API. */
   async signal(kind: string): Promise<void> {
     await this.bench.lab.client.workflow.getHandle(rolloutWorkflowId(this.id)).signal(kind);
   }
 
-  /** Ends the workflow as a lost engine would; what wakes it afterwards starts it anew (B4). */
+  /** Ends the workflow as a lost engine would; what wakes it afterwards starts it anew. */
   async loseWorkflow(): Promise<void> {
     await this.bench.lab.client.workflow.getHandle(rolloutWorkflowId(this.id)).terminate('lost');
     await sweep(this.bench.lab.db, LONGER_THAN_ANY_RUN_MS);

@@ -21,7 +21,7 @@ export class SimulatedAgent {
   #wire: WireAgent;
   #reconnects: Promise<void> = Promise.resolve();
   readonly #earlier: Command[] = [];
-  /** Answers that have been given, by command; one that nobody acknowledged is given again after a reconnect (B1). */
+  /** Answers that have been given, by command; one that nobody acknowledged is given again after a reconnect. */
   readonly #answers = new Map<string, { readonly command: Command; readonly answer: AgentAnswer }>();
   readonly #acknowledged = new Set<string>();
 
@@ -40,7 +40,7 @@ export class SimulatedAgent {
     return [...this.#earlier, ...this.#wire.commands()];
   }
 
-  /** Cuts the connection and comes back; one after the other, since two sessions of one agent are one too many (B3). */
+  /** Cuts the connection and comes back; one after the other, since two sessions of one agent are one too many. */
   reconnect(): Promise<void> {
     this.#reconnects = this.#reconnects.then(() => this.#comeBack());
     return this.#reconnects;

@@ -104,7 +104,7 @@
 - {
     items: ["line:Config Rendering Pipeline / Apply*"],
     test: packages/controlplane/src/rollouts/create-rollout.db.test.ts,
-    title: "keep template, variables and overrides as they were (E3)",
+    title: "keep template, variables and overrides as they were",
   }
 - {
     items: ["line:Config Rendering Pipeline / Render*"],
@@ -116,12 +116,12 @@
 - {
     items: ["line:Executor / Check*"],
     test: packages/agent/src/upgrade/executor.test.ts,
-    title: does not undo what it found done already (A3),
+    title: does not undo what it found done already,
   }
 - {
     items: ["line:Executor / On failure*", "line:Per-Action Compensation / *"],
     test: packages/agent/src/upgrade/executor.test.ts,
-    title: "undoes completed steps in reverse order, and starts the service last (A1)",
+    title: "undoes completed steps in reverse order, and starts the service last",
   }
 - {
     items: ["line:Handling Failures / Individual*", "section:Agent Upgrade Handler / UpgradeAction Interface"],
@@ -141,12 +141,12 @@
 - {
     items: ["row:Three-Layer Idempotency / 1*"],
     test: packages/agent/src/upgrade/upgrade-handler.test.ts,
-    title: "is done once, however often the command comes (B1, field-case 136)",
+    title: "is done once, however often the command comes",
   }
 - {
     items: ["row:Three-Layer Idempotency / 3*"],
     test: packages/agent/src/upgrade/upgrade-handler.test.ts,
-    title: is done again when the host no longer shows what the record says (A5),
+    title: is done again when the host no longer shows what the record says,
   }
 - {
     items:
@@ -227,7 +227,7 @@
         "line:Pausing and Resuming / Auto-pause*",
       ],
     test: packages/controlplane/src/workflows/rollout-controls.workflow.test.ts,
-    title: "threshold: pauses when too many failed, resume acknowledges them, the next failure pauses again (C5)",
+    title: "threshold: pauses when too many failed, resume acknowledges them, the next failure pauses again",
   }
 - {
     items:
@@ -253,7 +253,7 @@
 - {
     items: ["line:RolloutWorkflow / `continue-as-new`*"],
     test: packages/controlplane/src/workflows/engine-losses.workflow.test.ts,
-    title: "loses no signal, however many arrive while it happens (field-case 113)",
+    title: "loses no signal, however many arrive while it happens",
   }
 - {
     items: ["line:All-at-Once / All*", "line:All-at-Once / For hard forks*"],
@@ -278,7 +278,7 @@
 - {
     items: ["row:UpgradeNodeWorkflow / UpdateVersion*"],
     test: packages/controlplane/src/workflows/upgrade-node.workflow.test.ts,
-    title: "health is not proved: compensated; the row is failed with phase ROLLED_BACK and the old version is recorded (C10b)",
+    title: "health is not proved: compensated; the row is failed with phase ROLLED_BACK and the old version is recorded",
   }
 - {
     items:
@@ -289,7 +289,7 @@
         "line:Rollback Guarantee Tiers / Critical incident*",
       ],
     test: packages/controlplane/src/workflows/upgrade-node.workflow.test.ts,
-    title: "agent could not undo it: FAILED_ROLLBACK, degraded, one critical incident with the recovery plan (C9)",
+    title: "agent could not undo it: FAILED_ROLLBACK, degraded, one critical incident with the recovery plan",
   }
 - {
     items: ["subject:*"],
@@ -319,12 +319,12 @@
 - {
     items: ["line:Handling Failures / Retry*"],
     test: packages/controlplane/src/workflows/rollout-controls.workflow.test.ts,
-    title: "gives a failed node another attempt from the beginning, also after the rollout has ended (C8)",
+    title: "gives a failed node another attempt from the beginning, also after the rollout has ended",
   }
 - {
     items: ["line:Creating a Rollout / `POST /api/v1/rollouts/{id}/start`*"],
     test: packages/controlplane/src/rollouts/order-control.db.test.ts,
-    title: makes the rollout running in the same transaction (C13),
+    title: makes the rollout running in the same transaction,
   }
 - {
     items: ["line:Monitoring Progress / `GET /api/v1/rollouts/{id}`*"],
@@ -341,7 +341,7 @@
 - {
     items: ["line:WaitForHealthValidation / At least*"],
     test: packages/controlplane/src/health/health-validation.db.test.ts,
-    title: "counts no heartbeat that was received before the result, or on an earlier session (D1)",
+    title: "counts no heartbeat that was received before the result, or on an earlier session",
   }
 - {
     items: ["line:WaitForHealthValidation / `application_health*", "line:WaitForHealthValidation / `sync_status*"],
@@ -357,12 +357,12 @@
     items:
       ["line:WaitForHealthValidation / No crashloop*", "line:Rollback Guarantee Tiers / Health validation detects*"],
     test: packages/controlplane/src/health/health-validation.db.test.ts,
-    title: "fails a crash loop at once, before the time is over, with the number of restarts (D3, field-case 134)",
+    title: "fails a crash loop at once, before the time is over, with the number of restarts",
   }
 - {
     items: ["row:Phase Reporting / (Temporal*", "section:Data Model / NodeConfigState"],
     test: packages/controlplane/src/workflows/upgrade-node.workflow.test.ts,
-    title: "health is not proved: compensated; the row is failed with phase ROLLED_BACK and the old version is recorded (C10b)",
+    title: "health is not proved: compensated; the row is failed with phase ROLLED_BACK and the old version is recorded",
   }
 - {
     items: ["incident:upgrade_stalled"],
@@ -377,7 +377,7 @@
 - {
     items: ["section:Health Validation / MaintenanceCleanup Loop"],
     test: packages/controlplane/src/rollouts/maintenance-cleanup.db.test.ts,
-    title: releases a node whose attempt is over to the state it had before (D5),
+    title: releases a node whose attempt is over to the state it had before,
   }
 - {
     items:
@@ -433,13 +433,13 @@
       "line:Group Rollback (`rollback_all` Policy) / Group marked*",
     ]
   test: packages/controlplane/src/workflows/rollout-group.workflow.test.ts
-  title: "takes back the nodes of the component that failed first, then the component before it (C10)"
+  title: "takes back the nodes of the component that failed first, then the component before it"
 - items: ["row:RolloutGroupWorkflow / manual"]
   test: packages/controlplane/src/workflows/rollout-group.workflow.test.ts
   title: "pauses the group with its component, and skip goes on without it"
 - items: ["signal:RolloutGroupWorkflow.pause", "signal:RolloutGroupWorkflow.resume", "signal:RolloutGroupWorkflow.skip"]
   test: packages/controlplane/src/workflows/rollout-group.workflow.test.ts
-  title: "signals sent by hand are stored as controls by the next question, once each (C7a)"
+  title: "signals sent by hand are stored as controls by the next question, once each"
 - items: ["signal:RolloutGroupWorkflow.cancel"]
   test: packages/controlplane/src/workflows/rollout-group.workflow.test.ts
   title: "cancel ends the component and begins no later one"

@@ -28,7 +28,7 @@ afterAll(async () => {
 const goTo = (path: string) =>
   tab.page.evaluate(`history.pushState({}, '', '${path}'); dispatchEvent(new PopStateEvent('popstate'))`);
 
-it.each(WAITING_CODES)('the page of a rollout, node or group answers %s (C11)', async (code) => {
+it.each(WAITING_CODES)('the page of a rollout, node or group answers %s', async (code) => {
   const { ask, sentences } = await placeCase(api, code);
   await goTo(placeOf(ask.kind, ask.id));
   const why = tab.page.locator('.content .why').first();

@@ -50,7 +50,7 @@ async function askCli({ ask, rolloutId }: ReadableCase): Promise<string[]> {
   return (await Promise.all(runs)).map(({ out, err }) => out + err);
 }
 
-it.each(WAITING_CODES)('API and hoodctl answer %s with the same sentences (C11)', async (code: WaitingReasonCode) => {
+it.each(WAITING_CODES)('API and hoodctl answer %s with the same sentences', async (code: WaitingReasonCode) => {
   const placed = await placeCase(api, code);
   for (const why of await askApi(placed)) {
     expect(why.map(({ sentence }) => sentence)).toEqual(placed.sentences);

@@ -19,7 +19,7 @@ function readAtStart(entry: string, seen = new Map<string, string[]>()): Map<str
 
 const VERBS = readdirSync(join(ROOT, 'tools/verbs')).filter((name) => name.endsWith('.mjs'));
 
-it.each(VERBS)('%s starts in a fresh clone, where nothing is installed yet (ADR 0008)', (verb) => {
+it.each(VERBS)('%s starts in a fresh clone, where nothing is installed yet', (verb) => {
   const files = readAtStart(join(ROOT, 'tools/verbs', verb));
   const libraries = [...files].flatMap(([file, names]) => names.map((name) => `${relative(ROOT, file)}: ${name}`));
   expect(libraries).toEqual([]);

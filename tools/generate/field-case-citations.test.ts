@@ -3,25 +3,25 @@ import { citations } from './field-case-citations.mjs';
 
 it('reads the numbers out of titles, several in one too', () => {
   const source = `
-    it('begins anew (field-case 27)', async () => {
-    it("isn't lost (A8, field-cases 45, 46)", async () => {
-    it(\`a name is kept (field-cases 66 and 67)\`, async () => {`;
+    it('begins anew', async () => {
+    it("isn't lost", async () => {
+    it(\`a name is kept\`, async () => {`;
   expect(citations(source)).toEqual([
-    { number: 27, title: 'begins anew (field-case 27)' },
-    { number: 45, title: "isn't lost (A8, field-cases 45, 46)" },
-    { number: 46, title: "isn't lost (A8, field-cases 45, 46)" },
-    { number: 66, title: 'a name is kept (field-cases 66 and 67)' },
-    { number: 67, title: 'a name is kept (field-cases 66 and 67)' },
+    { number: 27, title: 'begins anew' },
+    { number: 45, title: "isn't lost" },
+    { number: 46, title: "isn't lost" },
+    { number: 66, title: 'a name is kept' },
+    { number: 67, title: 'a name is kept' },
   ]);
 });
 
 it('takes a comment for no proof', () => {
   const source = `
 /**
- * It doesn't 'matter' (field-case 1).
+ * It doesn't 'matter'.
  */
-// 'so' (field-case 2)
-const a = 1; // 'nor' (field-case 3)
-it('counts (field-case 4)', () => {`;
+// 'so'
+const a = 1; // 'nor'
+it('counts', () => {`;
   expect(citations(source).map(({ number }) => number)).toEqual([4]);
 });

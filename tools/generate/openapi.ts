@@ -28,6 +28,6 @@ const parts: Omit<Parts, 'engine'> = {
   chainHealth: async () => null,
   eventPublisher: null,
 };
-// routes never speak to the engine (B4): only relay and worker have a client
+// routes never speak to the engine: only relay and worker have a client
 const document = await openApiDocument(composeFeatures(parts as Parts));
 await writeFile(new URL('../../packages/contracts/openapi.json', import.meta.url), document);

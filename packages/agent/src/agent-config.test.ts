@@ -65,7 +65,7 @@ it('reads what is there and fills in what may be absent', () => {
   });
 });
 
-it('reads a component that runs in a container, which has no path to install to (A17)', () => {
+it('reads a component that runs in a container, which has no path to install to', () => {
   const container = GOOD.replace('    install_path: /usr/local/bin/cometbft\n', '').replace(
     '{ type: systemd, unit: cometbft.service }',
     '{ type: docker, container: cometbft }',

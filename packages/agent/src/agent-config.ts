@@ -20,12 +20,12 @@ import {
 import { DEFAULT_SOCKET } from './runtime/docker/engine.ts';
 import { readPublicKey } from './runtime/signature/public-key.ts';
 
-/** The agent's own file: the truth about its host (A17). Names as in the file. */
+/** The agent's own file: the truth about its host. Names as in the file. */
 export interface AgentConfig {
   readonly control_plane: ControlPlaneConfig;
   /** Credential, attempts and process supervisors live here; must survive a reboot. */
   readonly state_dir: string;
-  /** Hosts from which artifacts may be fetched over plain http (A11). */
+  /** Hosts from which artifacts may be fetched over plain http. */
   readonly allow_http_hosts: readonly string[];
   readonly components: readonly ComponentConfig[];
 }
@@ -67,7 +67,7 @@ interface CommonConfig {
   readonly binary_name: string;
   /** Backups are kept in `{data_dir}/.upgrade-backup`. */
   readonly data_dir: string;
-  /** An upgrade may write configs inside these folders only (A9). */
+  /** An upgrade may write configs inside these folders only. */
   readonly config_roots: readonly string[];
   /** Prometheus endpoint of the node. */
   readonly metrics_url: string | null;

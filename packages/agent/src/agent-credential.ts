@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { AgentError, errnoOf } from './agent-error.ts';
 import { removeDurably, replaceFile } from './host/atomic-file.ts';
 
-/** Who this host is to its control plane (B3). */
+/** Who this host is to its control plane. */
 export interface AgentCredential {
   readonly nodeId: string;
   readonly nodeName: string;

@@ -149,7 +149,7 @@ it('reports what runs, upgrades it by a command, and tells the result until it i
   expect(gateway.all('commandResult')).toHaveLength(2);
 });
 
-it('puts the old version back when the new one crashes, and tells its last words (A18)', async () => {
+it('puts the old version back when the new one crashes, and tells its last words', async () => {
   await joinAndRun();
   const { runningChecksum: old, mainPid } = gateway.all('heartbeat').at(-1)?.components[0] ?? {};
   const { message } = await upgradeCommand('attempt-1', 'crashes');
@@ -167,7 +167,7 @@ it('puts the old version back when the new one crashes, and tells its last words
   expect(gateway.all('heartbeat').at(-1)?.components[0]?.mainPid).not.toBe(mainPid);
 });
 
-it('leaves the node running when it ends, and takes it over when it is back (field-case 14)', async () => {
+it('leaves the node running when it ends, and takes it over when it is back', async () => {
   await joinAndRun();
   const mainPid = gateway.all('heartbeat').at(-1)?.components[0]?.mainPid;
   ending.abort();
@@ -179,7 +179,7 @@ it('leaves the node running when it ends, and takes it over when it is back (fie
   expect(gateway.all('hello')[1]?.instanceNonce).not.toBe(gateway.all('hello')[0]?.instanceNonce);
 });
 
-it('runs once per state folder (field-case 10)', async () => {
+it('runs once per state folder', async () => {
   await joinAndRun();
   await expect(runAgent(config, pino({ level: 'silent' }), ending.signal)).rejects.toMatchObject({
     code: 'already_running',

@@ -36,7 +36,7 @@ export interface CommandRouterOptions {
 
 /**
  * Between stream and handler: acknowledges, hands each command over once, and tells progress and results. Commands come
- * at least once and so do results: one is told again in each session until the control plane says that it has it (B1).
+ * at least once and so do results: one is told again in each session until the control plane says that it has it.
  */
 export class CommandRouter {
   readonly #options: CommandRouterOptions;

@@ -45,7 +45,7 @@ export interface ProbeRequest {
 
 const lastHeights = new WeakMap<ReportedComponent, number | null>();
 
-/** One component as the host shows it now, with the metrics that the session asked for (D0a). */
+/** One component as the host shows it now, with the metrics that the session asked for. */
 export async function reportOn(
   component: ReportedComponent,
   probe: ProbeRequest | undefined,
@@ -88,7 +88,7 @@ function standsStill(component: ReportedComponent, { samples }: Scrape, heightMe
   return height === null || height === before;
 }
 
-/** A component that can't even be looked at is reported as not running: unknown never counts as healthy (D3). */
+/** A component that can't even be looked at is reported as not running: unknown never counts as healthy. */
 export function reportOnTrouble(
   { binaryName, runtime }: ReportedComponent,
   error: unknown,

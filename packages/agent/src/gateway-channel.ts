@@ -19,7 +19,7 @@ export async function openChannel(controlPlane: ControlPlaneConfig): Promise<Cli
     'grpc.keepalive_timeout_ms': 10_000,
     'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
     'grpc.max_send_message_length': MAX_MESSAGE_BYTES,
-    // a lost connection ends the stream; when to dial again is for the agent's own back-off (B6)
+    // a lost connection ends the stream; when to dial again is for the agent's own back-off
     'grpc.enable_retries': 0,
   };
   const name = controlPlane.tls?.server_name;
@@ -44,7 +44,7 @@ export function platform(): { os: string; arch: string } {
 }
 
 /**
- * Exchanges a one-time join token for the node's own credential (B3).
+ * Exchanges a one-time join token for the node's own credential.
  * @throws AgentError `join_refused` | `gateway_unreachable`
  */
 export async function join(controlPlane: ControlPlaneConfig, joinToken: string): Promise<JoinResponse> {

@@ -39,7 +39,7 @@ it('a gateway that refuses while the hello is still being made is tried again, a
   expect(reasons).toEqual(['connect ECONNREFUSED 127.0.0.1:1']); // nothing of gRPC's own words
 });
 
-it('waits as the gateway asked when it was lost, and by its own backoff when nobody is there to ask (B6)', async () => {
+it('waits as the gateway asked when it was lost, and by its own backoff when nobody is there to ask', async () => {
   const gateway = new TestGateway();
   await gateway.listen();
   const ending = new AbortController();

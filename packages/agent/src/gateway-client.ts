@@ -42,7 +42,7 @@ export interface GatewayClientOptions {
 }
 
 /**
- * The agent's only connection: one stream that it opens itself, and opens again for ever (B1, B6). A session begins with
+ * The agent's only connection: one stream that it opens itself, and opens again for ever. A session begins with
  * the gateway's welcome; what is sent without one is not kept here: who sends knows what must be sent again.
  */
 export class GatewayClient {

@@ -15,7 +15,7 @@ function beginAt(heartbeatIntervalMs: number): { sent: number } {
   return count;
 }
 
-it('beats at once when a component was changed, and again soon, however long the interval is (D1)', async () => {
+it('beats at once when a component was changed, and again soon, however long the interval is', async () => {
   const count = beginAt(3_600_000);
   await expect.poll(() => count.sent).toBe(1);
   heartbeat.hasten();

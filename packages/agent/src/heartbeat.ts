@@ -46,7 +46,7 @@ export class Heartbeat {
 
   /**
    * A component was changed: what runs now is measured and told at once, and a few times more until the pauses are as long as
-   * the interval again. A proof of health waits for such readings (D1), not for the interval's end.
+   * the interval again. A proof of health waits for such readings, not for the interval's end.
    */
   hasten(): void {
     this.#pauseMs = FIRST_PAUSE_MS;

@@ -13,7 +13,7 @@ import { AttemptStore } from './upgrade/attempt-store.ts';
 import { backupRoot } from './upgrade/backup-retention.ts';
 
 /**
- * Joins the control plane (B3). The host is prepared first, since the token can be used only once.
+ * Joins the control plane. The host is prepared first, since the token can be used only once.
  * @throws AgentError `already_joined` | `join_refused` | `gateway_unreachable`
  */
 export async function joinHost(config: AgentConfig, token: string, say: (line: string) => void): Promise<void> {

@@ -13,7 +13,7 @@ export async function nodeStart(config: AgentConfig, binaryName: string): Promis
   await adapter.start({ signal: AbortSignal.timeout(DEFAULT_BUDGETS.startMs), stableMs: 1_000 });
 }
 
-/** Stops a component on its operator's order; upgrades leave it stopped (A3). */
+/** Stops a component on its operator's order; upgrades leave it stopped. */
 export async function nodeStop(config: AgentConfig, binaryName: string, supervisorToo: boolean): Promise<void> {
   const adapter = await idleComponent(config, binaryName);
   const signal = AbortSignal.timeout(DEFAULT_BUDGETS.stopMs);

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { reconnectDelayMs } from './reconnect-delay.ts';
 
-it('spreads agents over the whole window that the gateway asked for (B6)', () => {
+it('spreads agents over the whole window that the gateway asked for', () => {
   expect(reconnectDelayMs(0, 60_000, 0)).toBe(0);
   expect(reconnectDelayMs(0, 60_000, 0.5)).toBe(30_000);
 });

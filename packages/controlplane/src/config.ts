@@ -49,7 +49,7 @@ export interface Config {
     readonly certificate: string;
     readonly clientAuthority: string | null;
   } | null;
-  /** The first seals what agents are sent, all open it (C12); empty: stored as it is. */
+  /** The first seals what agents are sent, all open it; empty: stored as it is. */
   readonly payloadKeys: readonly Buffer[];
   /** Whose signatures of manifests count; empty: none is demanded. */
   readonly manifestKeys: readonly MinisignKey[];

@@ -7,7 +7,7 @@ test('every action has a budget', () => {
   expect(Object.keys(DEFAULT_ACTION_BUDGETS_MS)).toEqual([...UPGRADE_ACTION_NAMES]);
 });
 
-test('the default budgets with their undo come to about 13 minutes (B5)', () => {
+test('the default budgets with their undo come to about 13 minutes', () => {
   expect(scheduleToCloseMs() / 60_000).toBeCloseTo(12.8, 1);
 });
 

@@ -42,14 +42,14 @@ function hookBudgetMs(hooks: readonly BudgetedHook[]): number {
   return hooks.reduce((sum, hook) => sum + (hook.undo === null ? 1 : 2) * hookStepBudgetMs(hook), 0);
 }
 
-/** The longest undo (A1): stop what was started, put configs and artifact back, then reload and start, always last. */
+/** The longest undo: stop what was started, put configs and artifact back, then reload and start, always last. */
 function undoBudgetMs(budgets: ActionBudgets): number {
   const { stop_node, write_configs, install_artifact, reload_daemon, start_node } = budgets;
   return stop_node + write_configs + install_artifact + reload_daemon + start_node;
 }
 
 /**
- * `ScheduleToClose` of the activity that waits for the agent, in milliseconds (B5): forward, undo, margin. With the
+ * `ScheduleToClose` of the activity that waits for the agent, in milliseconds: forward, undo, margin. With the
  * default budgets about 13 minutes.
  * @param overrides budgets of this chain that differ from the defaults
  */

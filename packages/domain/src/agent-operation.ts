@@ -1,4 +1,4 @@
-/** The three operations an agent can be commanded to do for an attempt (B2). */
+/** The three operations an agent can be commanded to do for an attempt. */
 export const AGENT_OPERATIONS = ['UPGRADE', 'COMPENSATE', 'CONFIRM'] as const;
 export type AgentOperation = (typeof AGENT_OPERATIONS)[number];
 
@@ -31,7 +31,7 @@ export const COMMAND_STATUSES = [
 ] as const;
 export type CommandStatus = (typeof COMMAND_STATUSES)[number];
 
-/** One try on one node; names the backup folder and keys the completed store (A5). Safe as a folder name. */
+/** One try on one node; names the backup folder and keys the completed store. Safe as a folder name. */
 export function attemptId(rolloutId: string, nodeId: string, attempt: number): string {
   return `${rolloutId}.${nodeId}.${attempt}`;
 }

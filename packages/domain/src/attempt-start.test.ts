@@ -22,7 +22,7 @@ test('a child that was started for the wanted attempt starts it', () => {
   expect(judged({ row: aRow('a', { offeredAt: 10_001 }) })).toBe('start');
 });
 
-test('a child that is started a second time goes on and changes nothing (C13)', () => {
+test('a child that is started a second time goes on and changes nothing', () => {
   expect(judged({ row: inFlight('a') })).toBe('under_way');
 });
 
@@ -31,14 +31,14 @@ test.each([
   ['of an attempt that is not the next', { row: ended('a', 'failed', { requestedAttempt: 3 }), attempt: 2 }],
   ['of a node that is in another attempt', { row: inFlight('a', { attemptCount: 2, requestedAttempt: 2 }) }],
   ['of a retry from before the rollback', { ...wantedRetry, rollout: { status: 'running', direction: 'rollback' } }],
-  ['whose offer has lapsed, so that its place may be taken (C7)', { row: aRow('a', { offeredAt: 10_000 }) }],
+  ['whose offer has lapsed, so that its place may be taken', { row: aRow('a', { offeredAt: 10_000 }) }],
   ['of a node that was skipped meanwhile', { row: aRow('a', { status: 'skipped' }) }],
 ] as [string, Partial<AttemptStartFacts>][])('a child %s is superseded', (_what, over) => {
   expect(judged(over)).toBe('refused superseded');
 });
 
 describe('what was ordered since the offer holds too', () => {
-  test('nothing starts after a cancel, no retry either (field-case 90)', () => {
+  test('nothing starts after a cancel, no retry either', () => {
     expect(judged({ controls: [aControl('cancel', 1)] })).toBe('refused canceling');
     expect(judged({ controls: [aControl('cancel', 1)], ...wantedRetry })).toBe('refused canceling');
     expect(judged({ rollout: { status: 'canceled', direction: 'upgrade' } })).toBe('refused canceling');

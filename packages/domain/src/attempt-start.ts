@@ -19,7 +19,7 @@ export interface AttemptStartFacts {
 
 export type AttemptStart =
   | { readonly kind: 'start' }
-  /** This attempt runs already (a child started twice, a killed worker): go on, change nothing (C13). */
+  /** This attempt runs already (a child started twice, a killed worker): go on, change nothing. */
   | { readonly kind: 'under_way' }
   | { readonly kind: 'refused'; readonly reason: Reason };
 
@@ -29,7 +29,7 @@ function refused(why: Reason): AttemptStart {
 
 /**
  * Asked by a child's first step, in the transaction that moves the row to `in_progress`: an offer may be taken long after
- * the question it answered, so what was ordered since must hold here too (C6, C7). An offer that has lapsed holds no
+ * the question it answered, so what was ordered since must hold here too. An offer that has lapsed holds no
  * place any more, which another node may have by now: who comes later than that would make one too many. A refused child
  * ends at once and the row stays as it is; it is offered again when its time has come.
  */

@@ -40,7 +40,7 @@ describe('named batches', () => {
     ]);
   });
 
-  test('percent is of all nodes that fit and rounds up, never down to a batch of nobody (field-case 104)', () => {
+  test('percent is of all nodes that fit and rounds up, never down to a batch of nobody', () => {
     const half = { selector: zone('us'), percent: 50 };
     const batches = [{ selector: zone('asia'), percent: 1 }, half, half];
     expect(drawn({ batchSize: 9, order: { batches } })).toEqual([

@@ -5,7 +5,7 @@ export interface NamedBatch {
   readonly selector: PolicyScope;
   /** At most so many; with neither `count` nor `percent` it is all that fit. */
   readonly count?: number | undefined;
-  /** Of all nodes that fit, rounded up, so that it is never nobody (field-case 104). */
+  /** Of all nodes that fit, rounded up, so that it is never nobody. */
   readonly percent?: number | undefined;
 }
 

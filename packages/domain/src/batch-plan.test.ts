@@ -48,7 +48,7 @@ describe('every plan', () => {
     );
   });
 
-  test('fills every batch but the last: sizes round up, never down to a batch of nobody (field-case 104)', () => {
+  test('fills every batch but the last: sizes round up, never down to a batch of nobody', () => {
     fc.assert(
       fc.property(anyPlan, (input) => {
         const sizes = sizesOf(input);

@@ -1,6 +1,6 @@
 import type { ChainFacts } from './rollout-snapshot.ts';
 
-/** Best height of a chain over its fleet and when it last grew, by the server's clock (D4a). */
+/** Best height of a chain over its fleet and when it last grew, by the server's clock. */
 export interface ChainHeight {
   readonly bestHeight: number | null;
   readonly grewAt: number | null;
@@ -24,7 +24,7 @@ export function advanceChainHeight(before: ChainHeight, reports: readonly Height
   }, before);
 }
 
-/** Whether the chain stands for longer than its normal pause. An unknown height is not a halt (D4a). */
+/** Whether the chain stands for longer than its normal pause. An unknown height is not a halt. */
 export function isHalted(chain: ChainFacts, now: number): boolean {
   if (chain.bestHeight === null || chain.heightGrewAt === null || chain.maxBlockIntervalMs === null) return false;
   return now - chain.heightGrewAt > chain.maxBlockIntervalMs;

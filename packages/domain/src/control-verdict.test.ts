@@ -19,7 +19,7 @@ const willing = (kind: RolloutControlKind, status: RolloutStatus): ControlFacts 
   node: { status: kind === 'skip' ? 'pending' : 'failed', attemptDirection: 'upgrade', newerRolloutId: null },
 });
 
-/** Control by status, in the order of ROLLOUT_STATUSES: pending running paused completed failed canceled rolled_back (C3, C6, C8). */
+/** Control by status, in the order of ROLLOUT_STATUSES: pending running paused completed failed canceled rolled_back. */
 const TABLE: Record<RolloutControlKind, string> = {
   start: 'y......',
   pause: '.y.....',
@@ -70,14 +70,14 @@ describe('what the details add', () => {
     expect(refusal('approve_canary', 'pending', due)).toBe('control_not_legal');
   });
 
-  test('rollback only with succeeded nodes that no newer rollout has touched (C3)', () => {
+  test('rollback only with succeeded nodes that no newer rollout has touched', () => {
     expect(refusal('rollback', 'completed', { succeededNodes: 0 })).toBe('nothing_to_roll_back');
     expect(refusal('rollback', 'completed', { newerRolloutId: 'r2' })).toBe('newer_rollout');
     expect(refusal('rollback', 'running', { direction: 'rollback' })).toBe('rollback_under_way');
     expect(refusal('rollback', 'canceled', { direction: 'rollback' })).toBe('legal');
   });
 
-  test('retry only for a failed, rolled back or skipped node that no newer rollout has touched (C8)', () => {
+  test('retry only for a failed, rolled back or skipped node that no newer rollout has touched', () => {
     for (const status of ['pending', 'in_progress', 'validating', 'succeeded'] as const) {
       expect(refusal('retry', 'running', { node: { status, attemptDirection: 'upgrade', newerRolloutId: null } })).toBe(
         'node_not_retryable',
@@ -130,7 +130,7 @@ describe('what the details add', () => {
     );
   });
 
-  test('a pending cancel leaves only another cancel and a rollback legal (field-case 90)', () => {
+  test('a pending cancel leaves only another cancel and a rollback legal', () => {
     const legal = ROLLOUT_CONTROLS.filter((kind) => refusal(kind, 'running', { cancelPending: true }) === 'legal');
     expect(legal).toEqual(['cancel', 'rollback']);
   });

@@ -43,7 +43,7 @@ export interface ControlFacts {
   readonly succeededNodes: number;
   /** A node's health check waits for a person. */
   readonly checkStalled?: boolean;
-  /** A newer rollout that has touched nodes of this one; null when none has (C3). */
+  /** A newer rollout that has touched nodes of this one; null when none has. */
   readonly newerRolloutId: string | null;
   /** For `retry` and `skip`; null when the rollout has no such node. */
   readonly node: ControlNodeFacts | null;
@@ -153,7 +153,7 @@ const DETAILS: Readonly<Record<RolloutControlKind, Details>> = {
   skip,
 };
 
-/** What ends or turns a component is ordered of its group, which keeps the order of its components (C2, C10). */
+/** What ends or turns a component is ordered of its group, which keeps the order of its components. */
 const ORDERED_OF_THE_GROUP: readonly RolloutControlKind[] = ['start', 'cancel', 'rollback'];
 
 /** Controls that a pending cancel leaves legal: a second cancel changes nothing, a rollback is another direction. */
@@ -161,7 +161,7 @@ const LEGAL_WHILE_CANCELING: readonly RolloutControlKind[] = ['cancel', 'rollbac
 
 /**
  * Whether a person may order the control now; when not, a stable code and the sentence the operator reads (409). One
- * table of control and status (`CONTROL_LEGAL_IN`) and what a rollout's details add to it (C3, C6, C8).
+ * table of control and status (`CONTROL_LEGAL_IN`) and what a rollout's details add to it.
  */
 export function controlVerdict(kind: RolloutControlKind, facts: ControlFacts): ControlVerdict {
   const legalIn = CONTROL_LEGAL_IN[kind];

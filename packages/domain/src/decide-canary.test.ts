@@ -60,7 +60,7 @@ describe('canary', () => {
     expect(told(decideNext(snapshot, 10_000))).toBe('pause canary_failed');
   });
 
-  test('canaries that were all left out prove nothing (field-case 95)', () => {
+  test('canaries that were all left out prove nothing', () => {
     const nodes = [aRow('a', { status: 'skipped' }), rest];
     expect(told(decideNext(aSnapshot({ rollout: canary, nodes }), 10_000))).toBe('pause canary_not_proven');
     const snapshot = aSnapshot({ rollout: canary, nodes, controls: [aControl('resume', 20_000)] });
@@ -73,7 +73,7 @@ describe('canary', () => {
     ['failed', aNode('a', { state: 'failed' })],
     ['maintenance', aNode('a', { state: 'maintenance' })],
     ['offline', aNode('a', { online: false })],
-  ])('a canary that is %s when its observation ends pauses the rollout (field-case 95)', (state, node) => {
+  ])('a canary that is %s when its observation ends pauses the rollout', (state, node) => {
     const nodes = [ended('a', 'succeeded'), rest];
     const decision = decideNext(aSnapshot({ rollout: canary, nodes, fleet: [node] }), observed);
     expect(decision).toMatchObject({
@@ -116,7 +116,7 @@ describe('canary', () => {
 describe('breaking migration', () => {
   const nodes = [ended('a', 'succeeded'), rest];
 
-  test('never a second batch without an approval, however long it takes (field-case 99)', () => {
+  test('never a second batch without an approval, however long it takes', () => {
     const decision = decideNext(aSnapshot({ rollout: breaking, nodes }), observed * 1_000);
     expect(told(decision)).toBe('wait waiting_for_approval (running)');
     expect(decision).toMatchObject({ until: null });
@@ -133,7 +133,7 @@ describe('breaking migration', () => {
     expect(told(decideNext(snapshot, observed))).toBe('wait waiting_for_approval (running)');
   });
 
-  test('an approval is void when a canary is retried (C6)', () => {
+  test('an approval is void when a canary is retried', () => {
     const retried = [ended('a', 'succeeded', { attemptCount: 2, requestedAttempt: 2, endedAt: 5_000 }), rest];
     const snapshot = aSnapshot({ rollout: breaking, nodes: retried, controls: [aControl('approve_canary', 2_000)] });
     expect(told(decideNext(snapshot, observed * 2))).toBe('wait waiting_for_approval (running)');

@@ -42,7 +42,7 @@ function bringBack(context: GroupContext, component: BegunComponent): GroupDecis
 }
 
 /**
- * Next step of a group that goes back (C10): the component that failed first, then those that were upgraded, in reverse
+ * Next step of a group that goes back: the component that failed first, then those that were upgraded, in reverse
  * order, each when the one after it is back. One that can't be brought back wholly ends the group: what the others
  * stand on must not go from under them. Silent hosts are the exception: they keep the earlier components, and the other
  * nodes go on.

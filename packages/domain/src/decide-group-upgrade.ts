@@ -36,7 +36,7 @@ type Policy = (context: GroupContext, why: Reason) => GroupDecision;
 
 /** What becomes of the group when a component failed, or its nodes did not get healthy (spec "Failure policies"). */
 const POLICIES: Readonly<Record<FailurePolicy, Policy>> = {
-  // Nothing after the failed component begins; what was upgraded stays (C2).
+  // Nothing after the failed component begins; what was upgraded stays.
   partial_ok: ({ snapshot: { components } }, why) => {
     const upgraded = components.filter(isUpgraded).length;
     return { kind: 'finish', status: upgraded > 0 ? 'partial' : 'failed', reason: why };

@@ -35,7 +35,7 @@ function started(policy: FailurePolicy, size: number): GroupWorld {
 /** What must hold after every move, whatever came before. */
 function check(world: GroupWorld, before: GroupWorld): void {
   const active = world.components.filter(({ rollout }) => rollout && !isEndedRollout(rollout.status));
-  expect(active.length, 'one component at a time (C2)').toBeLessThanOrEqual(1);
+  expect(active.length, 'one component at a time').toBeLessThanOrEqual(1);
   if (isEndedGroup(world.group.status)) expect(active, 'an ended group leaves nothing running').toEqual([]);
   const { policy, canceled, back } = {
     policy: before.group.failurePolicy,
@@ -52,7 +52,7 @@ function check(world: GroupWorld, before: GroupWorld): void {
     } else {
       const later = world.components.slice(event.index + 1);
       const standing = later.filter(({ rollout }) => (rollout?.succeededNodes ?? 0) > 0);
-      expect(standing, 'components go back in reverse order (C10)').toEqual([]);
+      expect(standing, 'components go back in reverse order').toEqual([]);
     }
   }
 }
@@ -145,7 +145,7 @@ describe('a second component that fails', () => {
     expect(world.components[0]?.rollout).toMatchObject({ status: 'completed', succeededNodes: 1 });
   });
 
-  test('rollback_all: its own nodes go back first, then the first component (C10)', () => {
+  test('rollback_all: its own nodes go back first, then the first component', () => {
     const world = play('rollback_all', ...FIRST_UPGRADED, 'node', 'fail', 'obey', 'complete', 'obey', 'complete');
     expect(world.group.status).toBe('rolled_back');
     expect(world.events.filter(({ kind }) => kind === 'turned_back').map(({ index }) => index)).toEqual([1, 0]);
@@ -164,7 +164,7 @@ test('a first component that fails under partial_ok makes the group failed: noth
   expect(play('partial_ok', 'fail').group.status).toBe('failed');
 });
 
-test('the gate is asked again after a resume, and its time counts from there (C6)', () => {
+test('the gate is asked again after a resume, and its time counts from there', () => {
   const world = play('manual', 'node', 'complete', 'time');
   expect(world.group).toMatchObject({ status: 'paused', statusReason: { code: 'component_unhealthy' } });
   expect(move(world, 'heal')).toBe(true);

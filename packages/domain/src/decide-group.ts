@@ -33,7 +33,7 @@ function throughRunning(context: GroupContext, decision: GroupDecision): GroupDe
 }
 
 /**
- * What a group of rollouts does next, from rows alone (C7a). Pure: the same snapshot and time give the same answer,
+ * What a group of rollouts does next, from rows alone. Pure: the same snapshot and time give the same answer,
  * however often it is asked. The caller obeys in the transaction of the question: it inserts a component's rollout, stores
  * a control of one, turns the group round or ends it. `wait` with `until` of now means: write the status and ask again.
  * @param now epoch milliseconds

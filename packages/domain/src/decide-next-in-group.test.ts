@@ -4,7 +4,7 @@ import { decideNext } from './decide-next.ts';
 import { FAILURE_POLICIES } from './rollout-group-status.ts';
 import { aControl, aRow, aSnapshot, ended } from './testing/snapshot-builder.ts';
 
-test.each([null, ...FAILURE_POLICIES])('a rollout over its threshold, in a group with policy %s (C4)', (policy) => {
+test.each([null, ...FAILURE_POLICIES])('a rollout over its threshold, in a group with policy %s', (policy) => {
   const rollout = { groupFailurePolicy: policy };
   const decision = decideNext(aSnapshot({ rollout, nodes: [ended('a', 'failed'), aRow('b')] }), 2_000);
   const decides = policy === 'partial_ok' || policy === 'rollback_all';
@@ -22,7 +22,7 @@ test("a person's pause is a pause whatever the policy of the group", () => {
   expect(decision).toMatchObject({ kind: 'pause', reason: { code: 'paused_by_operator' } });
 });
 
-test('what ends or turns a component is ordered of its group (C2, C10)', () => {
+test('what ends or turns a component is ordered of its group', () => {
   const snapshot = aSnapshot({
     rollout: { groupFailurePolicy: 'manual' },
     nodes: [ended('a', 'succeeded'), aRow('b')],

@@ -12,17 +12,17 @@ describe('rolling', () => {
     expect(told(decideNext(aSnapshot({ rollout: two, nodes }), now))).toBe('run a#1 b#1 (running)');
   });
 
-  test('a batch waits for every row of the one before, validating ones included (field-case 78)', () => {
+  test('a batch waits for every row of the one before, validating ones included', () => {
     const nodes = [ended('a', 'succeeded'), inFlight('b', { status: 'validating' }), aRow('c', { batchIndex: 1 })];
     expect(told(decideNext(aSnapshot({ rollout: two, nodes }), now))).toBe('wait nodes_in_flight (running)');
   });
 
-  test('the next batch starts as soon as the last row of the batch ended, however fast (field-case 80)', () => {
+  test('the next batch starts as soon as the last row of the batch ended, however fast', () => {
     const nodes = [ended('a', 'succeeded'), ended('b', 'succeeded'), aRow('c', { batchIndex: 1 })];
     expect(told(decideNext(aSnapshot({ rollout: two, nodes }), now))).toBe('run c#1 (running)');
   });
 
-  test('skipped rows count as ended and are not attempted: the rest still comes to its end (field-case 81)', () => {
+  test('skipped rows count as ended and are not attempted: the rest still comes to its end', () => {
     const nodes = [aRow('a', { status: 'skipped' }), aRow('b', { status: 'skipped' }), aRow('c', { batchIndex: 1 })];
     expect(told(decideNext(aSnapshot({ rollout: two, nodes }), now))).toBe('run c#1 (running)');
   });
@@ -34,12 +34,12 @@ describe('rolling', () => {
     expect(decision).toMatchObject({ until: now + 20_000 });
   });
 
-  test('an offer that nobody took is made again after half a minute (C7)', () => {
+  test('an offer that nobody took is made again after half a minute', () => {
     const nodes = [aRow('a', { offeredAt: now - 30_000 }), aRow('b', { offeredAt: now - 29_999 })];
     expect(told(decideNext(aSnapshot({ rollout: two, nodes }), now))).toBe('run a#1 (running)');
   });
 
-  test('it is completed when every row has ended (field-case 105)', () => {
+  test('it is completed when every row has ended', () => {
     const nodes = [ended('a', 'succeeded'), aRow('b', { status: 'skipped' })];
     const decision = decideNext(aSnapshot({ rollout: two, nodes }), now);
     expect(decision).toEqual({
@@ -81,7 +81,7 @@ describe('before it runs', () => {
   });
 });
 
-describe('an end with nothing done (field-case 84)', () => {
+describe('an end with nothing done', () => {
   test('is completed when every node ran the target already', () => {
     const nodes = [aRow('a', { status: 'skipped', statusReason: 'already_at_target' })];
     expect(told(decideNext(aSnapshot({ nodes }), now))).toBe('finish completed all_nodes_ended');
@@ -120,7 +120,7 @@ describe('pause and resume', () => {
     expect(told(decideNext(snapshot, now))).toBe('pause paused_by_operator');
   });
 
-  test('a paused rollout stays paused with the same reason, however long it is (field-case 91)', () => {
+  test('a paused rollout stays paused with the same reason, however long it is', () => {
     const nodes = [ended('a', 'succeeded'), pending];
     const controls = [aControl('pause', 900)];
     const first = decideNext(aSnapshot({ nodes, controls }), now);
@@ -154,7 +154,7 @@ describe('cancel', () => {
     expect(told(decideNext(snapshot, now))).toBe('wait canceling nodes_in_flight (running)');
   });
 
-  test('it is written only after the last child has ended (C2a, field-case 115)', () => {
+  test('it is written only after the last child has ended', () => {
     const nodes = [ended('a', 'succeeded'), aRow('b')];
     expect(told(decideNext(aSnapshot({ nodes, controls: [aControl('cancel', 900)] }), now))).toBe(
       'finish canceled canceled_by_operator',
@@ -162,7 +162,7 @@ describe('cancel', () => {
   });
 
   test.each(['resume', 'force', 'approve_canary', 'pause', 'start'] as const)(
-    'is sticky: %s after it starts nothing (field-case 90)',
+    'is sticky: %s after it starts nothing',
     (kind) => {
       const controls = [aControl('cancel', 900), aControl(kind, 950)];
       const nodes = [ended('a', 'succeeded'), aRow('b')];
@@ -175,7 +175,7 @@ describe('cancel', () => {
   );
 });
 
-describe('retry (C8)', () => {
+describe('retry', () => {
   const wanted = ended('a', 'failed', { requestedAttempt: 2 });
 
   test('starts whatever its batch, as the next attempt', () => {
@@ -209,7 +209,7 @@ describe('retry (C8)', () => {
     expect(told(decideNext(snapshot, now))).toBe('finish canceled canceled_by_operator');
   });
 
-  test('is not held by a halted chain: it may be the cure (D4a)', () => {
+  test('is not held by a halted chain: it may be the cure', () => {
     const chain = { bestHeight: 7, heightGrewAt: 0, maxBlockIntervalMs: 1_000 };
     expect(told(decideNext(aSnapshot({ rollout: { failureThreshold: 1 }, chain, nodes: [wanted] }), now))).toBe(
       'run a#2 (running)',

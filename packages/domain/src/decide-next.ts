@@ -28,7 +28,7 @@ function endReason({ snapshot, controls }: DecisionContext): Reason {
   return SUMMARIES[code]?.(snapshot.nodes) ?? reason(code);
 }
 
-/** A rollout that is over stays so; only retries that a person ordered still run, and never after a cancel (C8). */
+/** A rollout that is over stays so; only retries that a person ordered still run, and never after a cancel. */
 function decideEnded(context: DecisionContext): RolloutDecision {
   const { status } = context.snapshot.rollout;
   if (status !== 'canceled') {
@@ -77,7 +77,7 @@ function throughRunning(context: DecisionContext, decision: RolloutDecision): Ro
 }
 
 /**
- * What the rollout does next, from its rows alone (C7a). Pure: the same snapshot and time give the same answer, however
+ * What the rollout does next, from its rows alone. Pure: the same snapshot and time give the same answer, however
  * often it is asked, so workflow, plan, dashboard and simulation all ask it.
  *
  * The caller obeys: `run` writes `offeredAt` of the nodes and starts their children; `roll_back` sets the direction to

@@ -27,7 +27,7 @@ describe('a rollback that is ordered', () => {
     expect(told(decideNext(drained, now))).toBe('roll_back rollback_by_operator');
   });
 
-  test.each(['paused', 'completed', 'failed', 'canceled'] as const)('begins from %s too (C3, C10a)', (status) => {
+  test.each(['paused', 'completed', 'failed', 'canceled'] as const)('begins from %s too', (status) => {
     const snapshot = aSnapshot({
       rollout: { status, statusChangedAt: 1_500 },
       nodes: [ended('a', 'succeeded')],
@@ -36,12 +36,12 @@ describe('a rollback that is ordered', () => {
     expect(told(decideNext(snapshot, now))).toBe('roll_back rollback_by_operator');
   });
 
-  test('is taken back by a cancel that comes before it has begun: the last one wins (field-case 92)', () => {
+  test('is taken back by a cancel that comes before it has begun: the last one wins', () => {
     const snapshot = aSnapshot({ nodes: [ended('a', 'succeeded')], controls: [ordered, aControl('cancel', 2_500)] });
     expect(told(decideNext(snapshot, now))).toBe('finish canceled canceled_by_operator');
   });
 
-  test('clears a pause (field-case 94)', () => {
+  test('clears a pause', () => {
     const snapshot = aSnapshot({
       rollout: { ...back, status: 'running' },
       nodes: [due('a', 5)],
@@ -52,14 +52,14 @@ describe('a rollback that is ordered', () => {
 });
 
 describe('the way back', () => {
-  test('goes in batches of batch_size, fastest first (C3)', () => {
+  test('goes in batches of batch_size, fastest first', () => {
     const nodes = [due('slow', 900), due('b', 100), due('a', 100), due('unknown', 0, { durationMs: null })];
     expect(told(decideNext(aSnapshot({ rollout: back, nodes, controls: [ordered] }), now))).toBe(
       'run a#2 b#2 (running)',
     );
   });
 
-  test('begins the next batch when the one before has ended, healthy again (field-case 102)', () => {
+  test('begins the next batch when the one before has ended, healthy again', () => {
     const validating = inFlight('b', { status: 'validating', attemptCount: 2, requestedAttempt: 2, startedAt: 3_000 });
     const nodes = [returned('a', 'rolled_back'), validating, due('c', 200)];
     expect(told(decideNext(aSnapshot({ rollout: back, nodes, controls: [ordered] }), now))).toBe(
@@ -71,7 +71,7 @@ describe('the way back', () => {
     );
   });
 
-  test('has no canaries, no observation and no approval (field-case 97)', () => {
+  test('has no canaries, no observation and no approval', () => {
     const rollout = { ...back, strategy: 'canary', migrationType: 'breaking' } as const;
     const nodes = [due('a', 5, { batchIndex: 0 }), due('b', 4, { batchIndex: 1 })];
     expect(told(decideNext(aSnapshot({ rollout, nodes, controls: [ordered] }), now))).toBe('run b#2 a#2 (running)');
@@ -85,7 +85,7 @@ describe('the way back', () => {
     );
   });
 
-  test('obeys max_in_flight (field-case 102)', () => {
+  test('obeys max_in_flight', () => {
     const nodes = [due('a', 1), due('b', 2)];
     const rollout = { ...back, maxInFlight: 1 };
     expect(told(decideNext(aSnapshot({ rollout, nodes, controls: [ordered] }), now))).toBe('run a#2 (running)');

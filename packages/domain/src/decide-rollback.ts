@@ -9,7 +9,7 @@ import { standingPause } from './standing-pause.ts';
 import type { StartCandidate } from './start-gates/start-gate.ts';
 import { selectStarts } from './start-gates/start-gates.ts';
 
-/** Order of a rollback: the fastest nodes first (C3), so that most are back soonest; ids settle a tie. */
+/** Order of a rollback: the fastest nodes first, so that most are back soonest; ids settle a tie. */
 function rollbackOrder(a: RolloutNodeFacts, b: RolloutNodeFacts): number {
   const difference = (a.durationMs ?? Number.MAX_SAFE_INTEGER) - (b.durationMs ?? Number.MAX_SAFE_INTEGER);
   return difference !== 0 ? difference : a.nodeId < b.nodeId ? -1 : 1;
@@ -21,8 +21,8 @@ function finish({ snapshot: { nodes } }: DecisionContext): RolloutDecision {
 }
 
 /**
- * Next step of a rollback (C3, C10a): batches of `batchSize`, fastest first, one after the other; no canaries, no
- * observation, no approval, no threshold (field-case 97), but the same gates (field-case 102). A node that a gate holds
+ * Next step of a rollback: batches of `batchSize`, fastest first, one after the other; no canaries, no
+ * observation, no approval, no threshold, but the same gates. A node that a gate holds
  * back keeps no other from going back.
  */
 export function decideRollback(context: DecisionContext): RolloutDecision {

@@ -63,7 +63,7 @@ const FAILURES: readonly ReasonCode[] = [
 
 /**
  * Where a rollout stands still because of `hold`: paused, until a person decides. Inside a group whose policy decides
- * instead, nobody is asked and a failing rollout has failed (C4).
+ * instead, nobody is asked and a failing rollout has failed.
  */
 function standStill({ snapshot }: DecisionContext, hold: Reason, reasons: readonly Reason[]): RolloutDecision {
   const policy = snapshot.rollout.groupFailurePolicy ?? 'manual';
@@ -88,11 +88,11 @@ function holdBack(
   return drain(context, status, [...pausing, ...reasons], standStill(context, hold, reasons), retries.until);
 }
 
-/** The end of an upgrade whose nodes have all ended within the threshold, or were forced or acknowledged (C4). */
+/** The end of an upgrade whose nodes have all ended within the threshold, or were forced or acknowledged. */
 function finish({ snapshot: { nodes } }: DecisionContext): RolloutDecision {
   const skipped = nodes.filter((row) => row.status === 'skipped');
   const nothingToDo = skipped.every((row) => row.statusReason === 'already_at_target');
-  // Done with nothing done is no success, unless everything ran the target already (field-case 84).
+  // Done with nothing done is no success, unless everything ran the target already.
   if (skipped.length === nodes.length && !(nodes.length > 0 && nothingToDo)) {
     return { kind: 'finish', status: 'failed', reason: noEligibleTargets(nodes) };
   }

@@ -25,7 +25,7 @@ export function decisionContext(snapshot: RolloutSnapshot, now: number): Decisio
   };
 }
 
-/** Whether a person or the rollout's own settings override the threshold and the chain gate (C6, D4a). */
+/** Whether a person or the rollout's own settings override the threshold and the chain gate. */
 export function isForced({ snapshot, controls }: Pick<DecisionContext, 'snapshot' | 'controls'>): boolean {
   return snapshot.rollout.forceContinue || controls.force !== null;
 }

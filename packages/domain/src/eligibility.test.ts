@@ -89,13 +89,13 @@ test('only nodes that run, well or badly, can be upgraded', () => {
   expect(eligible).toEqual(['syncing', 'healthy', 'degraded', 'down']);
 });
 
-test('a node in maintenance is eligible only for the rollout that put it there (field-case 106)', () => {
+test('a node in maintenance is eligible only for the rollout that put it there', () => {
   expect(judged({ state: 'maintenance', maintenanceOwner: 'r1' })).toBe('eligible');
   expect(judged({ state: 'maintenance', maintenanceOwner: 'r2' })).toBe('node_ineligible');
   expect(judged({ state: 'maintenance' })).toBe('node_ineligible');
 });
 
-describe('already at the target (E6)', () => {
+describe('already at the target', () => {
   const runs = (runningDigest: string | null, configHashes: Record<string, string> = {}) => ({
     component: { ...component, runningDigest, configHashes },
   });
@@ -105,7 +105,7 @@ describe('already at the target (E6)', () => {
     expect(judged(runs(`sha256:${NEW.toUpperCase()}`))).toBe('already_at_target');
   });
 
-  test('the member of an archive is known by its own hash (A6)', () => {
+  test('the member of an archive is known by its own hash', () => {
     expect(judged(runs('c'.repeat(64)), { targetDigests: [NEW, 'c'.repeat(64)] })).toBe('already_at_target');
   });
 
@@ -121,7 +121,7 @@ describe('already at the target (E6)', () => {
     expect(judged(runs(NEW), { targetDigests: [] })).toBe('eligible');
   });
 
-  test('it is its own outcome even while the agent is offline (field-case 84)', () => {
+  test('it is its own outcome even while the agent is offline', () => {
     expect(judged({ ...runs(NEW), online: false })).toBe('already_at_target');
   });
 });

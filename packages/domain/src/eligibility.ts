@@ -14,7 +14,7 @@ export interface FailedVersion {
 /** Path of a config file to the SHA-256 of its content. */
 export type ConfigHashes = Readonly<Record<string, string>>;
 
-/** One component of a node as its agent reports it (A17). */
+/** One component of a node as its agent reports it. */
 export interface ComponentFacts {
   /** `systemd`, `docker`, `process` or a later one; compared, never interpreted. */
   readonly runtimeType: string;
@@ -28,7 +28,7 @@ export interface NodeEligibilityFacts {
   readonly nodeId: string;
   readonly nodeType: string;
   readonly state: NodeState;
-  /** Rollout or person that holds the node in `maintenance` (D5); null when nobody does. */
+  /** Rollout or person that holds the node in `maintenance`; null when nobody does. */
   readonly maintenanceOwner: string | null;
   /** An agent has joined for the node. */
   readonly joined: boolean;
@@ -60,7 +60,7 @@ export interface RolloutTargetFacts {
   readonly now: number;
   /** Runtime that the chain's files give for the component; null when they say nothing. */
   readonly runtimeType: string | null;
-  /** Digests by which the running target is known: the checksum, and for an archive the member's (A6). */
+  /** Digests by which the running target is known: the checksum, and for an archive the member's. */
   readonly targetDigests: readonly string[];
   /** Platforms that there are artifacts for; null: one artifact is for all. */
   readonly platforms: readonly string[] | null;
@@ -76,7 +76,7 @@ export type Eligibility = { readonly kind: 'eligible' } | { readonly kind: 'skip
 /** States in which a node can be upgraded: it runs, well or badly, and a person has not given it up. */
 const ELIGIBLE_STATES: readonly NodeState[] = ['syncing', 'healthy', 'degraded', 'down'];
 
-/** Whether the node runs the target with the target's configs: hashes, not version strings, say so (E6, A6). */
+/** Whether the node runs the target with the target's configs: hashes, not version strings, say so. */
 export function isAtTarget(component: ComponentFacts, target: RolloutTargetFacts): boolean {
   const running = component.runningDigest;
   if (running === null || !target.targetDigests.some((digest) => bareSha256(digest) === bareSha256(running)))

@@ -155,7 +155,7 @@ function isAgentErrorCode(code: string | null): code is AgentErrorCode {
   return code !== null && Object.hasOwn(AGENT_ERROR_CLASSES, code);
 }
 
-/** How many failures of a class a rollout bears; node failures are the failure threshold's (C5). */
+/** How many failures of a class a rollout bears; node failures are the failure threshold's. */
 export interface FailureClassLimits {
   readonly artifact: number;
   readonly infrastructure: number;

@@ -7,7 +7,7 @@ import { aControl, aRow, aSnapshot, ended, inFlight, type SnapshotParts } from '
 
 const now = 10_000;
 
-describe('failure threshold, of what was attempted, as share and as number (C5, field-case 108)', () => {
+describe('failure threshold, of what was attempted, as share and as number', () => {
   const rollout = { batchSize: 4, failureThreshold: 0.25 } as const;
   const later = aRow('z', { batchIndex: 1 });
 
@@ -158,7 +158,7 @@ describe('failures told apart by class', () => {
     );
   });
 
-  test("a node's own failure is judged by the threshold, from the minimum sample on (C5)", () => {
+  test("a node's own failure is judged by the threshold, from the minimum sample on", () => {
     expect(decided([failed('a', 'node'), failed('b', 'node')])).toBe('run z#1 (running)');
     expect(decided(['a', 'b', 'c'].map((id) => failed(id, 'node')).concat(well.slice(2)))).toBe(
       'pause failure_threshold_exceeded',

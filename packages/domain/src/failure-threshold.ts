@@ -5,7 +5,7 @@ import type { RolloutControl } from './rollout-control.ts';
 import { isFailure } from './rollout-rows.ts';
 import type { RolloutFacts, RolloutNodeFacts } from './rollout-snapshot.ts';
 
-/** What the threshold compares (C5). */
+/** What the threshold compares. */
 export interface FailureCounts {
   /** Rows of which an attempt has begun; skipped and offline ones are not among them. */
   readonly attempted: number;
@@ -89,8 +89,8 @@ export function maxFailuresReason({ snapshot, controls }: DecisionContext): Reas
 }
 
 /**
- * Why too many nodes failed, null when they did not (C5). Judged over the whole rollout and whenever a node ends, not
- * only at the end of a batch (field-case 80). `force` overrides it.
+ * Why too many nodes failed, null when they did not. Judged over the whole rollout and whenever a node ends, not
+ * only at the end of a batch. `force` overrides it.
  */
 export function thresholdBreach(context: DecisionContext): Reason | null {
   if (isForced(context)) return null;

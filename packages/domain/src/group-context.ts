@@ -19,7 +19,7 @@ export interface GroupContext {
   /** Epoch milliseconds. */
   readonly now: number;
   readonly controls: EffectiveGroupControls;
-  /** The component whose rollout has not ended; there is at most one (C2). */
+  /** The component whose rollout has not ended; there is at most one. */
   readonly active: BegunComponent | null;
 }
 

@@ -78,7 +78,7 @@ const DETAILS: Readonly<Record<RolloutGroupControlKind, Details>> = {
 
 /**
  * Whether a person may order the control of the group now; when not, a stable code and the sentence the operator reads
- * (409). One table of control and status (`GROUP_CONTROL_LEGAL_IN`) and what the components add to it (C3, C6).
+ * (409). One table of control and status (`GROUP_CONTROL_LEGAL_IN`) and what the components add to it.
  * @param componentIndex the component that a `skip` names; null: the one the group stands at
  */
 export function groupControlVerdict(

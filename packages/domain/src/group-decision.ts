@@ -12,7 +12,7 @@ export interface ComponentOrder {
 
 /** What a group does next. `status` is the status its row should have; the caller writes it when it differs. */
 export type GroupDecision =
-  /** Insert the component's rollout and start it (C2). */
+  /** Insert the component's rollout and start it. */
   | {
       readonly kind: 'start_component';
       readonly status: 'running';

@@ -15,7 +15,7 @@ export type GateVerdict =
   | { readonly kind: 'wait'; readonly until: number; readonly reason: Reason }
   | { readonly kind: 'fail'; readonly reason: Reason };
 
-/** Why a node keeps the gate shut; null when it doesn't. Unknown never counts as healthy (D3); fresh means after (D1). */
+/** Why a node keeps the gate shut; null when it doesn't. Unknown never counts as healthy; fresh means after. */
 function holdsShut(node: GateNodeFacts, endedAt: number): string | null {
   if (node.leftStopped) return null;
   if (node.quarantined) return 'quarantined';
@@ -28,7 +28,7 @@ function holdsShut(node: GateNodeFacts, endedAt: number): string | null {
 /**
  * The health gate after a component (spec "RolloutGroupWorkflow"): the next one begins when every node that this one
  * upgraded is proved healthy by a heartbeat that came after its rollout ended. Its time counts from that end, or from the
- * last resume: waiting for a person uses up no deadline (C6), and neither does an outage of the control plane.
+ * last resume: waiting for a person uses up no deadline, and neither does an outage of the control plane.
  */
 export function judgeGate(context: GroupContext, { rollout, binaryName, gateNodes }: BegunComponent): GateVerdict {
   const { snapshot, now, controls } = context;

@@ -4,7 +4,7 @@ import type { RolloutGroupControl } from './rollout-group-control.ts';
 import type { FailurePolicy, RolloutGroupStatus } from './rollout-group-status.ts';
 import type { RolloutDirection, RolloutStatus } from './rollout-status.ts';
 
-/** Everything `decideGroup` may know (C7a). Times are epoch milliseconds, durations milliseconds. */
+/** Everything `decideGroup` may know. Times are epoch milliseconds, durations milliseconds. */
 export interface GroupSnapshot {
   readonly group: GroupFacts;
   /** In their order. */
@@ -31,7 +31,7 @@ export interface GroupFacts {
 export interface GroupComponentFacts {
   readonly index: number;
   readonly binaryName: string;
-  /** Null until its turn comes (C2). */
+  /** Null until its turn comes. */
   readonly rollout: ComponentRolloutFacts | null;
   /** Nodes that its rollout upgraded; what the gate looks at. Empty while nobody asks. */
   readonly gateNodes: readonly GateNodeFacts[];
@@ -57,7 +57,7 @@ export interface ComponentRolloutFacts {
   readonly cancelOrdered: boolean;
   /** A rollback was ordered that has not begun. */
   readonly rollbackOrdered: boolean;
-  /** A newer rollout that has changed its nodes; null when none has (C3). */
+  /** A newer rollout that has changed its nodes; null when none has. */
   readonly newerRolloutId: string | null;
 }
 
@@ -69,7 +69,7 @@ export interface GateNodeFacts {
   readonly quarantined: boolean;
   /** The last heartbeat shows the component running what the rollout installed. */
   readonly runsTarget: boolean;
-  /** An operator had stopped it before, so nobody expects it to run (A3). */
+  /** An operator had stopped it before, so nobody expects it to run. */
   readonly leftStopped: boolean;
 }
 

@@ -3,7 +3,7 @@ import { bareSha256 } from './checksum.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
 import { type Reason, reason } from './reasons.ts';
 
-/** What one reading must show; unknown fails where the chain says how to know (D3). */
+/** What one reading must show; unknown fails where the chain says how to know. */
 const HEALTH_CRITERIA = [
   'main_process',
   'expected_version',
@@ -29,7 +29,7 @@ export function hasMainProcess({ active, mainPid, crashed }: HealthReading): boo
   return active && crashed !== true && mainPid !== null && mainPid !== 0;
 }
 
-/** Whether the running executable is the one that was installed (D1, A6). */
+/** Whether the running executable is the one that was installed. */
 export function runsExpectedVersion({ runningSha256 }: HealthReading, expected: string | null): boolean {
   if (runningSha256 === null) return false;
   return expected === null || bareSha256(runningSha256) === bareSha256(expected);

@@ -3,9 +3,9 @@ import type { UpgradeKind } from './health/startup.ts';
 import type { ApplicationHealth, NodeState, SyncStatus } from './node-state.ts';
 import type { ChainFacts } from './rollout-snapshot.ts';
 
-/** One raw heartbeat of a component as the control plane judged it (D0a, D2). Times are epoch milliseconds. */
+/** One raw heartbeat of a component as the control plane judged it. Times are epoch milliseconds. */
 export interface HealthReading {
-  /** Server receive time: the agent's clock is shown, never trusted (B6). */
+  /** Server receive time: the agent's clock is shown, never trusted. */
   readonly receivedAt: number;
   readonly sessionId: string;
   /** The runtime calls the service active. */
@@ -52,23 +52,23 @@ export interface HealthPolicy {
   readonly waitMs: number;
   /** How long after it evidence that is missing or doubtful may still come, before the node counts as failed. */
   readonly graceMs: number;
-  /** Life signs of one and the same process over at least this time (D4c). */
+  /** Life signs of one and the same process over at least this time. */
   readonly minStableMs: number;
-  /** More new restarts than this are a crash loop (D3). */
+  /** More new restarts than this are a crash loop. */
   readonly maxRestarts: number;
-  /** No main process for this long is a crash (D3). */
+  /** No main process for this long is a crash. */
   readonly noMainProcessMs: number;
-  /** So many readings in a row must fail a criterion (D4). */
+  /** So many readings in a row must fail a criterion. */
   readonly consecutive: number;
-  /** And over at least this time: agents report oftener after a change, which must not fail a node sooner (D4). */
+  /** And over at least this time: agents report oftener after a change, which must not fail a node sooner. */
   readonly failingMs: number;
   /** A last reading older than this proves nothing about now. */
   readonly maxReadingAgeMs: number;
-  /** The chain has a `healthy_expression`, so that unknown is no answer (D3). */
+  /** The chain has a `healthy_expression`, so that unknown is no answer. */
   readonly judgesApplication: boolean;
   /** The chain has a `synced_expression`. */
   readonly judgesSync: boolean;
-  /** The chain has a `ready_expression` (D4b). */
+  /** The chain has a `ready_expression`. */
   readonly judgesReady: boolean;
   /** The chain has a `height_metric`. */
   readonly judgesHeight: boolean;
@@ -100,7 +100,7 @@ export const DEFAULT_HEALTH_POLICY: HealthPolicy = {
 export interface HealthInput {
   /** Epoch milliseconds. */
   readonly now: number;
-  /** When the command's result was written: only what came after counts (D1). */
+  /** When the command's result was written: only what came after counts. */
   readonly commandEndedAt: number;
   /** The agent's current session; null when it has none, and then no reading counts. */
   readonly sessionId: string | null;

@@ -65,7 +65,7 @@ describe('healthy', () => {
     );
   });
 
-  test('after one failed probe in between: that is not node trouble (D4, field-case 122)', () => {
+  test('after one failed probe in between: that is not node trouble', () => {
     expect(told({ readings: minute((second) => (second === 30 ? { applicationHealth: 'critical' } : {})) })).toBe(
       'healthy',
     );
@@ -80,7 +80,7 @@ describe('healthy', () => {
   });
 });
 
-describe('fresh means after (D1)', () => {
+describe('fresh means after', () => {
   test('readings from before the result was written do not count', () => {
     const readings = minute().map((reading) => ({ ...reading, receivedAt: reading.receivedAt - 60_000 }));
     expect(told({ readings })).toBe('wait no_fresh_heartbeat');
@@ -107,7 +107,7 @@ describe('fresh means after (D1)', () => {
   });
 });
 
-describe('crashes fail early (D3)', () => {
+describe('crashes fail early', () => {
   test('more than three new restarts are a crash loop', () => {
     const restarting = (per: number) => minute((second) => ({ restarts: Math.floor(second / per) })).slice(0, 5);
     expect(told({ readings: restarting(5), now: START + 25_000 })).toBe('failed crash_loop');
@@ -125,7 +125,7 @@ describe('crashes fail early (D3)', () => {
     expect(told({ readings, policy: { maxRestarts: 10 }, now: START + 30_000 })).toMatch(/^wait/);
   });
 
-  test('no main process for ten seconds is a crash (field-case 123)', () => {
+  test('no main process for ten seconds is a crash', () => {
     const dead = (from: number, to: number) =>
       minute((second) => (second >= from && second <= to ? { active: false, mainPid: 0, runningSha256: null } : {}));
     expect(told({ readings: dead(15, 25).slice(0, 5), now: START + 25_000 })).toBe('failed no_main_process');
@@ -145,7 +145,7 @@ describe('crashes fail early (D3)', () => {
   });
 });
 
-describe('life signs over ten seconds (D4c)', () => {
+describe('life signs over ten seconds', () => {
   const short = { waitMs: 4_000, graceMs: 60_000 };
 
   test('a shorter health_wait_duration does not shorten them', () => {
@@ -171,7 +171,7 @@ describe('life signs over ten seconds (D4c)', () => {
   });
 });
 
-describe('a criterion must fail in consecutive readings (D4)', () => {
+describe('a criterion must fail in consecutive readings', () => {
   test.each([
     ['application_critical', { applicationHealth: 'critical' }],
     ['sync_stalled', { syncStatus: 'stalled' }],
@@ -213,7 +213,7 @@ describe('a criterion must fail in consecutive readings (D4)', () => {
   });
 });
 
-describe('unknown never counts as healthy (D3, field-case 95)', () => {
+describe('unknown never counts as healthy', () => {
   const unknown = minute(() => ({ applicationHealth: 'unknown', syncStatus: 'unknown' }));
 
   test('where the chain says how to know', () => {
@@ -227,7 +227,7 @@ describe('unknown never counts as healthy (D3, field-case 95)', () => {
     expect(told({ readings: unknown })).toBe('healthy');
   });
 
-  test('ready_expression must hold at the end; an absent metric is not true (D4b)', () => {
+  test('ready_expression must hold at the end; an absent metric is not true', () => {
     const policy = { judgesReady: true };
     expect(told({ policy })).toBe('failed not_ready');
     expect(told({ policy, readings: minute(() => ({ ready: false })) })).toBe('failed not_ready');
@@ -235,7 +235,7 @@ describe('unknown never counts as healthy (D3, field-case 95)', () => {
   });
 });
 
-describe('a halted chain fails no node (D4a)', () => {
+describe('a halted chain fails no node', () => {
   const chain = aChain({ bestHeight: 5, heightGrewAt: START, maxBlockIntervalMs: 30_000 });
 
   test('neither as stalled nor as not ready', () => {

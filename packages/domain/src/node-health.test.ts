@@ -47,7 +47,7 @@ test('a node whose agent never came stays provisioning, and comes alive with its
   expect(judged({ state: 'provisioning' })).toBe('healthy');
 });
 
-describe('what is shown (D0)', () => {
+describe('what is shown', () => {
   test('state wins over application_health, which wins over sync_status', () => {
     expect(displayState('down', 'critical', 'stalled')).toEqual({ text: 'down', from: 'state' });
     expect(displayState('healthy', 'critical', 'stalled')).toEqual({ text: 'critical', from: 'application_health' });

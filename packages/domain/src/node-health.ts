@@ -33,7 +33,7 @@ function observedState(facts: NodeHealthFacts): NodeState {
   if (facts.running === false || facts.crashLooping) return 'down';
   if (applicationHealth === 'critical' || applicationHealth === 'degraded' || syncStatus === 'stalled')
     return 'degraded';
-  // Alive but not proven well: unknown never counts as healthy where the chain says how to know (D3).
+  // Alive but not proven well: unknown never counts as healthy where the chain says how to know.
   const unknown =
     facts.running === null ||
     (facts.judgesApplication && applicationHealth === 'unknown') ||
@@ -59,7 +59,7 @@ export interface DisplayState {
   readonly from: 'state' | 'application_health' | 'sync_status';
 }
 
-/** What is shown of a node: `state` wins over `application_health`, which wins over `sync_status` (D0). */
+/** What is shown of a node: `state` wins over `application_health`, which wins over `sync_status`. */
 export function displayState(
   state: NodeState,
   applicationHealth: ApplicationHealth,

@@ -1,6 +1,6 @@
 import type { TransitionTable } from './transition.ts';
 
-/** The nine node states (D0); `terminated` and `failed` are final. */
+/** The nine node states; `terminated` and `failed` are final. */
 export const NODE_STATES = [
   'provisioning',
   'syncing',
@@ -26,7 +26,7 @@ export const NODE_STATE_TRANSITIONS: TransitionTable<NodeState> = {
   failed: [],
 };
 
-/** How well the application says it is, judged in the control plane from metrics (D0a). */
+/** How well the application says it is, judged in the control plane from metrics. */
 export const APPLICATION_HEALTHS = ['ok', 'degraded', 'critical', 'unknown'] as const;
 export type ApplicationHealth = (typeof APPLICATION_HEALTHS)[number];
 

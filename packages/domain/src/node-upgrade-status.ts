@@ -24,7 +24,7 @@ export const NODE_UPGRADE_TRANSITIONS: TransitionTable<NodeUpgradeStatus> = {
   skipped: ['in_progress'],
 };
 
-/** An attempt is under way on the node; at most one such row per node, whatever the rollout (C2a). */
+/** An attempt is under way on the node; at most one such row per node, whatever the rollout. */
 export const IN_FLIGHT_NODE_STATUSES = ['in_progress', 'validating'] as const satisfies readonly NodeUpgradeStatus[];
 
 /** Whether an attempt is under way. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { MAX_NAMED_NODES, REASONS, type ReasonCode, reason, sentenceOf } from './reasons.ts';
 
-test('every reason has a severity and a sentence that ends (field-case 111)', () => {
+test('every reason has a severity and a sentence that ends', () => {
   for (const [code, { severity, sentence }] of Object.entries(REASONS)) {
     expect(['info', 'warning', 'critical'], code).toContain(severity);
     expect(sentence, code).toMatch(/[.}?]$/);

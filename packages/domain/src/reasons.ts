@@ -5,7 +5,7 @@ import type { ReasonDefinition } from './reason-definition.ts';
 
 export type { ReasonSeverity } from './reason-definition.ts';
 
-/** The closed list of reasons (C11): why something waits, stops, is skipped, fails or changed its status. */
+/** The closed list of reasons: why something waits, stops, is skipped, fails or changed its status. */
 export const REASONS = {
   // a person ordered it
   started_by_operator: { severity: 'info', sentence: 'Started by {actor}.' },
@@ -229,7 +229,7 @@ export const REASONS = {
 
 export type ReasonCode = keyof typeof REASONS;
 
-/** A reason names at most so many nodes: it is stored with every answer, and 10,000 may be in flight (C7). */
+/** A reason names at most so many nodes: it is stored with every answer, and 10,000 may be in flight. */
 export const MAX_NAMED_NODES = 50;
 
 /** A reason with what fills its sentence. */

@@ -1,6 +1,6 @@
 import type { RolloutStatus } from './rollout-status.ts';
 
-/** What a person can order for a rollout (C6): rows of `rollout_controls`. The signal names of the spec and the endpoints of C1. */
+/** What a person can order for a rollout: rows of `rollout_controls`. The signal names of the spec and the endpoints of C1. */
 export const ROLLOUT_CONTROLS = [
   'start',
   'pause',
@@ -23,11 +23,11 @@ export interface RolloutControl {
   readonly createdAt: number;
   /** `retry` and `skip` name a node; null for the others. */
   readonly nodeId: string | null;
-  /** `resume` acknowledges the failures seen so far (C5): the count when it was ordered. */
+  /** `resume` acknowledges the failures seen so far: the count when it was ordered. */
   readonly failuresAcknowledged: number | null;
 }
 
-/** Statuses in which each control is legal (C3, C6, C8); what a row's details add is in `control-verdict.ts`. */
+/** Statuses in which each control is legal; what a row's details add is in `control-verdict.ts`. */
 export const CONTROL_LEGAL_IN: Readonly<Record<RolloutControlKind, readonly RolloutStatus[]>> = {
   start: ['pending'],
   pause: ['running'],

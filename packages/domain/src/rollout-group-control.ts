@@ -1,6 +1,6 @@
 import type { RolloutGroupStatus } from './rollout-group-status.ts';
 
-/** What a person can order for a group: the signals of spec "RolloutGroupWorkflow", and its start (C1). */
+/** What a person can order for a group: the signals of spec "RolloutGroupWorkflow", and its start. */
 export const ROLLOUT_GROUP_CONTROLS = ['start', 'pause', 'resume', 'cancel', 'rollback', 'skip'] as const;
 export type RolloutGroupControlKind = (typeof ROLLOUT_GROUP_CONTROLS)[number];
 
@@ -15,7 +15,7 @@ export interface RolloutGroupControl {
   readonly componentIndex: number | null;
 }
 
-/** Statuses in which each control is legal (C3, C6); what the components add is in `group-control-verdict.ts`. */
+/** Statuses in which each control is legal; what the components add is in `group-control-verdict.ts`. */
 export const GROUP_CONTROL_LEGAL_IN: Readonly<Record<RolloutGroupControlKind, readonly RolloutGroupStatus[]>> = {
   start: ['pending'],
   pause: ['running'],
@@ -25,7 +25,7 @@ export const GROUP_CONTROL_LEGAL_IN: Readonly<Record<RolloutGroupControlKind, re
   skip: ['running', 'paused'],
 };
 
-/** What a group's controls amount to; null where none is in force (C6). */
+/** What a group's controls amount to; null where none is in force. */
 export interface EffectiveGroupControls {
   readonly start: RolloutGroupControl | null;
   /** A pause that no later resume has lifted. */
@@ -51,11 +51,11 @@ type Step = (before: EffectiveGroupControls, control: RolloutGroupControl) => Ef
 
 const STEPS: Readonly<Record<RolloutGroupControlKind, Step>> = {
   start: (before, start) => ({ ...before, start }),
-  // Nothing but a rollback follows a cancel (field-case 90).
+  // Nothing but a rollback follows a cancel.
   pause: (before, pause) => (before.cancel ? before : { ...before, pause }),
   resume: (before, resume) => (before.cancel ? before : { ...before, resume, pause: null }),
   cancel: (before, cancel) => ({ ...before, cancel, pause: null, rollback: null }),
-  // The last one wins and clears what contradicts it (field-cases 92, 94).
+  // The last one wins and clears what contradicts it.
   rollback: (before, rollback) => ({ ...before, rollback, cancel: null, pause: null }),
   skip: (before, skip) =>
     before.cancel || skip.componentIndex === null

@@ -2,7 +2,7 @@ import { isEndedNode, isInFlight } from './node-upgrade-status.ts';
 import { OFFER_AGAIN_AFTER_MS } from './rollout-decision.ts';
 import type { RolloutNodeFacts } from './rollout-snapshot.ts';
 
-/** Whether a child workflow should be started for the row: its wanted attempt has not begun (C7, C8). */
+/** Whether a child workflow should be started for the row: its wanted attempt has not begun. */
 export function wantsAttempt(row: RolloutNodeFacts): boolean {
   if (isInFlight(row.status)) return false;
   // Every row starts out wanting its first attempt, so the counters cannot show the retry of a skipped one.
@@ -23,12 +23,12 @@ export function nextAttempt(row: RolloutNodeFacts): number {
   return Math.max(row.requestedAttempt, row.attemptCount + 1);
 }
 
-/** Whether an offer is out that a child may still take; it counts as about to be in flight (C7). */
+/** Whether an offer is out that a child may still take; it counts as about to be in flight. */
 export function isOffered(row: RolloutNodeFacts, now: number): boolean {
   return wantsAttempt(row) && row.offeredAt !== null && now - row.offeredAt < OFFER_AGAIN_AFTER_MS;
 }
 
-/** Whether the row counts as failed (C5): a node that the agent undid does, one that a person rolled back does not. */
+/** Whether the row counts as failed: a node that the agent undid does, one that a person rolled back does not. */
 export function isFailure({ status, attemptDirection }: RolloutNodeFacts): boolean {
   return status === 'failed' || (status === 'rolled_back' && attemptDirection === 'upgrade');
 }

@@ -49,8 +49,8 @@ test.each([
   ['a file with a bare checksum', file(HASH)],
   ['an image pinned by its digest', image()],
   ['a breaking migration with all its guards', breaking],
-  ['the version of each node as the source (E5)', { sourceVersion: null }],
-  ['a change of configs alone (E6)', { targetVersion: 'v1', configChangeCount: 1 }],
+  ['the version of each node as the source', { sourceVersion: null }],
+  ['a change of configs alone', { targetVersion: 'v1', configChangeCount: 1 }],
   ['numbers at their edges', { failureThreshold: 1, maxFailures: 0, maxInFlight: 1, healthWaitMs: 0, batchSize: 99 }],
   ['a fleet that is not known yet', { eligibleNodes: null, strategy: 'canary', canarySize: 50, minAttempted: 50 }],
 ] as [string, Partial<RolloutRuleInput>][])('%s breaks no rule', (_what, over) => {
@@ -90,7 +90,7 @@ describe('each broken rule by its name', () => {
   });
 });
 
-test('of several artifacts each is judged, by its own field (field-case 32)', () => {
+test('of several artifacts each is judged, by its own field', () => {
   const artifacts = [
     { field: 'artifacts.linux/amd64', url: 'https://example.org/node', checksum: DIGEST },
     { field: 'artifacts.linux/arm64', url: 'https://example.org/node', checksum: 'latest' },
@@ -115,7 +115,7 @@ test('all broken rules are told at once, in their order', () => {
   expect(all.map((line) => line.split(' ')[0])).toEqual(['1', '4', '5', '6', '7', '7', '7', 'range']);
 });
 
-test('limits under which nothing would ever start, or stop, are refused with what to change (field-cases 87, 88)', () => {
+test('limits under which nothing would ever start, or stop, are refused with what to change', () => {
   expect(broken({ maxInFlight: 0 })).toEqual(['range max_in_flight_out_of_range max_in_flight']);
   expect(broken({ strategy: 'canary', canarySize: 3, eligibleNodes: 3 })).toEqual([
     'range canary_size_covers_all canary_size',
@@ -163,7 +163,7 @@ describe('groups', () => {
   });
 });
 
-describe('an order that can not be (field-case 88)', () => {
+describe('an order that can not be', () => {
   const batch = { selector: { labels: { zone: 'eu' } } };
   const canary = { strategy: 'canary', canarySize: 1 } as const;
   const ramp = { start: 1, factor: 2, max: 50 };

@@ -19,7 +19,7 @@ import type { TrustFacts } from './trust/trust-rules.ts';
 import type { UpgradePhase } from './upgrade-phase.ts';
 import type { WeeklyWindow } from './weekly-window.ts';
 
-/** Everything `decideNext` may know (C7a). Times are epoch milliseconds, durations milliseconds. */
+/** Everything `decideNext` may know. Times are epoch milliseconds, durations milliseconds. */
 export interface RolloutSnapshot {
   readonly rollout: RolloutFacts;
   readonly nodes: readonly RolloutNodeFacts[];
@@ -78,12 +78,12 @@ export interface RolloutFacts {
   readonly strategy: RolloutStrategyName;
   readonly batchSize: number;
   readonly canarySize: number;
-  /** Share of attempted nodes that may fail, 0..1 (C5). */
+  /** Share of attempted nodes that may fail, 0..1. */
   readonly failureThreshold: number;
   readonly maxFailures: number | null;
   readonly minAttempted: number;
   readonly maxInFlight: number | null;
-  /** How many failures of each class it bears; null or left out: they are not told apart (C5). */
+  /** How many failures of each class it bears; null or left out: they are not told apart. */
   readonly failureClasses?: FailureClassLimits | null;
   readonly healthWaitMs: number;
   readonly forceContinue: boolean;
@@ -133,7 +133,7 @@ export interface RolloutNodeFacts {
   readonly endedAt: number | null;
   /** What its agent said last of being ready ahead; null or left out: it was told nothing. */
   readonly stageState?: StageState | null;
-  /** How long the last successful upgrade attempt took; orders a rollback, fastest first (C3). */
+  /** How long the last successful upgrade attempt took; orders a rollback, fastest first. */
   readonly durationMs: number | null;
 }
 
@@ -146,9 +146,9 @@ export interface FleetNodeFacts extends ScopedNode {
   readonly lastHeartbeatAt: number | null;
   /** Its last heartbeat reported a fault; `state` follows only when the next one does too. */
   readonly reportsFault?: boolean;
-  /** A cloned identity was seen (B3). */
+  /** A cloned identity was seen. */
   readonly quarantined: boolean;
-  /** Another rollout's attempt is in flight on the node (C2a). */
+  /** Another rollout's attempt is in flight on the node. */
   readonly busyWithRolloutId: string | null;
   /** What a person holds it with, expired or not; null or left out: nobody ever did, or it was released. */
   readonly hold?: NodeHold | null;

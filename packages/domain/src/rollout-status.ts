@@ -15,7 +15,7 @@ export type RolloutStatus = (typeof ROLLOUT_STATUSES)[number];
 /** Statuses that keep the chain taken: the partial unique index of the spec. */
 export const ACTIVE_ROLLOUT_STATUSES = ['pending', 'running', 'paused'] as const satisfies readonly RolloutStatus[];
 
-/** Which way the nodes go; a rollback is the same rollout with direction `rollback` (C10a). */
+/** Which way the nodes go; a rollback is the same rollout with direction `rollback`. */
 export const ROLLOUT_DIRECTIONS = ['upgrade', 'rollback'] as const;
 export type RolloutDirection = (typeof ROLLOUT_DIRECTIONS)[number];
 

@@ -86,7 +86,7 @@ export function stageOrder(rollout: StagedRollout, row: StagedRow, now: number):
 
 /**
  * Whether a node that is at the target may have got there by the swap that it was armed for: its heartbeat can tell of the
- * new version before the result arrives. Its attempt begins then and takes that result (B2).
+ * new version before the result arrives. Its attempt begins then and takes that result.
  */
 export function maySwapByItself(stageState: StageState | null): boolean {
   return stageState === 'armed' || stageState === 'activated';

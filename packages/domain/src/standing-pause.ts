@@ -7,7 +7,7 @@ import { canaryPauseReason } from './rollout-strategy/canary.ts';
 import { catchUpTimedOut } from './start-gates/catching-up.ts';
 import { chainHaltedReason } from './start-gates/chain-halted.ts';
 
-/** Pauses that `force` lifts, since it overrides what caused them (C6, D4a); it lifts no other. */
+/** Pauses that `force` lifts, since it overrides what caused them; it lifts no other. */
 const LIFTED_BY_FORCE: readonly string[] = [
   'failure_threshold_exceeded',
   'max_failures_exceeded',
@@ -55,7 +55,7 @@ function reasonAgain(context: DecisionContext): Reason {
 
 /**
  * Why the rollout is, or must become, paused whatever its nodes say: a person's pause, or an earlier pause of any cause
- * that nobody has lifted. Its reason stays the same however often it is asked (field-case 111).
+ * that nobody has lifted. Its reason stays the same however often it is asked.
  */
 export function standingPause(context: DecisionContext): Reason | null {
   if (context.controls.pause) return controlReason('paused_by_operator', context.controls.pause);

@@ -1,4 +1,4 @@
-/** What a node downloads: an address, what its content hashes to, and which member of it is installed (A11). */
+/** What a node downloads: an address, what its content hashes to, and which member of it is installed. */
 export interface TargetArtifact {
   readonly url: string;
   /** `sha256:<hex>` of the downloaded file, or the image's digest. */

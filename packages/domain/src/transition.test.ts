@@ -111,7 +111,7 @@ describe.each(Object.entries(EDGES))('%s', (machine, { table, edges, final }) =>
   });
 });
 
-describe('node states (D0)', () => {
+describe('node states', () => {
   test('terminated and failed are final', () => {
     expect(finalStates(NODE_STATE_TRANSITIONS)).toEqual(['terminated', 'failed']);
   });

@@ -19,7 +19,7 @@ function decide({ offered = 0, begunLately = 0, begunLongAgo = 0 }) {
 test.each([
   ['the first wave is a hundred', {}, 100],
   ['a wave is as large as what the engine began lately', { begunLately: 320 }, 320],
-  ['an answer holds at most 500 nodes (C7)', { begunLately: 900 }, 500],
+  ['an answer holds at most 500 nodes', { begunLately: 900 }, 500],
   ['nodes in flight neither widen a wave nor hold it back', { begunLongAgo: 5_000 }, 100],
   ['a wave that is half taken is filled up', { begunLately: 320, offered: 150 }, 170],
 ])('%s', (_, rows, count) => {

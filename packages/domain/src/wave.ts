@@ -11,7 +11,7 @@ const PACE_MS = OFFER_AGAIN_AFTER_MS / 2;
 export const NEXT_WAVE_MS = 1_000;
 
 /**
- * How many more nodes of a batch may be offered now (C7, ADR 0054). A large batch goes out in waves of the size that the engine
+ * How many more nodes of a batch may be offered now. A large batch goes out in waves of the size that the engine
  * bears: an offer that waits in its queue until it lapses costs a workflow and begins nothing. Nodes in flight are not limited.
  * @param now epoch milliseconds
  * @returns 0 until half of the wave is taken, since each answer has its price however few it starts

@@ -15,7 +15,7 @@ const STOP_AND_SWAP = `systemctl stop ${unit} && mv -T ${PREPARED} ${INSTALLED}`
 
 /**
  * A validator as a unit. By hand: stop, rename, daemon-reload, start. The agent reloads before the stop and leaves the
- * second reload out when nothing has changed since (ADR 0011), so the steps without a reload are measured too: the least
+ * second reload out when nothing has changed since, so the steps without a reload are measured too: the least
  * that systemd can do.
  */
 export async function nodeOnSystemd(binaries: Binaries): Promise<LiveNode> {

@@ -25,7 +25,7 @@ const judge = (lines: readonly string[]) =>
 const without = (...left: (keyof typeof REPLACEMENT)[]) =>
   Object.entries(REPLACEMENT).flatMap(([name, line]) => (left.some((one) => one === name) ? [] : [line]));
 
-it('finds nothing in a replacement that is fsynced, renamed and followed by the fsync of its folder (A8)', () => {
+it('finds nothing in a replacement that is fsynced, renamed and followed by the fsync of its folder', () => {
   expect(judge(without())).toEqual([]);
 });
 

@@ -10,7 +10,7 @@ interface Options {
 }
 
 /**
- * The rule that a power cut leaves the old or the new, judged by the order of system calls (A4, A8), since a test host
+ * The rule that a power cut leaves the old or the new, judged by the order of system calls, since a test host
  * keeps its page cache: no file gets its name by a rename before everything in it, and everything below its new folder,
  * is fsynced; and the new name is fsynced by its folder before anything else is renamed or removed.
  * @returns a sentence per violation, in the order of the calls

@@ -110,7 +110,7 @@ export class SweepHost {
     };
   }
 
-  /** As after a passed health validation: a container that only an undo needs goes (B2). Elsewhere there is nothing. */
+  /** As after a passed health validation: a container that only an undo needs goes. Elsewhere there is nothing. */
   async confirm(release: Release, attemptId = ATTEMPT): Promise<void> {
     if (this.adapter !== 'docker') return;
     const { results, said } = await this.drive(this.order(release, 'CONFIRM', attemptId));

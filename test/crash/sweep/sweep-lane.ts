@@ -18,7 +18,7 @@ const matters = (path: string) =>
   /^\/(etc|opt|var|run\/systemd)\//.test(path) && !/^\/var\/log\/|\/\.?images\.json/.test(path);
 /**
  * What a power cut must not lose: not what the kernel keeps in memory anyway, and not a backup that is being removed. One
- * that is half removed is none (A12, A13).
+ * that is half removed is none.
  */
 const isNeeded = (path: string) => !/^\/(proc|dev|sys|run)\/|\/\.upgrade-backup\/kept-/.test(path);
 

@@ -91,7 +91,7 @@ describe.skipIf(!dockerAvailable())('every mutating system call of the agent', (
     };
 
     it.each(DIRECTIONS)(
-      'of an %s is in an order that survives a power cut: fsync, rename, fsync of the folder (A4, A8)',
+      'of an %s is in an order that survives a power cut: fsync, rename, fsync of the folder',
       {
         timeout,
       },
@@ -116,7 +116,7 @@ describe.skipIf(!dockerAvailable())('every mutating system call of the agent', (
       },
     );
 
-    it('never makes two instances live at once (A19)', { timeout }, async () => {
+    it('never makes two instances live at once', { timeout }, async () => {
       await reportOf('undo');
       const { samples, most, doubles } = (await (await lanes.get(adapter))?.watched()) ?? {
         samples: 0,

@@ -4,7 +4,7 @@ import { BINARY, NODE_TYPE } from './tiny-host.ts';
 import type { TinyRelease } from './tiny-release.ts';
 
 export interface ChainOptions {
-  /** Versions whose checksum is known, so that a joining node has a version (B2). */
+  /** Versions whose checksum is known, so that a joining node has a version. */
   readonly known: readonly TinyRelease[];
   /** Seconds per action of `runtime.yaml`. */
   readonly budgets?: Readonly<Record<string, number>>;

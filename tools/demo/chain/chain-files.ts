@@ -41,7 +41,7 @@ export class ChainFiles {
 
 type Published = DemoRelease & { readonly url: string };
 
-/** Life signs are watched over 10 s (D4c), short but honest; a chain with money on it would take minutes. */
+/** Life signs are watched over 10 s, short but honest; a chain with money on it would take minutes. */
 function profile(chain: DemoChain, { version, sha256, url }: Published) {
   const known = [{ version, checksum: `sha256:${sha256}`, url }];
   return {

@@ -6,7 +6,7 @@ const GRACE_MS = 20_000;
 const POLL_MS = 100;
 
 /**
- * Ends the demo's nodes and their supervisors, which outlive the agents on purpose (A18a). A supervisor is a node's
+ * Ends the demo's nodes and their supervisors, which outlive the agents on purpose. A supervisor is a node's
  * parent; it is told first, or it would start the node again.
  */
 export async function endNodes(nodes: readonly NodeToObserve[], folder: string): Promise<void> {

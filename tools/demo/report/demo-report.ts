@@ -26,7 +26,7 @@ export interface DemoReport {
 
 /** What the report is made of. */
 export interface Observations {
-  /** Version by SHA-256: what a binary says about itself is not relied on (D4b). */
+  /** Version by SHA-256: what a binary says about itself is not relied on. */
   readonly versions: ReadonlyMap<string, string>;
   readonly before: readonly ObservedNode[];
   readonly after: readonly ObservedNode[];

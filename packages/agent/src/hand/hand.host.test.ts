@@ -10,7 +10,7 @@ import { CONFIG, configOf, containerNode, type HandNode, unitNode, type Version 
 
 const RUNTIMES = ['systemd', 'docker'] as const;
 
-/** The commands of an operator on real hosts, with the agent installed, the control plane gone and the network cut (A13). */
+/** The commands of an operator on real hosts, with the agent installed, the control plane gone and the network cut. */
 describe.skipIf(!dockerAvailable())('by hand on a host without control plane and network', () => {
   let lab: DockerLab;
   let hosts: Record<(typeof RUNTIMES)[number], HandHost>;

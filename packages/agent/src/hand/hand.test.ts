@@ -103,7 +103,7 @@ const running = () => [host.process?.checksum, host.process?.configs];
 const asV1 = [V1, `${CONFIG}=peers = 1`];
 
 describe('a rollback by hand', () => {
-  it('puts binary and configs back from the local backup, without a network (A13)', async () => {
+  it('puts binary and configs back from the local backup, without a network', async () => {
     await upgraded('v2');
     const result = await rollBack();
     expect(result).toMatchObject({ outcome: Outcome.COMPLETED, runningChecksum: V1 });
@@ -242,7 +242,7 @@ describe('the control plane, when it is back', () => {
     expect(host.journal.filter((line) => line.startsWith('start'))).toHaveLength(starts);
   });
 
-  it('is not told of a drift that the rollback made (E4)', async () => {
+  it('is not told of a drift that the rollback made', async () => {
     await upgraded('v2');
     await rollBack();
     const next = command('v3');

@@ -41,7 +41,7 @@ export async function historyReport(config: AgentConfig, binaryName: string | nu
 }
 
 /**
- * The log of the version that failed in an attempt, kept with its backup (A18); what the record has of it when that is gone.
+ * The log of the version that failed in an attempt, kept with its backup; what the record has of it when that is gone.
  * @throws AgentError `unknown_attempt` | `no_log`
  */
 export async function failedVersionLog(config: AgentConfig, attemptId: string): Promise<string> {

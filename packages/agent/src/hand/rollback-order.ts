@@ -12,7 +12,7 @@ const NEVER = Date.UTC(9999, 0);
 
 /**
  * The order for an attempt of its own that puts back what was there before another one: the same eight actions, taking
- * binary and configs from the kept backups alone (A12a, A13), so that no network is needed.
+ * binary and configs from the kept backups alone, so that no network is needed.
  */
 export function rollbackOrder(
   component: Component,

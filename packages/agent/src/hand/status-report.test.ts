@@ -16,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(() => host.dispose());
 
-it('a damaged record and a damaged note of the last contact keep no agent from starting (field-cases 1, 17)', async () => {
+it('a damaged record and a damaged note of the last contact keep no agent from starting', async () => {
   await mkdir(join(host.config.state_dir, 'attempts'), { recursive: true });
   await writeFile(join(host.config.state_dir, 'attempts', 'torn.json'), '{"format":1,"attem');
   await writeFile(join(host.config.state_dir, 'contact.json'), '');
@@ -37,7 +37,7 @@ it('the status names versions by checksum, and the last contact', async () => {
   expect(statusText(report)).toMatch(/running {4}v2\.0\.0 {2}sha256:.*\n {2}installed {2}the same/);
 });
 
-it('the history tells how attempts ended and why, and gives the log of the version that failed (A18)', async () => {
+it('the history tells how attempts ended and why, and gives the log of the version that failed', async () => {
   expect(await host.upgrade('bad', 'crashes')).toMatchObject({ outcome: Outcome.ROLLED_BACK });
   const [bad, good] = await historyReport(host.config, null);
   expect(good).toMatchObject({ attempt_id: 'good', outcome: 'completed', reason: null, log: null });

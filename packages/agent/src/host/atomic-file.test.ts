@@ -30,7 +30,7 @@ async function observeSyncs(): Promise<{ what: 'file' | 'folder'; content: strin
   return seen;
 }
 
-it('is on the disk before it gets its name, and the name is on the disk when it resolves (A8, field-case 15)', async () => {
+it('is on the disk before it gets its name, and the name is on the disk when it resolves', async () => {
   await writeFile(path, 'old');
   const syncs = await observeSyncs();
   await replaceFile(path, 'new');
@@ -47,7 +47,7 @@ it('makes a removal survive a power cut', async () => {
   expect(syncs).toEqual([{ what: 'folder', content: null }]);
 });
 
-it('keeps mode and owner of the file it replaces (A8)', async () => {
+it('keeps mode and owner of the file it replaces', async () => {
   await writeFile(path, 'old');
   await chmod(path, 0o640);
   if (process.getuid?.() === 0) await chown(path, 65534, 65533);
@@ -71,7 +71,7 @@ it('replaces what a link leads to, never the link', async () => {
   expect(await readFile(real, 'utf8')).toBe('new');
 });
 
-it('never opens the old file for writing: who reads it goes on reading it (field-case 18)', async () => {
+it('never opens the old file for writing: who reads it goes on reading it', async () => {
   await writeFile(path, 'old');
   const before = (await stat(path)).ino;
   const reader = await open(path, 'r');
@@ -81,7 +81,7 @@ it('never opens the old file for writing: who reads it goes on reading it (field
   expect((await stat(path)).ino).not.toBe(before);
 });
 
-it('takes what a crash left of an earlier try, and leaves nothing beside the file (field-case 3)', async () => {
+it('takes what a crash left of an earlier try, and leaves nothing beside the file', async () => {
   await writeFile(tempBeside(path), 'half of someth');
   await replaceFile(path, 'new');
   expect(await readdir(folder)).toEqual(['config.toml']);

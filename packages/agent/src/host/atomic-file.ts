@@ -4,7 +4,7 @@ import { errnoOf } from '../agent-error.ts';
 import { copyAttributes } from './extended-attributes.ts';
 import { explainingHostErrors, HostError } from './host-error.ts';
 
-/** What a replaced file keeps (A8). `mtimeMs` only where a restore puts an old file back. */
+/** What a replaced file keeps. `mtimeMs` only where a restore puts an old file back. */
 export interface FileAttributes {
   readonly mode: number;
   readonly uid: number;
@@ -17,7 +17,7 @@ const NEW_FILE_MODE = 0o644;
 
 /**
  * Replaces or creates a file so that every reader, and the disk after a power cut, has the old or the new content whole:
- * temp file beside it, fsync, owner and mode, rename, fsync of the folder (A8). A link is followed, never replaced.
+ * temp file beside it, fsync, owner and mode, rename, fsync of the folder. A link is followed, never replaced.
  * @param attributes owner and mode to give; by default those of the file that is replaced; `all_of_replaced`: its ACL and
  *   extended attributes too
  */

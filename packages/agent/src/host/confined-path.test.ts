@@ -30,7 +30,7 @@ it('a link inside the roots is taken as what it leads to', async () => {
   expect(await confinePath(join(root, 'link.toml'), [root])).toBe(join(root, 'deep/real.toml'));
 });
 
-describe('is refused before anything is touched (A9):', () => {
+describe('is refused before anything is touched:', () => {
   it.each([
     ['a relative path', () => 'config.toml'],
     ['a path with ..', () => `${root}/deep/../../outside/x`],

@@ -4,7 +4,7 @@ import { errnoOf } from '../agent-error.ts';
 import { followLinks } from './atomic-file.ts';
 import { HostError } from './host-error.ts';
 
-/** Restoring an old signing state double-signs, and keys are nobody's configuration (A9). */
+/** Restoring an old signing state double-signs, and keys are nobody's configuration. */
 const REFUSED_NAMES = [
   /^priv_validator_(state|key)\.json$/,
   /^(node_key|keystore.*|.*_keystore)\.json$/,
@@ -15,7 +15,7 @@ const REFUSED_NAMES = [
 const REFUSED_FOLDERS = /^(keystores?|keyring-.*|slashing[-_]?protection|validator_keys|secrets)$/;
 
 /**
- * Checks that an upgrade may write a config path, and returns the real file behind it (A9).
+ * Checks that an upgrade may write a config path, and returns the real file behind it.
  * @param roots absolute folders from the agent's own config
  * @throws HostError `path_refused`
  */

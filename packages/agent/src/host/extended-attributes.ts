@@ -19,8 +19,8 @@ export interface ExtendedAttributes {
 
 /**
  * Gives `to` the owner, the mode, the ACL and all extended attributes of `from`, in this order: a change of the owner
- * drops capabilities (field-case 48). Neither content nor times change; the caller fsyncs. Node has no call for
- * extended attributes, GNU `cp` has (ADR 0012).
+ * drops capabilities. Neither content nor times change; the caller fsyncs. Node has no call for
+ * extended attributes, GNU `cp` has.
  * @throws HostError `attributes_unsupported` when one of them can't be kept
  */
 export async function copyAttributes(from: string, to: string): Promise<void> {

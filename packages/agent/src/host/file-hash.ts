@@ -33,7 +33,7 @@ export async function hashFileIfThere(path: string): Promise<string | null> {
  * Hashes of files that have not changed since they were hashed, told by device, inode, size and modification time.
  *
  * A rename keeps all four, so what was hashed beside the install path before the stop needs no hashing after the swap,
- * and `/proc/<pid>/exe` of the process that runs it needs none either: no hashing inside the downtime (A4).
+ * and `/proc/<pid>/exe` of the process that runs it needs none either: no hashing inside the downtime.
  * Never used where a checksum guards against damage (three-way check, A12): that reads the disk.
  */
 export class FileHashes {

@@ -30,7 +30,7 @@ afterEach(async () => {
 
 const full = (message: RegExp) => ({ code: 'disk_full', message: expect.stringMatching(message) });
 
-describe('the room on a file system (A10, field-case 38)', () => {
+describe('the room on a file system', () => {
   it('is asked in bytes, with a reserve for the node itself', async () => {
     const at = await small('one', 'size=40m');
     await requireFreeSpace(at, 20 * MB);
@@ -51,7 +51,7 @@ describe('the room on a file system (A10, field-case 38)', () => {
   });
 });
 
-it('a backup is not begun when the new version would find no room after it (field-case 38)', async () => {
+it('a backup is not begun when the new version would find no room after it', async () => {
   const disk = await small('disk', 'size=50m');
   const artifactPath = join(disk, 'node');
   await writeFile(artifactPath, Buffer.alloc(14 * MB));

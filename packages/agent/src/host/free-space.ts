@@ -14,7 +14,7 @@ export interface RoomNeeded {
 }
 
 /**
- * Makes sure that so many bytes and files fit on the file system of `folder` (A10).
+ * Makes sure that so many bytes and files fit on the file system of `folder`.
  * @throws HostError `disk_full` with what is free and what is needed
  */
 export async function requireFreeSpace(folder: string, bytes: number, files = 1): Promise<void> {
@@ -23,7 +23,7 @@ export async function requireFreeSpace(folder: string, bytes: number, files = 1)
 
 /**
  * The same for several folders at once: what goes to one file system is added up, so that two things that fit one by one
- * are refused together before either is written (field-case 38).
+ * are refused together before either is written.
  * @throws HostError `disk_full`
  */
 export async function requireRoom(needs: readonly RoomNeeded[]): Promise<void> {

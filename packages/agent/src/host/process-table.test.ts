@@ -29,7 +29,7 @@ it('reads a process whose name has spaces and parentheses', async () => {
   expect(await ageMs({ pid, startedAt: entry?.startedAt ?? 0 })).toBeLessThan(60_000);
 });
 
-it('takes another start time for another process: pids are used again (A7)', async () => {
+it('takes another start time for another process: pids are used again', async () => {
   const entry = await readProcess(pid);
   expect(await isAlive({ pid, startedAt: entry?.startedAt ?? 0 })).toBe(true);
   expect(await isAlive({ pid, startedAt: (entry?.startedAt ?? 0) + 1 })).toBe(false);
@@ -46,7 +46,7 @@ it('takes a zombie for dead', async () => {
   parent.kill('SIGKILL');
 });
 
-it('knows what runs after the file was replaced (A6)', async () => {
+it('knows what runs after the file was replaced', async () => {
   const path = join(folder, 'no) de');
   const running = await hashFile(path);
   await rm(path);

@@ -1,7 +1,7 @@
 import { readFileSync, readlinkSync } from 'node:fs';
 import { errnoOf } from '../agent-error.ts';
 
-/** A process for good: pids are used again, start times are not (A7). */
+/** A process for good: pids are used again, start times are not. */
 export interface ProcessIdentity {
   readonly pid: number;
   /** Clock ticks since boot, /proc/<pid>/stat field 22. */

@@ -5,7 +5,7 @@ import { errnoOf } from '../agent-error.ts';
 import { explainingHostErrors, HostError } from './host-error.ts';
 
 /**
- * Makes sure that a rename over `path` will work, before the node is stopped (A10): its folder can be written, and the
+ * Makes sure that a rename over `path` will work, before the node is stopped: its folder can be written, and the
  * file is neither immutable nor a mount point. Touches nothing.
  * @param path links followed; it may not exist
  * @throws HostError `immutable` | `is_mount_point` | `read_only` | `permission_denied`

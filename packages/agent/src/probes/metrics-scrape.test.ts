@@ -51,7 +51,7 @@ it('knows the parts of a histogram by their own names', () => {
   expect(parseSamples(PAGE, ['rpc_seconds_count'])).toEqual([{ name: 'rpc_seconds_count', labels: {}, value: 7 }]);
 });
 
-it('leaves out what is no number: an absent metric is never true (D4b)', () => {
+it('leaves out what is no number: an absent metric is never true', () => {
   expect(parseSamples(PAGE, ['broken_metric', 'endless_metric', 'no_such_metric'])).toEqual([
     { name: 'endless_metric', labels: {}, value: Number.POSITIVE_INFINITY },
   ]);

@@ -78,7 +78,7 @@ async function upgrade(): Promise<void> {
   await files.writeConfig(config, Buffer.from('peers = 100\n'));
 }
 
-it('gives the new binary owner, mode, ACL, capabilities, label and attributes of the old one (A8, field-cases 48, 49)', async () => {
+it('gives the new binary owner, mode, ACL, capabilities, label and attributes of the old one', async () => {
   const before = await looksOf(binary);
   expect(before.names.length).toBe(asRoot ? 5 : 2);
   await upgrade();
@@ -86,14 +86,14 @@ it('gives the new binary owner, mode, ACL, capabilities, label and attributes of
   if (asRoot) expect((await run('getcap', [binary])).stdout).toContain('cap_net_bind_service=ep');
 });
 
-it('gives a replaced config all that the old one had (A8)', async () => {
+it('gives a replaced config all that the old one had', async () => {
   const before = await looksOf(config);
   await upgrade();
   expect(await looksOf(config)).toEqual(before);
   expect(await readFile(config, 'utf8')).toBe('peers = 100\n');
 });
 
-it('brings all of it back by the undo, whatever became of it meanwhile (field-case 46)', async () => {
+it('brings all of it back by the undo, whatever became of it meanwhile', async () => {
   const before = [await looksOf(binary), await looksOf(config)];
   await upgrade();
   for (const path of [binary, config]) {
@@ -136,7 +136,7 @@ it('lets no ACL of the folder open a config that had none', async () => {
   expect(await looksOf(plain)).toEqual(before);
 });
 
-it('restores nothing from a backup whose kept attributes were changed (A12)', async () => {
+it('restores nothing from a backup whose kept attributes were changed', async () => {
   await upgrade();
   await setExtendedAttributes(join(backupDir, 'attributes', 'binaries', 'node'), { 'user.origin': Buffer.from('x') });
   expect(await files.isBackedUp(backupDir)).toBe(false);

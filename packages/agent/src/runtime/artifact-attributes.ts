@@ -4,7 +4,7 @@ import { copyAttributes, extendedAttributesOf, refuseSeals } from '../host/exten
 import { requireSameAttributes } from './file-backup.ts';
 
 /**
- * Gives an acquired binary all that the installed one has (A8). Done before the stop, where a refusal costs nothing; the
+ * Gives an acquired binary all that the installed one has. Done before the stop, where a refusal costs nothing; the
  * swap repeats it only when one of the two files has changed since, so that it costs no downtime.
  */
 export class ArtifactAttributes {

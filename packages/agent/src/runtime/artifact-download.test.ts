@@ -56,7 +56,7 @@ describe('an interrupted transfer', () => {
     expect(ranges()).toEqual([undefined, expect.stringMatching(/^bytes=[1-9]\d*-$/)]);
   });
 
-  it('begins anew when the server sends the whole file instead of the rest (field-case 27)', async () => {
+  it('begins anew when the server sends the whole file instead of the rest', async () => {
     await download(publish({ kind: 'cut_short', afterBytes: 100_000 }, { kind: 'serve' }));
     expect(checksumOf(await readFile(target))).toBe(checksumOf(CONTENT));
     expect(ranges()).toEqual([undefined, expect.stringMatching(/^bytes=/)]); // and takes that for the file at once
@@ -84,7 +84,7 @@ describe('an interrupted transfer', () => {
     expect(checksumOf(await readFile(target))).toBe(checksumOf(CONTENT));
   });
 
-  it('is fetched whole once more when its parts make something else of the right size (field-cases 28, 29)', async () => {
+  it('is fetched whole once more when its parts make something else of the right size', async () => {
     const parts = [{ kind: 'cut_short', afterBytes: 100_000 }, { kind: 'wrong_part' }] as const;
     await download(publish(...parts, { kind: 'serve', ranges: true }));
     expect(checksumOf(await readFile(target))).toBe(checksumOf(CONTENT));
@@ -117,7 +117,7 @@ it.each([500, 503, 408])('tries again after %d', async (status) => {
   expect(checksumOf(await readFile(target))).toBe(checksumOf(CONTENT));
 });
 
-it('waits as long as a server asks for (field-case 36)', async () => {
+it('waits as long as a server asks for', async () => {
   await download(publish(tooManyRequests(1), { kind: 'serve' }));
   const [first, second] = server.requestsFor('node');
   expect((second?.atMs ?? 0) - (first?.atMs ?? 0)).toBeGreaterThanOrEqual(990);
@@ -161,12 +161,12 @@ describe('fails at once and leaves nothing that could be taken for complete:', (
     expect(server.requests).toHaveLength(0);
   });
 
-  it('a redirect to another scheme (field-case 34)', async () => {
+  it('a redirect to another scheme', async () => {
     const url = publish({ kind: 'redirect', to: 'ftp://127.0.0.1/node' });
     await expect(download(url)).rejects.toMatchObject({ code: 'download_refused' });
   });
 
-  it('too little space, before the first byte is written (A10)', async () => {
+  it('too little space, before the first byte is written', async () => {
     const asked: number[] = [];
     const requireSpace = async (bytes: number) => {
       asked.push(bytes);
@@ -182,7 +182,7 @@ describe('fails at once and leaves nothing that could be taken for complete:', (
   });
 });
 
-it('asks the disk while a body of unknown length comes (field-case 38)', async () => {
+it('asks the disk while a body of unknown length comes', async () => {
   const asked: number[] = [];
   await download(publish({ kind: 'chunked' }), { requireSpace: async (bytes) => void asked.push(bytes) });
   expect(asked).toEqual([16 * 1024 * 1024]);
@@ -192,7 +192,7 @@ it('asks the disk while a body of unknown length comes (field-case 38)', async (
   expect(await readdir(folder)).toEqual(['.download-node']);
 });
 
-it('makes few tries in the end, however fast each one fails (field-case 22)', async () => {
+it('makes few tries in the end, however fast each one fails', async () => {
   const waits: number[] = [];
   let last = 0;
   const backoff = { firstMs: 40, capMs: 80, fruitlessTries: 5 };
@@ -207,13 +207,13 @@ it('makes few tries in the end, however fast each one fails (field-case 22)', as
   for (const [index, wait] of waits.entries()) expect(wait).toBeGreaterThanOrEqual(Math.min(40, 20 * 2 ** index) - 2);
 });
 
-it('follows redirects to the file (field-case 34)', async () => {
+it('follows redirects to the file', async () => {
   const url = publish();
   await download(server.publish('latest', '', { kind: 'redirect', to: url }));
   expect(checksumOf(await readFile(target))).toBe(checksumOf(CONTENT));
 });
 
-it('replaces what an earlier try had left half done (field-case 21)', async () => {
+it('replaces what an earlier try had left half done', async () => {
   await expect(download(publish({ kind: 'cut_short', afterBytes: 10 }))).rejects.toThrow();
   await download(publish());
   expect(checksumOf(await readFile(target))).toBe(checksumOf(CONTENT));

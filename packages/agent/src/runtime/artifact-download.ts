@@ -21,7 +21,7 @@ export interface Download {
   readonly allowHttpHosts: readonly string[];
   readonly signal: AbortSignal;
   readonly onProgress: (progress: { receivedBytes: number; totalBytes: number | null }) => void;
-  /** Called with the announced size before the first byte is written (A10). */
+  /** Called with the announced size before the first byte is written. */
   readonly requireSpace: (bytes: number) => Promise<void>;
   readonly backoff?: Backoff;
 }
@@ -38,7 +38,7 @@ interface Arrived {
 }
 
 /**
- * Downloads a file, hashing it while it arrives (A11). Interrupted transfers go on where they stopped when the server
+ * Downloads a file, hashing it while it arrives. Interrupted transfers go on where they stopped when the server
  * proves that it can; what is refused for good fails at once; nothing is left behind by a failure.
  * @throws RuntimeError `download_refused` | `download_failed` | `checksum_mismatch`
  */
@@ -46,7 +46,7 @@ export async function downloadArtifact(download: Download): Promise<void> {
   await explainingHostErrors(`download to ${partBeside(download.target)}`, () =>
     writePartFile(download.target, download.attributes, async (file) => {
       let arrived = await receive(download, file);
-      // a proxy that closes a body early may count right and still send something else (field-case 28)
+      // a proxy that closes a body early may count right and still send something else
       if (arrived.joined && !isWanted(download, arrived)) arrived = await receive(download, file, false);
       requireChecksum(download, arrived);
     }),

@@ -14,7 +14,7 @@ import { RuntimeError } from './runtime-adapter.ts';
 export abstract class ConfigFileAdapter {
   readonly #configRoots: readonly string[];
 
-  /** @param configRoots folders of this host in which configs may be written (A9) */
+  /** @param configRoots folders of this host in which configs may be written */
   constructor(configRoots: readonly string[]) {
     this.#configRoots = configRoots;
   }
@@ -72,7 +72,7 @@ export abstract class ConfigFileAdapter {
 
   /**
    * The real file behind a config's path.
-   * @throws HostError `path_refused` when it is outside the roots or of a refused name (A9)
+   * @throws HostError `path_refused` when it is outside the roots or of a refused name
    */
   protected confine(path: string): Promise<string> {
     return confinePath(path, this.#configRoots);

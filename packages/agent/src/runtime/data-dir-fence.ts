@@ -17,7 +17,7 @@ export interface NodeFiles {
 }
 
 /**
- * Instances of a node that run outside its service (A19): somebody started the binary by hand, a `.bak` of it, or one that
+ * Instances of a node that run outside its service: somebody started the binary by hand, a `.bak` of it, or one that
  * left the service. Both must be seen, so that no start is refused for a mere suspicion: it runs the installed program or
  * one named after it (`node.bak`, `node-v1`), and it has a file of the node's data folder open for writing. A query by the
  * same program, a backup tool or a second node with data of its own are none.

@@ -11,8 +11,8 @@ export interface Backoff {
 export const DEFAULT_BACKOFF: Backoff = { firstMs: 500, capMs: 30_000, fruitlessTries: 8 };
 
 /**
- * Waits before the next try: capped exponential with full jitter above its half (field-case 22); a server's Retry-After
- * is honoured when longer (field-case 36).
+ * Waits before the next try: capped exponential with full jitter above its half; a server's Retry-After
+ * is honoured when longer.
  * @returns false when the signal ended the waiting
  */
 export async function waitBeforeTry(

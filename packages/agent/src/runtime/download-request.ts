@@ -38,7 +38,7 @@ export class DownloadRefused extends Error {
   }
 }
 
-/** What has arrived is no beginning of what the server has now: nothing of it may be kept (field-case 27). */
+/** What has arrived is no beginning of what the server has now: nothing of it may be kept. */
 export class RangeRefused extends Error {
   constructor(message: string) {
     super(message);
@@ -54,7 +54,7 @@ const MEANINGS: Readonly<Record<number, string>> = {
 };
 
 /**
- * Asks for a file, or for the rest of one, following at most five redirects and checking the scheme at each (A11).
+ * Asks for a file, or for the rest of one, following at most five redirects and checking the scheme at each.
  * @throws RuntimeError `download_refused` for what no repetition cures; DownloadRefused or a network error otherwise
  */
 export async function openDownload(wanted: DownloadRequest): Promise<DownloadAnswer> {
@@ -90,7 +90,7 @@ function ask(url: URL, wanted: DownloadRequest): Promise<IncomingMessage> {
   });
 }
 
-/** A rest is taken only when the server proves that it is one: 206, our offset, the same total (field-case 27). */
+/** A rest is taken only when the server proves that it is one: 206, our offset, the same total. */
 function readAnswer(url: URL, response: IncomingMessage, wanted: DownloadRequest): DownloadAnswer {
   const etag = response.headers.etag ?? null;
   if (response.statusCode === 206) {

@@ -13,7 +13,7 @@ export interface TextDownload {
 }
 
 /**
- * Downloads a small text such as a signature, by the rules of every download (A11).
+ * Downloads a small text such as a signature, by the rules of every download.
  * @throws RuntimeError `download_refused` | `download_failed`
  */
 export async function downloadText(download: TextDownload): Promise<string> {

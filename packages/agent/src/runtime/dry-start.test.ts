@@ -26,11 +26,11 @@ const tried = async (args: string[] | null, changes: { identity?: ServiceIdentit
 const asRoot = process.getuid?.() === 0;
 const SERVICE: ServiceIdentity = { uid: 65534, gid: 65533, groups: [4], loaderEnv: {}, guessed: false };
 
-it('takes any answer to --version for a proof that the binary runs here (A10)', async () => {
+it('takes any answer to --version for a proof that the binary runs here', async () => {
   await tried(null); // this shell knows no --version
 });
 
-it('refuses a binary whose libraries this host lacks, in the words of its loader (field-case 49)', async () => {
+it('refuses a binary whose libraries this host lacks, in the words of its loader', async () => {
   const content = await readFile(path, 'latin1');
   await writeFile(path, content.replaceAll('libc.so.6', 'libq.so.6'), 'latin1');
   await expect(tried(null)).rejects.toMatchObject({
@@ -87,7 +87,7 @@ it.runIf(asRoot)('runs as the user of the service, without a privilege to gain',
   await tried(args, { identity: SERVICE });
 });
 
-it.runIf(asRoot)('finds before the stop that the service may not read its new binary (field-case 31)', async () => {
+it.runIf(asRoot)('finds before the stop that the service may not read its new binary', async () => {
   await chmod(path, 0o700);
   await expect(tried(null, { identity: SERVICE })).rejects.toMatchObject({
     code: 'not_executable',

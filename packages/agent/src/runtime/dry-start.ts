@@ -31,7 +31,7 @@ const SETPRIV_TROUBLE =
   /^setpriv: (?!failed to execute)|^setpriv: failed to execute.*Operation not permitted|^spawn setpriv/;
 
 /**
- * Runs the new binary for a moment before the node is stopped (A10, field-case 49): as the service's user, without
+ * Runs the new binary for a moment before the node is stopped: as the service's user, without
  * privileges, in an empty home, so that it finds neither data nor keys. It is a trial of ours and is ended when its time is up.
  * @throws RuntimeError `not_executable` with the binary's own words; `dry_start_failed` when it doesn't answer as the chain says
  */

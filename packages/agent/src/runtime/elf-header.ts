@@ -15,10 +15,10 @@ const MACHINES: Readonly<Record<string, number>> = {
 const PT_INTERP = 3;
 
 /**
- * Checks, without running it, that this host can run the file (A10): a Linux executable for this processor whose
+ * Checks, without running it, that this host can run the file: a Linux executable for this processor whose
  * dynamic loader is installed, on a file system that allows execution.
  *
- * Scripts are refused: what runs then is the interpreter, so that nothing could prove which version runs (A6).
+ * Scripts are refused: what runs then is the interpreter, so that nothing could prove which version runs.
  * @throws RuntimeError `wrong_platform`, `not_executable`
  */
 export async function requireExecutable(path: string, architecture: string = process.arch): Promise<void> {

@@ -32,7 +32,7 @@ export function fetchedPath(target: string): string {
 /**
  * Downloads an artifact, checks its signature when one is demanded and, when it is an archive, unpacks its member; only
  * what is right gets the target's name.
- * @returns `sha256:<hex>` of the file to install (A6)
+ * @returns `sha256:<hex>` of the file to install
  * @throws RuntimeError `artifact_unavailable` without an address, `checksum_mismatch`, `signature_missing`,
  * `signature_invalid`, and those of download and unpacking
  */

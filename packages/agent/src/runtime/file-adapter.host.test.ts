@@ -77,7 +77,7 @@ async function capabilities(): Promise<string> {
   return (await run('setpriv', asNobody)).stdout.trim().replace(/^0+/, '');
 }
 
-it('a binary that may bind low ports may so after the upgrade and after the undo, with another owner too (field-case 48)', async () => {
+it('a binary that may bind low ports may so after the upgrade and after the undo, with another owner too', async () => {
   await chown(binary, NOBODY, NOBODY);
   await run('setcap', ['cap_net_bind_service+ep', binary]);
   expect(await capabilities()).toBe('400');
@@ -88,7 +88,7 @@ it('a binary that may bind low ports may so after the upgrade and after the undo
   expect((await stat(binary)).uid).toBe(NOBODY);
 });
 
-it('a binary that runs is replaced and put back, and goes on running (field-case 43)', async () => {
+it('a binary that runs is replaced and put back, and goes on running', async () => {
   const service = spawn(binary, ['-c', 'read line'], { stdio: ['pipe', 'ignore', 'ignore'] });
   await once(service, 'spawn');
   await upgrade();
@@ -98,7 +98,7 @@ it('a binary that runs is replaced and put back, and goes on running (field-case
   expect(await once(service, 'exit')).toEqual([0, null]);
 });
 
-it('backup, binary, config and temporary folder on four file systems: all is staged beside its target (field-cases 42, 45, 46)', async () => {
+it('backup, binary, config and temporary folder on four file systems: all is staged beside its target', async () => {
   for (const dir of ['etc', 'data']) mount('-t', 'tmpfs', 'tmpfs', join(folder, dir));
   await writeFile(config, 'peers = 10\n', { mode: 0o600 });
   vi.stubEnv('TMPDIR', join(folder, 'nowhere'));

@@ -88,14 +88,14 @@ async function snapshot(): Promise<unknown> {
   return found;
 }
 
-it('gives the new binary the owner and mode of the old one (A8)', async () => {
+it('gives the new binary the owner and mode of the old one', async () => {
   const before = await stat(binary);
   await files.installArtifact(await acquire(), backupDir);
   const { mode, uid, gid } = await stat(binary);
   expect({ mode, uid, gid }).toEqual({ mode: before.mode, uid: before.uid, gid: before.gid });
 });
 
-it('follows a link at the install path and leaves it in place (A8, field-case 50)', async () => {
+it('follows a link at the install path and leaves it in place', async () => {
   const link = join(folder, 'current');
   await symlink(binary, link);
   files = artifactAt(link);
@@ -126,7 +126,7 @@ describe('an archive', () => {
   const fetchIt = (artifact: WantedArtifact, backupDirs: string[] = []) =>
     files.acquireArtifact(artifact, { signal, backupDirs, onProgress: () => undefined });
 
-  it('gives its member, by the checksum of the member (A6), readable before the stop (field-case 31)', async () => {
+  it('gives its member, by the checksum of the member, readable before the stop', async () => {
     const { artifact, installed } = await offerArchive();
     const handle = await fetchIt(artifact);
     expect(handle.installedChecksum).toBe(installed);
@@ -149,7 +149,7 @@ describe('an archive', () => {
     });
   });
 
-  it('needs no network when a backup holds its member (A12a)', async () => {
+  it('needs no network when a backup holds its member', async () => {
     const { artifact, installed } = await offerArchive();
     await files.installArtifact(await fetchIt(artifact), backupDir);
     await files.backupState(backupDir, [], signal);
@@ -186,7 +186,7 @@ describe('an archive', () => {
     expect(await snapshot()).toEqual(before);
   });
 
-  it('that a crash left half unpacked is cleared away by the undo (field-case 39)', async () => {
+  it('that a crash left half unpacked is cleared away by the undo', async () => {
     const { artifact } = await offerArchive();
     const before = await snapshot();
     for (const leftover of ['', '.part', '.fetched', '.fetched.part']) {
@@ -219,7 +219,7 @@ describe('a demanded signature', () => {
     expect((await readdir(join(folder, 'bin'))).sort()).toEqual(['.download-node', 'node']);
   });
 
-  it('refuses what somebody else has published, though its checksum is right: nothing is touched (field-case 25)', async () => {
+  it('refuses what somebody else has published, though its checksum is right: nothing is touched', async () => {
     const before = await snapshot();
     const artifact = await offerSigned('another');
     await expect(fetchIt(artifact)).rejects.toMatchObject({ code: 'signature_invalid' });
@@ -244,7 +244,7 @@ describe('a demanded signature', () => {
     await expect(fetchIt(await offerSigned('this one'))).rejects.toMatchObject(refused);
   });
 
-  it('is not asked of what this host ran before: a way back needs no network (A12a)', async () => {
+  it('is not asked of what this host ran before: a way back needs no network', async () => {
     await files.backupState(backupDir, [], signal);
     const checksum = checksumOf(await readFile(binary));
     const back = { name: 'node', url: '', checksum, member: null, signedBy: [key] };
@@ -280,7 +280,7 @@ it('keeps two configs of one name apart in the backup', async () => {
   expect((await readdir(join(backupDir, 'configs'))).sort()).toEqual(['2-config.toml', 'config.toml']);
 });
 
-it('backs up what an undo needs and nothing of the data, however much there is (field-case 41)', async () => {
+it('backs up what an undo needs and nothing of the data, however much there is', async () => {
   const data = join(folder, 'data');
   await mkdir(data, { recursive: true });
   await writeFile(join(data, 'chain.db'), Buffer.alloc(4_000_000));
@@ -305,7 +305,7 @@ it('touches no file that is as it was: an undo of what never ran changes no inod
 });
 
 it.each(['original', 'copy in the manifest', 'copy on the disk'])(
-  'restores nothing when the checksum of the %s differs (A12)',
+  'restores nothing when the checksum of the %s differs',
   async (which) => {
     await files.backupState(backupDir, [config], signal);
     await files.installArtifact(await acquire(), backupDir);

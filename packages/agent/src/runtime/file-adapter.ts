@@ -19,7 +19,7 @@ import { type AcquireOptions, type ArtifactHandle, RuntimeError, type WantedArti
 import { identityOfProcess, ownerOf } from './service-identity.ts';
 
 export interface FileAdapterSettings {
-  /** Absolute path of the binary; a link is followed, or replaced where a command asks for it (A8). */
+  /** Absolute path of the binary; a link is followed, or replaced where a command asks for it. */
   readonly installPath: string;
   /** Folder of the releases that a replaced link leads to; by default that of the present one. */
   readonly releasesDir?: string | null;
@@ -197,7 +197,7 @@ export abstract class FileAdapter extends ConfigFileAdapter {
     return place;
   }
 
-  /** Owner and mode of the binary that is replaced; an executable of our own where there is none (A8). */
+  /** Owner and mode of the binary that is replaced; an executable of our own where there is none. */
   async #attributesToGive(): Promise<FileAttributes> {
     const old = await attributesOf(await this.target());
     if (old !== null) return { mode: old.mode, uid: old.uid, gid: old.gid };
@@ -218,7 +218,7 @@ async function copyKept(kept: string, target: string, attributes: FileAttributes
   return checksum;
 }
 
-/** Of the file to install; null while nobody knows it: a member of an archive not yet unpacked (A6). */
+/** Of the file to install; null while nobody knows it: a member of an archive not yet unpacked. */
 function knownChecksum({ checksum, member, installedChecksum }: WantedArtifact): string | null {
   return installedChecksum ?? (member === null ? checksum : null);
 }

@@ -62,7 +62,7 @@ export async function backUpFiles(wanted: FilesToBackUp): Promise<void> {
 
 /**
  * Puts one backed-up file back as it was: content, owner, mode, ACL, extended attributes and time; one that didn't exist is removed. Does nothing
- * when the file is as it was already. Safe to repeat at any point (A2).
+ * when the file is as it was already. Safe to repeat at any point.
  * @throws HostError `backup_corrupt`
  */
 export async function restoreFile(backupDir: string, file: BackedUpFile): Promise<void> {
@@ -95,7 +95,7 @@ export async function requireBackup(backupDir: string): Promise<BackupManifest> 
   throw new HostError('backup_corrupt', `there is no whole backup in ${backupDir}, so nothing can be restored from it`);
 }
 
-/** Path of the copy with this checksum in one of the backups, newest first; null when none has it (A12a). */
+/** Path of the copy with this checksum in one of the backups, newest first; null when none has it. */
 export async function findInBackups(backupDirs: readonly string[], checksum: string): Promise<string | null> {
   for (const backupDir of backupDirs) {
     const content = await artifactOfBackup(backupDir);
@@ -208,7 +208,7 @@ function distinctName(paths: readonly string[], index: number): string {
 
 /**
  * What the new version will need beside the old one, as far as it can be known before anything is fetched: as much as
- * the old one. The download and the unpacking ask again with what the server and the archive say (field-case 38).
+ * the old one. The download and the unpacking ask again with what the server and the archive say.
  */
 async function roomForNext(artifactPath: string): Promise<RoomNeeded> {
   const realPath = await followLinks(artifactPath);

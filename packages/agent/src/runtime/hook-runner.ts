@@ -1,7 +1,7 @@
 import type { HookRunner } from './hook-contract.ts';
 import { RuntimeError } from './runtime-adapter.ts';
 
-/** What only the host knows of a component (A17). */
+/** What only the host knows of a component. */
 export interface HookPlaces {
   readonly installPath: string;
   readonly dataDir: string;
@@ -14,7 +14,7 @@ export function withPlaces(command: readonly string[], { installPath, dataDir }:
   return command.map((word) => word.replaceAll('{binary}', installPath).replaceAll('{data_dir}', dataDir));
 }
 
-/** The control plane names no program to execute (A17): the node's own binary, or what the host's operator listed. */
+/** The control plane names no program to execute: the node's own binary, or what the host's operator listed. */
 export function requireAllowed([program = '']: readonly string[], { hookPrograms }: HookPlaces): void {
   if (program === '{binary}' || hookPrograms.includes(program)) return;
   throw new RuntimeError(

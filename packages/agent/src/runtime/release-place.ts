@@ -5,7 +5,7 @@ import { errnoOf } from '../agent-error.ts';
 import { followLinks } from '../host/atomic-file.ts';
 import { RuntimeError } from './runtime-adapter.ts';
 
-/** Where a new version goes when the link is replaced instead of followed (A8, field-case 50). Absolute paths. */
+/** Where a new version goes when the link is replaced instead of followed. Absolute paths. */
 export interface ReleasePlace {
   /** The last link on the way from the install path to the binary: Cosmovisor's `current`, `gaiad -> gaiad-v1`. */
   readonly link: string;
@@ -61,7 +61,7 @@ export async function otherReleases(place: ReleasePlace): Promise<string[]> {
 }
 
 /**
- * Everything that can be known of the place before the stop (A10).
+ * Everything that can be known of the place before the stop.
  * @param occupiedBy checksum of the binary that is in the new place already; null when there is none
  * @throws RuntimeError `release_in_use` | `release_exists` | `release_has_more` | `other_file_system`
  */

@@ -146,7 +146,7 @@ const STYLES = [
 describe.each(STYLES)('$style', ({ binary, links, install, releasesDir, link, text, lands }) => {
   beforeEach(() => layOut(binary, links));
 
-  it('points the link to the new place and leaves the old binary where it is (A8, field-case 50)', async () => {
+  it('points the link to the new place and leaves the old binary where it is', async () => {
     const files = adapterAt(install, releasesDir);
     await upgrade(files);
     expect(await readlink(at(link))).toBe(linkText(text));
@@ -156,7 +156,7 @@ describe.each(STYLES)('$style', ({ binary, links, install, releasesDir, link, te
     expect(await files.isArtifactInstalled(checksumOf(fresh))).toBe(true);
   });
 
-  it('has the exact link back after the undo, and nothing of ours is left (field-case 11)', async () => {
+  it('has the exact link back after the undo, and nothing of ours is left', async () => {
     const before = await snapshot();
     await upgrade(adapterAt(install, releasesDir));
     await undo(adapterAt(install, releasesDir));

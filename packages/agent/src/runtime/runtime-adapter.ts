@@ -26,15 +26,15 @@ export interface RuntimeAdapter {
 
   /**
    * Lays what the hold needs on this host (systemd: the drop-in; process: the supervisor), when the agent joins and at
-   * each of its starts (A18a). Idempotent; never starts, stops or restarts a service that an operator has stopped.
+   * each of its starts. Idempotent; never starts, stops or restarts a service that an operator has stopped.
    */
   prepare(): Promise<void>;
   /** Takes away what `prepare` laid, the hold included; the service goes on as it is. Idempotent. */
   leave(): Promise<void>;
 
   /**
-   * Everything but the artifact that would stand in the way only after the stop (A10): a service that can't be started or
-   * stopped, another instance that writes in the node's data folder (A19). Looks, changes nothing.
+   * Everything but the artifact that would stand in the way only after the stop: a service that can't be started or
+   * stopped, another instance that writes in the node's data folder. Looks, changes nothing.
    * @throws RuntimeError with the reason
    */
   requireReady(): Promise<void>;
@@ -45,17 +45,17 @@ export interface RuntimeAdapter {
   status(): Promise<RuntimeStatus>;
 
   /**
-   * Starts the service and resolves when its main process has been the same for `stableMs` without a restart (A15, D4c);
+   * Starts the service and resolves when its main process has been the same for `stableMs` without a restart;
    * `toleratedRestarts` may come before that.
-   * Proves first that no earlier instance is alive (A19), clears what refuses a start (failed counters), removes the hold.
+   * Proves first that no earlier instance is alive, clears what refuses a start (failed counters), removes the hold.
    * Idempotent: a service that runs already is not started again, only watched until it is stable; whether it runs the
-   * wanted artifact is for the caller to ask (A6).
+   * wanted artifact is for the caller to ask.
    * @throws RuntimeError `start_failed` with the cause, `fence_violated` when an earlier instance still lives
    */
   start(options: StartOptions): Promise<void>;
 
   /**
-   * Asks the service to stop and waits until its processes (pid and start time) are gone. Never kills (A7).
+   * Asks the service to stop and waits until its processes (pid and start time) are gone. Never kills.
    * Idempotent: resolves at once when it is stopped. After it returns the service doesn't come back by itself: the
    * caller has written the hold before.
    * @throws RuntimeError `stop_overrun` when the budget (the signal) ends first; the stop then goes on by itself
@@ -63,17 +63,17 @@ export interface RuntimeAdapter {
   stop(signal: AbortSignal): Promise<void>;
 
   /**
-   * Waits until every process of the service has ended by itself; used after a `stop_overrun` (A7).
+   * Waits until every process of the service has ended by itself; used after a `stop_overrun`.
    * The signal ends the waiting, never the process.
    */
   waitUntilGone(signal: AbortSignal): Promise<void>;
 
-  /** Writes the mark that keeps the service down through a power cut, fsynced (A18a). Idempotent. */
+  /** Writes the mark that keeps the service down through a power cut, fsynced. Idempotent. */
   hold(): Promise<void>;
   /** Removes the mark; done just before a deliberate start. Idempotent. */
   release(): Promise<void>;
 
-  /** Fetches the artifact to where it can be installed by a rename; hashed while it arrives (A11). */
+  /** Fetches the artifact to where it can be installed by a rename; hashed while it arrives. */
   acquireArtifact(artifact: WantedArtifact, options: AcquireOptions): Promise<ArtifactHandle>;
   /** Whether the wanted artifact is already here and its checksum is right; null when not. */
   findAcquiredArtifact(artifact: WantedArtifact): Promise<ArtifactHandle | null>;
@@ -81,7 +81,7 @@ export interface RuntimeAdapter {
   discardArtifact(artifact: WantedArtifact): Promise<void>;
 
   /**
-   * Checksum, platform, executable: everything that can be known before the stop (A10). Safe to repeat.
+   * Checksum, platform, executable: everything that can be known before the stop. Safe to repeat.
    * @throws RuntimeError `checksum_mismatch`, `wrong_platform`, `not_executable`
    */
   verifyArtifact(handle: ArtifactHandle, signal: AbortSignal): Promise<void>;
@@ -89,7 +89,7 @@ export interface RuntimeAdapter {
   /** Whether the installed artifact has this checksum. */
   isArtifactInstalled(installedChecksum: string): Promise<boolean>;
   /**
-   * Swaps the installed artifact for the acquired one, by rename; owner and mode of the old one kept (A8).
+   * Swaps the installed artifact for the acquired one, by rename; owner and mode of the old one kept.
    * @param backupDir the attempt's whole backup: its folder's name is the attempt's id
    */
   installArtifact(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void>;
@@ -99,17 +99,17 @@ export interface RuntimeAdapter {
   /** Whether the backup is whole: manifest there, every checksum right. */
   isBackedUp(backupDir: string): Promise<boolean>;
   /**
-   * Removes a backup that nothing needs any more (A13), and before it what only a restore from it would use.
+   * Removes a backup that nothing needs any more, and before it what only a restore from it would use.
    * The service stays as it is. Idempotent.
    */
   removeBackup(backupDir: string): Promise<void>;
   /**
-   * Puts the artifact (not the configs) of the backup back, by rename, after the three-way check (A12), and hashes again.
+   * Puts the artifact (not the configs) of the backup back, by rename, after the three-way check, and hashes again.
    * @throws RuntimeError `backup_corrupt`
    */
   restoreArtifact(backupDir: string, signal: AbortSignal): Promise<void>;
 
-  /** Replaces a config file atomically; an existing one keeps owner and mode, a new one gets 0644 (A8). */
+  /** Replaces a config file atomically; an existing one keeps owner and mode, a new one gets 0644. */
   writeConfig(path: string, content: Uint8Array): Promise<void>;
   /** Whether the file's SHA-256 is the expected one (`sha256:<hex>`). */
   isConfigWritten(path: string, expectedChecksum: string): Promise<boolean>;
@@ -117,31 +117,31 @@ export interface RuntimeAdapter {
   configChecksum(path: string): Promise<string | null>;
   /** A config file as it is now; null when it isn't there or is larger than `maxBytes`. */
   readConfig(path: string, maxBytes: number): Promise<Uint8Array | null>;
-  /** Puts a config back as the backup has it; one that didn't exist before is removed (A12). */
+  /** Puts a config back as the backup has it; one that didn't exist before is removed. */
   restoreConfig(backupDir: string, path: string): Promise<void>;
 
   /** Makes the runtime read changed definitions (`systemctl daemon-reload`); a no-op where there are none. */
   reloadDaemon(signal: AbortSignal): Promise<void>;
 
-  /** The attempt is proved good: leftovers that only an undo needs may go (Docker's unused images) (B2). */
+  /** The attempt is proved good: leftovers that only an undo needs may go (Docker's unused images). */
   confirm(backupDir: string): Promise<void>;
 
-  /** Last lines of the service's log since its latest start, oldest first (A18). */
+  /** Last lines of the service's log since its latest start, oldest first. */
   logTail(maxLines: number): Promise<string[]>;
 }
 
 export interface RuntimeStatus {
-  /** `waiting_restart`: it ended and the runtime will start it again (systemd's auto-restart): wanted running (A3). */
+  /** `waiting_restart`: it ended and the runtime will start it again (systemd's auto-restart): wanted running. */
   readonly state: 'running' | 'starting' | 'stopping' | 'waiting_restart' | 'stopped';
   /** The operator wants it to run: running, starting or waiting for a restart. */
   readonly wantedRunning: boolean;
   readonly mainPid: number | null;
-  /** The mark of `hold()` is there: the service can't come up by itself (A18a). */
+  /** The mark of `hold()` is there: the service can't come up by itself. */
   readonly held: boolean;
   /** Clock ticks since boot, /proc/<pid>/stat field 22; with the pid it names a process for good. */
   readonly mainPidStartedAt: number | null;
   readonly restarts: number;
-  /** `sha256:<hex>` of /proc/<pid>/exe of a process of the service, or the image digest; null when nothing runs (A6). */
+  /** `sha256:<hex>` of /proc/<pid>/exe of a process of the service, or the image digest; null when nothing runs. */
   readonly runningChecksum: string | null;
   /** `sha256:<hex>` of the installed file or digest of the container's image; null when nothing is installed. */
   readonly installedChecksum: string | null;
@@ -172,13 +172,13 @@ export interface StartOptions {
 
 export interface WantedArtifact {
   readonly name: string;
-  /** Empty when nobody knows one: then only a kept backup can hold it, as in a rollback (A12a). */
+  /** Empty when nobody knows one: then only a kept backup can hold it, as in a rollback. */
   readonly url: string;
   /** `sha256:<hex>` of the downloaded file, or the image digest. */
   readonly checksum: string;
   /** Member of an archive to install; null for a plain file. */
   readonly member: string | null;
-  /** `sha256:<hex>` of what gets installed, when it is known before: a member differs from its archive (A6, A12a). */
+  /** `sha256:<hex>` of what gets installed, when it is known before: a member differs from its archive. */
   readonly installedChecksum?: string;
   /** Where a detached signature of the downloaded file is. */
   readonly signature?: { readonly format: 'minisign' | 'cosign_bundle'; readonly url: string };
@@ -186,7 +186,7 @@ export interface WantedArtifact {
   readonly signedBy?: readonly string[];
   /** How the new binary is tried before the stop; absent: `--version`, and any answer counts. */
   readonly dryStart?: { readonly args: readonly string[]; readonly timeoutMs: number };
-  /** The link at the install path is pointed to a place of its own for this version; absent: it is followed (A8). */
+  /** The link at the install path is pointed to a place of its own for this version; absent: it is followed. */
   readonly release?: WantedRelease;
 }
 
@@ -203,7 +203,7 @@ export interface WantedRelease {
 
 export interface AcquireOptions {
   readonly signal: AbortSignal;
-  /** Looked at before the network: kept backups that may hold the wanted content (A12a). */
+  /** Looked at before the network: kept backups that may hold the wanted content. */
   readonly backupDirs: readonly string[];
   readonly onProgress: (progress: { receivedBytes: number; totalBytes: number | null }) => void;
 }
@@ -212,7 +212,7 @@ export interface ArtifactHandle {
   readonly artifact: WantedArtifact;
   /** Where it lies: a file beside the install path, or an image reference. */
   readonly location: string;
-  /** Checksum of what gets installed; differs from `artifact.checksum` for a member of an archive (A6). */
+  /** Checksum of what gets installed; differs from `artifact.checksum` for a member of an archive. */
   readonly installedChecksum: string;
 }
 

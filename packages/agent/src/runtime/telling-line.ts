@@ -13,7 +13,7 @@ export function tellingLine(lines: readonly string[]): string | undefined {
 }
 
 /**
- * The lines of a log that tell why a program ended (A18): the last ones or, where a panic stands further up, above its
+ * The lines of a log that tell why a program ended: the last ones or, where a panic stands further up, above its
  * long stack, those from the panic on.
  */
 export function tellingLines(lines: readonly string[], most: number): string[] {

@@ -17,7 +17,7 @@ export interface HandedOrder {
   readonly command: Command;
   /** Host's clock, milliseconds since the epoch. */
   readonly deadlineAtMs: number;
-  /** The installation that took the command: another one is none of its business (field-case 13). */
+  /** The installation that took the command: another one is none of its business. */
   readonly installId: string;
 }
 
@@ -93,7 +93,7 @@ export class HandedOrders {
       return JSON.parse(text);
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
-      await rename(path, `${path}.unreadable`); // a faulty disk: never fatal (A4)
+      await rename(path, `${path}.unreadable`); // a faulty disk: never fatal
       return null;
     }
   }

@@ -80,7 +80,7 @@ const openRecord = (): AttemptRecord => ({
   createdAtMs: 1,
 });
 
-it('drops the order of an earlier installation and touches nothing (field-case 13)', async () => {
+it('drops the order of an earlier installation and touches nothing', async () => {
   const store = await AttemptStore.open(folder, () => undefined);
   await store.save(openRecord());
   await orders.give({ command: command(), deadlineAtMs: Date.now() + 60_000, installId: 'the one before' });
@@ -104,21 +104,21 @@ it('answers an order whose deadline has passed before it was begun with a refusa
   expect(await orders.result()).toEqual(answered);
 });
 
-it('sets an order aside that a faulty disk made unreadable, and ends (field-cases 1, 3)', async () => {
+it('sets an order aside that a faulty disk made unreadable, and ends', async () => {
   await writeFile(join(folder, 'self-upgrade', 'order.json'), '\0\0\0');
   await upgradeAgent(config, log);
   expect(await orders.order()).toBeNull();
   expect(existsSync(join(folder, 'self-upgrade', 'order.json.unreadable'))).toBe(true);
 });
 
-it('is done once at a time, whoever starts it (field-case 10)', async () => {
+it('is done once at a time, whoever starts it', async () => {
   await orders.give({ command: command(), deadlineAtMs: Date.now() - 1, installId: await orders.installId() });
   const both = await Promise.allSettled([upgradeAgent(config, log), upgradeAgent(config, log)]);
   expect(both.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected']);
   expect(both.find((one) => one.status === 'rejected')).toMatchObject({ reason: { code: 'already_running' } });
 });
 
-it('takes only the session of the very process as proof that it came back (field-case 126)', async () => {
+it('takes only the session of the very process as proof that it came back', async () => {
   expect(await hadSession(folder, process.pid, 1)).toBe(false);
   await markSession(folder);
   const { startedAt } = JSON.parse(await readFile(join(folder, 'session.json'), 'utf8'));

@@ -63,7 +63,7 @@ export class TestGateway {
     });
   }
 
-  /** Gives a command, and again in each new session until its result has come: at least once (B1). */
+  /** Gives a command, and again in each new session until its result has come: at least once. */
   command(command: MessageInitShape<typeof CommandSchema>): void {
     this.#commands.push(command);
     this.say({ case: 'command', value: command });

@@ -7,7 +7,7 @@ export interface UpgradeAction {
   readonly name: UpgradeStepName;
   /** Time budget in milliseconds, from the chain's budgets. */
   readonly timeoutMs: (params: Pick<ActionParams, 'budgets'>) => number;
-  /** Whether the host already shows the result; then it is not executed, and not undone either (A3). */
+  /** Whether the host already shows the result; then it is not executed, and not undone either. */
   readonly isAlreadyDone: (params: ActionParams) => Promise<boolean>;
   /**
    * True when a crash in the middle leaves nothing that an undo would take back. Its intent is then written with the next
@@ -15,14 +15,14 @@ export interface UpgradeAction {
    */
   readonly leavesNothingInDoubt?: (params: Pick<ActionParams, 'configFiles'>) => boolean;
   readonly execute: (params: ActionParams) => Promise<void>;
-  /** Safe when `execute` ran fully, partly, twice or not at all (A2). A no-op says why. */
+  /** Safe when `execute` ran fully, partly, twice or not at all. A no-op says why. */
   readonly compensate: (params: ActionParams) => Promise<void>;
   /**
    * Time budget of the undo in milliseconds, by default that of the action; `null` when it waits for something that
-   * nobody may cut short: a process that is still stopping (A7). It must then bound its other work itself.
+   * nobody may cut short: a process that is still stopping. It must then bound its other work itself.
    */
   readonly undoTimeoutMs?: (params: Pick<ActionParams, 'budgets'>) => number | null;
-  /** Undone after everything else, whatever its place: the service starts when all is as it was (A1). */
+  /** Undone after everything else, whatever its place: the service starts when all is as it was. */
   readonly undoneLast?: boolean;
 }
 
@@ -38,13 +38,13 @@ export interface ActionParams {
   /** Backups of earlier attempts, newest first. */
   readonly earlierBackupDirs: readonly string[];
   readonly budgets: ActionBudgets;
-  /** How the service was found before the upgrade began; recorded first (A3). */
+  /** How the service was found before the upgrade began; recorded first. */
   readonly before: BeforeState;
-  /** Checksum of what gets installed, as soon as it is known: an archive's member differs from the archive (A6). */
+  /** Checksum of what gets installed, as soon as it is known: an archive's member differs from the archive. */
   readonly installedChecksum: string | null;
   /**
    * This action's intent was found on disk without its result: the agent died in the middle. What the host shows may be
-   * our own half-done work, and somebody may have started the node meanwhile (A4).
+   * our own half-done work, and somebody may have started the node meanwhile.
    */
   readonly inDoubt: boolean;
   /** Keeps what an action learned in the attempt's record, written with the action's result. */
@@ -58,12 +58,12 @@ export interface ActionParams {
 
 export interface ConfigFileToWrite {
   readonly path: string;
-  /** Backup folder from which the file is put back, instead of writing `content` (C3). */
+  /** Backup folder from which the file is put back, instead of writing `content`. */
   readonly restoreFrom?: string;
   readonly content: Uint8Array;
   /** `sha256:<hex>` of `content`. */
   readonly checksum: string;
-  /** What we last wrote there; null when we never did (E4). */
+  /** What we last wrote there; null when we never did. */
   readonly lastWrittenChecksum: string | null;
 }
 

@@ -44,7 +44,7 @@ export interface Order {
 
 type OnProgress = (commandId: string, attemptId: string, progress: ExecutionProgress) => void;
 
-/** UPGRADE, COMPENSATE and CONFIRM of an attempt, each once (B2). Whoever calls sees to it that one goes at a time. */
+/** UPGRADE, COMPENSATE and CONFIRM of an attempt, each once. Whoever calls sees to it that one goes at a time. */
 export class AttemptOperations {
   readonly #environment: RunEnvironment;
   readonly #onProgress: OnProgress;
@@ -79,7 +79,7 @@ export class AttemptOperations {
     }
   }
 
-  /** A result is given again only while the host still shows it; a failed undo may be tried again (A5). */
+  /** A result is given again only while the host still shows it; a failed undo may be tried again. */
   async #stands(record: AttemptRecord, { request, component }: Order): Promise<boolean> {
     if (record.outcome === 'failed_rollback') return request.operation !== 'COMPENSATE';
     if (request.operation === 'UPGRADE' && record.operations.COMPENSATE !== undefined) return false;
@@ -193,7 +193,7 @@ export class AttemptOperations {
 
   /**
    * The vendor's steps after the proof of health. One that fails undoes the attempt here and now, as one that fails in the
-   * upgrade does; the confirmation is answered with that (ADR 0046).
+   * upgrade does; the confirmation is answered with that.
    * @returns null when all are done
    */
   async #runStepsOfConfirmation(
@@ -266,7 +266,7 @@ export class AttemptOperations {
     return result;
   }
 
-  /** Old backups and records go; never what an open attempt, a way back or the last good version needs (A13). */
+  /** Old backups and records go; never what an open attempt, a way back or the last good version needs. */
   async #forgetOld(component: Component): Promise<void> {
     const { store, log } = this.#environment;
     const records = (await store.list()).filter(({ binaryName }) => binaryName === component.binaryName);
@@ -279,7 +279,7 @@ export class AttemptOperations {
   }
 
   /**
-   * Goes on with what a crash interrupted, forward or back (A4). A way forward that had reached its end in time is only
+   * Goes on with what a crash interrupted, forward or back. A way forward that had reached its end in time is only
    * told: who heard of it, and what confirms it, must not find it undone.
    */
   async resume(record: AttemptRecord, order: Order): Promise<CommandResult> {

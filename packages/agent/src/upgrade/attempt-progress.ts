@@ -1,12 +1,12 @@
 import type { UpgradeStepName } from '@hoodcloud/domain/upgrade-phase';
 
-/** How far an attempt is, as its record on disk says; all that the executor remembers through a crash (A4, A5). */
+/** How far an attempt is, as its record on disk says; all that the executor remembers through a crash. */
 export interface AttemptProgress {
   /** `undo` from the moment on that a failure, or a COMPENSATE, decided to go back: never forward again. */
   direction: 'forward' | 'undo';
   /** In the order in which they were begun. */
   steps: StepEntry[];
-  /** What `acquire_artifact` learned (A6). */
+  /** What `acquire_artifact` learned. */
   installedChecksum: string | null;
   /** Why the attempt goes back; null while it goes forward. */
   failure: AttemptFailure | null;

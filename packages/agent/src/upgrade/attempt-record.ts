@@ -7,24 +7,24 @@ import type { AttemptProgress } from './attempt-progress.ts';
 import type { ConfigDrift } from './drift-reporting.ts';
 import type { ExecutionOutcome } from './executor.ts';
 
-/** All that the host remembers of one attempt: one file, replaced atomically (A5). */
+/** All that the host remembers of one attempt: one file, replaced atomically. */
 export interface AttemptRecord {
   readonly format: 1;
   readonly attemptId: string;
   readonly binaryName: string;
   /** The UPGRADE's payload as protobuf JSON: a restarted agent goes on without its control plane. */
   readonly payload: JsonValue;
-  /** How the service was found, written before anything was done (A3). */
+  /** How the service was found, written before anything was done. */
   readonly before: BeforeState;
   readonly progress: AttemptProgress;
   /** How the last execution ended; null while one is under way. */
   outcome: ExecutionOutcome | null;
   readonly operations: Partial<Record<AgentOperation, OperationRecord>>;
-  /** Last lines of the failed version's log, oldest first (A18). */
+  /** Last lines of the failed version's log, oldest first. */
   logTail: string[];
-  /** Configs that were found edited on the host (E4); absent when none was. */
+  /** Configs that were found edited on the host; absent when none was. */
   configDrifts?: ConfigDrift[];
-  /** Proved good by a CONFIRM (B2). */
+  /** Proved good by a CONFIRM. */
   confirmed: boolean;
   readonly createdAtMs: number;
   /** Of a rollback that an operator ordered on the host: the attempt as before which everything is put back. */
@@ -33,10 +33,10 @@ export interface AttemptRecord {
   readonly cosmovisor?: CosmovisorFork;
 }
 
-/** One operation that was commanded for the attempt (B2). */
+/** One operation that was commanded for the attempt. */
 export interface OperationRecord {
   commandId: string;
-  /** Host's clock, milliseconds since the epoch; past it the way goes back, not forward (A4). */
+  /** Host's clock, milliseconds since the epoch; past it the way goes back, not forward. */
   deadlineAtMs: number;
   /** CommandResult as protobuf JSON; null while it is under way. */
   result: JsonValue | null;

@@ -22,7 +22,7 @@ import { runErrorSteps } from './error-steps.ts';
 import { type ExecutionOutcome, type ExecutionParams, type ExecutionProgress, execute } from './executor.ts';
 import { recordedRequest, type UpgradeRequest } from './upgrade-request.ts';
 
-/** The failed version's last lines, beside its backup (A18). */
+/** The failed version's last lines, beside its backup. */
 export const FAILED_VERSION_LOG = 'failed-version.log';
 const KEPT_LOG_LINES = 200;
 const TOLD_LOG_LINES = 20;
@@ -117,7 +117,7 @@ export async function paramsOfAttempt(
 
 /**
  * What a rollback by hand put back was written by us, and the control plane doesn't know of it: without this the next
- * upgrade would take it for an operator's edit (E4). Null: the file was removed.
+ * upgrade would take it for an operator's edit. Null: the file was removed.
  */
 async function putBackByHand(store: AttemptStore, record: AttemptRecord): Promise<Map<string, string | null>> {
   const earlier = (await store.list()).filter(
@@ -156,7 +156,7 @@ async function lastWritten(
   return null;
 }
 
-/** The failed version's log, before the undo starts another one: kept beside the backup and told in the result (A18). */
+/** The failed version's log, before the undo starts another one: kept beside the backup and told in the result. */
 async function keepLog({ log }: RunEnvironment, component: Component, record: AttemptRecord): Promise<void> {
   if (await keepHookWords(record, component)) return;
   const wasStarted = record.progress.steps.some(({ name, state }) => name === 'start_node' && state !== 'already_done');

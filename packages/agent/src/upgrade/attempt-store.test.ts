@@ -53,7 +53,7 @@ it('writes one record at a time, the last one last', async () => {
 });
 
 it.each(['', '{"format":1,"attempt', '{"format":2}', 'null', '[]'])(
-  'sets aside a record that reads %j, keeps it, and goes on (A4, field-cases 1, 17)',
+  'sets aside a record that reads %j, keeps it, and goes on',
   async (content) => {
     await store.save(record('good'));
     await writeFile(join(folder, 'attempts', 'bad.json'), content);
@@ -64,7 +64,7 @@ it.each(['', '{"format":1,"attempt', '{"format":2}', 'null', '[]'])(
   },
 );
 
-it('leaves no tail of a longer record behind a shorter one (field-case 4)', async () => {
+it('leaves no tail of a longer record behind a shorter one', async () => {
   await store.save(record('a', { logTail: ['x'.repeat(100_000)] }));
   await store.save(record('a'));
   expect(await store.load('a')).toEqual(record('a'));
@@ -82,7 +82,7 @@ it('lets one who only looks see a damaged record, and moves nothing', async () =
   expect(await AttemptStore.look(join(folder, 'nowhere'), () => undefined).list()).toEqual([]);
 });
 
-it('goes on with nothing that an earlier membership left open (field-case 13)', async () => {
+it('goes on with nothing that an earlier membership left open', async () => {
   const operation = { commandId: 'x', deadlineAtMs: 1, result: null, acknowledged: false };
   await store.save(record('open', { outcome: null, operations: { UPGRADE: operation } }));
   await store.save(record('ended'));

@@ -9,7 +9,7 @@ const KEPT_PER_COMPONENT = 20;
 const SUFFIX = '.json';
 
 /**
- * The attempts of this host, one file each in `{state_dir}/attempts` (A4, A5). Files are replaced whole and fsynced; one
+ * The attempts of this host, one file each in `{state_dir}/attempts`. Files are replaced whole and fsynced; one
  * that can't be read is set aside under another name, reported, and never stops the agent.
  */
 export class AttemptStore {
@@ -78,7 +78,7 @@ export class AttemptStore {
 
   /**
    * Puts the records of open attempts where nobody goes on with them: they belong to an earlier membership, and what is
-   * installed now is not theirs to undo (field-case 13). They are kept for whoever wants to know.
+   * installed now is not theirs to undo. They are kept for whoever wants to know.
    * @returns their ids
    */
   async setOpenAside(): Promise<string[]> {

@@ -26,13 +26,13 @@ export interface BackedUpFile {
 export interface BackedUpContent {
   /** Where the copy lies, relative to the backup folder. */
   readonly copy: string;
-  /** `sha256:<hex>` of the original when it was backed up, and of the copy as it was read back from the disk (A12). */
+  /** `sha256:<hex>` of the original when it was backed up, and of the copy as it was read back from the disk. */
   readonly originalChecksum: string;
   readonly copyChecksum: string;
   readonly attributes: Required<FileAttributes>;
   /** An empty file that keeps owner, mode, ACL and extended attributes; relative to the backup folder. */
   readonly attributesCopy: string;
-  /** ACL and extended attributes of the original: what the empty file must show, and the restored file too (A8). */
+  /** ACL and extended attributes of the original: what the empty file must show, and the restored file too. */
   readonly extended: ExtendedAttributes;
 }
 
@@ -67,7 +67,7 @@ export async function readBackupManifest(backupDir: string): Promise<BackupManif
 }
 
 /**
- * The three-way check (A12): the original's checksum as recorded, the copy's as recorded, and the copy's as it is now;
+ * The three-way check: the original's checksum as recorded, the copy's as recorded, and the copy's as it is now;
  * and that the kept attributes are those recorded.
  * @throws HostError `backup_corrupt`: nothing may be restored from it
  */

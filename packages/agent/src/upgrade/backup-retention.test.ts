@@ -30,7 +30,7 @@ it('lists the newest first, and folders only', async () => {
   expect(await listBackups(join(root, 'no'))).toEqual([]);
 });
 
-it('keeps the last three, so that old ones never fill the disk (A13, field-case 39)', async () => {
+it('keeps the last three, so that old ones never fill the disk', async () => {
   await pruneBackups(root, new Set(), ALL);
   expect((await readdir(root)).sort()).toEqual(['c', 'd', 'e']);
 });
@@ -40,12 +40,12 @@ it('never removes one that is still needed', async () => {
   expect((await readdir(root)).sort()).toEqual(['a', 'c', 'd', 'e']);
 });
 
-it('keeps the newest whole one when none of the last three is whole (field-case 6)', async () => {
+it('keeps the newest whole one when none of the last three is whole', async () => {
   await pruneBackups(root, new Set(), whole('a', 'b'));
   expect((await readdir(root)).sort()).toEqual(['b', 'c', 'd', 'e']);
 });
 
-it('keeps a whole one though the records name a folder that is gone (field-case 7)', async () => {
+it('keeps a whole one though the records name a folder that is gone', async () => {
   await pruneBackups(root, new Set([join(root, 'vanished')]), whole('a'), 2);
   expect((await readdir(root)).sort()).toEqual(['a', 'd', 'e']);
 });
@@ -63,7 +63,7 @@ it('leaves one that can’t be removed now for the next time, and goes on', asyn
   expect((await readdir(root)).sort()).toEqual(['b', 'c', 'd', 'e']);
 });
 
-it('needs the way back, what is open, the last good one and who has a copy of its version (A13)', () => {
+it('needs the way back, what is open, the last good one and who has a copy of its version', () => {
   const needed = neededBackups([
     attempt('n7', 7, { before: 'v3', installed: 'v7', outcome: 'failed_rollback' }),
     attempt('n6', 6, { before: 'v3', installed: 'v6', outcome: 'rolled_back' }),

@@ -26,7 +26,7 @@ export async function isFolder(path: string): Promise<boolean> {
 }
 
 /**
- * Attempts whose backups are needed whatever their age (A13): those that are not settled; the latest that stands, which is
+ * Attempts whose backups are needed whatever their age: those that are not settled; the latest that stands, which is
  * the way back; the last good one; and the first after it that found the last good version installed and so has a copy of it.
  * @param records of one component, newest first
  */
@@ -56,8 +56,8 @@ function holdsVersionOf(record: AttemptRecord, good: AttemptRecord): boolean {
 }
 
 /**
- * Removes all but the newest backups (A13). When none of those that would be left is whole, the newest whole one stays too:
- * records may be lost or name folders that are gone, and a host without any way back is never made (field-cases 6, 7).
+ * Removes all but the newest backups. When none of those that would be left is whole, the newest whole one stays too:
+ * records may be lost or name folders that are gone, and a host without any way back is never made.
  * One that can't be removed at the moment is left for the next time.
  * @param protectedDirs never removed, whatever their age
  */

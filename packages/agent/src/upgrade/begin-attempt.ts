@@ -7,7 +7,7 @@ import { newProgress } from './attempt-progress.ts';
 import type { AttemptRecord } from './attempt-record.ts';
 
 /**
- * The record of an attempt that begins now, not yet on the disk: how the service was found comes first (A3).
+ * The record of an attempt that begins now, not yet on the disk: how the service was found comes first.
  * @throws AgentError `host_unsettled` while an earlier attempt holds the service down
  */
 export async function beginAttempt(

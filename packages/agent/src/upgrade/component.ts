@@ -1,6 +1,6 @@
 import type { RuntimeAdapter } from '../runtime/runtime-adapter.ts';
 
-/** One component of the node as the agent's own configuration has it (A17), with the adapter for its runtime. */
+/** One component of the node as the agent's own configuration has it, with the adapter for its runtime. */
 export interface Component {
   readonly binaryName: string;
   readonly runtime: RuntimeAdapter;

@@ -17,7 +17,7 @@ interface Compared {
 }
 
 /**
- * Finds local edits before anything is stopped (E4, field-case 53). With policy `overwrite` they are told and stay in the
+ * Finds local edits before anything is stopped. With policy `overwrite` they are told and stay in the
  * backup that follows; a diff of each is kept beside the backup, for root only.
  * @throws AgentError `config_drift` that says which lines of which files were edited
  */

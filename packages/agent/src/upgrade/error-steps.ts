@@ -19,7 +19,7 @@ export interface ErrorSteps {
 
 /**
  * Runs the steps of the vendor that follow a failure, each once in an attempt, in their order, before the undo begins
- * (ADR 0046). Whatever becomes of one, of the next too, the undo goes on: the result stands with the step. Never rejects
+ *. Whatever becomes of one, of the next too, the undo goes on: the result stands with the step. Never rejects
  * for a step's sake.
  */
 export async function runErrorSteps(steps: ErrorSteps): Promise<void> {

@@ -125,14 +125,14 @@ it('installs, writes and starts the new version, and records every step', async 
   expect(host.held).toBe(false);
 });
 
-it('writes the result of one step and the intent of the next at once (A4)', async () => {
+it('writes the result of one step and the intent of the next at once', async () => {
   const { attempt, disk, run } = scene();
   await run();
   const alone = UPGRADE_ACTIONS.filter(({ leavesNothingInDoubt }) => leavesNothingInDoubt?.(attempt) !== true);
   expect(disk.saves).toBe(alone.length + 1);
 });
 
-it('has written the intents of all that an undo would take back, and no other: that would be downtime (A4)', async () => {
+it('has written the intents of all that an undo would take back, and no other: that would be downtime', async () => {
   const { disk, killAt } = scene();
   expect(await killAt('before:reload_daemon')).toBe(true);
   expect(disk.record.steps.at(-1)).toMatchObject({ name: 'write_configs', state: 'intended' });
@@ -174,7 +174,7 @@ it('leaves the host as it was when the new version crashes at its start', async 
   expect(disk.record.failure).toMatchObject({ action: 'start_node', code: 'start_failed' });
 });
 
-it('undoes completed steps in reverse order, and starts the service last (A1)', async () => {
+it('undoes completed steps in reverse order, and starts the service last', async () => {
   const { host, run } = scene({ newBehaviour: 'crashes' });
   await run();
   const undo = host.journal.slice(host.journal.lastIndexOf('stop'));
@@ -188,14 +188,14 @@ it('undoes completed steps in reverse order, and starts the service last (A1)', 
   ]);
 });
 
-it('undoes the action that failed, since it may have done half of its work (A2)', async () => {
+it('undoes the action that failed, since it may have done half of its work', async () => {
   const { disk, run, failAt } = scene();
   failAt('writeConfig /etc/node/new.toml');
   await run();
   expect(stateOf(disk.record, 'write_configs')).toBe('compensated');
 });
 
-it('does not undo what it found done already (A3)', async () => {
+it('does not undo what it found done already', async () => {
   const { host, disk, run, failAt, checksum } = scene();
   host.acquired = checksum; // somebody had brought it already
   failAt('installArtifact');
@@ -204,7 +204,7 @@ it('does not undo what it found done already (A3)', async () => {
   expect(host.acquired).toBe(checksum);
 });
 
-it('undoes what an interrupted try of its own had done, though the host showed it as done (A3)', async () => {
+it('undoes what an interrupted try of its own had done, though the host showed it as done', async () => {
   const { host, disk, run, killAt } = scene({ newBehaviour: 'crashes' });
   const before = host.snapshot();
   await killAt('after:install_artifact');
@@ -213,7 +213,7 @@ it('undoes what an interrupted try of its own had done, though the host showed i
   expect(host.snapshot()).toBe(before);
 });
 
-it('takes a start for done only when the wanted artifact runs (A6)', async () => {
+it('takes a start for done only when the wanted artifact runs', async () => {
   const { host, run, checksum } = scene();
   host.installed = checksum; // installed by somebody, but the old one still runs
   expect(await run()).toBe('completed');
@@ -233,7 +233,7 @@ it('says failed_rollback and starts nothing when an undo fails', async () => {
   expect(stateOf(disk.record, 'write_configs')).toBe('compensate_failed');
 });
 
-it('starts no node that its operator had stopped, neither forward nor back (A3)', async () => {
+it('starts no node that its operator had stopped, neither forward nor back', async () => {
   const forward = scene({ wantedRunning: false });
   expect(await forward.run()).toBe('completed');
   expect(forward.host).toMatchObject({ process: null, wanted: false, held: false, installed: forward.checksum });
@@ -244,7 +244,7 @@ it('starts no node that its operator had stopped, neither forward nor back (A3)'
   expect(back.host).toMatchObject({ process: null, wanted: false, held: false, installed: OLD });
 });
 
-it('waits for an old process that stops longer than its budget, then starts the old version (A7)', async () => {
+it('waits for an old process that stops longer than its budget, then starts the old version', async () => {
   const { host, disk, run } = scene({ budgets: { stopMs: 20 } });
   host.behaviours.set(OLD, 'slow_to_stop');
   expect(await run()).toBe('rolled_back');

@@ -33,11 +33,11 @@ export interface Execution {
   readonly params: ExecutionParams;
   /** As the record has it; changed while the execution goes on. */
   readonly progress: AttemptProgress;
-  /** Writes the record; on the disk when it resolves (A4). */
+  /** Writes the record; on the disk when it resolves. */
   readonly save: () => Promise<void>;
   /** A record that can't be written stops a way forward, never a way back. */
   readonly onSaveFailed: (error: unknown) => void;
-  /** Before the first undo: the failed version's log is still there (A18). Must not reject. */
+  /** Before the first undo: the failed version's log is still there. Must not reject. */
   readonly beforeUndo: () => Promise<void>;
   readonly onProgress: (progress: ExecutionProgress) => void;
   readonly faultPoint: FaultPoint;
@@ -72,7 +72,7 @@ async function goForward(execution: Execution): Promise<AttemptFailure | null> {
     const inDoubt = found === 'intended';
     const entry = begin(execution, action, 'intended');
     try {
-      // the result of the action before and the intent of this one: one write (A4). The look changes nothing and needs
+      // the result of the action before and the intent of this one: one write. The look changes nothing and needs
       // not wait for the disk: between stop and start this is downtime
       const intentWritten = action.leavesNothingInDoubt?.(execution.params) ? undefined : execution.save();
       const [isDone] = await Promise.all([look(execution, action, inDoubt), intentWritten]);
@@ -107,7 +107,7 @@ function look(execution: Execution, action: UpgradeAction, inDoubt: boolean): Pr
   });
 }
 
-/** What an interrupted try of ours did is ours to undo, though the host shows it already (A3). */
+/** What an interrupted try of ours did is ours to undo, though the host shows it already. */
 function foundDone(inDoubt: boolean): StepState {
   return inDoubt ? 'executed' : 'already_done';
 }
@@ -120,7 +120,7 @@ async function run(execution: Execution, action: UpgradeAction, inDoubt: boolean
   });
 }
 
-/** Undoes in reverse what was begun: the failing action too, it is in doubt (A2); what was found done not (A3). */
+/** Undoes in reverse what was begun: the failing action too, it is in doubt; what was found done not. */
 async function goBack(execution: Execution): Promise<ExecutionOutcome> {
   for (const action of inUndoOrder(execution.undo ?? execution.actions)) {
     const found = entryOf(execution, action)?.state;
@@ -149,7 +149,7 @@ async function goBack(execution: Execution): Promise<ExecutionOutcome> {
   return 'rolled_back';
 }
 
-/** Reverse order, and after it what must find everything as it was: the start (A1). */
+/** Reverse order, and after it what must find everything as it was: the start. */
 function inUndoOrder(actions: readonly UpgradeAction[]): UpgradeAction[] {
   const reversed = actions.toReversed();
   return [...reversed.filter(({ undoneLast }) => !undoneLast), ...reversed.filter(({ undoneLast }) => undoneLast)];

@@ -10,7 +10,7 @@ import { readPayload } from './upgrade-request.ts';
 
 /**
  * When an attempt's record was lost (set aside as unreadable) but its backup stands, nothing tells how far it came: a
- * fresh start could take a backup of a half-changed host (A4). So it is undone, every step being in doubt.
+ * fresh start could take a backup of a half-changed host. So it is undone, every step being in doubt.
  * @returns a record that can only go back; null when the attempt never began on this host
  */
 export async function rebuildLostRecord(

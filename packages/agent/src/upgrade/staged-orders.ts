@@ -15,7 +15,7 @@ export interface StagedOrder {
   readonly binaryName: string;
   /** The UPGRADE's payload as protobuf JSON, with the activation. */
   readonly payload: JsonValue;
-  /** `sha256:<hex>` of what was acquired: an archive's member is found again by it (A6). */
+  /** `sha256:<hex>` of what was acquired: an archive's member is found again by it. */
   readonly installedChecksum: string;
   /** How the node was found when it was staged: one that stops by itself at the height is to run again. */
   readonly wantedRunning: boolean;

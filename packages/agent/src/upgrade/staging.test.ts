@@ -121,7 +121,7 @@ test('staging leaves the node as it is, and the upgrade then acquires nothing an
   expect(await staged()).toEqual([]);
 });
 
-test('what was staged outlives the agent, and a member of an archive is found again (A6)', async () => {
+test('what was staged outlives the agent, and a member of an archive is found again', async () => {
   await (await agent()).handle(command(Operation.STAGE, ATTEMPT, 'bin/node'));
   calls.length = 0;
   await (await agent()).handle(command(Operation.UPGRADE, ATTEMPT, 'bin/node'));
@@ -177,7 +177,7 @@ test('a staged upgrade that fails leaves nothing of it on the disk', async () =>
   expect(await staged()).toEqual([]);
 });
 
-test('an armed node is swapped when it wrote its plan, without its control plane, and the UPGRADE finds it done (B2)', async () => {
+test('an armed node is swapped when it wrote its plan, without its control plane, and the UPGRADE finds it done', async () => {
   const { handle, watch } = await agent();
   await handle(command(Operation.STAGE, ATTEMPT, '', PLANNED));
   await writePlan('v19');

@@ -114,7 +114,7 @@ export class Staging {
     return create(CommandResultSchema, told);
   }
 
-  /** The payload of an UPGRADE with what staging learned of its artifact: a member of an archive is found by that (A6). */
+  /** The payload of an UPGRADE with what staging learned of its artifact: a member of an archive is found by that. */
   async withLearned(payload: UpgradePayload): Promise<UpgradePayload> {
     const staged = await this.#orders.of(payload.binaryName);
     if (staged === null || payload.artifact === undefined || payload.artifact.installedChecksum !== '') return payload;

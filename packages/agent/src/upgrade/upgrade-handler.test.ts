@@ -111,7 +111,7 @@ describe('a member of an archive', () => {
   const upgrade = () => command(Operation.UPGRADE, { artifact: artifact() });
   const installed = () => installedChecksumOf({ checksum: target, member: 'bin/node' });
 
-  it('is what is reported, recorded and proved to run: the archive has another checksum (A6)', async () => {
+  it('is what is reported, recorded and proved to run: the archive has another checksum', async () => {
     const { handler, store } = await agent();
     await handler.handle(upgrade());
     expect(last()).toMatchObject({
@@ -139,7 +139,7 @@ describe('a member of an archive', () => {
     expect(last()).toMatchObject({ installedChecksum: installed(), runningChecksum: installed() });
   });
 
-  it('is found in a backup by its own checksum: a way back needs no network (A12a)', async () => {
+  it('is found in a backup by its own checksum: a way back needs no network', async () => {
     const { handler } = await agent();
     await handler.handle(upgrade());
     const next = host.publish('https://releases/next', 'next binary');
@@ -189,7 +189,7 @@ describe('a rollback', () => {
       { commandId: 'command-back' },
     );
 
-  it('puts configs back as the attempt found them, removes what was not there (C3)', async () => {
+  it('puts configs back as the attempt found them, removes what was not there', async () => {
     const { handler } = await agent();
     host.publish('https://releases/old', 'old binary');
     const configFiles = ['config', 'new'].map((name) => ({
@@ -233,7 +233,7 @@ describe('UPGRADE', () => {
     expect((await store.load(ATTEMPT))?.operations.UPGRADE).toMatchObject({ acknowledged: false });
   });
 
-  it('is done once, however often the command comes (B1, field-case 136)', async () => {
+  it('is done once, however often the command comes', async () => {
     const { handler } = await agent();
     await handler.handle(command(Operation.UPGRADE));
     const done = [...host.journal];
@@ -243,7 +243,7 @@ describe('UPGRADE', () => {
     expect(results.map(({ outcome }) => outcome)).toEqual([Outcome.COMPLETED, Outcome.COMPLETED, Outcome.COMPLETED]);
   });
 
-  it('is done once per attempt, also under another command id (B2, field-case 116)', async () => {
+  it('is done once per attempt, also under another command id', async () => {
     const { handler } = await agent();
     await handler.handle(command(Operation.UPGRADE));
     const done = [...host.journal];
@@ -252,7 +252,7 @@ describe('UPGRADE', () => {
     expect(last()).toMatchObject({ commandId: 'again', outcome: Outcome.COMPLETED });
   });
 
-  it('is done again when the host no longer shows what the record says (A5)', async () => {
+  it('is done again when the host no longer shows what the record says', async () => {
     const { handler } = await agent();
     await handler.handle(command(Operation.UPGRADE));
     host.installed = OLD; // somebody put the old version back
@@ -263,7 +263,7 @@ describe('UPGRADE', () => {
     expect(host.process).toMatchObject({ checksum: target });
   });
 
-  it('that fails is told with the cause, the failed action and the log of the failed version (A18)', async () => {
+  it('that fails is told with the cause, the failed action and the log of the failed version', async () => {
     host.behaviours.set(target, 'crashes');
     const { handler } = await agent();
     await handler.handle(command(Operation.UPGRADE));
@@ -278,7 +278,7 @@ describe('UPGRADE', () => {
     expect(await readFile(kept, 'utf8')).toContain('panic');
   });
 
-  it('that was undone is told so by what runs, though a helper failed on the way (field-case 8)', async () => {
+  it('that was undone is told so by what runs, though a helper failed on the way', async () => {
     host.behaviours.set(target, 'crashes');
     const { handler } = await agent(undefined, (method) => {
       if (method === 'logTail') throw new Error('journalctl is not there any more');
@@ -288,7 +288,7 @@ describe('UPGRADE', () => {
     expect(host.process?.checksum).toBe(OLD);
   });
 
-  it('of a node that its operator had stopped leaves it stopped and says so (A3)', async () => {
+  it('of a node that its operator had stopped leaves it stopped and says so', async () => {
     host.process = null;
     host.wanted = false;
     const { handler } = await agent();
@@ -297,7 +297,7 @@ describe('UPGRADE', () => {
     expect(host.process).toBeNull();
   });
 
-  describe('does not overwrite what somebody edited on the host (E4, field-case 53):', () => {
+  describe('does not overwrite what somebody edited on the host:', () => {
     const path = '/etc/node/config.toml';
     const written = 'peers = 10\nseeds = ""\nprivate = "x"\n';
     const edit = (changes: object = {}, attemptId = 'rollout.node.2') => ({
@@ -314,7 +314,7 @@ describe('UPGRADE', () => {
       return handler;
     };
 
-    it('the upgrade ends before anything is stopped and says which lines, not what they hold (C12)', async () => {
+    it('the upgrade ends before anything is stopped and says which lines, not what they hold', async () => {
       const handler = await edited();
       await handler.handle(command(Operation.UPGRADE, edit(), { commandId: 'next' }));
       expect(last()).toMatchObject({
@@ -356,7 +356,7 @@ describe('UPGRADE', () => {
     });
   });
 
-  it('with a config outside the roots touches nothing, and darkens no later look at the node (A9)', async () => {
+  it('with a config outside the roots touches nothing, and darkens no later look at the node', async () => {
     const { handler } = await agent();
     await handler.handle(command(Operation.UPGRADE, { configFiles: [{ path: '/srv/x', content: new Uint8Array() }] }));
     expect(last()).toMatchObject({ outcome: Outcome.ROLLED_BACK, errorCode: 'path_refused', configChecksums: {} });
@@ -379,7 +379,7 @@ describe('UPGRADE', () => {
     expect(host.journal.filter((entry) => entry === 'stop')).toHaveLength(1);
   });
 
-  it('keeps the backups that a way back needs, and no more than three others (A13)', async () => {
+  it('keeps the backups that a way back needs, and no more than three others', async () => {
     host.behaviours.set(target, 'crashes');
     const { handler } = await agent();
     for (let attempt = 1; attempt <= 6; attempt++) {
@@ -392,7 +392,7 @@ describe('UPGRADE', () => {
     expect(kept.sort()).toEqual(['rollout.node.4', 'rollout.node.5', 'rollout.node.6']);
   });
 
-  it('begins only after the one before has ended: one at a time per component (A4)', async () => {
+  it('begins only after the one before has ended: one at a time per component', async () => {
     const { handler } = await agent();
     await Promise.all([
       handler.handle(command(Operation.UPGRADE)),
@@ -405,7 +405,7 @@ describe('UPGRADE', () => {
 });
 
 describe('COMPENSATE', () => {
-  it('undoes what the attempt did, and is done once (B2)', async () => {
+  it('undoes what the attempt did, and is done once', async () => {
     const before = host.snapshot();
     const { handler } = await agent();
     await handler.handle(command(Operation.UPGRADE));
@@ -445,7 +445,7 @@ describe('COMPENSATE', () => {
     expect(last()).toMatchObject({ outcome: Outcome.REFUSED, errorCode: 'unknown_attempt' });
   });
 
-  it('tries again an undo that had failed (field-case 8)', async () => {
+  it('tries again an undo that had failed', async () => {
     host.behaviours.set(target, 'crashes');
     host.behaviours.set(OLD, 'crashes'); // the old version doesn't come up either
     const { handler } = await agent();
@@ -468,7 +468,7 @@ describe('CONFIRM', () => {
   });
 
   it.each(['empty again', 'full still'])(
-    'finds the upgrade done whose end a full disk kept from the record, and was told all the same; it is %s (A4, B2)',
+    'finds the upgrade done whose end a full disk kept from the record, and was told all the same; it is %s',
     async (disk) => {
       const { handler, store } = await agent(async (name) => {
         if (name === 'before-outcome' && results.length === 0) await fillDisk();
@@ -554,7 +554,7 @@ describe('a command is refused with nothing touched', () => {
     expect(host.process?.checksum).toBe(OLD);
   });
 
-  it('that waited behind another one until its deadline had passed (A4)', async () => {
+  it('that waited behind another one until its deadline had passed', async () => {
     const { handler } = await agent();
     const first = handler.handle(command(Operation.UPGRADE));
     const late = handler.handle(command(Operation.UPGRADE, { attemptId: 'rollout.node.2' }, { commandId: 'late' }));
@@ -563,13 +563,13 @@ describe('a command is refused with nothing touched', () => {
     expect(last()).toMatchObject({ commandId: 'late', outcome: Outcome.REFUSED, errorCode: 'expired' });
   });
 
-  it('that came with no time left, in the very millisecond of its deadline (A4)', async () => {
+  it('that came with no time left, in the very millisecond of its deadline', async () => {
     await (await agent()).handler.handle(command(Operation.UPGRADE, {}, { expiresInMs: 0 }));
     expect(last()).toMatchObject({ outcome: Outcome.REFUSED, errorCode: 'expired' });
     expect(host.journal).toEqual([]);
   });
 
-  it('when an earlier attempt still holds the service down: no backup of a half-changed host (A4)', async () => {
+  it('when an earlier attempt still holds the service down: no backup of a half-changed host', async () => {
     host.held = true;
     await (await agent()).handler.handle(command(Operation.UPGRADE));
     expect(last()).toMatchObject({ outcome: Outcome.REFUSED, errorCode: 'host_unsettled' });
@@ -593,7 +593,7 @@ describe('an agent that comes back after a crash', () => {
     },
   );
 
-  it('undoes an upgrade whose command has expired meanwhile (A4, field-case 14)', async () => {
+  it('undoes an upgrade whose command has expired meanwhile', async () => {
     const before = host.snapshot();
     await agentKilledAt('before:write_configs', command(Operation.UPGRADE));
     now += 120_000;
@@ -627,7 +627,7 @@ describe('an agent that comes back after a crash', () => {
     expect(host.snapshot()).toBe(before);
   });
 
-  it('takes no command before it has settled what was open (field-case 20)', async () => {
+  it('takes no command before it has settled what was open', async () => {
     await agentKilledAt('before:install_artifact', command(Operation.UPGRADE));
     const { handler } = await agent();
     await handler.resume();
@@ -635,7 +635,7 @@ describe('an agent that comes back after a crash', () => {
     expect(results.map(({ commandId }) => commandId)).toEqual(['command-UPGRADE', 'second']);
   });
 
-  it('puts everything back when it finds the record unreadable, and keeps the damaged one (field-cases 3, 17)', async () => {
+  it('puts everything back when it finds the record unreadable, and keeps the damaged one', async () => {
     const before = host.snapshot();
     await agentKilledAt('before:start_node', command(Operation.UPGRADE));
     await writeFile(join(folder, 'attempts', `${ATTEMPT}.json`), '{"format":1,');

@@ -22,8 +22,8 @@ export interface HandlerReports {
 }
 
 /**
- * Carries out UPGRADE, COMPENSATE and CONFIRM, each once per attempt (B2), one at a time per component, and after a
- * restart goes on with what the records say was under way (A4).
+ * Carries out UPGRADE, COMPENSATE and CONFIRM, each once per attempt, one at a time per component, and after a
+ * restart goes on with what the records say was under way.
  */
 export class UpgradeHandler {
   readonly #environment: RunEnvironment;
@@ -70,7 +70,7 @@ export class UpgradeHandler {
 
   /**
    * Carries a staged order out because its height has come; a result is reported like any other, though no command asked for
-   * it: the UPGRADE that follows finds it done (B2). Does nothing when the order was taken back meanwhile.
+   * it: the UPGRADE that follows finds it done. Does nothing when the order was taken back meanwhile.
    */
   async activate(order: StagedOrder): Promise<void> {
     const component = this.component(order.binaryName);

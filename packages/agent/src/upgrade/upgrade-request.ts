@@ -38,7 +38,7 @@ export interface UpgradeRequest {
   readonly artifact: WantedArtifact;
   readonly configFiles: readonly RequestedConfigFile[];
   readonly driftPolicy: 'fail' | 'overwrite';
-  /** The chain allows what was edited on the host to be shown, not only where (C12). */
+  /** The chain allows what was edited on the host to be shown, not only where. */
   readonly showDrift: boolean;
   readonly budgets: ActionBudgets;
   /** Steps of the vendor, in their order. */
@@ -47,7 +47,7 @@ export interface UpgradeRequest {
   readonly planName: string | null;
 }
 
-/** The specification's time-outs of the actions, and ten seconds of life before a start counts (D4c). */
+/** The specification's time-outs of the actions, and ten seconds of life before a start counts. */
 export const DEFAULT_BUDGETS: ActionBudgets = {
   backupMs: 60_000,
   acquireMs: 300_000,

@@ -27,7 +27,7 @@ export class ApiClient {
   }
 
   /**
-   * Sends a POST with an Idempotency-Key of its own, so that a proxy's second try creates nothing twice (C10c).
+   * Sends a POST with an Idempotency-Key of its own, so that a proxy's second try creates nothing twice.
    * @throws ApiError when the server refuses, CliError when it can't be reached
    */
   async post<Answer>(path: string, body: unknown = {}, query: Query = {}): Promise<Answer> {

@@ -117,7 +117,7 @@ async function order(
 }
 
 /**
- * An order is a row that the rollout takes up a moment later (C7a): what is shown should be what came of it. Gives up
+ * An order is a row that the rollout takes up a moment later: what is shown should be what came of it. Gives up
  * quietly after some seconds, since nodes in flight may have to finish first.
  */
 async function untilTaken(

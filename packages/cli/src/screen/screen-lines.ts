@@ -21,7 +21,7 @@ export function headOf(rollout: RolloutDetail, now: Date): string {
   return `${binary} ${versionsOf(rollout)} · ${chain} · ${strategy} · ${status} ${since}`;
 }
 
-/** How near the failures are to the limit (C5). */
+/** How near the failures are to the limit. */
 export function thresholdOf(rollout: RolloutDetail): Line {
   const {
     counted_failures: failed,

@@ -113,7 +113,7 @@ export const EVENT_DATA = {
     source: z.string(),
     reason: z.string().optional(),
   }),
-  /** The hosts that claim to be the node, newest first (B3). */
+  /** The hosts that claim to be the node, newest first. */
   node_quarantined: z.object({
     sessions: z.array(z.object({ instance_nonce: z.string(), hostname: z.string(), boot_id: z.string() })),
   }),

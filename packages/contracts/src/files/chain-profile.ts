@@ -24,14 +24,14 @@ const componentHealthSchema = z.strictObject({
 });
 export type ComponentHealthRules = z.infer<typeof componentHealthSchema>;
 
-/** How a chain's health is judged from the node's own metrics by CEL over `metrics` (D0a, D4a, D4b). */
+/** How a chain's health is judged from the node's own metrics by CEL over `metrics`. */
 export const chainHealthSchema = componentHealthSchema.extend({
   /** The chain's longest normal pause between blocks; without it no halt is ever judged. */
   max_block_interval_seconds: seconds.optional(),
   health_wait_seconds: z.number().nonnegative().default(60),
-  /** Without a new restart for so long after a start (D4c). */
+  /** Without a new restart for so long after a start. */
   stable_seconds: z.number().nonnegative().default(10),
-  /** More restarts than this in the window are a crash loop (D3). */
+  /** More restarts than this in the window are a crash loop. */
   max_restarts: z.number().int().nonnegative().default(3),
   /** How long the agent waits for the metrics page; 10 when left out. */
   probe_timeout_seconds: seconds.max(MAX_PROBE_TIMEOUT_MS / 1000).optional(),
@@ -120,7 +120,7 @@ export const chainProfileSchema = z.strictObject({
       z.strictObject({
         name: z.string().min(1),
         artifact_kind: z.enum(['file', 'image']).default('file'),
-        /** Versions whose checksum is known, so that a running fleet gets names at join (B2). */
+        /** Versions whose checksum is known, so that a running fleet gets names at join. */
         known_versions: z
           .array(z.strictObject({ version: z.string().min(1), checksum: checksumSchema, url: z.string().optional() }))
           .default([]),
@@ -146,7 +146,7 @@ export type ChainProfile = z.infer<typeof chainProfileSchema>;
 
 const budget = z.number().int().positive().optional();
 
-/** How a new binary is tried before its node is stopped; without it by `--version` (A10). */
+/** How a new binary is tried before its node is stopped; without it by `--version`. */
 const dryStartSchema = z.strictObject({
   args: z.array(z.string().max(200)).max(16),
   timeout_seconds: z.number().positive().max(60).default(10),
@@ -188,7 +188,7 @@ export const chainRuntimeSchema = z.strictObject({
       tolerated_restarts: z.number().int().min(0).max(1000).optional(),
     })
     .default({}),
-  /** Of a config that somebody edited on a host: which lines, or the diff itself, which may hold secrets (C12, E4). */
+  /** Of a config that somebody edited on a host: which lines, or the diff itself, which may hold secrets. */
   show_config_drift: z.enum(['lines', 'diff']).default('lines'),
   dry_start: dryStartSchema.optional(),
   signatures: signaturesSchema.optional(),

@@ -8,7 +8,7 @@ export const checksumSchema = z
   .string()
   .regex(/^sha256:[0-9a-f]{64}$/, 'must be "sha256:" and 64 lower-case hex digits; get it with sha256sum');
 
-/** Name of a file inside an archive: relative, and nowhere outside of it (A11). */
+/** Name of a file inside an archive: relative, and nowhere outside of it. */
 export const archiveMemberSchema = z
   .string()
   .min(1)
@@ -29,7 +29,7 @@ export const artifactSignatureSchema = z.strictObject({
 export const platformArtifactSchema = z.strictObject({
   url: z.string().min(1).max(2000),
   checksum: checksumSchema,
-  /** Member of an archive to install (A11). */
+  /** Member of an archive to install. */
   member: archiveMemberSchema.optional(),
   signature: artifactSignatureSchema.optional(),
 });
@@ -64,7 +64,7 @@ const manifestFields = z.strictObject({
   released_at: z.iso.datetime({ offset: true, error: 'must be a time such as 2026-08-21T14:00:00Z' }).optional(),
   target_url: z.string().min(1).optional(),
   target_checksum: checksumSchema.optional(),
-  /** Member of an archive to install (A11). */
+  /** Member of an archive to install. */
   target_member: archiveMemberSchema.optional(),
   target_signature: artifactSignatureSchema.optional(),
   /** Instead of the four `target_…` fields above: an artifact for each platform of the fleet. */
@@ -79,7 +79,7 @@ const manifestFields = z.strictObject({
   /** Steps of the vendor in this upgrade, after those of the chain. */
   hooks: vendorHooksSchema,
   drift: z.enum(['fail', 'overwrite']).default('fail'),
-  /** What becomes of a link on the way to the binary: the file behind it is replaced, or the link is pointed elsewhere (A8). */
+  /** What becomes of a link on the way to the binary: the file behind it is replaced, or the link is pointed elsewhere. */
   link: z.enum(['follow', 'replace']).default('follow'),
   /** With `link: replace`, the name of the new version's place; by default `target_version`. For Cosmovisor: the upgrade's. */
   release: z

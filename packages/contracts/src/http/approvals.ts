@@ -27,5 +27,5 @@ export const approvalSchema = z
   .meta({ id: 'Approval' });
 export type ApprovalView = z.infer<typeof approvalSchema>;
 
-/** What waits longest comes first, what was never started last; no more than one a chain, since a chain is changed by one (C2). */
+/** What waits longest comes first, what was never started last; no more than one a chain, since a chain is changed by one. */
 export const approvalListSchema = z.object({ items: z.array(approvalSchema) });

@@ -37,12 +37,12 @@ export const chainSchema = z
     health: chainHealthSchema.nullable(),
     nodes: z.number().int(),
     nodes_online: z.number().int(),
-    /** The best height of its nodes, and when it last grew (D4a); null: nothing was ever measured. */
+    /** The best height of its nodes, and when it last grew; null: nothing was ever measured. */
     best_height: z.number().int().nullable(),
     height_grew_at: timestampSchema.nullable(),
-    /** Longer without a new height than the chain's `max_block_interval_seconds`; an unknown height is no halt (D4a). */
+    /** Longer without a new height than the chain's `max_block_interval_seconds`; an unknown height is no halt. */
     halted: z.boolean(),
-    /** What changes the chain at this moment; one at a time (C2). */
+    /** What changes the chain at this moment; one at a time. */
     active: z.object({ type: z.enum(['rollout', 'rollout_group']), id: uuidSchema }).nullable(),
     manifests: z.number().int(),
   })
@@ -61,7 +61,7 @@ export const manifestSchema = z
     chain_profile_id: z.string(),
     /** Path below the config folder. */
     file: z.string(),
-    /** `sha256:<hex>` of the raw bytes (E3). */
+    /** `sha256:<hex>` of the raw bytes. */
     content_hash: z.string(),
     signature: z.enum(MANIFEST_SIGNATURES),
     /** Why no rollout can use it; empty when one can. */

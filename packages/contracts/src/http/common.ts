@@ -1,7 +1,7 @@
 import { REASONS, type ReasonCode, type ReasonSeverity } from '@hoodcloud/domain/reasons';
 import { z } from 'zod';
 
-/** RFC 3339 in UTC (C10c). */
+/** RFC 3339 in UTC. */
 export const timestampSchema = z.iso.datetime();
 
 /** Taken in either case (RFC 9562) and handed on as Postgres writes it: ids are compared as text, and name workflows. */
@@ -10,7 +10,7 @@ export const uuidSchema = z.uuid().toLowerCase();
 const severities = ['info', 'warning', 'critical'] as const satisfies readonly ReasonSeverity[];
 export const severitySchema = z.enum(severities);
 
-/** Why something is as it is (C11): a code for programs, a sentence for people. */
+/** Why something is as it is: a code for programs, a sentence for people. */
 export const reasonSchema = z
   .object({
     code: z.enum(Object.keys(REASONS) as [ReasonCode, ...ReasonCode[]]),
@@ -21,7 +21,7 @@ export const reasonSchema = z
   .meta({ id: 'Reason' });
 export type ReasonView = z.infer<typeof reasonSchema>;
 
-/** Query of every list: pages follow a cursor that only the server understands (C10c). */
+/** Query of every list: pages follow a cursor that only the server understands. */
 export const pageQuerySchema = z.object({
   cursor: z.string().max(200).optional(),
   limit: z.coerce.number().int().min(1).max(500).default(100),

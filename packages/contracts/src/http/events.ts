@@ -2,7 +2,7 @@ import { EVENT_KINDS, SUBJECT_TYPES } from '@hoodcloud/contracts/events/event-ki
 import { z } from 'zod';
 import { pageQuerySchema, pageSchema, reasonSchema, severitySchema, timestampSchema, uuidSchema } from './common.ts';
 
-/** One line of history (C11). `seq` is the cursor of lists and the `id:` of server-sent events. */
+/** One line of history. `seq` is the cursor of lists and the `id:` of server-sent events. */
 export const eventSchema = z
   .object({
     seq: z.number().int(),

@@ -44,10 +44,10 @@ export const nodeComponentSchema = z.object({
   running_checksum: z.string().nullable(),
   installed_checksum: z.string().nullable(),
   reported_version: z.string().nullable(),
-  /** What the control plane knows to run; null until somebody names it (B2). */
+  /** What the control plane knows to run; null until somebody names it. */
   binary_version: z.string().nullable(),
   version_source: z.enum(['unknown', 'manifest', 'profile', 'rollout', 'operator']),
-  /** Its config files that rollouts wrote, as the agent last saw them; `edited` and `missing` are drift (E4). */
+  /** Its config files that rollouts wrote, as the agent last saw them; `edited` and `missing` are drift. */
   configs: z.array(z.object({ path: z.string(), state: z.enum(['as_written', 'edited', 'missing']) })),
   crashed: z.boolean().describe('It exited by itself and has not been started since.'),
   crash_looping: z.boolean().describe('It keeps crashing, though it may be running just now.'),
@@ -71,7 +71,7 @@ export const nodeSchema = z
     node_type: z.string(),
     labels: z.record(z.string(), z.string()),
     state: z.enum(NODE_STATES),
-    /** What people see: `state` wins over `application_health`, which wins over `sync_status` (D0). */
+    /** What people see: `state` wins over `application_health`, which wins over `sync_status`. */
     display_state: z.string(),
     application_health: z.enum(APPLICATION_HEALTHS),
     sync_status: z.enum(SYNC_STATUSES),
@@ -130,7 +130,7 @@ export const fleetSummarySchema = z
     states: z.array(z.object({ state: z.enum(NODE_STATES), nodes: count })),
     /** By the label `zone`; null: nodes without one. */
     zones: z.array(z.object({ zone: z.string().nullable(), nodes: count, online: count })),
-    /** More than one version of a binary on a chain is version drift; null: what runs was never named (B2). */
+    /** More than one version of a binary on a chain is version drift; null: what runs was never named. */
     versions: z.array(
       z.object({ chain_profile_id: z.string(), binary_name: z.string(), version: z.string().nullable(), nodes: count }),
     ),
@@ -155,7 +155,7 @@ export const nodeUpgradeSchema = z
     ended_at: timestampSchema.nullable(),
     duration_ms: count.nullable(),
     downtime_ms: count.nullable(),
-    /** Whether the failed version's last lines are kept: `GET /rollouts/{id}/nodes/{nodeId}/logs` (A18). */
+    /** Whether the failed version's last lines are kept: `GET /rollouts/{id}/nodes/{nodeId}/logs`. */
     has_log: z.boolean(),
   })
   .meta({ id: 'NodeUpgrade' });

@@ -95,7 +95,7 @@ export const rolloutGroupPlanSchema = z
   .meta({ id: 'RolloutGroupPlan' });
 export type RolloutGroupPlanView = z.infer<typeof rolloutGroupPlanSchema>;
 
-/** What the group does now and why (C7a): the last answer of `decideGroup`. */
+/** What the group does now and why: the last answer of `decideGroup`. */
 const groupWaitingSchema = z.object({
   kind: z.enum(['start_component', 'steer', 'wait', 'pause', 'roll_back', 'finish']),
   until: timestampSchema.nullable(),

@@ -8,7 +8,7 @@ import { fieldErrorSchema } from './problem.ts';
 const plannedNodeSchema = z.object({
   node_id: uuidSchema,
   node_name: z.string(),
-  /** null: unknown; name it by `POST /nodes/{id}/components/{binary}/version` (B2). */
+  /** null: unknown; name it by `POST /nodes/{id}/components/{binary}/version`. */
   source_version: z.string().nullable(),
   online: z.boolean(),
 });
@@ -25,7 +25,7 @@ const configDiffSchema = z
     /** `sha256:<hex>` of what the agent last saw there; null: never told, or withheld beside a diff with secrets. */
     current_checksum: z.string().nullable(),
     planned_checksum: z.string().nullable(),
-    /** The file on the host is not what a rollout wrote there last: somebody edited it (E4). */
+    /** The file on the host is not what a rollout wrote there last: somebody edited it. */
     edited_on_host: z.boolean(),
     /** Unified diff, secrets masked; null where it can't be made, `remark` says why. */
     diff: z.string().nullable(),

@@ -26,12 +26,12 @@ export const createRolloutSchema = z
     node_type: z.string().min(1).max(50),
     upgrade_id: z.string().min(1).max(100).optional(),
     binary_name: z.string().min(1).max(100).optional(),
-    /** In auto mode it may be left out: then it is each node's own version (E5). */
+    /** In auto mode it may be left out: then it is each node's own version. */
     source_version: z.string().min(1).max(50).optional(),
     target_version: z.string().min(1).max(50).optional(),
     target_binary_url: z.string().max(2000).optional(),
     target_binary_checksum: z.string().max(200).optional(),
-    /** Member of an archive to install (A11). */
+    /** Member of an archive to install. */
     target_artifact_member: archiveMemberSchema.optional(),
     target_artifact_signature: artifactSignatureSchema.optional(),
     /** Instead of the `target_binary_…` and `target_artifact_…` fields: an artifact for each platform. */
@@ -48,11 +48,11 @@ export const createRolloutSchema = z
     batch_size: z.number().int().min(1).max(100_000).default(1),
     canary_size: z.number().int().min(1).max(100_000).default(1),
     ...batchOrderFields,
-    /** Share of attempted nodes that may fail, 0..1 (C5). */
+    /** Share of attempted nodes that may fail, 0..1. */
     failure_threshold: z.number().min(0).max(1).default(0),
     max_failures: z.number().int().min(0).optional(),
     min_attempted: z.number().int().min(1).default(1),
-    /** Failures told apart by what they tell; left out: all count alike (C5). */
+    /** Failures told apart by what they tell; left out: all count alike. */
     failure_classes: failureClassesSchema.optional(),
     max_in_flight: z.number().int().min(1).optional(),
     /** The page's `health_wait_duration`, in milliseconds; the chain's `health_wait_seconds` when left out. */
@@ -80,7 +80,7 @@ export const createRolloutSchema = z
     stage: z.boolean().default(false),
     /** Who swaps at `start_at_height`: the rollout, or each agent by itself. A manifest's `fork` replaces the default, and that of `stage`. */
     activation: z.enum(ACTIVATION_MODES).default('rollout'),
-    /** Local edits of a config file (E4); the manifest's when left out. */
+    /** Local edits of a config file; the manifest's when left out. */
     drift_policy: z.enum(['fail', 'overwrite']).optional(),
     /** Only these nodes; every node of the chain and type when left out. */
     node_ids: z.array(uuidSchema).min(1).max(100_000).optional(),

@@ -14,7 +14,7 @@ import { batchOrderSchema } from './batch-order.ts';
 import { idListSchema, pageQuerySchema, pageSchema, reasonSchema, timestampSchema, uuidSchema } from './common.ts';
 import { failureClassesSchema } from './failure-classes.ts';
 
-/** What the rollout does now and why (C7a): the last answer of `decideNext`. */
+/** What the rollout does now and why: the last answer of `decideNext`. */
 export const waitingSchema = z.object({
   kind: z.enum(['run', 'wait', 'pause', 'roll_back', 'finish']),
   until: timestampSchema.nullable(),
@@ -95,16 +95,16 @@ export const rolloutSchema = z
   .meta({ id: 'Rollout' });
 export type RolloutView = z.infer<typeof rolloutSchema>;
 
-/** One rollout in full: also what can be ordered now, and whether its manifest changed since (E3). */
+/** One rollout in full: also what can be ordered now, and whether its manifest changed since. */
 export const rolloutDetailSchema = rolloutSchema
   .extend({
     /** Why it stands where it stands, from its rows of this moment; never empty, the most important first. */
     why: z.array(reasonSchema),
     in_flight_nodes: z.number().int(),
-    /** What the failure threshold compares (C5): attempts begun, and failures that no resume has acknowledged. */
+    /** What the failure threshold compares: attempts begun, and failures that no resume has acknowledged. */
     attempted_nodes: z.number().int(),
     counted_failures: z.number().int(),
-    /** The threshold is ignored: a person or the rollout's settings said so (C6). */
+    /** The threshold is ignored: a person or the rollout's settings said so. */
     threshold_ignored: z.boolean(),
     legal_controls: z.array(z.enum(ROLLOUT_CONTROLS)),
     /** null: there is no manifest to compare with (manual mode). */
@@ -120,7 +120,7 @@ export const rolloutListQuerySchema = pageQuerySchema.extend({
 });
 export const rolloutPageSchema = pageSchema(rolloutSchema);
 
-/** How far the running command is (B4a). */
+/** How far the running command is. */
 export const commandProgressSchema = z.object({
   operation: z.enum(['UPGRADE', 'COMPENSATE', 'CONFIRM']),
   status: z.string(),
@@ -176,7 +176,7 @@ export const rolloutNodeSchema = z
     error_message: z.string().nullable(),
     /** What its failure tells; null: it did not fail. */
     failure_class: z.enum(FAILURE_CLASSES).nullable(),
-    /** A result that came after the row had ended: shown, never applied (B5a). */
+    /** A result that came after the row had ended: shown, never applied. */
     late_result: z.unknown(),
     left_stopped: z.boolean(),
     started_at: timestampSchema.nullable(),
@@ -219,7 +219,7 @@ export type RolloutBatchesView = z.infer<typeof rolloutBatchesSchema>;
 
 export const rolloutNodeParamsSchema = z.object({ id: uuidSchema, nodeId: uuidSchema });
 
-/** Last lines of the failed version's log (A18). */
+/** Last lines of the failed version's log. */
 export const rolloutNodeLogsSchema = z.object({
   node_id: uuidSchema,
   node_name: z.string(),

@@ -6,7 +6,7 @@ const LADDER = ['read', 'operate', 'admin'] as const;
 /**
  * What a caller may do: `read` looks, `operate` steers what an admin has set up, and `admin` (spec "API Surface") decides
  * what runs on hosts and who may act, each including the ones before it. `override` sets a policy aside for a rollout
- * (ADR 0032): it stands beside them, so that nobody has it by accident, and lets its holder look.
+ *: it stands beside them, so that nobody has it by accident, and lets its holder look.
  */
 export const SCOPES = [...LADDER, 'override'] as const;
 export type Scope = (typeof SCOPES)[number];

@@ -25,7 +25,7 @@ function grpcMethod<M extends DescMethod>(method: M): GrpcMethod<M> {
   };
 }
 
-/** The agent gateway's service for grpc-js, on both sides: `{ join, connect }` (B1). */
+/** The agent gateway's service for grpc-js, on both sides: `{ join, connect }`. */
 export const agentGatewayService = {
   join: grpcMethod(AgentGatewayService.method.join),
   connect: grpcMethod(AgentGatewayService.method.connect),

@@ -1,7 +1,7 @@
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 import { type UpgradePayload, UpgradePayloadSchema } from './agent-v1.ts';
 
-/** Bytes of a payload, as `agent_commands.payload` holds them before any encryption (C12). */
+/** Bytes of a payload, as `agent_commands.payload` holds them before any encryption. */
 export function encodeUpgradePayload(payload: UpgradePayload): Buffer {
   return Buffer.from(toBinary(UpgradePayloadSchema, payload));
 }

@@ -11,7 +11,7 @@ function render(text: string, vars: Record<string, unknown> = {}): Promise<strin
   return renderer.render({ name: 'config.toml.tmpl', text, vars });
 }
 
-describe('GoTemplateRenderer (E1)', () => {
+describe('GoTemplateRenderer', () => {
   it.each([
     ['max = {{ .max_peers }}', { max_peers: '100' }, 'max = 100'],
     ['{{ StringsJoin (splitList "," .peers) ";" }}', { peers: 'a,b' }, 'a;b'],

@@ -28,7 +28,7 @@ interface Rendered {
 }
 
 /**
- * Real Go `text/template` as WASM (E1) in a worker thread, so that rendering blocks nobody. What is asked for while the
+ * Real Go `text/template` as WASM in a worker thread, so that rendering blocks nobody. What is asked for while the
  * worker is busy goes to it as one batch: the program's start costs more than a thousand templates.
  */
 export class GoTemplateRenderer {

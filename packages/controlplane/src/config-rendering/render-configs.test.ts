@@ -31,7 +31,7 @@ describe('renderConfigs', () => {
     expect(await contentOf(text)).toBe('val1 first a,b v2.0.0 testchain');
   });
 
-  it("lets the node's own value win over the chain's, and the manifest's override over both (E2)", async () => {
+  it("lets the node's own value win over the chain's, and the manifest's override over both", async () => {
     expect(await contentOf('{{ .max_peers }}')).toBe('20');
     expect(await contentOf('{{ .max_peers }}', { max_peers: '100' })).toBe('100');
   });

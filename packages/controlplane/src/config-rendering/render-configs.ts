@@ -34,7 +34,7 @@ export interface RenderedNode {
 /**
  * Renders every config file that a rollout changes for one node (spec "Config Rendering Pipeline"). Variables, the later
  * ones win: what is known of node and rollout, the chain's, the node's own, the manifest's overrides.
- * @throws TemplateError naming template, line and column; a missing variable is an error (E1)
+ * @throws TemplateError naming template, line and column; a missing variable is an error
  */
 export async function renderConfigs(
   renderer: TemplateRenderer,

@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 /**
  * One entry of `rollouts.config_changes`: everything that rendering needs, as it was when the rollout was created, so that a
- * file that changes later changes nothing about a rollout (E3).
+ * file that changes later changes nothing about a rollout.
  */
 export const storedConfigChangeSchema = z.object({
   path: z.string(),

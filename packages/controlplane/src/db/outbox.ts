@@ -6,7 +6,7 @@ import type { Tables } from './generated/tables.ts';
 export interface Outbox<Row> {
   /** Locks up to `limit` due rows with FOR UPDATE SKIP LOCKED, so that any number of relays share the work. */
   claim(tx: Transaction<Tables>, limit: number): Promise<Row[]>;
-  /** Rows of one address are delivered once per batch (B4). */
+  /** Rows of one address are delivered once per batch. */
   addressOf(row: Row): string;
   /** Brings it out; throwing means not delivered. May happen again after a crash: the receiver must bear that. */
   deliver(row: Row): Promise<void>;
@@ -34,7 +34,7 @@ export async function deliverBatch<Row>(db: Database, outbox: Outbox<Row>, limit
   });
 }
 
-/** When to try for the `attempts`-th time again: doubling from 0.5 s, at most 30 s, and by a random part apart (B6). */
+/** When to try for the `attempts`-th time again: doubling from 0.5 s, at most 30 s, and by a random part apart. */
 export function retryDelayMs(attempts: number, random: () => number = Math.random): number {
   const cap = Math.min(30_000, 500 * 2 ** Math.min(attempts, 10));
   return Math.round(cap * (0.5 + random() / 2));

@@ -5,7 +5,7 @@ import { PLAIN_PAYLOADS, payloadCipher } from './payload-cipher.ts';
 const [old, current] = [randomBytes(32), randomBytes(32)];
 const secret = Buffer.from('\n\tpassword = "s3cret"');
 
-it('stores nothing readable and gives it back (C12)', () => {
+it('stores nothing readable and gives it back', () => {
   const cipher = payloadCipher([current]);
   const stored = cipher.seal(secret);
   expect(stored.includes('s3cret')).toBe(false);

@@ -1,6 +1,6 @@
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
 
-/** Seals what must not be read from a copy of the database: rendered configs may hold secrets (C12). */
+/** Seals what must not be read from a copy of the database: rendered configs may hold secrets. */
 export interface PayloadCipher {
   seal(plain: Buffer): Buffer;
   /** Opens what any configured key sealed, and what was stored before there was one. @throws UnknownPayloadKeyError */

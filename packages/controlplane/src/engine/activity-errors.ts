@@ -7,7 +7,7 @@ type Activity = (input: never) => Promise<unknown>;
 
 /**
  * Wraps activities so that what another try can't cure is told as such, once for all of them: a broken rule and a wrong
- * file are not retryable and keep code and sentence; everything else (a database that is away) is tried again (B4a).
+ * file are not retryable and keep code and sentence; everything else (a database that is away) is tried again.
  */
 export function retryableOnly<Activities>(activities: Activities): Activities {
   const wrapped = Object.entries(activities as Record<string, Activity>).map(([name, run]) => [

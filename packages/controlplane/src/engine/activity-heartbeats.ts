@@ -26,8 +26,8 @@ interface OpenActivity {
 }
 
 /**
- * Heartbeats the activities that wait, from their rows (B4a): also on behalf of agents that are silent, until the
- * command's own deadline has passed (B5a).
+ * Heartbeats the activities that wait, from their rows: also on behalf of agents that are silent, until the
+ * command's own deadline has passed.
  */
 export function activityHeartbeats(db: Database, client: Client): Reconciler {
   return {

@@ -11,10 +11,10 @@ import { parseGroupWorkflowId, parseNodeWorkflowId, parseRolloutWorkflowId } fro
 import type { RolloutGroupInput, RolloutInput, SignalMark, UpgradeNodeInput } from '../workflows/workflow-input.ts';
 import type { EngineMessage } from './engine-messages.ts';
 
-/** What the relay signals has its row; a signal without this mark was sent by hand (C7a). */
+/** What the relay signals has its row; a signal without this mark was sent by hand. */
 const MARK: SignalMark = { stored: true };
 
-/** Brings one address to the engine. A message holds no content: what is told is read from the rows now (B4). */
+/** Brings one address to the engine. A message holds no content: what is told is read from the rows now. */
 export class EngineDelivery {
   readonly #db: Database;
   readonly #client: Client;
@@ -115,7 +115,7 @@ export class EngineDelivery {
     try {
       await this.#client.activity.complete({ workflowId, activityId }, end);
     } catch (error) {
-      // Not created yet, or completed before: whoever starts it looks at the row first (B5b).
+      // Not created yet, or completed before: whoever starts it looks at the row first.
       if (!(error instanceof ActivityNotFoundError)) throw error;
     }
   }

@@ -4,7 +4,7 @@ import { type Outbox, retryDelayMs } from '../db/outbox.ts';
 
 export type EngineMessage = Selectable<EngineMessagesTable>;
 
-/** The rows of `engine_messages` as an outbox (B4); `deliver` is what the relay does with one address. */
+/** The rows of `engine_messages` as an outbox; `deliver` is what the relay does with one address. */
 export function engineMessageOutbox(deliver: (message: EngineMessage) => Promise<void>): Outbox<EngineMessage> {
   return {
     claim: (tx, limit) =>

@@ -5,11 +5,11 @@ import { groupWorkflowId, nodeWorkflowId, rolloutWorkflowId } from '../workflows
 
 const FEW_IN_FLIGHT = 10;
 
-/** Signals of `RolloutWorkflow`: the specification's names, and `wake` for what no person ordered (C7a). */
+/** Signals of `RolloutWorkflow`: the specification's names, and `wake` for what no person ordered. */
 export type RolloutSignal = 'pause' | 'resume' | 'cancel' | 'force' | 'approve_canary' | 'wake';
 
 /**
- * Writes "this rollout must ask again"; the relay delivers it by signal-with-start, so a vanished workflow starts anew (B4).
+ * Writes "this rollout must ask again"; the relay delivers it by signal-with-start, so a vanished workflow starts anew.
  * @param afterMs delivered no sooner than in so many milliseconds
  */
 export async function wakeRollout(
@@ -46,10 +46,10 @@ async function wakeRolloutAt(db: Db, rolloutId: string, signal: RolloutSignal, a
     .execute();
 }
 
-/** Signals of `RolloutGroupWorkflow`: the specification's names, and `wake` for what no person ordered (C7a). */
+/** Signals of `RolloutGroupWorkflow`: the specification's names, and `wake` for what no person ordered. */
 export type GroupSignal = GroupControlSignal | 'wake';
 
-/** Writes "this group must ask again"; delivered like a rollout's (B4). */
+/** Writes "this group must ask again"; delivered like a rollout's. */
 export async function wakeGroup(db: Db, groupId: string, signal: GroupSignal = 'wake'): Promise<void> {
   await db
     .insertInto('engine_messages')
@@ -63,7 +63,7 @@ export async function wakeGroup(db: Db, groupId: string, signal: GroupSignal = '
     .execute();
 }
 
-/** Writes "this node's workflow should run": used by retry, which a finished rollout's workflow can't do (C8). */
+/** Writes "this node's workflow should run": used by retry, which a finished rollout's workflow can't do. */
 export async function startNodeUpgrade(db: Db, rolloutId: string, nodeId: string): Promise<void> {
   await db
     .insertInto('engine_messages')
@@ -77,7 +77,7 @@ export async function startNodeUpgrade(db: Db, rolloutId: string, nodeId: string
     .execute();
 }
 
-/** Writes "the row that this waiting activity is about has ended"; the relay reads the row and completes it by id (B4a). */
+/** Writes "the row that this waiting activity is about has ended"; the relay reads the row and completes it by id. */
 export async function completeActivity(db: Db, workflowId: string, activityId: string): Promise<void> {
   await db
     .insertInto('engine_messages')

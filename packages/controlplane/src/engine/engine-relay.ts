@@ -6,7 +6,7 @@ import { engineMessageOutbox } from './engine-messages.ts';
 
 const BATCH = 100;
 
-/** The one way into the engine (B4): any number of instances share the messages by SKIP LOCKED. */
+/** The one way into the engine: any number of instances share the messages by SKIP LOCKED. */
 export function engineRelay({ db, log }: Services, client: Client, taskQueue: string): Reconciler {
   const delivery = new EngineDelivery(db, client, taskQueue);
   const outbox = engineMessageOutbox(async (message) => {

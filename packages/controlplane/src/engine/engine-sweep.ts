@@ -7,14 +7,14 @@ const RESULT_UNTAKEN_MS = 60_000;
 
 export interface SweepTimes {
   readonly intervalMs: number;
-  /** An attempt that shows no sign of life for so long gets its workflow started again (B4). */
+  /** An attempt that shows no sign of life for so long gets its workflow started again. */
   readonly silentMs: number;
 }
 
 export const SWEEP_TIMES: SweepTimes = { intervalMs: 60_000, silentMs: 600_000 };
 
 /**
- * Writes again what the engine may have forgotten (B4): addresses of open rollouts, of results not taken, of attempts
+ * Writes again what the engine may have forgotten: addresses of open rollouts, of results not taken, of attempts
  * that are silent, and of retries that nobody began. So an engine that was lost or restored is told again. An address
  * that waits already is not written twice.
  */
@@ -91,7 +91,7 @@ function silentAttempts(silentMs: number) {
                           and greatest(c.created_at, c.delivered_at, c.progress_at, c.ended_at) > ${since})`;
 }
 
-/** The workflow of an ended rollout offers nothing; a retry of one of its nodes stands alone (C8). */
+/** The workflow of an ended rollout offers nothing; a retry of one of its nodes stands alone. */
 function requestedRetries() {
   return sql`
     select 'UpgradeNodeWorkflow', 'upgrade-' || n.rollout_id || '-' || n.node_id, 'wake', null

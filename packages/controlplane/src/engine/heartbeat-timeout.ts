@@ -4,11 +4,11 @@ import { type RawBuilder, sql } from 'kysely';
 const SHORTEST_MS = 30_000;
 /** Of all waiting activities together: each heartbeat is a write in the engine. */
 export const HEARTBEATS_PER_SECOND = 50;
-/** An activity is heartbeated every third of its timeout (B4a). */
+/** An activity is heartbeated every third of its timeout. */
 export const BEATS_PER_TIMEOUT = 3;
 
 /**
- * Heartbeat timeout in milliseconds of an activity that begins to wait now: 30 s, longer when thousands are in flight (B4a).
+ * Heartbeat timeout in milliseconds of an activity that begins to wait now: 30 s, longer when thousands are in flight.
  * By what running rollouts may have in flight, not by what they have: the first node of ten thousand keeps its timeout
  * while the others join it.
  */

@@ -22,7 +22,7 @@ export interface NewEvent<Kind extends EventKind> {
   readonly data?: Readonly<EventData[Kind]>;
 }
 
-/** Appends to the history in the caller's transaction, so that a change and its event are stored together (C11). */
+/** Appends to the history in the caller's transaction, so that a change and its event are stored together. */
 export async function appendEvent<Kind extends EventKind>(db: Db, event: NewEvent<Kind>): Promise<void> {
   await appendEvents(db, [event]);
 }

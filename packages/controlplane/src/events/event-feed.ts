@@ -23,7 +23,7 @@ export interface FeedPage {
 
 /**
  * The newest published events, read once for everybody who follows them: a hundred open pages cost the database what one
- * does. Reads only while somebody follows. Numbers are published in order (C11), so what follows a number that is in
+ * does. Reads only while somebody follows. Numbers are published in order, so what follows a number that is in
  * memory is in memory too.
  */
 export class EventFeed {

@@ -26,7 +26,7 @@ export interface EventQuery extends EventFilter {
   readonly newest?: boolean;
 }
 
-/** Published events in their order; an event without its number yet is not shown (C11). */
+/** Published events in their order; an event without its number yet is not shown. */
 export async function listEvents(db: Db, { after, limit, ...only }: EventQuery): Promise<EventPage> {
   const order = only.newest ? 'desc' : 'asc';
   let select = selectEvents(db).where('e.published_seq', '>', after).orderBy('e.published_seq', order).limit(limit);

@@ -17,7 +17,7 @@ async function published(): Promise<{ kind: string; published_seq: number | null
   return database.db.selectFrom('events').select(['kind', 'published_seq']).orderBy('published_seq').execute();
 }
 
-it('numbers an event that commits late after those that readers have seen already (C11)', async () => {
+it('numbers an event that commits late after those that readers have seen already', async () => {
   const slow = await database.db.startTransaction().execute();
   await appendEvent(slow, event('node_joined')); // takes the lower id
   await appendEvent(database.db, event('node_state_changed'));

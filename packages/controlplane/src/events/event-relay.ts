@@ -16,7 +16,7 @@ const REST_MS = 40;
 
 /**
  * Gives waiting events their `published_seq`. Ids of concurrent transactions commit out of order, so a reader that
- * follows ids would miss the late ones; numbers given here only ever grow in the order readers see them (C11).
+ * follows ids would miss the late ones; numbers given here only ever grow in the order readers see them.
  * @returns how many events were published
  */
 export async function publishEvents(db: Database): Promise<number> {

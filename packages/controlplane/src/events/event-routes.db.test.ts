@@ -107,7 +107,7 @@ it('ends the stream when the database fails, so that the client comes back and m
   await again.stop();
 });
 
-it('does not show an event before it has its number (C11)', async () => {
+it('does not show an event before it has its number', async () => {
   const before = (await api.call<EventPage>('GET', '/events?limit=1000')).body.items.length;
   await appendEvent(api.database.db, {
     kind: 'node_joined',

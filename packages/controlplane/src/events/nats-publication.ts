@@ -24,7 +24,7 @@ const waiting = new Gauge({
 
 /**
  * Publishes events to NATS in the order of their numbers, each only after the one before is stored, and remembers how far
- * it came: at least once, in order, whatever ends in between (C11). While NATS is away everything else goes on; the runner
+ * it came: at least once, in order, whatever ends in between. While NATS is away everything else goes on; the runner
  * tries again with growing pauses.
  */
 export function natsPublication(db: Database, publisher: Pick<NatsPublisher, 'connect' | 'publish'>): Reconciler {

@@ -18,7 +18,7 @@ export interface JoinedNode {
 }
 
 /**
- * Exchanges a one-time join token for the node's own credential (B3). The exchange is one transaction: a token is never
+ * Exchanges a one-time join token for the node's own credential. The exchange is one transaction: a token is never
  * used up without a credential, nor a credential made twice. The node's old credential is revoked, its streams end, and
  * a quarantine is lifted, since a clone can't know the new credential.
  * @throws JoinRefusedError (UNAUTHENTICATED: unknown, used or expired token; FAILED_PRECONDITION: the node is no more)

@@ -1,6 +1,6 @@
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 
-/** Bytes of randomness in a credential: far beyond guessing, so a plain hash of it may be stored (B3). */
+/** Bytes of randomness in a credential: far beyond guessing, so a plain hash of it may be stored. */
 const SECRET_BYTES = 32;
 
 /** SHA-256 of a join token's or credential's text; only this is stored. */

@@ -13,7 +13,7 @@ export interface AuthenticatedNode {
   readonly credentialCreatedAt: Date;
 }
 
-/** The node of a credential (B3). @throws NotAuthenticatedError when it is unknown or revoked, or the node is no more */
+/** The node of a credential. @throws NotAuthenticatedError when it is unknown or revoked, or the node is no more */
 export type AuthenticateAgent = (secret: string) => Promise<AuthenticatedNode>;
 
 /** Agents that dial within so many milliseconds go through all statements of a connect together. */

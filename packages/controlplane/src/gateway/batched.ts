@@ -18,7 +18,7 @@ interface Call<Item, Answer> {
 
 /**
  * Makes a function of one item from work that is done for many. One batch runs at a time, so a storm takes one connection of
- * the pool, and the slower the database, the more callers share a statement (ADR 0056).
+ * the pool, and the slower the database, the more callers share a statement.
  * @param work answers in the order of the items, or not at all. What it throws, all callers of the batch get.
  */
 export function batched<Item, Answer = void>(

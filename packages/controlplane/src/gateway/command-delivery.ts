@@ -28,11 +28,11 @@ export interface CommandDeliveryOptions {
   readonly streams: StreamRegistry;
   /** Sends a command again that was not acknowledged for so long. */
   readonly redeliverAfterMs: number;
-  /** Reads a command's payload as stored; identity unless payloads are encrypted at rest (C12). */
+  /** Reads a command's payload as stored; identity unless payloads are encrypted at rest. */
   readonly openPayload: (stored: Buffer) => Uint8Array;
 }
 
-/** Sends command rows to the streams this gateway holds (B1). Many wake-ups become one query. */
+/** Sends command rows to the streams this gateway holds. Many wake-ups become one query. */
 export class CommandDelivery {
   readonly #options: CommandDeliveryOptions;
   readonly #deliverDue = batched((nodeIds: string[]) => this.#tryToDeliver(nodeIds));

@@ -24,7 +24,7 @@ export function isLaterPhase(from: UpgradePhase, to: UpgradePhase): boolean {
   return UPGRADE_PHASE_TRANSITIONS[from].some((next) => isLaterPhase(next, to));
 }
 
-/** Gathers progress and writes the newest of each command in one statement (B4a). */
+/** Gathers progress and writes the newest of each command in one statement. */
 export class ProgressBuffer {
   readonly #db: Database;
   readonly #log: Logger;

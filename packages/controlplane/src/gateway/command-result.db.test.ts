@@ -58,7 +58,7 @@ it('a result that comes twice is stored once and acknowledged twice', async () =
   expect(await messagesTo(commandId)).toHaveLength(1);
 });
 
-it('a result that comes after the row has expired is kept beside it and never rewrites it (B5a)', async () => {
+it('a result that comes after the row has expired is kept beside it and never rewrites it', async () => {
   const { agent, command, commandId } = await agentWithCommand();
   const ended = { status: 'expired', ended_at: new Date() } as const;
   await fixture.db.updateTable('agent_commands').set(ended).where('id', '=', commandId).execute();

@@ -35,8 +35,8 @@ const OPERATIONS: Readonly<Record<Operation, AgentOperation | StagingOperation |
 };
 
 /**
- * Stores an agent's result: the row ends and the engine is told in one transaction (B4). A row that has ended is never
- * rewritten: the same result again is nothing new, one that comes after the deadline is kept beside it and shown (B5a).
+ * Stores an agent's result: the row ends and the engine is told in one transaction. A row that has ended is never
+ * rewritten: the same result again is nothing new, one that comes after the deadline is kept beside it and shown.
  * @throws BadMessageError when it says nothing, or is of another attempt or operation than the command; nothing is stored
  */
 export async function recordResult(db: Database, nodeId: string, result: CommandResult): Promise<ResultFate> {
@@ -96,7 +96,7 @@ async function endCommand(
       outcome,
       result: resultJson(result),
       acknowledged_at: sql<Date>`coalesce(acknowledged_at, clock_timestamp())`,
-      // The moment "fresh" is counted from (D1), so not the transaction's start.
+      // The moment "fresh" is counted from, so not the transaction's start.
       ended_at: sql<Date>`clock_timestamp()`,
     })
     .where('id', '=', command.id)
@@ -115,7 +115,7 @@ async function keepLate(tx: Db, commandId: string, result: CommandResult): Promi
     .execute();
 }
 
-/** CommandResult as JSON with the wire's snake_case names (C10c); every field is there, also when it is empty. */
+/** CommandResult as JSON with the wire's snake_case names; every field is there, also when it is empty. */
 function resultJson(result: CommandResult) {
   const value = toJson(CommandResultSchema, result, { useProtoFieldName: true, alwaysEmitImplicit: true });
   return sql<unknown>`${storableJson(value)}::jsonb`;

@@ -18,7 +18,7 @@ export interface DeliverableCommand {
 
 /**
  * Which commands a gateway should send now. `nodes`: not yet sent ones of these nodes; `hello`: every open one of a node
- * whose stream is new, acknowledged ones too, since its host may have lost them (B1); `stale`: sent by this gateway but
+ * whose stream is new, acknowledged ones too, since its host may have lost them; `stale`: sent by this gateway but
  * not acknowledged for `unacknowledgedForMs`, and such whose notification was lost.
  */
 export type DeliveryScope =
@@ -27,7 +27,7 @@ export type DeliveryScope =
 
 /**
  * Takes the commands of nodes whose current session this gateway holds and marks them delivered, before they are sent:
- * a crash in between leads to a second delivery, never to none (B1).
+ * a crash in between leads to a second delivery, never to none.
  */
 export async function takeDeliverable(db: Db, gatewayId: string, scope: DeliveryScope): Promise<DeliverableCommand[]> {
   const result = await sql<DeliverableCommand>`

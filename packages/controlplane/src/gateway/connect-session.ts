@@ -139,7 +139,7 @@ export class ConnectSession {
 
   /**
    * What came before the result on the stream is stored before it: progress, so that no phase is lost, and heartbeats,
-   * so that none that was sent before counts as "after the result" (D1). The acknowledgement follows the commit.
+   * so that none that was sent before counts as "after the result". The acknowledgement follows the commit.
    */
   async #result(result: Parameters<typeof recordResult>[2]): Promise<void> {
     checkCommandId('command_result', result.commandId);
@@ -160,7 +160,7 @@ export class ConnectSession {
       try {
         await checksumSeen(this.#node.nodeId, binaryName, runningChecksum);
       } catch (error) {
-        // A node without a name for its version is shown as unknown; it must not lose its stream for it (B2).
+        // A node without a name for its version is shown as unknown; it must not lose its stream for it.
         log.warn({ err: error, node_id: this.#node.nodeId, binary_name: binaryName }, 'the version could not be named');
       }
     }

@@ -4,7 +4,7 @@ import { countAgents } from './agent-session-store.ts';
 import { reconnectWindowMs } from './reconnect-window.ts';
 
 /**
- * How many agents there are, counted now and then, for the window in which lost ones come back (B6). Those that are not
+ * How many agents there are, counted now and then, for the window in which lost ones come back. Those that are not
  * connected count too: right after a restart few are, and all are about to be.
  */
 export class FleetSize {

@@ -13,7 +13,7 @@ export class GatewayError extends Error {
   }
 }
 
-/** The join token is unknown, used or expired (B3). */
+/** The join token is unknown, used or expired. */
 export class JoinRefusedError extends GatewayError {}
 
 /** The credential is missing, unknown or revoked, or its node may not connect. */

@@ -56,7 +56,7 @@ afterEach(async () => {
   await fixture.dispose();
 });
 
-it('a gateway stops though the host of an agent is frozen, which reads when it thaws that it shall come back (B6)', async () => {
+it('a gateway stops though the host of an agent is frozen, which reads when it thaws that it shall come back', async () => {
   const { nodeId, credential } = await fixture.joinedNode();
   const gateway = await fixture.gateway();
   way = await FrozenWay.to(gateway.address);

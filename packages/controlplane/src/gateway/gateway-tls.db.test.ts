@@ -34,7 +34,7 @@ async function dial(gateway: Gateway, identity: Identity | null, trusted = autho
   return agent;
 }
 
-describe('TLS (B3)', () => {
+describe('TLS', () => {
   let gateway: Gateway;
   beforeAll(async () => {
     gateway = await fixture.gateway({ tls: { ...authority.issue('gateway'), clientAuthority: null } });
@@ -59,7 +59,7 @@ describe('TLS (B3)', () => {
   });
 });
 
-describe('mTLS (B3)', () => {
+describe('mTLS', () => {
   let gateway: Gateway;
   beforeAll(async () => {
     gateway = await fixture.gateway({
@@ -83,7 +83,7 @@ describe('mTLS (B3)', () => {
   });
 });
 
-describe('certificates rotate without a restart (B3)', () => {
+describe('certificates rotate without a restart', () => {
   it('streams that are open stay, new connections see the new authority only', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'hoodcloud-rotation-'));
     const files = { key: join(folder, 'key'), certificate: join(folder, 'certificate'), clientAuthority: null };

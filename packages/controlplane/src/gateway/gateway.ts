@@ -26,13 +26,13 @@ export interface GatewayOptions {
   readonly listen: string;
   /** Null: plain text, for loopback and for a proxy that ends TLS. */
   readonly tls: GatewayTls | null;
-  /** A component runs something new: name its version (B2). */
+  /** A component runs something new: name its version. */
   readonly checksumSeen?: ChecksumSeen;
-  /** Reads a command's payload as stored (C12). */
+  /** Reads a command's payload as stored. */
   readonly openPayload?: (stored: Buffer) => Uint8Array;
   readonly heartbeatIntervalMs?: number;
   readonly redeliverAfterMs?: number;
-  /** New streams a second (B6). */
+  /** New streams a second. */
   readonly connectsPerSecond?: number;
 }
 
@@ -59,7 +59,7 @@ const DEPARTURES: Readonly<Record<StreamsMustEnd['reason'], Departure>> = {
   credential_revoked: CREDENTIAL_REVOKED,
 };
 
-/** Starts a gateway: agents' streams on one side, rows on the other; it knows nothing of Temporal (B4). */
+/** Starts a gateway: agents' streams on one side, rows on the other; it knows nothing of Temporal. */
 export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const parts = assemble(options);
   const { streams, delivery, heartbeats, progress, fleet, db, log } = parts;

@@ -44,7 +44,7 @@ async function storedNodes(): Promise<string[]> {
 
 const refusals = () => fixture.log.lines.filter(({ level }) => level === 'error');
 
-it('a heartbeat that is being stored is waited for, so that it can’t count as sent after a result (D1)', async () => {
+it('a heartbeat that is being stored is waited for, so that it can’t count as sent after a result', async () => {
   const heartbeat = await heartbeatOf('good');
   const seen: boolean[] = [];
   const buffer = bufferWith([heartbeat], () => seen.push(buffer.hasOf(heartbeat.nodeId)));

@@ -12,7 +12,7 @@ const MOST_WAITING = 50_000;
 /** Halvings a tick: enough to single out a few heartbeats of thousands, without a transaction for each when all are refused. */
 const MOST_SPLITS = 32;
 
-/** Called when a component is seen to run something for the first time on its stream (B2): it may need a name. */
+/** Called when a component is seen to run something for the first time on its stream: it may need a name. */
 export type ChecksumSeen = (nodeId: string, binaryName: string, runningChecksum: string) => Promise<void>;
 
 export interface HeartbeatBufferOptions {

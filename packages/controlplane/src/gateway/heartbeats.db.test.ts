@@ -115,7 +115,7 @@ describe('a heartbeat', () => {
     expect((await nodeRow(nodeId)).application_health).toBe('critical');
   });
 
-  it('has its host clock shown as skew and is received now, whatever that clock says (field-case 119)', async () => {
+  it('has its host clock shown as skew and is received now, whatever that clock says', async () => {
     const { nodeId, agent } = await connectedNode('skew');
     const hourAgo = BigInt(Math.floor(Date.now() / 1000) - 3600);
     agent.send({ case: 'heartbeat', value: { sentAt: { seconds: hourAgo }, components: [componentReport()] } });
@@ -166,7 +166,7 @@ describe('a heartbeat', () => {
     await stored(nodeId, 1);
   });
 
-  it('that was sent before a result is stored before it, so that it does not count as fresh (D1)', async () => {
+  it('that was sent before a result is stored before it, so that it does not count as fresh', async () => {
     const { nodeId, agent } = await connectedNode('before');
     const { commandId } = await fixture.command(nodeId);
     const command = await agent.command();
@@ -179,7 +179,7 @@ describe('a heartbeat', () => {
   });
 });
 
-describe('heights (D4a)', () => {
+describe('heights', () => {
   async function bestOf(chain: string) {
     return fixture.db.selectFrom('chain_heights').selectAll().where('chain_profile_id', '=', chain).executeTakeFirst();
   }
@@ -221,7 +221,7 @@ describe('heights (D4a)', () => {
   });
 });
 
-describe('what runs on a node is named when it is first seen (B2)', () => {
+describe('what runs on a node is named when it is first seen', () => {
   it('at hello, and when another checksum appears, and not with every heartbeat', async () => {
     const { nodeId, credential } = await fixture.joinedNode();
     const [one, two] = [checksumOf('1'), checksumOf('2')];
@@ -234,7 +234,7 @@ describe('what runs on a node is named when it is first seen (B2)', () => {
   });
 });
 
-it('a component that the agent no longer has is dropped at its next hello (A17)', async () => {
+it('a component that the agent no longer has is dropped at its next hello', async () => {
   const { nodeId, credential } = await fixture.joinedNode();
   const components = [componentReport(), componentReport({ binaryName: 'signer' })];
   await fixture.agent(gateway.address, credential, { components });

@@ -11,7 +11,7 @@ const ACTOR = 'system:gateway';
 
 /**
  * Whether an instance comes back after another one took its place (A, B, A). A restarted agent makes a new nonce, so
- * only two hosts that are alive with one identity can do that (B3, field-case 118).
+ * only two hosts that are alive with one identity can do that.
  * @param earlier nonces of the node's sessions, newest first
  */
 export function alternates(earlier: readonly string[], nonce: string): boolean {
@@ -21,7 +21,7 @@ export function alternates(earlier: readonly string[], nonce: string): boolean {
 
 /**
  * Two hosts speak with one node's credential: neither may be upgraded until an operator says which is the node, by
- * joining that one with a new token (B3, field-case 118). Raises one incident however often it is seen.
+ * joining that one with a new token. Raises one incident however often it is seen.
  */
 export async function quarantineClone(tx: Db, node: AuthenticatedNode, hello: Hello): Promise<void> {
   await tx

@@ -70,7 +70,7 @@ it('more connects than the gateway admits in a second are sent away to come agai
   expect(new Set(refused)).toEqual(new Set([GoAway_Reason.OVERLOADED]));
 });
 
-it('the window to come back in is that of the whole fleet from the first welcome on, though few are connected yet (B6)', async () => {
+it('the window to come back in is that of the whole fleet from the first welcome on, though few are connected yet', async () => {
   const [first] = await joinedNodes(1);
   await fixture.database.pool.query(
     `with made as (insert into nodes (name, chain_profile_id, node_type)

@@ -25,7 +25,7 @@ async function authenticated() {
   return sessions.authenticate((await fixture.joinedNode()).credential);
 }
 
-it('many agents come and go by as many statements as one (B6)', async () => {
+it('many agents come and go by as many statements as one', async () => {
   const statements = async (agents: number) => {
     const joined = await Promise.all(Array.from({ length: agents }, () => fixture.joinedNode()));
     const counted = countedDatabase(fixture.database.url);
@@ -44,7 +44,7 @@ it('many agents come and go by as many statements as one (B6)', async () => {
   expect(await statements(30)).toBe(await statements(1));
 });
 
-it('an unknown credential gains nothing by coming together with a good one (B3)', async () => {
+it('an unknown credential gains nothing by coming together with a good one', async () => {
   const { nodeId, credential } = await fixture.joinedNode();
   expect(await Promise.allSettled(['guessed', credential].map(sessions.authenticate))).toMatchObject([
     { status: 'rejected' },
@@ -52,7 +52,7 @@ it('an unknown credential gains nothing by coming together with a good one (B3)'
   ]);
 });
 
-it('a clone and a revoked credential are refused alone (B3)', async () => {
+it('a clone and a revoked credential are refused alone', async () => {
   const [clone, revoked, good] = await Promise.all([authenticated(), authenticated(), authenticated()]);
   for (const nonce of ['a', 'b']) await sessions.open({ node: clone, hello: hello(nonce) });
   await fixture.db
@@ -64,7 +64,7 @@ it('a clone and a revoked credential are refused alone (B3)', async () => {
   expect(opened).toMatchObject(['quarantined', 'credential_revoked', { nodeId: good.nodeId }]);
 });
 
-it('each node of a batch keeps the components that its own agent names (A17)', async () => {
+it('each node of a batch keeps the components that its own agent names', async () => {
   const [one, other] = await Promise.all([authenticated(), authenticated()]);
   await Promise.all([one, other].map((node) => sessions.open({ node, hello: hello('a', 'geth', 'prysm') })));
   await Promise.all([

@@ -16,7 +16,7 @@ export interface SessionBatches {
   readonly end: (ending: Ending) => Promise<void>;
 }
 
-/** Agents come and go by thousands when a gateway or a network does: those of one moment share their statements (ADR 0056). */
+/** Agents come and go by thousands when a gateway or a network does: those of one moment share their statements. */
 export function sessionBatches(db: Database, gatewayId: string): SessionBatches {
   return {
     authenticate: agentAuthenticator(db),

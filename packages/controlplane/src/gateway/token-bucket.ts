@@ -1,4 +1,4 @@
-/** Admits so many a second, with a burst of so many: new connects never starve the streams that are there (B6). */
+/** Admits so many a second, with a burst of so many: new connects never starve the streams that are there. */
 export class TokenBucket {
   readonly #perSecond: number;
   readonly #burst: number;

@@ -19,7 +19,7 @@ function component(metrics: Record<string, number>, overrides: Partial<JudgedCom
   return { binaryName: 'node', active: true, mainPid: 1, metrics: samples, ...overrides };
 }
 
-it('asks for the metrics that the expressions and the height need, and no others (D0a)', () => {
+it('asks for the metrics that the expressions and the height need, and no others', () => {
   expect(judge.metricNames).toEqual(['catching_up', 'height', 'peers', 'signed']);
 });
 
@@ -40,7 +40,7 @@ describe('a component that does not run is critical, whatever its last metrics s
   });
 });
 
-it('reads the metrics of all components of a node together, and its greatest height: the node itself says it (field-case 129)', () => {
+it('reads the metrics of all components of a node together, and its greatest height: the node itself says it', () => {
   const components = [component({ peers: 3, height: 5 }), component({ catching_up: 0, height: 9 })];
   expect(judge.judge(components)).toMatchObject({ application_health: 'ok', sync_status: 'synced', height: 9 });
 });

@@ -27,7 +27,7 @@ export interface JudgedComponent {
   }[];
 }
 
-/** A heartbeat as the chain's expressions see it (D0a). `stalled` needs the fleet and is decided later (D4a). */
+/** A heartbeat as the chain's expressions see it. `stalled` needs the fleet and is decided later. */
 export interface Judgement extends ComponentJudgement {
   /** Each component by its own metrics; left out for a node with one component. */
   readonly components?: readonly (ComponentJudgement & { readonly binary_name: string })[];
@@ -37,7 +37,7 @@ export interface Judgement extends ComponentJudgement {
 
 const UNKNOWN = { application_health: 'unknown', sync_status: 'unknown', height: null, ready: null } as const;
 
-/** A chain without a readable profile: nothing is known, which never counts as healthy (D3). */
+/** A chain without a readable profile: nothing is known, which never counts as healthy. */
 export const UNJUDGED: Judgement = { ...UNKNOWN, error: "the chain's profile.yaml is missing or invalid" };
 
 /** The node's own voting power and its chain's. */

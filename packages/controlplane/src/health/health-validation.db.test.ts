@@ -78,7 +78,7 @@ it('ends a validation once when two instances judge at the same moment', async (
   expect(await messagesTo(id)).toHaveLength(1);
 });
 
-it('fails a crash loop at once, before the time is over, with the number of restarts (D3, field-case 134)', async () => {
+it('fails a crash loop at once, before the time is over, with the number of restarts', async () => {
   const { node, id } = await upgradedNode();
   await fixture.beats(node, 5, 15, (at) => ({ component: { restarts: at / 2.5, mainPid: 100 + at } }));
   await validator.run(fixture.at(16));
@@ -97,7 +97,7 @@ it('counts no more restarts than the chain allows as a crash loop', async () => 
   expect((await fixture.validationRow(id)).status).toBe('open');
 });
 
-it('counts restarts from the number in the result: those that the start tolerated are none of its own (D3)', async () => {
+it('counts restarts from the number in the result: those that the start tolerated are none of its own', async () => {
   const { node, id } = await upgradedNode();
   await fixture.resultOf(id, { restarts: 7 });
   await fixture.beats(node, 5, 10, () => ({ component: { restarts: 7, mainPid: 100 } }));
@@ -112,7 +112,7 @@ it('counts restarts from the number in the result: those that the start tolerate
   });
 });
 
-it('fails a node without a main process for 10 s (field-case 123)', async () => {
+it('fails a node without a main process for 10 s', async () => {
   const { node, id } = await upgradedNode();
   await fixture.beats(node, 5, 10, () => ({ component: { mainPid: 0, active: false, runningChecksum: '' } }));
   await validator.run(fixture.at(11));
@@ -150,7 +150,7 @@ it('waits for a heartbeat past the time, then fails with the reason', async () =
   expect(await incidentsOf(node.nodeId)).toEqual([]);
 });
 
-it('counts no heartbeat that was received before the result, or on an earlier session (D1)', async () => {
+it('counts no heartbeat that was received before the result, or on an earlier session', async () => {
   const { node, id } = await upgradedNode();
   await fixture.beats(node, -30, 0);
   const old = node.sessionId;
@@ -171,7 +171,7 @@ it('fails a node that stands while its chain grows', async () => {
   expect(await fixture.validationRow(id)).toMatchObject({ status: 'failed', codes: ['sync_stalled'] });
 });
 
-it('never fails a node for a chain that stands (D4a)', async () => {
+it('never fails a node for a chain that stands', async () => {
   const still = { height: 10, height_grew_at: fixture.at(0), last_heartbeat_at: fixture.at(30) };
   await fixture.node({ ...still, application_health: 'ok' }); // the rollout has not touched it
   const { node, id } = await upgradedNode();
@@ -185,7 +185,7 @@ it.each([
   [null, 'failed', ['not_ready']],
   [false, 'failed', ['not_ready']],
   [true, 'passed', ['health_passed']],
-])('with a ready_expression whose answer is %s it is %s (D4b)', async (ready, status, codes) => {
+])('with a ready_expression whose answer is %s it is %s', async (ready, status, codes) => {
   validator = validatorFor(chainHealth({ ready_expression: 'metrics.signed > 0' }));
   const { node, id } = await upgradedNode();
   await fixture.chainHeight(50, 30);
@@ -194,7 +194,7 @@ it.each([
   expect(await fixture.validationRow(id)).toMatchObject({ status, codes });
 });
 
-it('forgives one bad reading (D4, field-case 122)', async () => {
+it('forgives one bad reading', async () => {
   const { node, id } = await upgradedNode();
   await fixture.beats(node, 5, 40, (at) => (at === 20 ? { judged: { application_health: 'critical' } } : {}));
   await validator.run(fixture.at(41));
@@ -237,7 +237,7 @@ it('judges 500 open validations in one tick', async () => {
   expect(await validator.run(fixture.at(31))).toBe(500);
 });
 
-it('thousands that wait hide no later node’s crash loop (D3)', async () => {
+it('thousands that wait hide no later node’s crash loop', async () => {
   await addCopies((await upgradedNode()).id, 2_100);
   const { node, id } = await upgradedNode();
   await addCopies(id, 49); // their ids are random, so they lie on every page

@@ -23,7 +23,7 @@ const REST_MS = 100;
 const REST_TO_WORK = 4;
 
 /**
- * Judges every open proof of health each tick and completes the waiting activities (B4a), so that a killed
+ * Judges every open proof of health each tick and completes the waiting activities, so that a killed
  * worker fails no healthy node. While a proof is open its row says what is still missing.
  */
 export function healthValidation({ db, log }: Services, judges: ChainJudges): Reconciler {

@@ -67,7 +67,7 @@ describe('silence', () => {
     expect(await changesOf(nodeId)).toMatchObject([{ reason: 'agent_offline', data: { from: 'healthy', to: 'down' } }]);
   });
 
-  it('ends the session that is silent, so that nothing is sent into it (field-case 120)', async () => {
+  it('ends the session that is silent, so that nothing is sent into it', async () => {
     const { nodeId, sessionId } = await fixture.node();
     await heard(nodeId, { at: 0 });
     await evaluator.run(fixture.at(31));
@@ -79,7 +79,7 @@ describe('silence', () => {
     expect(session).toMatchObject({ end_reason: 'heartbeat_timeout' });
   });
 
-  it('gives an agent that comes back after a long silence its own 30 s for a first heartbeat (B6)', async () => {
+  it('gives an agent that comes back after a long silence its own 30 s for a first heartbeat', async () => {
     const { db } = fixture;
     const { nodeId, sessionId } = await fixture.node();
     await heard(nodeId, { at: 0 });
@@ -97,7 +97,7 @@ describe('silence', () => {
     expect(await session.execute()).toEqual([{ end_reason: 'heartbeat_timeout' }]);
   });
 
-  it('is not told by a host clock that is hours off (field-case 119)', async () => {
+  it('is not told by a host clock that is hours off', async () => {
     const { nodeId } = await fixture.node({ clock_skew_ms: -7_200_000 });
     await heard(nodeId, { at: 0 });
     await evaluator.run(fixture.at(10));
@@ -118,7 +118,7 @@ describe('silence', () => {
   });
 });
 
-describe('trouble must show in consecutive heartbeats (D4)', () => {
+describe('trouble must show in consecutive heartbeats', () => {
   it.each([
     ['degraded', { application_health: 'degraded' } as const],
     ['degraded', { sync_status: 'stalled' } as const],

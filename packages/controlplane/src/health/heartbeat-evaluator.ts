@@ -13,7 +13,7 @@ import { rewindRestartedChains } from './chain-restart.ts';
 import { ChangedNodes, type EvaluatedNode } from './changed-nodes.ts';
 
 const ACTOR = 'system:heartbeat-evaluator';
-/** So many heartbeats in a row must show trouble before a node's state says so (D4). */
+/** So many heartbeats in a row must show trouble before a node's state says so. */
 const CONSECUTIVE = 2;
 
 /** Trouble that was seen but not often enough yet. */
@@ -74,7 +74,7 @@ function isOffline({ lastHeartbeatAt, now, offlineAfterMs }: NodeHealthFacts): b
   return lastHeartbeatAt !== null && now - lastHeartbeatAt > offlineAfterMs;
 }
 
-/** Whether the change is due. Trouble must be in consecutive heartbeats (D4); silence is long already, and good news is welcome. */
+/** Whether the change is due. Trouble must be in consecutive heartbeats; silence is long already, and good news is welcome. */
 function isCertain(
   suspicions: Map<string, Suspicion>,
   node: EvaluatedNode,

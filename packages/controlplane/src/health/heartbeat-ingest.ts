@@ -23,7 +23,7 @@ export interface ReceivedHeartbeat {
   readonly nodeId: string;
   readonly sessionId: string;
   readonly components: readonly ComponentReport[];
-  /** The agent's clock minus ours when it came, in milliseconds: shown, never trusted (B6). */
+  /** The agent's clock minus ours when it came, in milliseconds: shown, never trusted. */
   readonly clockSkewMs: number | null;
 }
 
@@ -33,7 +33,7 @@ export const PROOF_READINGS = 'proof_readings';
 /**
  * Stores heartbeats, judges them by their chains' expressions, and brings nodes and chain heights up to date, in one
  * transaction and a few statements whatever their number. Only the current session of a node counts; the time is the
- * database's, the same for everybody (B6, D1).
+ * database's, the same for everybody.
  * @returns ids of the sessions that are still open
  */
 export async function storeHeartbeats(

@@ -149,7 +149,7 @@ describe('errors are problems (RFC 9457)', () => {
   });
 });
 
-describe('creating requests are done once per Idempotency-Key (C10c)', () => {
+describe('creating requests are done once per Idempotency-Key', () => {
   const node = (name: string) => ({ name, chain_profile_id: 'testchain', node_type: 'validator' });
 
   it('gives the first answer again and creates nothing twice', async () => {

@@ -9,7 +9,7 @@ import type { Mutation } from './mutation.ts';
 import { ProblemError } from './problem-error.ts';
 
 /**
- * Does the work once per `Idempotency-Key` (C10c): the answer is stored in the work's transaction, without its secret, and
+ * Does the work once per `Idempotency-Key`: the answer is stored in the work's transaction, without its secret, and
  * given again to the same request; a failure is not stored, so it may be tried again. Without a key the work just runs.
  * @throws ProblemError 422 when the key was used for another request
  */

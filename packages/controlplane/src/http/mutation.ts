@@ -6,7 +6,7 @@ import type { Database } from '../db/database.ts';
 import type { Tables } from '../db/generated/tables.ts';
 import { onceByKey } from './idempotency.ts';
 
-/** What every mutation takes beside its own input: `Idempotency-Key` (C10c). */
+/** What every mutation takes beside its own input: `Idempotency-Key`. */
 const headers = z.looseObject({ 'idempotency-key': z.string().min(1).max(255).optional() });
 
 /** Part of the schema of every route that changes something. */

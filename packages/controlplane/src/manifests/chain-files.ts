@@ -84,7 +84,7 @@ export class ChainFiles {
     return names.filter((_, index) => stamps[index] !== null);
   }
 
-  /** The chain's longest normal pause between blocks; null when it has none or no profile (D4a). */
+  /** The chain's longest normal pause between blocks; null when it has none or no profile. */
   async maxBlockIntervalMs(chainProfileId: string): Promise<number | null> {
     const seconds = (await this.#health(chainProfileId))?.max_block_interval_seconds;
     return seconds === undefined ? null : seconds * 1000;
@@ -105,7 +105,7 @@ export class ChainFiles {
     return (await this.#health(chainProfileId))?.height_metric ?? null;
   }
 
-  /** How long a started process must stay the same (D4c); null when the chain has no profile. */
+  /** How long a started process must stay the same; null when the chain has no profile. */
   async stableMs(chainProfileId: string): Promise<number | null> {
     const seconds = (await this.#health(chainProfileId))?.stable_seconds;
     return seconds === undefined ? null : seconds * 1000;

@@ -66,7 +66,7 @@ describe('chains', () => {
     expect((await chain('unwritten')).problems).toEqual([expect.stringContaining('every chain needs it')]);
   });
 
-  it('stand halted when the height has not grown for longer than their normal pause (D4a)', async () => {
+  it('stand halted when the height has not grown for longer than their normal pause', async () => {
     const { db } = api.database;
     const grown = { chain_profile_id: 'testchain', best_height: 42, grew_at: new Date(Date.now() - 61_000) };
     await db.insertInto('chain_heights').values(grown).execute();
@@ -75,7 +75,7 @@ describe('chains', () => {
     expect(await chain('testchain')).toMatchObject({ halted: false });
   });
 
-  it('name what changes them now (C2)', async () => {
+  it('name what changes them now', async () => {
     const id = await insertRollout(api.database.db, { chain_profile_id: 'unwritten', status: 'running' });
     expect((await chain('unwritten')).active).toEqual({ type: 'rollout', id });
   });

@@ -26,11 +26,11 @@ describe('compileHealthExpression', () => {
     'metrics.peers > 0',
     'metrics.syncing == 0 && metrics.peers > 0',
     'metrics.height + 1',
-  ])('cannot tell %s, which never counts as true (D3, D4b)', (text) => {
+  ])('cannot tell %s, which never counts as true', (text) => {
     expect(compileHealthExpression(text).evaluate(metrics)).toBeNull();
   });
 
-  it('names the metrics that the agent must send (D0a)', () => {
+  it('names the metrics that the agent must send', () => {
     const text = 'metrics.height > 0 && has(metrics.peers) && series["signed"].exists(s, s.value > 1)';
     expect(compileHealthExpression(text).metricNames).toEqual(['height', 'peers', 'signed']);
   });

@@ -9,14 +9,14 @@ import {
 /** Metrics of one component by name; a metric that was not there is absent. */
 export type MetricValues = Readonly<Record<string, readonly Series[]>>;
 
-/** A chain's CEL expression, checked and ready (D0a). */
+/** A chain's CEL expression, checked and ready. */
 export interface HealthExpression {
   readonly text: string;
   /** Names of the metrics it reads: what the agent is asked to send. */
   readonly metricNames: readonly string[];
   /** The same as they are written, with their labels. */
   readonly selectors: readonly string[];
-  /** null: it can't be told, because a metric is absent or the types don't fit; that never counts as true (D4b). */
+  /** null: it can't be told, because a metric is absent or the types don't fit; that never counts as true. */
   evaluate(metrics: MetricValues): boolean | null;
 }
 

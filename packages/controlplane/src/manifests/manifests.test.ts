@@ -45,7 +45,7 @@ async function problemsOf(text: string): Promise<readonly string[]> {
 }
 
 describe('FileReader', () => {
-  it('hashes the raw bytes, so that a comment changes the hash (E3)', async () => {
+  it('hashes the raw bytes, so that a comment changes the hash', async () => {
     await write('upgrades/testchain/v2.yaml', MANIFEST);
     const reader = new FileReader(() => dir);
     const { manifest, contentHash } = await reader.get('testchain', 'v2');
@@ -64,7 +64,7 @@ describe('FileReader', () => {
     await expect(reader.get('testchain', 'v2')).resolves.toBeDefined();
   });
 
-  it('is an error while a sync has written half of it, and read whole the next time (field-case 132)', async () => {
+  it('is an error while a sync has written half of it, and read whole the next time', async () => {
     await write('upgrades/testchain/v2.yaml', MANIFEST.slice(0, MANIFEST.indexOf('target_url') + 4));
     const reader = new FileReader(() => dir);
     await expect(reader.get('testchain', 'v2')).rejects.toThrow(FileFormatError);

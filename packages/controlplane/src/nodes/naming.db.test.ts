@@ -66,7 +66,7 @@ function stored() {
     .executeTakeFirst();
 }
 
-describe('nameRunningComponent (B2)', () => {
+describe('nameRunningComponent', () => {
   it('names what the profile knows, with the address to go back to', async () => {
     expect(await name(OLD)).toBe('v1.0.0');
     expect(await stored()).toEqual({
@@ -82,7 +82,7 @@ describe('nameRunningComponent (B2)', () => {
     expect(await stored()).toMatchObject({ version_source: 'manifest' });
   });
 
-  it('names what a rollout installed from an archive, whose checksum is another one (A6)', async () => {
+  it('names what a rollout installed from an archive, whose checksum is another one', async () => {
     const rolloutId = await insertRollout(database.db, { status: 'completed', target_version: 'v3.0.0' });
     await insertRolloutNode(database.db, rolloutId, await insertNode(database.db), {
       status: 'succeeded',

@@ -32,7 +32,7 @@ interface NamedVersion {
 
 /**
  * Names what runs on a node from the chain's profile, its manifests and earlier rollouts, so that a node that joins has a
- * version before its first rollout (B2). What nobody knows is stored without a version until an operator names it. A node
+ * version before its first rollout. What nobody knows is stored without a version until an operator names it. A node
  * in maintenance is left alone: its rollout says what it runs.
  * @returns the version the component has now; null: unknown
  */
@@ -161,7 +161,7 @@ function filesOf({ artifacts, target_url, target_checksum, target_member }: Upgr
   return plain ? [{ url: target_url, checksum: target_checksum }] : [];
 }
 
-/** An archive's checksum differs from the installed file's: what was installed by a rollout is known by its row (A6). */
+/** An archive's checksum differs from the installed file's: what was installed by a rollout is known by its row. */
 async function fromRollouts(
   db: Db,
   chainProfileId: string,

@@ -62,7 +62,7 @@ it('nodes are found by zone', async () => {
   expect((await get<Page<NodeView>>('/nodes?zone=us')).items).toEqual([]);
 });
 
-it('a config file that is not as the last rollout wrote it is drift (E4)', async () => {
+it('a config file that is not as the last rollout wrote it is drift', async () => {
   const { db } = api.database;
   const hashes = (found: object) => json(found);
   await db

@@ -95,7 +95,7 @@ describe('nodes', () => {
   });
 });
 
-describe('join tokens (B3)', () => {
+describe('join tokens', () => {
   it('are shown once and stored as a hash, with their end', async () => {
     const { id } = await addNode('joins');
     const { status, body } = await api.call<JoinTokenView>('POST', `/nodes/${id}/join-token`, {
@@ -127,7 +127,7 @@ describe('join tokens (B3)', () => {
   });
 });
 
-describe('naming a version (B2)', () => {
+describe('naming a version', () => {
   it('is what an operator says of a component that the node has', async () => {
     const id = await insertNode(api.database.db);
     const { body } = await api.call<NodeView>('POST', `/nodes/${id}/components/cometbft/version`, { version: 'v9' });

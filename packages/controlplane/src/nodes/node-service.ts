@@ -50,7 +50,7 @@ export interface NewJoinToken {
   readonly reason?: string | undefined;
 }
 
-/** Makes a one-time token for a node's agent (B3); tokens of the node that nobody used yet are void from now on. */
+/** Makes a one-time token for a node's agent; tokens of the node that nobody used yet are void from now on. */
 export async function issueJoinToken(
   db: Db,
   { nodeId, expiresInSeconds, actor, reason }: NewJoinToken,

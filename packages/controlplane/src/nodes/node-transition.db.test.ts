@@ -63,7 +63,7 @@ describe('transitionNode', () => {
   });
 });
 
-describe('maintenance (D5)', () => {
+describe('maintenance', () => {
   it('keeps the prior state and the owner, and gives both back', async () => {
     const nodeId = await insertNode(database.db, { state: 'degraded' });
     expect(await enterMaintenance(database.db, { ...why, nodeId, rolloutId: MINE })).toBe(true);
@@ -76,7 +76,7 @@ describe('maintenance (D5)', () => {
     expect(await maintenanceOf(nodeId)).toEqual({ state: 'syncing', prior_state: null, maintenance_owner: null });
   });
 
-  it('changes nothing when it is entered or left a second time (C13)', async () => {
+  it('changes nothing when it is entered or left a second time', async () => {
     const nodeId = await insertNode(database.db);
     for (const _ of [1, 2]) expect(await enterMaintenance(database.db, { ...why, nodeId, rolloutId: MINE })).toBe(true);
     expect(await leaveMaintenance(database.db, { ...why, nodeId, rolloutId: MINE, to: 'syncing' })).toBe(true);
@@ -84,7 +84,7 @@ describe('maintenance (D5)', () => {
     expect(await eventsOf(nodeId)).toHaveLength(2);
   });
 
-  it('is neither entered nor left for a node that another rollout holds (field-case 106)', async () => {
+  it('is neither entered nor left for a node that another rollout holds', async () => {
     const nodeId = await insertNode(database.db);
     await enterMaintenance(database.db, { ...why, nodeId, rolloutId: OTHER });
     expect(await enterMaintenance(database.db, { ...why, nodeId, rolloutId: MINE })).toBe(false);

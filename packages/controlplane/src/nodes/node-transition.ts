@@ -9,14 +9,14 @@ export interface NodeTransition {
   readonly from: NodeState;
   readonly to: NodeState;
   readonly reason: Reason;
-  /** The rollout the change belongs to; it must own the maintenance that it ends (D5). */
+  /** The rollout the change belongs to; it must own the maintenance that it ends. */
   readonly rolloutId?: string;
   readonly actor: string;
 }
 
 /**
- * The one writer of `nodes.state` (C11): checks the edge, writes where the state is still `from`, appends the event.
- * Entering maintenance keeps the prior state and the owner; leaving it is for its owner alone (D5).
+ * The one writer of `nodes.state`: checks the edge, writes where the state is still `from`, appends the event.
+ * Entering maintenance keeps the prior state and the owner; leaving it is for its owner alone.
  * @returns false when the node is elsewhere or in somebody else's maintenance; nothing is written then
  * @throws IllegalTransitionError
  */
@@ -56,7 +56,7 @@ export interface MaintenanceChange {
 }
 
 /**
- * Puts a node into this rollout's maintenance, from whatever state may go there. Said again it changes nothing (C13).
+ * Puts a node into this rollout's maintenance, from whatever state may go there. Said again it changes nothing.
  * @returns whether the node is now in this rollout's maintenance
  */
 export async function enterMaintenance(db: Db, change: MaintenanceChange): Promise<boolean> {

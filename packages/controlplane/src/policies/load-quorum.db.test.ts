@@ -38,7 +38,7 @@ it('sums what is down, by hand before metrics, and takes the total that was told
   expect(await loadQuorum(db, 'nobody', RULE, new Date())).toMatchObject({ total: null, down: 0n });
 });
 
-it('of four validators that begin at the same moment one does: the chain has one lock (field-case 101)', async () => {
+it('of four validators that begin at the same moment one does: the chain has one lock', async () => {
   const { db } = database;
   const rolloutId = await insertRollout(db, {
     chain_profile_id: 'four',

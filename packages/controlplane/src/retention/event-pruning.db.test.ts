@@ -22,7 +22,7 @@ it('old events of the system go, what people did stays much longer', async () =>
   expect(await readCursor(fixture.db, PRUNED_EVENTS)).toBe(old);
 });
 
-it('the newest event stays, since the next number is counted from it (C11)', async () => {
+it('the newest event stays, since the next number is counted from it', async () => {
   await fixture.event(300);
   const newest = await fixture.event(300);
   await fixture.prune();
@@ -32,7 +32,7 @@ it('the newest event stays, since the next number is counted from it (C11)', asy
   expect(await fixture.numbers()).toEqual([newest, newest + 1]);
 });
 
-it('an event that has no number yet stays, however old it is (C11)', async () => {
+it('an event that has no number yet stays, however old it is', async () => {
   await fixture.event(300, { published_seq: null });
   const newest = await fixture.event(0);
   await fixture.prune();

@@ -9,7 +9,7 @@ export interface EventConsumers {
 
 /** How far every subscriber has come. */
 export interface ReadEvents {
-  /** All have had the events up to this number, and a newer one is there from which numbers go on (C11). */
+  /** All have had the events up to this number, and a newer one is there from which numbers go on. */
   readonly upTo: number;
   /** When the first event happened that one of them has not had; null: all have had all. */
   readonly oldestUnread: Date | null;

@@ -8,7 +8,7 @@ export function restingSince(cutoff: Date): RawBuilder<boolean> {
     and not exists (select 1 from rollout_groups g where g.id = r.group_id and g.ended_at is null))`;
 }
 
-/** An attempt of the node is under way or ordered: a retry of one node of an ended rollout stands alone (C8); `n` is its row. */
+/** An attempt of the node is under way or ordered: a retry of one node of an ended rollout stands alone; `n` is its row. */
 const AT_WORK = sql<boolean>`(n.status in ('in_progress', 'validating') or n.requested_attempt > n.attempt_count)`;
 
 /** What goes of every table but the events, whose pruning has to tell its readers (`event-pruning.ts`). */
@@ -40,7 +40,7 @@ function ofHosts(cutoffs: Cutoffs): Pruning[] {
 
 /**
  * Details of rollouts that rest. The command of a completed upgrade stays, since a rollback finds there which configs it puts
- * back (C3), without the log of its steps; so does what a host that is staged or armed was told last.
+ * back, without the log of its steps; so does what a host that is staged or armed was told last.
  */
 function ofRollouts({ rolloutDetails }: Cutoffs): Pruning[] {
   const resting = restingSince(rolloutDetails);

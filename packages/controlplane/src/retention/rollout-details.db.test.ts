@@ -72,7 +72,7 @@ it('a command that is not settled stays, and a proof that is open', async () => 
   expect(await left()).toMatchObject({ commands: 3, validations: 1 });
 });
 
-it('the command of a completed upgrade stays, as the way back of its node, without the log of its steps (C3)', async () => {
+it('the command of a completed upgrade stays, as the way back of its node, without the log of its steps', async () => {
   const attempt = await fixture.attempt(300);
   await fixture.command(attempt, 300, { operation: 'UPGRADE', status: 'failed', outcome: 'rolled_back' });
   const wayBack = await fixture.command(attempt, 300, { operation: 'UPGRADE' });

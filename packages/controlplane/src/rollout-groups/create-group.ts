@@ -13,7 +13,7 @@ import type { StoredComponent } from './stored-component.ts';
 
 /**
  * Creates a pending group: its row with all that its components become, the chain's owner and the event in the caller's
- * transaction (C2). Manifests and templates are read now and never again (E3).
+ * transaction. Manifests and templates are read now and never again.
  * @returns its id
  * @throws GroupRulesError with everything that is wrong at once, RolloutActiveError when only the chain is taken
  */

@@ -8,7 +8,7 @@ import { applyAtOnce, storeGroupControl } from './order-group-control.ts';
 const ACTOR = 'signal:temporal';
 
 /**
- * Stores control signals that somebody sent straight to the group's workflow, so that they hold like any other (C7a). The
+ * Stores control signals that somebody sent straight to the group's workflow, so that they hold like any other. The
  * id was made when the signal arrived, so a repeated question stores nothing twice. One that is not legal now is left
  * out: there is nobody to answer 409 to.
  * @returns the group as it is then

@@ -13,7 +13,7 @@ export class GroupRulesError extends DomainError {
   }
 }
 
-/** A person may not order this control of the group now (C6). */
+/** A person may not order this control of the group now. */
 export class GroupControlRefusedError extends DomainError {
   constructor(control: RolloutGroupControlKind, why: { readonly code: string; readonly message: string }) {
     super('control_refused', why.message, { control, reason: why.code });

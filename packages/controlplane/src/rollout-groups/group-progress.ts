@@ -18,7 +18,7 @@ import { componentRollouts, loadGroupSnapshot } from './load-group-snapshot.ts';
 import { storedComponents } from './stored-component.ts';
 
 /**
- * `UpdateGroupProgress`, the one question of the group's workflow (C7a): takes a snapshot, asks `decideGroup` and does in
+ * `UpdateGroupProgress`, the one question of the group's workflow: takes a snapshot, asks `decideGroup` and does in
  * rows what it says, in one transaction. Asked again after a crash it finds its own writes and answers the same.
  */
 export async function updateGroupProgress(
@@ -115,7 +115,7 @@ async function rememberDecision(db: Db, groupId: string, decision: GroupDecision
     .execute();
 }
 
-/** Names where the domain knows ids only (C11). */
+/** Names where the domain knows ids only. */
 async function nameNodesOf(db: Db, decision: GroupDecision): Promise<GroupDecision> {
   if (decision.kind === 'roll_back' || decision.kind === 'finish') {
     const [named = decision.reason] = await nameNodesIn(db, [decision.reason]);

@@ -110,7 +110,7 @@ describe('creation', () => {
     ]);
   });
 
-  it('a group and a standalone rollout exclude each other on a chain (C2)', async () => {
+  it('a group and a standalone rollout exclude each other on a chain', async () => {
     await insertRollout(api.database.db, { chain_profile_id: 'twochain', binary_name: 'execution' });
     expect(await create()).toMatchObject({ status: 409, body: { code: 'rollout_active' } });
     await api.database.db.deleteFrom('active_chains').execute();
@@ -196,7 +196,7 @@ describe('controls', () => {
     ]);
   });
 
-  it('start of a group for a chain without nodes is refused at once (field-case 83)', async () => {
+  it('start of a group for a chain without nodes is refused at once', async () => {
     const { db } = api.database;
     const { body: group } = await create();
     await db.updateTable('nodes').set({ state: 'terminated' }).execute();

@@ -20,7 +20,7 @@ const EVENT_OF: Readonly<Record<Exclude<RolloutGroupStatus, 'pending' | 'running
 };
 
 /**
- * The one writer of `rollout_groups.status` (C11): checks the edge, keeps `active_chains` true (C2) and appends the event,
+ * The one writer of `rollout_groups.status`: checks the edge, keeps `active_chains` true and appends the event,
  * all in the transaction that holds the row's lock.
  * @returns the row as it is then
  * @throws IllegalTransitionError; RolloutActiveError when another rollout or group owns the chain
@@ -41,7 +41,7 @@ export async function transitionGroup(
 }
 
 /**
- * Turns a group round: from now on its components go back (C10). A group that has ended opens again and takes its chain.
+ * Turns a group round: from now on its components go back. A group that has ended opens again and takes its chain.
  * @throws RolloutActiveError when another rollout or group owns the chain
  */
 export async function turnGroupRound(db: Db, group: GroupRow, reason: Reason, actor: string): Promise<GroupRow> {

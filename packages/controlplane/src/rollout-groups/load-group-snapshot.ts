@@ -20,7 +20,7 @@ import type { GroupRow } from './group-row.ts';
 import { storedComponents } from './stored-component.ts';
 
 /**
- * Everything that `decideGroup` and `groupControlVerdict` may know of a group (C7a). Load it in a transaction when what is
+ * Everything that `decideGroup` and `groupControlVerdict` may know of a group. Load it in a transaction when what is
  * decided is written there.
  * @param now epoch milliseconds
  */

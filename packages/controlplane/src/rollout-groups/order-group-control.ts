@@ -33,7 +33,7 @@ const SIGNALS: Readonly<Record<RolloutGroupControlKind, GroupSignal>> = {
 
 /**
  * Takes a person's control of a group: judged against the rows as they are, then stored with what follows at once and the
- * engine's message, all in the caller's transaction (B4, C6).
+ * engine's message, all in the caller's transaction.
  * @throws GroupControlRefusedError when it is not legal now, NoEligibleNodesError for a start that could do nothing,
  *   RolloutActiveError for a rollback of an ended group on a chain that belongs to another one
  */

@@ -6,7 +6,7 @@ import type { GroupRow } from './group-row.ts';
 import { storedComponents } from './stored-component.ts';
 
 /**
- * Refuses a start whose first component could do nothing (C4). Later components are judged when their turn comes: what
+ * Refuses a start whose first component could do nothing. Later components are judged when their turn comes: what
  * they need may be what the earlier ones bring.
  * @throws NoEligibleNodesError with each node's reason
  */

@@ -18,7 +18,7 @@ beforeAll(async () => {
 });
 afterAll(() => database.dispose());
 
-it('a rollout that comes to wait for its approval tells so once, not at every question (field-case 112)', async () => {
+it('a rollout that comes to wait for its approval tells so once, not at every question', async () => {
   const { db } = database;
   const rolloutId = await insertRollout(db, {
     status: 'running',

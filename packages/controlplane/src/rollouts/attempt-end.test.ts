@@ -40,7 +40,7 @@ describe('an upgrade', () => {
       null,
     ],
     [
-      'that failed before the stop, so that nothing was touched (A10)',
+      'that failed before the stop, so that nothing was touched',
       { upgrade: untouched },
       'rolled_back',
       'ROLLED_BACK',
@@ -134,7 +134,7 @@ describe('an upgrade', () => {
     ]);
   });
 
-  it('each FAILED_ROLLBACK has an incident, and nothing else has one (C9)', () => {
+  it('each FAILED_ROLLBACK has an incident, and nothing else has one', () => {
     const commands = [null, command(), rolledBack, refused, failedRollback, expired, superseded];
     for (const upgrade of commands.slice(2)) {
       const end = judgeAttemptEnd(evidence({ upgrade }));
@@ -182,7 +182,7 @@ describe('a rollback', () => {
   });
 });
 
-describe("a vendor's step after the proof of health (ADR 0046)", () => {
+describe("a vendor's step after the proof of health", () => {
   const step = (change: Partial<CommandEvidence>) =>
     judgeAttemptEnd({
       direction: 'upgrade',

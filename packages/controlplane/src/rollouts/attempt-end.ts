@@ -62,7 +62,7 @@ function untouched(code: 'internal_error' | 'upgrade_refused' | 'upgrade_untouch
 }
 
 /**
- * Everything slow or doubtful comes before the stop (A10): an attempt that ended there was no interruption. A step of the
+ * Everything slow or doubtful comes before the stop: an attempt that ended there was no interruption. A step of the
  * vendor that only followed the failure says nothing of it.
  */
 function touchesNode(action: string): boolean {
@@ -124,7 +124,7 @@ function afterFailedValidation({ direction, compensate }: AttemptEvidence, healt
   return failedRollback(`${healthFailure} ${compensate.error}`.trim());
 }
 
-/** A vendor's step after the proof of health failed, and the agent undid the attempt, or could not (ADR 0046). */
+/** A vendor's step after the proof of health failed, and the agent undid the attempt, or could not. */
 function afterFailedConfirmation({ status, outcome, error }: CommandEvidence): AttemptEnd {
   const why = reason('health_failed', { error });
   if (outcome === 'rolled_back') {

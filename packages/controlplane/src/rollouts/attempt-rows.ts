@@ -8,7 +8,7 @@ import type { AttemptRef } from '../workflows/activity-types.ts';
 
 export type AgentCommandRow = Selectable<AgentCommandsTable>;
 
-/** The attempt's name on the wire and in rows (A5). */
+/** The attempt's name on the wire and in rows. */
 export function attemptIdOf({ rolloutId, nodeId, attempt }: AttemptRef): string {
   return attemptId(rolloutId, nodeId, attempt);
 }
@@ -39,7 +39,7 @@ export function resultOf(command: Pick<AgentCommandRow, 'result'> | null): Comma
   return fromJson(CommandResultSchema, command.result as JsonValue, { ignoreUnknownFields: true });
 }
 
-/** Notes that the workflow has read what ended, so that the sweep no longer tells it (B4). */
+/** Notes that the workflow has read what ended, so that the sweep no longer tells it. */
 export async function takeResults(db: Db, ref: AttemptRef): Promise<void> {
   const attempt = attemptIdOf(ref);
   await sql`

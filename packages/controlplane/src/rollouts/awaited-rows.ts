@@ -25,7 +25,7 @@ export async function validationEnd(db: Db, validationId: string): Promise<Valid
   return isAbandoned(row.reasons as readonly Reason[]) ? 'abandoned' : row.status;
 }
 
-/** What a waiting activity's id names, if its row has ended: the result to complete the activity with (B4a). */
+/** What a waiting activity's id names, if its row has ended: the result to complete the activity with. */
 export async function awaitedEnd(db: Db, activityId: string): Promise<CommandEnd | ValidationEnd | null> {
   return (await commandEnd(db, activityId)) ?? (await validationEnd(db, activityId));
 }

@@ -88,7 +88,7 @@ it.each([
   ['canary_selector', { canary_selector: zone('eu') }],
   ['ramp', { batch_size: 5, ramp: {} }],
   ['batches.0.percent', { batches: [{ selector: {}, count: 1, percent: 1 }] }],
-])('refuses a part that can not be by its field %s (field-case 88)', async (field, differs) => {
+])('refuses a part that can not be by its field %s', async (field, differs) => {
   const { status, body } = await api.call<Problem>('POST', '/rollouts', wanted(differs));
   expect({ status, fields: body.errors?.map((error) => error.field) }).toEqual({ status: 422, fields: [field] });
 });

@@ -8,7 +8,7 @@ import { transitionRollout } from './rollout-transition.ts';
 const START_LAPSES_MS = 15_000;
 
 /**
- * Inserts the rollout of a group's component, its turn having come, and makes it run (C2). The group starts its workflow;
+ * Inserts the rollout of a group's component, its turn having come, and makes it run. The group starts its workflow;
  * should the worker that hears so be lost before it has, the rollout's own wake-up does.
  */
 export async function beginComponent(tx: Db, draft: AcceptedDraft, rollout: NewRollout): Promise<void> {

@@ -9,14 +9,14 @@ import { lockRollout, type RolloutRow } from './rollout-row.ts';
 import { transitionRollout } from './rollout-transition.ts';
 
 /**
- * Turns a rollout round (C3, C10a): status `running`, direction `rollback`, and the next attempt requested of every node
+ * Turns a rollout round: status `running`, direction `rollback`, and the next attempt requested of every node
  * that succeeded and that no newer rollout has changed since. A second call changes nothing.
  */
 export async function beginRollback(db: Database, rolloutId: string, reason: Reason): Promise<void> {
   await db.transaction().execute(async (tx) => {
     const rollout = await lockRollout(tx, rolloutId);
     if (rollout.direction === 'rollback' && !isEndedRollout(rollout.status)) return;
-    // The last control wins (C6): a cancel may have come since the rollback was decided.
+    // The last control wins: a cancel may have come since the rollback was decided.
     if (effectiveControls(await loadControls(tx, rolloutId)).rollback === null) return;
     await turnRound(tx, rollout, reason);
     await requestRollbacks(tx, rollout, ROLLOUT_DIRECTIONS);

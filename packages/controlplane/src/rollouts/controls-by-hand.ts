@@ -7,7 +7,7 @@ import type { RolloutRow } from './rollout-row.ts';
 const ACTOR = 'signal:temporal';
 
 /**
- * Stores control signals that somebody sent straight to the workflow, so that they hold like any other control (C7a).
+ * Stores control signals that somebody sent straight to the workflow, so that they hold like any other control.
  * The id was made when the signal arrived, so a repeated question stores nothing twice. One that the rollout's status
  * doesn't allow is left out: there is nobody to answer 409 to.
  */

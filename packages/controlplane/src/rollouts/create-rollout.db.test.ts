@@ -71,7 +71,7 @@ describe('auto mode', () => {
     });
   });
 
-  it('shows a manifest that changed since, and keeps what it stored (E3)', async () => {
+  it('shows a manifest that changed since, and keeps what it stored', async () => {
     const { body } = await create(AUTO);
     await api.writeConfig('upgrades/testchain/v2.yaml', MANIFEST.replace('v2.0.0\n', 'v2.0.1\n'));
     const after = await api.call<RolloutDetail>('GET', `/rollouts/${body.id}`);
@@ -171,7 +171,7 @@ describe('the creation-time rules', () => {
     expect(body.errors?.map(({ rule }) => rule)).toEqual([1, 4, 5]);
   });
 
-  it('let a config-only upgrade keep its version (E6)', async () => {
+  it('let a config-only upgrade keep its version', async () => {
     await api.writeConfig('testchain/templates/c.tmpl', 'max = {{ .max_peers }}\n');
     const config_changes = [{ path: '/etc/c.toml', template: 'c.tmpl' }];
     expect((await create({ ...MANUAL, target_version: 'v1.0.0', config_changes })).status).toBe(201);
@@ -188,7 +188,7 @@ describe('the creation-time rules', () => {
     expect(await count()).toBe(0);
   });
 
-  it('see the source in auto mode too, where all nodes have one version (E5)', async () => {
+  it('see the source in auto mode too, where all nodes have one version', async () => {
     await api.writeConfig(
       'upgrades/testchain/v2.yaml',
       MANIFEST.replace('target_version: v2.0.0', 'target_version: v1.0.0'),
@@ -198,7 +198,7 @@ describe('the creation-time rules', () => {
 });
 
 describe('one active rollout a chain (rule 5)', () => {
-  it("is a conflict that names the other's id (field-case 85)", async () => {
+  it("is a conflict that names the other's id", async () => {
     const { body: first } = await create(MANUAL);
     const { status, body } = await refused(MANUAL);
     expect({ status, code: body.code, details: body.details }).toEqual({
@@ -230,7 +230,7 @@ describe('config changes', () => {
     ),
   );
 
-  it('keep template, variables and overrides as they were (E3)', async () => {
+  it('keep template, variables and overrides as they were', async () => {
     await api.writeConfig('testchain/templates/c.tmpl', 'max = {{ .max_peers }}\n');
     const { body } = await create(AUTO);
     const row = await api.database.db
@@ -306,7 +306,7 @@ describe('a fleet of several platforms', () => {
 `,
   );
 
-  it('is one plan: a node without an artifact for its platform is left out with a sentence (field-case 35)', async () => {
+  it('is one plan: a node without an artifact for its platform is left out with a sentence', async () => {
     await api.writeConfig('upgrades/testchain/v2.yaml', BY_PLATFORM);
     const odd = await insertNode(api.database.db, { platform: 'linux/riscv64', name: 'odd' });
     const even = await insertNode(api.database.db, { platform: 'linux/arm64', name: 'even' });

@@ -10,7 +10,7 @@ import type { RolloutDraft } from './rollout-draft.ts';
 import { RolloutActiveError, RolloutRulesError } from './rollout-errors.ts';
 
 /**
- * Creates a pending rollout: its row, the chain's owner and the event in the caller's transaction (C2).
+ * Creates a pending rollout: its row, the chain's owner and the event in the caller's transaction.
  * @returns its id
  * @throws RolloutRulesError with everything that is wrong at once, RolloutActiveError when only the chain is taken
  */
@@ -53,7 +53,7 @@ function refuseBroken({ violations, activeOwner, draft }: PreparedRollout): void
 }
 
 /**
- * Makes the chain belong to a rollout or a group (C2). The database decides when two come at once; the loser waits here
+ * Makes the chain belong to a rollout or a group. The database decides when two come at once; the loser waits here
  * for the winner's commit.
  * @throws RolloutActiveError when it belongs to another one
  */

@@ -81,7 +81,7 @@ const drift = (overwritten: boolean, diff: string[]) =>
   create(CommandResultSchema, { configDrifts: [{ path: '/etc/node/app.toml', places: '3', diff, overwritten }] })
     .configDrifts;
 
-it('an upgrade that replaces the link tells the agent the name of its release (A8)', async () => {
+it('an upgrade that replaces the link tells the agent the name of its release', async () => {
   const { told } = await attempt({});
   expect(told).toMatchObject({ linkPolicy: LinkPolicy.REPLACE, releaseName: 'v19' });
 });
@@ -95,12 +95,12 @@ it.each([
   [undefined, false],
   ['lines', false],
   ['diff', true],
-] as const)('a chain with show_config_drift %s lets the agent send what was edited: %s (C12)', async (show, sends) => {
+] as const)('a chain with show_config_drift %s lets the agent send what was edited: %s', async (show, sends) => {
   const { told } = await attempt(show === undefined ? {} : { show });
   expect(told.showDrift).toBe(sends);
 });
 
-it('an edit that stood in the way is shown with the log of the node (E4)', async () => {
+it('an edit that stood in the way is shown with the log of the node', async () => {
   const { ref } = await attempt({ show: 'diff' });
   const diff = ['@@ -1,1 +1,1 @@', '-a', '+b'];
   const errorMessage = '/etc/node/app.toml was changed on the host since it was last written, lines 3';
@@ -130,7 +130,7 @@ it("the agent's error code is kept, so that the decision knows the class of the 
   expect(items).toMatchObject([{ failure_class: 'artifact' }]);
 });
 
-it('an edit that was overwritten by policy is an event of the node (E4, field-case 53)', async () => {
+it('an edit that was overwritten by policy is an event of the node', async () => {
   const { ref } = await attempt({});
   await ends(ref, 'completed', { installedChecksum: checksumOf('b'), configDrifts: drift(true, []) });
   await updateNodeBinaryVersion(database.db, ref);

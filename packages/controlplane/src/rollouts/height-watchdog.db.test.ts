@@ -36,7 +36,7 @@ async function watchTwice(rolloutId: string) {
   return db.selectFrom('incidents').selectAll().where('rollout_id', '=', rolloutId).execute();
 }
 
-it('a height that came while nothing happened opens one incident that says what holds the rollout (field-case 130)', async () => {
+it('a height that came while nothing happened opens one incident that says what holds the rollout', async () => {
   const held = [reason('max_in_flight_reached', { count: 1, limit: 1 })];
   const id = await rolloutAt(500, { last_decision: json({ kind: 'wait', reasons: held }) });
   const incidents = await watchTwice(id);
@@ -57,7 +57,7 @@ it('a rollout that nobody started, or somebody paused, is told too', async () =>
   expect((await watchTwice(await rolloutAt(507, paused)))[0]?.summary).toContain('Paused by ann: lunch');
 });
 
-it('a chain that stands right before the height has reached it (field-case 130)', async () => {
+it('a chain that stands right before the height has reached it', async () => {
   expect(await watchTwice(await rolloutAt(499, {}, 90_000))).toHaveLength(1);
 });
 

@@ -11,7 +11,7 @@ const STANDS_MS = 60_000;
 /** So long nothing may happen after the height before somebody is woken. */
 export const IDLE_AFTER_HEIGHT_MS = 120_000;
 
-/** Wakes a person when a height came and the rollout that was made for it began no node (field-case 130). */
+/** Wakes a person when a height came and the rollout that was made for it began no node. */
 export function heightWatchdog(db: Database): Reconciler {
   return {
     name: 'height-watchdog',

@@ -25,7 +25,7 @@ export interface TargetSpec extends NamedArtifacts {
 export interface TargetSources {
   readonly chains: ChainFiles;
   readonly renderConfigs: RenderConfigs;
-  /** Seals what agents are sent (C12); stored as it is when left out. */
+  /** Seals what agents are sent; stored as it is when left out. */
   readonly payloads?: PayloadCipher;
 }
 
@@ -46,7 +46,7 @@ export async function targetNodeIds(db: Db, spec: TargetSpec): Promise<string[]>
   return rows.map((row) => row.id);
 }
 
-/** Judges nodes for a rollout, each with the reason when it is left out (C4). */
+/** Judges nodes for a rollout, each with the reason when it is left out. */
 export async function judgeTargets(
   db: Db,
   sources: TargetSources,
@@ -87,7 +87,7 @@ export async function judgeTargets(
   return new Map(judged);
 }
 
-/** A member's digest is known where this node once installed it out of this archive (A6). */
+/** A member's digest is known where this node once installed it out of this archive. */
 function digestsOf(artifact: TargetArtifact | null, installed: InstalledFrom | undefined): string[] {
   if (artifact === null) return [];
   if (artifact.member === null) return [artifact.checksum];

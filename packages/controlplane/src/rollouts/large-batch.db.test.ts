@@ -57,7 +57,7 @@ async function obeyed(ref: AttemptRef, operation: 'UPGRADE' | 'CONFIRM'): Promis
   return commandId;
 }
 
-it('begins and commands more nodes with configs at once than the worker has connections (C7)', async () => {
+it('begins and commands more nodes with configs at once than the worker has connections', async () => {
   const { db, pool } = database;
   const change = { path: '/etc/c.toml', template: 'c.tmpl', text: 'pruning = 1', variables: {}, overrides: {} };
   const batch = await batchOf(2 * pool.options.max, { config_changes: json([change]) });
@@ -74,14 +74,14 @@ it.each([
   [{ strategy: 'all_at_once', total_nodes: 10_000 }, 600_000],
   [{ strategy: 'all_at_once', total_nodes: 10_000, max_in_flight: 1_000 }, 60_000],
   [{ strategy: 'rolling', total_nodes: 10_000, batch_size: 100 }, 30_000],
-] as const)('gives the first node of %o a heartbeat timeout of %d ms (B4a)', async (rollout, heartbeatTimeoutMs) => {
+] as const)('gives the first node of %o a heartbeat timeout of %d ms', async (rollout, heartbeatTimeoutMs) => {
   const ref = await begun(1, rollout);
   expect(await sendUpgradeCommand(database.db, sources, ref, 'UPGRADE')).toMatchObject({ heartbeatTimeoutMs });
   await obeyed(ref, 'UPGRADE');
   expect(await updateNodeBinaryVersion(database.db, ref)).toMatchObject({ kind: 'validate', heartbeatTimeoutMs });
 });
 
-it('heartbeats a waiting activity once in a third of its own timeout (B4a)', async () => {
+it('heartbeats a waiting activity once in a third of its own timeout', async () => {
   const { db, pool } = database;
   const dueAtAge = async (table: string, seconds: number) => {
     await pool.query(`update ${table} set created_at = now() - make_interval(secs => $1)`, [seconds]);
@@ -126,7 +126,7 @@ it('reads the nodes in flight for the start of one only where their number is li
   expect(await loadFactsOfStart(database.db, { id, max_in_flight: 20 }, nodeId)).toHaveLength(12);
 });
 
-it('keeps the events of ten thousand nodes that come to a phase in the same moment, in their order (C11)', async () => {
+it('keeps the events of ten thousand nodes that come to a phase in the same moment, in their order', async () => {
   const { db } = database;
   const { nodeId: subjectId } = await begun(1);
   const kind = 'node_upgrade_phase_changed';

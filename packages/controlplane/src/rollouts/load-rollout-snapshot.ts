@@ -24,7 +24,7 @@ import { watchedNodeFacts } from './watched-node-facts.ts';
 
 /** What the snapshot needs to know of a chain's files. */
 export interface ChainLimits {
-  /** `health.max_block_interval_seconds` of the profile in milliseconds; null when the chain has none (D4a). */
+  /** `health.max_block_interval_seconds` of the profile in milliseconds; null when the chain has none. */
   maxBlockIntervalMs(chainProfileId: string): Promise<number | null>;
   /** What the chain demands of a release of the binary; null when it has no profile. */
   trustRules(chainProfileId: string, binaryName: string): Promise<TrustRules | null>;
@@ -47,7 +47,7 @@ export type SnapshotScope =
 export const DECISION: SnapshotScope = { asked: [] };
 
 /**
- * Everything that `decideNext` and `controlVerdict` may know of a rollout (C7a). Load it in a transaction when what is
+ * Everything that `decideNext` and `controlVerdict` may know of a rollout. Load it in a transaction when what is
  * decided is written there.
  * @returns null when there is no such rollout
  */
@@ -205,7 +205,7 @@ async function loadFleet(
     ])
     .select(VOTING_POWER.as('power'))
     .select(({ selectFrom }) =>
-      selectFrom('rollout_nodes as other') // one at most (C2a)
+      selectFrom('rollout_nodes as other') // one at most
         .select('other.rollout_id')
         .whereRef('other.node_id', '=', 'n.id')
         .where('other.rollout_id', '<>', rolloutId)

@@ -49,7 +49,7 @@ async function inMaintenance(
 const stateOf = async (nodeId: string) =>
   (await database.db.selectFrom('nodes').select('state').where('id', '=', nodeId).executeTakeFirstOrThrow()).state;
 
-it('releases a node whose attempt is over to the state it had before (D5)', async () => {
+it('releases a node whose attempt is over to the state it had before', async () => {
   const nodeId = await inMaintenance('failed');
   await releaseForgotten(database.db);
   expect(await stateOf(nodeId)).toBe('degraded');

@@ -8,7 +8,7 @@ import { priorState } from './node-upgrade-steps.ts';
 /** Spec "MaintenanceCleanup Loop": 30 minutes unless configured otherwise. */
 export const MAINTENANCE_CLEANUP_MS = 30 * 60_000;
 
-/** Releases nodes that were left in maintenance although their attempt is over (D5). */
+/** Releases nodes that were left in maintenance although their attempt is over. */
 export function maintenanceCleanup(db: Database, intervalMs = MAINTENANCE_CLEANUP_MS): Reconciler {
   return {
     name: 'maintenance-cleanup',

@@ -94,8 +94,8 @@ function commandEvidence(command: AgentCommandRow | null): CommandEvidence | nul
 }
 
 /**
- * The last lines of the version that failed (A18): of the undo when there was one, else of the upgrade. When a local edit
- * stood in the way, what was edited, where the chain allows that to be shown (E4).
+ * The last lines of the version that failed: of the undo when there was one, else of the upgrade. When a local edit
+ * stood in the way, what was edited, where the chain allows that to be shown.
  */
 async function failureLog(tx: Db, ref: AttemptRef): Promise<readonly string[]> {
   for (const operation of ['COMPENSATE', 'CONFIRM', 'UPGRADE'] as const) {

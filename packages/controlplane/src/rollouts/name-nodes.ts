@@ -6,7 +6,7 @@ const UUIDS = /[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g;
 /** Parameters in which the domain lists nodes. */
 const NAMING_PARAMS = ['node', 'detail'] as const;
 
-/** Puts names where the domain, which knows ids only, tells of nodes: people read these sentences (C11). */
+/** Puts names where the domain, which knows ids only, tells of nodes: people read these sentences. */
 export async function nameNodesIn(db: Db, reasons: readonly Reason[]): Promise<Reason[]> {
   const ids = reasons.flatMap(({ params }) =>
     NAMING_PARAMS.flatMap((key) => String(params[key] ?? '').match(UUIDS) ?? []),

@@ -1,7 +1,7 @@
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 
-/** A newer rollout of the same binary that has changed nodes which succeeded in this one; null when none has (C3). */
+/** A newer rollout of the same binary that has changed nodes which succeeded in this one; null when none has. */
 export async function newerRolloutOf(db: Db, rolloutId: string): Promise<string | null> {
   const { rows } = await sql<{ id: string }>`
     select newer.rollout_id as id
@@ -14,7 +14,7 @@ export async function newerRolloutOf(db: Db, rolloutId: string): Promise<string 
   return rows[0]?.id ?? null;
 }
 
-/** A newer rollout of the same binary that has changed this node since; null when none has (C8). */
+/** A newer rollout of the same binary that has changed this node since; null when none has. */
 export async function newerRolloutOfNode(db: Db, rolloutId: string, nodeId: string): Promise<string | null> {
   const { rows } = await sql<{ id: string }>`
     select newer.rollout_id as id

@@ -15,7 +15,7 @@ import { preCheckNode } from './pre-check-node.ts';
 
 /**
  * Activities of `UpgradeNodeWorkflow`. The two that wait hold no worker slot: the relay completes them by id when their
- * row has ended (B4a), and one that is tried again or created late finds the row (B5b).
+ * row has ended, and one that is tried again or created late finds the row.
  */
 export function nodeUpgradeActivities(db: Database, sources: TargetSources): NodeActivities {
   return retryableOnly({

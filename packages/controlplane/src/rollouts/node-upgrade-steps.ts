@@ -33,7 +33,7 @@ import { lockRolloutNode, type RolloutNodeRow, type RolloutRow } from './rollout
 import { commandBudgetMs, upgradePayload, wantedVersion } from './upgrade-command.ts';
 
 const ACTOR = 'system:rollout';
-/** The engine waits so much longer than the row's own deadline, so that the row always decides first (B5). */
+/** The engine waits so much longer than the row's own deadline, so that the row always decides first. */
 const ROW_DECIDES_MARGIN_MS = 300_000;
 
 const BEGUN: readonly NodeUpgradeStatus[] = ['in_progress', 'validating', 'succeeded', 'failed', 'rolled_back'];
@@ -55,7 +55,7 @@ export class NodeNotAvailableError extends DomainError {
 export interface NodeStepSources {
   readonly chains: ChainFiles;
   readonly renderConfigs: RenderConfigs;
-  /** Seals what agents are sent (C12); stored as it is when left out. */
+  /** Seals what agents are sent; stored as it is when left out. */
   readonly payloads?: PayloadCipher;
 }
 
@@ -66,7 +66,7 @@ interface Attempt {
 
 /**
  * Locks the row of an attempt that is under way or has ended with nothing after it: its steps are run again when the
- * worker was killed before the engine had heard of them (C13).
+ * worker was killed before the engine had heard of them.
  * @throws AttemptNotUnderWayError
  */
 async function latestAttempt(tx: Db, ref: AttemptRef): Promise<Attempt> {
@@ -90,7 +90,7 @@ async function proofOf(tx: Db, ref: AttemptRef, row: Pick<RolloutNodeRow, 'left_
 }
 
 /**
- * Spec `UpdateNodeState`: maintenance with owner and prior state (D5), and out of it again. Said twice it changes nothing.
+ * Spec `UpdateNodeState`: maintenance with owner and prior state, and out of it again. Said twice it changes nothing.
  * @throws NodeNotAvailableError when somebody else took the node since it was checked
  */
 export async function updateNodeState(
@@ -122,7 +122,7 @@ export async function priorState(db: Db, nodeId: string): Promise<NodeState> {
   return back.find((state) => state === node.prior_state) ?? 'syncing';
 }
 
-/** Spec `SendUpgradeCommand`: writes the command once per attempt and operation; the insert notifies the gateways (B1). */
+/** Spec `SendUpgradeCommand`: writes the command once per attempt and operation; the insert notifies the gateways. */
 export async function sendUpgradeCommand(
   db: Database,
   sources: NodeStepSources,
@@ -212,7 +212,7 @@ async function configsFor(
   return rendered.map(({ path, content }) => ({ path, content }));
 }
 
-/** By path: what was last written there by us, as `sha256:<hex>` (E4). */
+/** By path: what was last written there by us, as `sha256:<hex>`. */
 export async function lastWrittenChecksums(
   db: Db,
   nodeId: string,
@@ -279,7 +279,7 @@ export async function updateNodeBinaryVersion(db: Database, ref: AttemptRef): Pr
   });
 }
 
-/** Local edits that the upgrade went over by policy are never lost without a word (E4, field-case 53). */
+/** Local edits that the upgrade went over by policy are never lost without a word. */
 async function tellOverwritten(tx: Db, ref: AttemptRef, drifts: readonly ConfigDrift[]): Promise<void> {
   for (const { path, places } of drifts.filter(({ overwritten }) => overwritten)) {
     await appendEvent(tx, {
@@ -324,7 +324,7 @@ async function recordVersion(
     .execute();
 }
 
-/** Heartbeats count only after the moment the command's result was written (D1). */
+/** Heartbeats count only after the moment the command's result was written. */
 async function openValidation(
   tx: Db,
   ref: AttemptRef,
@@ -358,7 +358,7 @@ async function openValidation(
   };
 }
 
-/** Spec `MarkNodeUpgradeSucceeded`; for a rollback the row becomes `rolled_back` (C10a). Wakes the rollout. */
+/** Spec `MarkNodeUpgradeSucceeded`; for a rollback the row becomes `rolled_back`. Wakes the rollout. */
 export async function markNodeUpgradeSucceeded(db: Database, ref: AttemptRef): Promise<void> {
   await db.transaction().execute(async (tx) => {
     const row = await lockRolloutNode(tx, ref);

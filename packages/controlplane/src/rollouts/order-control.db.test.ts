@@ -87,7 +87,7 @@ const SIGNAL: Partial<Record<RolloutControlKind, string>> = {
   approve_canary: 'approve_canary',
 };
 
-describe('every control in every status (C6)', () => {
+describe('every control in every status', () => {
   it.each(legal)('%s is taken from a %s rollout, with who and why, and the engine is told', async (kind, status) => {
     const id = await rolloutIn(status);
     const answer = await order(kind, id);
@@ -123,7 +123,7 @@ describe('every control in every status (C6)', () => {
   });
 });
 
-it('a rollout shows what its failure threshold compares, and that force ignores it (C5, C6)', async () => {
+it('a rollout shows what its failure threshold compares, and that force ignores it', async () => {
   const id = await insertRollout(api.database.db, { status: 'running', targets_resolved_at: new Date() });
   for (const [status, attempt_count] of [
     ['failed', 1],
@@ -142,7 +142,7 @@ it('a rollout shows what its failure threshold compares, and that force ignores 
 });
 
 describe('start', () => {
-  it('makes the rollout running in the same transaction (C13)', async () => {
+  it('makes the rollout running in the same transaction', async () => {
     const id = await insertRollout(api.database.db);
     const { body } = await order('start', id);
     expect(body).toMatchObject({
@@ -152,7 +152,7 @@ describe('start', () => {
     expect((await written(id)).events).toEqual(['rollout_control_ordered', 'rollout_started']);
   });
 
-  it("is refused when no node can be upgraded, with each node's reason (C4)", async () => {
+  it("is refused when no node can be upgraded, with each node's reason", async () => {
     const id = await insertRollout(api.database.db, { target_binary_checksum: checksumOf('a') });
     const { status, body } = await order('start', id);
     expect({ status, code: body.code }).toEqual({ status: 422, code: 'no_eligible_targets' });
@@ -162,7 +162,7 @@ describe('start', () => {
     expect(await written(id)).toEqual({ controls: [], messages: [], events: [] });
   });
 
-  it('is refused for a chain without nodes (field-case 83)', async () => {
+  it('is refused for a chain without nodes', async () => {
     const id = await insertRollout(api.database.db, { node_type: 'full' });
     const { body } = await order('start', id);
     expect(body).toMatchObject({ code: 'no_eligible_targets', errors: [] });
@@ -176,7 +176,7 @@ describe('start', () => {
 });
 
 describe('controls that act on rows', () => {
-  it('retry wants the next attempt and starts its workflow, also after the rollout has ended (C8)', async () => {
+  it('retry wants the next attempt and starts its workflow, also after the rollout has ended', async () => {
     const id = await rolloutIn('completed');
     await order('retry', id);
     const row = await api.database.db
@@ -205,7 +205,7 @@ describe('controls that act on rows', () => {
     });
   });
 
-  it('resume remembers the failures it acknowledges (C5)', async () => {
+  it('resume remembers the failures it acknowledges', async () => {
     const id = await rolloutIn('paused');
     await order('resume', id);
     const row = await api.database.db
@@ -226,7 +226,7 @@ describe('controls that act on rows', () => {
     expect({ status, details: body.details }).toEqual({ status: 409, details: { control: kind, reason } });
   });
 
-  it('retry and rollback are refused once a newer rollout has touched the node (C3, C8)', async () => {
+  it('retry and rollback are refused once a newer rollout has touched the node', async () => {
     const id = await rolloutIn('completed');
     const newer = await insertRollout(api.database.db, { status: 'completed' });
     for (const node of [nodes.canary, nodes.failed]) {
@@ -243,7 +243,7 @@ describe('controls that act on rows', () => {
     }
   });
 
-  it('a rollout that is being canceled takes nothing but a rollback (field-case 90)', async () => {
+  it('a rollout that is being canceled takes nothing but a rollback', async () => {
     const id = await rolloutIn('running');
     await order('cancel', id);
     for (const kind of ['resume', 'retry', 'skip', 'approve_canary', 'force', 'pause'] as const) {

@@ -38,7 +38,7 @@ export interface GroupOrder {
 }
 
 /**
- * Takes a group's control: `decideGroup` has judged it, so no verdict is asked. Stored and told like a person's (C6).
+ * Takes a group's control: `decideGroup` has judged it, so no verdict is asked. Stored and told like a person's.
  */
 export async function orderForGroup(tx: Db, sources: Pick<TargetSources, 'chains'>, order: GroupOrder): Promise<void> {
   const snapshot = await loadRolloutSnapshot(tx, order.rolloutId, sources.chains, new Date(), DECISION);
@@ -62,7 +62,7 @@ const SIGNALS: Readonly<Record<RolloutControlKind, RolloutSignal>> = {
 
 /**
  * Takes a person's control: judged against the rows as they are, then stored with what follows at once and the engine's
- * message, all in the caller's transaction (B4, C6). What follows later the workflow finds in the rows.
+ * message, all in the caller's transaction. What follows later the workflow finds in the rows.
  * @throws ControlRefusedError when it is not legal now, NoEligibleNodesError for a start that could do nothing
  */
 export async function orderControl(tx: Db, sources: RolloutSources, order: ControlOrder): Promise<void> {

@@ -67,7 +67,7 @@ const counters = (rolloutId: string) =>
     .where('id', '=', rolloutId)
     .executeTakeFirstOrThrow();
 
-it('nodes that came back or joined while a rollout ran come after all others, batch by batch (field-case 109)', async () => {
+it('nodes that came back or joined while a rollout ran come after all others, batch by batch', async () => {
   const { db } = database;
   const rolloutId = await running();
   await insertRolloutNode(db, rolloutId, await insertNode(db, { name: 'back' }), AWAY);

@@ -45,7 +45,7 @@ it.each([
   ['staged', 'nothing_to_do'],
   [null, 'nothing_to_do'],
 ] as const)(
-  'a node at the target whose stage is %s: what may have swapped by itself begins, so that its result is taken and confirmed (B2)',
+  'a node at the target whose stage is %s: what may have swapped by itself begins, so that its result is taken and confirmed',
   async (stage, kind) => {
     const { db } = database;
     const nodeId = await insertNode(db, { last_heartbeat_at: new Date() });
@@ -58,7 +58,7 @@ it.each([
   },
 );
 
-it('a cancel that comes while a node is checked is taken after the begin of its attempt: nothing begins after it (C6, field-cases 90 and 115)', async () => {
+it('a cancel that comes while a node is checked is taken after the begin of its attempt: nothing begins after it', async () => {
   const nodeId = await insertNode(database.db);
   const rolloutId = await insertRollout(database.db, { status: 'running', targets_resolved_at: new Date() });
   await insertRolloutNode(database.db, rolloutId, nodeId);

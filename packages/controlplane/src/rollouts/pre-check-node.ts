@@ -25,7 +25,7 @@ import { targetArtifacts } from './target-artifacts.ts';
 
 const ACTOR = 'system:rollout';
 
-/** Reasons for which a node that was changed before is not tried again; the others are worth a try (C8, B5a). */
+/** Reasons for which a node that was changed before is not tried again; the others are worth a try. */
 const HOPELESS: readonly Reason['code'][] = [
   'never_joined',
   'node_ineligible',
@@ -36,14 +36,14 @@ const HOPELESS: readonly Reason['code'][] = [
 ];
 
 /**
- * Spec `PreCheckNode`: begins attempt k exactly once, when the row waits for it and the node may still be changed (C13).
+ * Spec `PreCheckNode`: begins attempt k exactly once, when the row waits for it and the node may still be changed.
  * An attempt that runs already goes on; one that is not waited for ends its workflow at once.
  */
 export async function preCheckNode(db: Database, sources: TargetSources, ref: AttemptRef): Promise<PreCheck> {
   try {
     return await db.transaction().execute((tx) => checkAndBegin(tx, sources, ref));
   } catch (error) {
-    // Another rollout's attempt is under way on the node (C2a): this one is offered again later.
+    // Another rollout's attempt is under way on the node: this one is offered again later.
     if (isUniqueViolation(error, 'one_change_per_node')) return { kind: 'nothing_to_do' };
     throw error;
   }

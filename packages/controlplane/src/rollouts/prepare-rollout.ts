@@ -115,7 +115,7 @@ async function quorumProblems(
   return voting.length === 0 && eligible.length > 0 ? [] : unacknowledgedShare(power, request, voting);
 }
 
-/** The rollout or group that the chain belongs to now (C2). */
+/** The rollout or group that the chain belongs to now. */
 export async function ownerOf(db: Db, chainProfileId: string): Promise<ChainOwner | null> {
   const row = await db
     .selectFrom('active_chains')

@@ -60,7 +60,7 @@ async function statusesOf(rolloutIds: readonly string[]) {
 }
 
 describe('places of a disruption budget', () => {
-  it('two rollouts that begin at the same moment never take more than there are (field-cases 88 and 101)', async () => {
+  it('two rollouts that begin at the same moment never take more than there are', async () => {
     await insertPolicy(database.db, 'disruption_budget', 'zones', { scope: {}, per: 'zone', max_unavailable: 3 });
     await insertPolicy(database.db, 'disruption_budget', 'fleet', { scope: {}, max_unavailable: 4 });
     const one = await offered('race-one', 6);

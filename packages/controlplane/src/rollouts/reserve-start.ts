@@ -14,7 +14,7 @@ import type { RolloutNodeRow } from './rollout-row.ts';
 /**
  * Whether the node of the row may start at this moment: every start gate is asked once more, with facts that are fresh, under
  * the locks of the limits it counts against. The transaction that asks begins the attempt or gives the place up, so two
- * rollouts never both take the last one (field-case 101), and nothing starts on an answer that is old. An offer of the
+ * rollouts never both take the last one, and nothing starts on an answer that is old. An offer of the
  * rollout is no place taken: who begins first has it.
  *
  * Locks are taken in the order of their names by everybody, after the rows of rollout and node; whoever waits for one holds

@@ -91,7 +91,7 @@ describe('the rows of a rollout', () => {
   });
 });
 
-it('many nodes are left out by two statements, each with its own reason and event; one that has begun stays (C11)', async () => {
+it('many nodes are left out by two statements, each with its own reason and event; one that has begun stays', async () => {
   const { db, pool, url } = database;
   const id = await insertRollout(db, { status: 'completed' });
   const nodes = await Promise.all(Array.from({ length: 20 }, () => insertNode(db)));

@@ -9,7 +9,7 @@ export type CommandConfig =
   | { readonly path: string; readonly restoreAttemptId: string };
 
 /**
- * The configs that a rollback puts back (C3): every file that the node's last completed upgrade attempt wrote, as that
+ * The configs that a rollback puts back: every file that the node's last completed upgrade attempt wrote, as that
  * attempt found it. The host's backup knows what was there, also what people had written; rows know only what we rendered.
  */
 export async function configsToRestore(

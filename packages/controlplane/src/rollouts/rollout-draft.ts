@@ -252,7 +252,7 @@ function profileProblems(request: CreateRolloutRequest, upgrade: UpgradeFacts, p
   return problems;
 }
 
-/** Takes the templates' text into the rollout, so that it keeps what it was created with (E3). */
+/** Takes the templates' text into the rollout, so that it keeps what it was created with. */
 async function readTemplates(
   { chains }: RolloutFiles,
   profile: ChainProfile,

@@ -22,14 +22,14 @@ export class RolloutActiveError extends DomainError {
   }
 }
 
-/** A person may not order this control now (C6). */
+/** A person may not order this control now. */
 export class ControlRefusedError extends DomainError {
   constructor(control: RolloutControlKind, why: { readonly code: string; readonly message: string }) {
     super('control_refused', why.message, { control, reason: why.code });
   }
 }
 
-/** Nothing to start: every node is left out, each with its reason (C4). */
+/** Nothing to start: every node is left out, each with its reason. */
 export class NoEligibleNodesError extends DomainError {
   readonly errors: readonly FieldError[];
 

@@ -66,7 +66,7 @@ function idsOfPage(db: Db, rolloutId: string, filter: RolloutNodeFilter) {
   return select;
 }
 
-/** Last lines of the version that failed on the node (A18); null when the node is not in the rollout. */
+/** Last lines of the version that failed on the node; null when the node is not in the rollout. */
 export async function findRolloutNodeLogs(db: Db, rolloutId: string, nodeId: string): Promise<RolloutNodeLogs | null> {
   const row = await db
     .selectFrom('rollout_nodes as rn')
@@ -185,7 +185,7 @@ function stagedView(row: RolloutNodeRow): RolloutNodeView['staged'] {
   return { goal, state, error, changed_at: timestampOrNull(row.stage_changed_at) };
 }
 
-/** How far the node's newest command is (B4a); null when none was sent. */
+/** How far the node's newest command is; null when none was sent. */
 function commandView(row: RolloutNodeRow): RolloutNodeView['command'] {
   if (row.operation === null || row.command_status === null) return null;
   return {

@@ -79,10 +79,10 @@ export async function restateSkipped(
 }
 
 /**
- * The one writer of `rollout_nodes.status` (C11): checks the edge, writes where the status is still `from`, appends the events.
+ * The one writer of `rollout_nodes.status`: checks the edge, writes where the status is still `from`, appends the events.
  * @param reasons by id of each node to move, in lower case as Postgres writes it
  * @returns how many were moved
- * @throws IllegalTransitionError; a unique violation of `one_change_per_node` when another attempt is under way (C2a)
+ * @throws IllegalTransitionError; a unique violation of `one_change_per_node` when another attempt is under way
  */
 export async function transitionRolloutNodes(
   db: Db,

@@ -131,7 +131,7 @@ describe('the config diff of a plan', () => {
 `);
   });
 
-  it('never shows a secret, whatever the template makes of it, and tells when one changes (C12)', async () => {
+  it('never shows a secret, whatever the template makes of it, and tells when one changes', async () => {
     await earlierRollout();
     await agentSees(0, written('val-1', '10'));
     const rotated = 'another-secret-value';
@@ -150,7 +150,7 @@ describe('the config diff of a plan', () => {
     expect(changed).toMatchObject({ current_checksum: null, planned_checksum: null });
   });
 
-  it('says so, with both hashes, where the content on the host is not known (E4)', async () => {
+  it('says so, with both hashes, where the content on the host is not known', async () => {
     await earlierRollout();
     await api.database.pool.query('update node_config_state set config_hashes = $1', [
       JSON.stringify({ [PATH]: hashOf(written('val-1', '10')) }),

@@ -28,7 +28,7 @@ import { transitionRollout } from './rollout-transition.ts';
 import { suspendAttempt } from './silent/suspend-attempt.ts';
 
 /**
- * Spec `UpdateRolloutProgress`, the one question of the workflow (C7a): recounts the rows, takes a snapshot, asks
+ * Spec `UpdateRolloutProgress`, the one question of the workflow: recounts the rows, takes a snapshot, asks
  * `decideNext`, writes what follows for the rollout's row and answers what the workflow must do. Asked again after a
  * crash it finds its own writes and answers the same.
  */

@@ -193,7 +193,7 @@ describe('a node of a rollout', () => {
     ]);
   });
 
-  it('gives the last log lines of the version that failed (A18)', async () => {
+  it('gives the last log lines of the version that failed', async () => {
     const { db } = api.database;
     const rolloutId = await insertRollout(db, { chain_profile_id: 'logs', status: 'failed' });
     const nodeId = await insertNode(db, { name: 'logs-1' });

@@ -12,7 +12,7 @@ export async function lockRollout(db: Db, rolloutId: string): Promise<RolloutRow
 
 /**
  * Reads a rollout's row and keeps controls and questions from changing it until the transaction ends: what begins by what
- * the row and its controls say has begun before a later cancel is answered (C6). Others may share it; null when there is none.
+ * the row and its controls say has begun before a later cancel is answered. Others may share it; null when there is none.
  */
 export async function shareRollout(db: Db, rolloutId: string): Promise<RolloutRow | null> {
   const row = await db.selectFrom('rollouts').selectAll().where('id', '=', rolloutId).forShare().executeTakeFirst();

@@ -19,13 +19,13 @@ export interface RolloutTransition {
   readonly to: RolloutStatus;
   readonly reason: Reason;
   readonly actor: string;
-  /** Set when a rollback begins: the rollout opens again with direction `rollback` (C10a). */
+  /** Set when a rollback begins: the rollout opens again with direction `rollback`. */
   readonly direction?: RolloutDirection;
 }
 
 /**
- * The one writer of `rollouts.status` (C11): checks the edge, writes where the status is still `from`, keeps
- * `active_chains` true (C2) and appends the event, all in the caller's transaction.
+ * The one writer of `rollouts.status`: checks the edge, writes where the status is still `from`, keeps
+ * `active_chains` true and appends the event, all in the caller's transaction.
  * @returns false when somebody else moved it first; nothing is written then
  * @throws IllegalTransitionError; a unique violation when another rollout owns the chain
  */
@@ -50,7 +50,7 @@ export async function transitionRollout(db: Db, change: RolloutTransition): Prom
     .returning(['id', 'chain_profile_id', 'group_id', 'direction'])
     .executeTakeFirst();
   if (!row) return false;
-  // A component's chain belongs to its group, which hears of every change (C2).
+  // A component's chain belongs to its group, which hears of every change.
   if (row.group_id === null) await keepChainOwner(db, row.chain_profile_id, change);
   else await wakeGroup(db, row.group_id);
   await appendEvent(db, {

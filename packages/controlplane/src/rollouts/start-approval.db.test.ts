@@ -90,7 +90,7 @@ describe('a chain that demands two persons', () => {
     });
   });
 
-  it('says who may, in the rollout, the approvals, the plan, the chain and an event told once (field-case 112)', async () => {
+  it('says who may, in the rollout, the approvals, the plan, the chain and an event told once', async () => {
     const id = await started();
     await decided(id);
     await decided(id);

@@ -64,13 +64,13 @@ describe('the artifact of a command', () => {
     });
   });
 
-  it('of the way back names archive and member, so that the backup is found by what is in it (A6, A12a)', () => {
+  it('of the way back names archive and member, so that the backup is found by what is in it', () => {
     const { artifact, targetVersion } = sent({}, { attempt_direction: 'rollback' });
     expect(targetVersion).toBe('v1');
     expect(artifact).toMatchObject({ checksum: sum('c'), member: 'bin/node', installedChecksum: sum('d') });
   });
 
-  it('that the node has already comes with what was installed from it, so that configs alone need no download (E6)', () => {
+  it('that the node has already comes with what was installed from it, so that configs alone need no download', () => {
     const same = { ...ARCHIVE, checksum: sum('c') };
     expect(sent({}, { target_artifact: same }).artifact?.installedChecksum).toBe(sum('d'));
     expect(sent({}, { target_artifact: { ...same, member: 'other' } }).artifact?.installedChecksum).toBe('');
@@ -141,7 +141,7 @@ describe('steps of the vendor', () => {
     expect(refused.error?.issues[0]?.path).toEqual([0, 'accepted_exit_codes', 0]);
   });
 
-  it('lengthen the deadline of their command, and twice what can be undone (B5)', () => {
+  it('lengthen the deadline of their command, and twice what can be undone', () => {
     const [every, , compact] = hooks;
     const grown = (own: typeof hooks) => commandBudgetMs('UPGRADE', chain, own) - commandBudgetMs('UPGRADE', chain, []);
     expect(grown(compact ? [compact] : [])).toBe(100_000);
@@ -199,7 +199,7 @@ describe('questions about duties', () => {
   });
 });
 
-it('a chain that asks for no stable time gets none, and one that says nothing the default of the agent (A15)', () => {
+it('a chain that asks for no stable time gets none, and one that says nothing the default of the agent', () => {
   expect(sent({}, {}, null, 0).budgets?.stableMs).toBe(1);
   expect(sent({}, {}, null, 7_000).budgets?.stableMs).toBe(7_000);
   expect(sent({}, {}).budgets?.stableMs).toBe(0);

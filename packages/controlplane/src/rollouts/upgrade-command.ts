@@ -40,7 +40,7 @@ const SIGNATURE_FORMATS: Readonly<Record<ArtifactSignature['format'], SignatureF
   cosign_bundle: SignatureFormat.COSIGN_BUNDLE,
 };
 
-/** Nobody waits for a confirmation, or for what was staged to be removed, so an agent may be away for a day (B2). */
+/** Nobody waits for a confirmation, or for what was staged to be removed, so an agent may be away for a day. */
 export const CONFIRM_WITHIN_MS = 24 * 3_600_000;
 
 /** The way back is not known: the node's version was never recorded. */
@@ -70,7 +70,7 @@ export function budgetsOf(runtime: ChainRuntime | null): Partial<ActionBudgets> 
   return Object.fromEntries(pairs.flatMap(([name, value]) => (value === undefined ? [] : [[name, value * 1000]])));
 }
 
-/** How long a command may take from now (B5). */
+/** How long a command may take from now. */
 export function commandBudgetMs(
   operation: AgentOperation | StagingOperation,
   runtime: ChainRuntime | null,
@@ -84,7 +84,7 @@ export function commandBudgetMs(
 /** What is to run on a node after an attempt: the target, or what was there before for a rollback. */
 export interface WantedVersion extends TargetArtifact {
   readonly version: string;
-  /** Of the member, when this node had it before; null: unknown, or the checksum itself says it (A6). */
+  /** Of the member, when this node had it before; null: unknown, or the checksum itself says it. */
   readonly installedChecksum: string | null;
 }
 
@@ -101,7 +101,7 @@ export function wantedVersion(rollout: RolloutRow, row: RolloutNodeRow): WantedV
   }
   const checksum = row.previous_checksum ?? row.previous_installed_checksum;
   if (checksum === null) throw new NoPreviousVersionError(row.node_id);
-  // Without a URL the agent finds the checksum among its kept backups (A12a).
+  // Without a URL the agent finds the checksum among its kept backups.
   return {
     version: row.previous_version ?? 'unknown',
     url: row.previous_binary_url ?? '',
@@ -120,7 +120,7 @@ function chosenArtifact(rollout: RolloutRow, row: RolloutNodeRow): TargetArtifac
   throw new Error(`attempt ${row.attempt_count} of node ${row.node_id} began without an artifact`);
 }
 
-/** Serializes what travels to the agent: references and rendered content, no instructions (B1). */
+/** Serializes what travels to the agent: references and rendered content, no instructions. */
 export function upgradePayload(input: {
   readonly attemptId: string;
   readonly operation: AgentOperation | StagingOperation;
@@ -129,7 +129,7 @@ export function upgradePayload(input: {
   readonly runtime: ChainRuntime | null;
   readonly stableMs: number | null;
   readonly configs: readonly CommandConfig[];
-  /** path → `sha256:<hex>` last written by us (E4). */
+  /** path → `sha256:<hex>` last written by us. */
   readonly lastWritten: Readonly<Record<string, string>>;
   /** The fork that the upgrade is for; it triggers nothing. */
   readonly fork?: Fork | null;

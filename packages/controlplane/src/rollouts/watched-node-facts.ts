@@ -23,7 +23,7 @@ const watchedIn = new WeakMap<Database, Map<string, Watched>>();
 
 /**
  * The answer of `loadNodeFacts`, as fresh, for screens that ask again and again: only rows that were written since the last
- * look leave the database (ADR 0055).
+ * look leave the database.
  * @param db no transaction: what one has written may never be committed
  */
 export async function watchedNodeFacts(db: Database, rolloutId: string): Promise<readonly RolloutNodeFacts[]> {

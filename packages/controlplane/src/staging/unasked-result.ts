@@ -5,7 +5,7 @@ import { wakeRollout } from '../engine/engine-outbox.ts';
 
 /**
  * A result that no command asked for: an agent that was armed swapped by itself, or its node stopped for another plan. The
- * rollout is woken; the UPGRADE that it sends is answered with the result once more (B2).
+ * rollout is woken; the UPGRADE that it sends is answered with the result once more.
  * @returns whether it is of an armed node of ours
  */
 export async function noteUnasked(tx: Db, nodeId: string, result: CommandResult): Promise<boolean> {

@@ -119,7 +119,7 @@ async function orderBefore(db: Db, at: { rolloutId: string; nodeId: string; star
   return order ? { kind: order.kind, actor: order.actor, at: order.created_at } : null;
 }
 
-/** Commands that have ended; the confirmation of an agent that is away may still be open, and nobody waits for it (B2). */
+/** Commands that have ended; the confirmation of an agent that is away may still be open, and nobody waits for it. */
 async function commandsOf(db: Db, id: string): Promise<CommandHistory[]> {
   const rows = await db
     .selectFrom('agent_commands')

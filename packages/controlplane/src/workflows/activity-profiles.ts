@@ -4,7 +4,7 @@ import type { OpenedProof } from './activity-types.ts';
 /** Errors that another try can't cure: a rule was broken, an input is wrong. Mapped once, in engine/activity-errors.ts. */
 const NON_RETRYABLE = ['DomainError', 'FileFormatError', 'ConfigRenderError'];
 
-/** Infrastructure errors are tried again without limit, until the activity's own time is up (B4a). */
+/** Infrastructure errors are tried again without limit, until the activity's own time is up. */
 const WITHOUT_LIMIT = {
   initialInterval: '500ms',
   backoffCoefficient: 2,
@@ -27,7 +27,7 @@ export const ProfileEveryRow: ActivityOptions = {
 };
 
 /**
- * Spec `ProfileUpgradeDefault`: 10 minutes at least; the real time comes with the command's row (B5). The profile's three
+ * Spec `ProfileUpgradeDefault`: 10 minutes at least; the real time comes with the command's row. The profile's three
  * tries count failures of the work itself; the agent does those, so an answer of the agent is never asked for again.
  */
 export function ProfileUpgradeDefault(command: {

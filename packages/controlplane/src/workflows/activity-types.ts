@@ -3,10 +3,10 @@ import type { NodeToRun } from '@hoodcloud/domain/rollout-decision';
 import type { RolloutGroupStatus } from '@hoodcloud/domain/rollout-group-status';
 import type { RolloutDirection, RolloutStatus } from '@hoodcloud/domain/rollout-status';
 
-/** Signals a person may send; `wake` tells nothing but "ask again" (C7a). */
+/** Signals a person may send; `wake` tells nothing but "ask again". */
 export type ControlSignal = 'pause' | 'resume' | 'cancel' | 'force' | 'approve_canary';
 
-/** A control signal that was sent by hand, without a row; the next question stores it under this id (C7a). */
+/** A control signal that was sent by hand, without a row; the next question stores it under this id. */
 export interface ControlByHand {
   readonly id: string;
   readonly kind: ControlSignal;
@@ -17,7 +17,7 @@ export interface NodeOffer extends NodeToRun {
   readonly attemptId: string;
 }
 
-/** What `UpdateRolloutProgress` tells the workflow to do (C7a). Times are epoch milliseconds of the database's clock. */
+/** What `UpdateRolloutProgress` tells the workflow to do. Times are epoch milliseconds of the database's clock. */
 export type RolloutAnswer =
   | { readonly kind: 'resolve_targets' }
   | { readonly kind: 'run'; readonly nodes: readonly NodeOffer[] }
@@ -46,7 +46,7 @@ export interface RolloutActivities {
 /** Signals of `RolloutGroupWorkflow` that a person may send (spec). */
 export type GroupControlSignal = 'pause' | 'resume' | 'cancel' | 'rollback' | 'skip';
 
-/** A group's control signal that was sent by hand, without a row (C7a). */
+/** A group's control signal that was sent by hand, without a row. */
 export interface GroupControlByHand {
   readonly id: string;
   readonly kind: GroupControlSignal;
@@ -86,10 +86,10 @@ export type PreCheck =
   | { readonly kind: 'nothing_to_do' }
   | { readonly kind: 'go'; readonly direction: RolloutDirection; readonly attemptId: string };
 
-/** A command row as the workflow needs it; rendered configs stay in Postgres (C12). */
+/** A command row as the workflow needs it; rendered configs stay in Postgres. */
 export interface SentCommand {
   readonly commandId: string;
-  /** Until the command's deadline and a margin, so that the row always decides first (B5). */
+  /** Until the command's deadline and a margin, so that the row always decides first. */
   readonly scheduleToCloseMs: number;
   /** 0 for a confirmation that nobody waits for. */
   readonly heartbeatTimeoutMs: number;

@@ -152,7 +152,7 @@ describe('the engine', () => {
 });
 
 describe('continue-as-new', () => {
-  it('loses no signal, however many arrive while it happens (field-case 113)', async () => {
+  it('loses no signal, however many arrive while it happens', async () => {
     const { rolloutId } = await lab.scene(12, { batch_size: 1 });
     // The eleventh node is held, so that no signal can meet a workflow that has ended.
     const held = () => lab.commandsOf(rolloutId, 'UPGRADE').length > 10;
@@ -179,7 +179,7 @@ describe('continue-as-new', () => {
     expect(stored).toHaveLength(sent);
   });
 
-  it('carries a batch of more nodes than one answer names (C7)', async () => {
+  it('carries a batch of more nodes than one answer names', async () => {
     const { rolloutId } = await lab.scene(520, { strategy: 'all_at_once', skip_validation: true });
     await lab.start(rolloutId);
     const rollout = await lab.waitFor(

@@ -51,7 +51,7 @@ it('cancel: what runs ends, the rest is left out, then the rollout is canceled',
   expect((await statuses(rolloutId)).sort()).toEqual(['skipped', 'skipped', 'succeeded']);
 });
 
-it('threshold: pauses when too many failed, resume acknowledges them, the next failure pauses again (C5)', async () => {
+it('threshold: pauses when too many failed, resume acknowledges them, the next failure pauses again', async () => {
   const { rolloutId } = await lab.scene(4, { batch_size: 1, failure_threshold: 0 });
   lab.script.agent = () => ({ outcome: 'rolled_back', error: 'no' });
   await lab.start(rolloutId);
@@ -76,7 +76,7 @@ it('force: lifts the pause of the threshold and holds from then on', async () =>
   expect(await lab.until(rolloutId, 'completed')).toMatchObject({ failed_nodes: 3 });
 });
 
-it('a signal sent by hand is stored as a control by the next question, once (C7a)', async () => {
+it('a signal sent by hand is stored as a control by the next question, once', async () => {
   const { rolloutId } = await inTheMiddle(2);
   await lab.client.workflow.getHandle(rolloutWorkflowId(rolloutId)).signal('pause');
   lab.script = {};
@@ -93,7 +93,7 @@ it('a signal sent by hand is stored as a control by the next question, once (C7a
 });
 
 describe('retry', () => {
-  it('gives a failed node another attempt from the beginning, also after the rollout has ended (C8)', async () => {
+  it('gives a failed node another attempt from the beginning, also after the rollout has ended', async () => {
     const { rolloutId, nodes } = await lab.scene(2, { batch_size: 2, failure_threshold: 1 });
     const [bad = ''] = nodes;
     lab.script.agent = ({ nodeId }) =>

@@ -26,7 +26,7 @@ const MAX_HISTORY_EVENTS = 2_000;
 const { UpdateGroupProgress } = proxyLocalActivities<GroupActivities>(ProfileDatabaseStep);
 
 /**
- * A group that asks, obeys and sleeps until it is woken (C7a): its components' rollouts are children that are started and
+ * A group that asks, obeys and sleeps until it is woken: its components' rollouts are children that are started and
  * not awaited, so that losing this workflow harms none of them. A rollout's change of status wakes it.
  */
 export async function RolloutGroupWorkflow(input: RolloutGroupInput): Promise<string> {

@@ -113,7 +113,7 @@ describe('failure_policy partial_ok', () => {
     expect(await statuses(groupId)).toEqual(['completed', 'failed']);
   });
 
-  it('a first component that fails, however fast, lets no later one begin (C2, field-case 80)', async () => {
+  it('a first component that fails, however fast, lets no later one begin', async () => {
     const { groupId } = await groups.scene(2, { failure_policy: 'partial_ok' });
     lab.script.agent = () => FAILS;
     await groups.order(groupId, 'start');
@@ -123,13 +123,13 @@ describe('failure_policy partial_ok', () => {
 });
 
 describe('failure_policy rollback_all', () => {
-  it('takes back the nodes of the component that failed first, then the component before it (C10)', async () => {
+  it('takes back the nodes of the component that failed first, then the component before it', async () => {
     const { groupId } = await groups.companionsTurn('rollback_all', secondFails, ONE_AT_A_TIME);
     const before = await groups.rollouts(groupId);
     expect(await groups.until(groupId, 'rolled_back', 'failed')).toMatchObject({ status: 'rolled_back' });
     const after = await groups.rollouts(groupId);
     expect(after.map(({ status }) => status)).toEqual(['rolled_back', 'rolled_back']);
-    expect(after.map(({ id }) => id)).toEqual(before.map(({ id }) => id)); // the same rows (C2)
+    expect(after.map(({ id }) => id)).toEqual(before.map(({ id }) => id)); // the same rows
     expect((await told(groupId)).slice(4)).toEqual(['companion v1.0.0', 'execution v1.0.0', 'execution v1.0.0']);
   });
 
@@ -157,7 +157,7 @@ describe('failure_policy manual', () => {
     expect(await statuses(groupId)).toEqual(['completed', 'canceled']);
   });
 
-  it('resume resumes the component: its failures so far count as known (C5)', async () => {
+  it('resume resumes the component: its failures so far count as known', async () => {
     const { groupId } = await groups.companionsTurn('manual', secondFails, ONE_AT_A_TIME);
     await groups.until(groupId, 'paused');
     await groups.order(groupId, 'resume');
@@ -175,7 +175,7 @@ describe('failure_policy manual', () => {
 });
 
 describe('the gate', () => {
-  it('that does not open in its time is a failure of the component: the policy decides (field-case 87)', async () => {
+  it('that does not open in its time is a failure of the component: the policy decides', async () => {
     const { groupId, nodes } = await groups.scene(1, { failure_policy: 'manual', gate_timeout_ms: 300 });
     await groups.order(groupId, 'start');
     const paused = await groups.until(groupId, 'paused');
@@ -229,7 +229,7 @@ describe('controls', () => {
     expect((await told(groupId)).slice(4, 6)).toEqual(['companion v1.0.0', 'companion v1.0.0']);
   });
 
-  it('signals sent by hand are stored as controls by the next question, once each (C7a)', async () => {
+  it('signals sent by hand are stored as controls by the next question, once each', async () => {
     const { groupId } = await groups.companionsTurn('manual', () => 'silent', ONE_AT_A_TIME);
     const handle = lab.client.workflow.getHandle(groupWorkflowId(groupId));
     await handle.signal('pause');

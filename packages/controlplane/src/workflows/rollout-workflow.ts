@@ -29,8 +29,8 @@ const steps = proxyLocalActivities<RolloutActivities>(ProfileDatabaseStep);
 const { ResolveRolloutTargets, FinalizeRollout } = proxyActivities<RolloutActivities>(ProfileEveryRow);
 
 /**
- * A rollout that asks, obeys and sleeps until it is woken; it remembers nothing that rows hold (C7a). Children are
- * started and not awaited, so that losing this workflow harms none of them (C7).
+ * A rollout that asks, obeys and sleeps until it is woken; it remembers nothing that rows hold. Children are
+ * started and not awaited, so that losing this workflow harms none of them.
  */
 export async function RolloutWorkflow(input: RolloutInput): Promise<string> {
   const { rolloutId } = input;
@@ -64,7 +64,7 @@ export async function RolloutWorkflow(input: RolloutInput): Promise<string> {
   }
 }
 
-/** What no other try can cure (a template that misses a variable) ends the rollout with that sentence (C4). */
+/** What no other try can cure (a template that misses a variable) ends the rollout with that sentence. */
 async function resolveTargets(rolloutId: string): Promise<void> {
   try {
     await ResolveRolloutTargets({ rolloutId });
@@ -99,7 +99,7 @@ function openInbox(input: RolloutInput): Inbox {
   return inbox;
 }
 
-/** Signals that came while the last answer was obeyed travel on; wake-ups don't need to, the next run asks at once (field-case 113). */
+/** Signals that came while the last answer was obeyed travel on; wake-ups don't need to, the next run asks at once. */
 function continueWith(rolloutId: string, controlsByHand: readonly ControlByHand[]): Promise<never> {
   return continueAsNew<typeof RolloutWorkflow>({ version: 1, rolloutId, controlsByHand: [...controlsByHand] });
 }

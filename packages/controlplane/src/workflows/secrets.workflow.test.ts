@@ -28,7 +28,7 @@ async function historyOf(workflowId: string): Promise<string> {
   });
 }
 
-it('neither a rendered config nor a log of a host is in a history or a log (C12)', async () => {
+it('neither a rendered config nor a log of a host is in a history or a log', async () => {
   lab.script.configs = () => [
     { path: '/etc/chain/app.toml', content: Buffer.from(`password = "${planted.config}"`), checksum: 'sha256:00' },
   ];

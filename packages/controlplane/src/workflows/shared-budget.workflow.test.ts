@@ -21,7 +21,7 @@ afterAll(async () => {
   await lab.close();
 });
 
-it("two chains whose nodes share zones, a rollout on each at once: the zone's budget holds across both (field-case 101)", async () => {
+it("two chains whose nodes share zones, a rollout on each at once: the zone's budget holds across both", async () => {
   const scenes = [
     await lab.scene(4, { strategy: 'all_at_once' }),
     await lab.scene(4, { strategy: 'rolling', batch_size: 2 }),

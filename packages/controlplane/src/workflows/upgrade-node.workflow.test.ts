@@ -91,7 +91,7 @@ it('configs that no node can have fail the rollout with the sentence, before any
   expect(rollout.status_reason_params).toEqual({ error: 'app.toml.tmpl:3:5: no variable "max_peers"' });
 });
 
-it('agent could not undo it: FAILED_ROLLBACK, degraded, one critical incident with the recovery plan (C9)', async () => {
+it('agent could not undo it: FAILED_ROLLBACK, degraded, one critical incident with the recovery plan', async () => {
   lab.script.agent = () => ({ outcome: 'failed_rollback', error: 'backup is gone' });
   const { row, node, incidents } = await attempt({ recovery_plan: 'restore from snapshot' });
   expect(row).toMatchObject({ status: 'failed', upgrade_phase: 'FAILED_ROLLBACK', status_reason: 'failed_rollback' });
@@ -101,7 +101,7 @@ it('agent could not undo it: FAILED_ROLLBACK, degraded, one critical incident wi
   ]);
 });
 
-it('health is not proved: compensated; the row is failed with phase ROLLED_BACK and the old version is recorded (C10b)', async () => {
+it('health is not proved: compensated; the row is failed with phase ROLLED_BACK and the old version is recorded', async () => {
   lab.script.health = () => UNHEALTHY;
   const { row, node, nodeId, incidents, operations } = await attempt();
   expect(row).toMatchObject({ status: 'failed', upgrade_phase: 'ROLLED_BACK', status_reason: 'health_failed' });
@@ -125,7 +125,7 @@ it.each([
     'degraded',
   ],
 ] as const)(
-  "a vendor's step after the proof of health fails: as a node that does not get healthy, %s (ADR 0046)",
+  "a vendor's step after the proof of health fails: as a node that does not get healthy, %s",
   async (outcome, ended, state) => {
     lab.script.agent = ({ operation }) =>
       operation === 'CONFIRM' ? { outcome, error: 'the step said no' } : { outcome: 'completed' };
@@ -169,7 +169,7 @@ it('health is not proved and the undo fails: FAILED_ROLLBACK and the incident', 
   expect(incidents).toHaveLength(1);
 });
 
-it('the agent is silent past its deadline: expired, failed as agent_unreachable (B5a, field-case 125)', async () => {
+it('the agent is silent past its deadline: expired, failed as agent_unreachable', async () => {
   lab.script.agent = () => 'silent';
   const { rolloutId, nodes } = await lab.scene(1);
   const [nodeId = ''] = nodes;
@@ -188,7 +188,7 @@ it('the agent is silent past its deadline: expired, failed as agent_unreachable 
   expect((await lab.nodeState(nodeId)).state).toBe('down');
 });
 
-it('a node that was stopped is upgraded, left stopped, and not validated (A3)', async () => {
+it('a node that was stopped is upgraded, left stopped, and not validated', async () => {
   lab.script.agent = () => ({ outcome: 'completed', leftStopped: true });
   lab.script.health = () => UNHEALTHY;
   const { row, node } = await attempt();
@@ -232,7 +232,7 @@ it('carries the search attributes and, while it waits, the heartbeat details of 
   await lab.until(rolloutId, 'completed');
 });
 
-it('last steps run again after a killed worker find the attempt ended and change nothing (C13)', async () => {
+it('last steps run again after a killed worker find the attempt ended and change nothing', async () => {
   const { rolloutId, nodeId } = await attempt({ skip_validation: true });
   const remembered = async () => [await lab.row(rolloutId, nodeId), await lab.nodeState(nodeId)];
   const before = await remembered();

@@ -22,7 +22,7 @@ export interface RolloutGroupInput {
   readonly controlsByHand?: readonly { readonly id: string; readonly kind: string }[];
 }
 
-/** What a signal carries that the relay delivers: its row exists. A signal without it was sent by hand (C7a). */
+/** What a signal carries that the relay delivers: its row exists. A signal without it was sent by hand. */
 export interface SignalMark {
   readonly stored: true;
 }

@@ -56,7 +56,7 @@ export class ApiClient {
   }
 
   /**
-   * Sends a POST with an Idempotency-Key of its own, so that a proxy's second try does nothing twice (C10c).
+   * Sends a POST with an Idempotency-Key of its own, so that a proxy's second try does nothing twice.
    * @param seen what was decided upon; the order is refused (412) when that changed meanwhile, by others than oneself: the
    *   answer is what is seen next. Null: whatever it is now
    * @throws ApiError

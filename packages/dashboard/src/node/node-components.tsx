@@ -12,7 +12,7 @@ const CONFIG_STATES = {
   missing: ['down', 'not there'],
 } as const satisfies Record<Component['configs'][number]['state'], readonly [string, string]>;
 
-/** What runs on the node: the hash of what runs, what is installed, and whether its configs are as rollouts wrote them (E4). */
+/** What runs on the node: the hash of what runs, what is installed, and whether its configs are as rollouts wrote them. */
 export function NodeComponents({ node: { components } }: { readonly node: NodeView }) {
   if (components.length === 0) return <Text c="dimmed">Its agent has reported none yet.</Text>;
   return components.map((part) => (

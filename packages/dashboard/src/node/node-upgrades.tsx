@@ -11,7 +11,7 @@ import { Loaded } from '../components/loaded.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
 import { useMay } from '../session/identity.tsx';
 
-/** The newest twenty rollouts that had the node: which way, how it ended, and the log of a version that failed (A18). */
+/** The newest twenty rollouts that had the node: which way, how it ended, and the log of a version that failed. */
 export function NodeUpgrades({ nodeId }: { readonly nodeId: string }) {
   return (
     <Loaded query={useNodeUpgrades(nodeId)} what="its history">

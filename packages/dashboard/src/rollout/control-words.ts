@@ -29,7 +29,7 @@ export function wordsOf(kind: RolloutControlKind, { why }: Pick<RolloutDetail, '
 
 const nodes = (count: number) => (count === 1 ? '1 node' : `${count} nodes`);
 
-/** What each control does, before it is done (C3, C6, C8). */
+/** What each control does, before it is done. */
 export const CONTROL_WORDS: Readonly<Record<RolloutControlKind, ControlWords>> = {
   start: {
     endpoint: 'start',

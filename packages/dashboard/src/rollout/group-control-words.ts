@@ -1,6 +1,6 @@
 import type { RolloutGroupControlKind } from '@hoodcloud/domain/rollout-group-control';
 
-/** What each control of a group does, before it is done (C2, C6). */
+/** What each control of a group does, before it is done. */
 export const GROUP_CONTROL_WORDS: Readonly<
   Record<RolloutGroupControlKind, { readonly button: string; readonly consequence: string }>
 > = {

@@ -3,7 +3,7 @@ import { Text } from '@mantine/core';
 
 const percent = (ratio: number) => `${Math.round(ratio * 1000) / 10} %`;
 
-/** How near the failures are to what pauses the rollout by itself (C5): the filled part is now, the line is the limit. */
+/** How near the failures are to what pauses the rollout by itself: the filled part is now, the line is the limit. */
 export function ThresholdGauge({ rollout }: { readonly rollout: RolloutDetail }) {
   const { attempted_nodes: attempted, counted_failures: failed, failure_threshold: limit } = rollout;
   const ratio = attempted === 0 ? 0 : failed / attempted;

@@ -5,7 +5,7 @@ import { type Violation, violation } from './violation.ts';
 const checksumField = ({ field }: RuledArtifact) => (field === null ? 'target_binary_checksum' : `${field}.checksum`);
 const urlField = ({ field }: RuledArtifact) => (field === null ? 'target_binary_url' : `${field}.url`);
 
-/** Rule 1: a checksum is given, and is one (field-case 32). */
+/** Rule 1: a checksum is given, and is one. */
 export function checksumGiven({ artifacts, artifactKind }: RolloutRuleInput): Violation[] {
   return artifacts.flatMap((artifact) => {
     const { checksum } = artifact;

@@ -64,7 +64,7 @@ function ramp({ strategy, batchSize, order: { ramp } }: RolloutRuleInput): Viola
   return rampField(ramp);
 }
 
-/** Parts of an order that can't go together, each by the field that is to blame (field-case 88). */
+/** Parts of an order that can't go together, each by the field that is to blame. */
 export function orderMakesSense(input: RolloutRuleInput): Violation[] {
   return [...canaries(input), ...batches(input), ...ramp(input)];
 }

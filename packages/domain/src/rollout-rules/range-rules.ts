@@ -49,7 +49,7 @@ function minAttempted({ minAttempted: least, eligibleNodes }: RolloutRuleInput):
 
 /**
  * Numbers that make no sense, alone or together: refused at creation, so that no rollout stands still without an error
- * (field-cases 87, 88).
+ *.
  */
 export function numbersMakeSense(input: RolloutRuleInput): Violation[] {
   return [...single(input), ...canarySize(input), ...minAttempted(input)];

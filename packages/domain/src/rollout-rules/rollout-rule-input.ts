@@ -14,12 +14,12 @@ export interface RuledArtifact {
 /** A rollout that someone wants to create, manifest and defaults filled in. Durations in milliseconds. */
 export interface RolloutRuleInput {
   readonly artifactKind: ArtifactKind;
-  /** Null in auto mode: each node's recorded version (E5). */
+  /** Null in auto mode: each node's recorded version. */
   readonly sourceVersion: string | null;
   readonly targetVersion: string;
   /** What nodes download; one, or one for each platform. */
   readonly artifacts: readonly RuledArtifact[];
-  /** How many files `config_changes` names (E6). */
+  /** How many files `config_changes` names. */
   readonly configChangeCount: number;
   readonly manifestContentHash: string | null;
   readonly migrationType: MigrationType;

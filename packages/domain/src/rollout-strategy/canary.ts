@@ -12,7 +12,7 @@ import { type BatchVerdict, GO, type RolloutStrategy } from './rollout-strategy.
 /** The canaries are watched for so many times `health_wait_duration` (spec "Canary"). */
 export const OBSERVATION_FACTOR = 2;
 
-/** What proves a canary: anything else, unknown included, never counts as healthy (D3, field-case 95). */
+/** What proves a canary: anything else, unknown included, never counts as healthy. */
 const PROVEN_STATES: readonly NodeState[] = ['healthy', 'syncing'];
 
 /** The rows of the canary batch that were attempted; null when that batch has not ended. */
@@ -28,7 +28,7 @@ function lastEnd(rows: readonly RolloutNodeFacts[]): number {
 
 /**
  * Whether an approval counts: the canary batch has ended, and no canary ended after it was given, since a retried canary
- * is another one than the operator has seen (C6).
+ * is another one than the operator has seen.
  */
 function approvalCounts(snapshot: RolloutSnapshot, approval: RolloutControl | null): boolean {
   const canaries = endedCanaries(snapshot);

@@ -19,6 +19,6 @@ export interface RolloutStrategy {
   readonly shuffled: boolean;
   /** Whether rows of `batchIndex` may start; asked when every row of the batches before has ended. */
   readonly beforeBatch: (context: DecisionContext, batchIndex: number) => BatchVerdict;
-  /** Whether a halted chain keeps further nodes from being stopped (D4a). */
+  /** Whether a halted chain keeps further nodes from being stopped. */
   readonly stopsOnHaltedChain: boolean;
 }

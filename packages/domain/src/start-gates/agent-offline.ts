@@ -18,7 +18,7 @@ export function waitingOutAnOutage(gate: StartGate): StartGate {
 }
 
 /**
- * Waits for the agent of a node when the rollout's policy says so (field-case 109). Under policy `skip` the gate is
+ * Waits for the agent of a node when the rollout's policy says so. Under policy `skip` the gate is
  * open: the node's own pre-check then leaves it out with the same reason (first start) or fails it (rollback), or its
  * command runs into its deadline as `agent_unreachable` (retry), so that an offline node never hides and never holds the others.
  */

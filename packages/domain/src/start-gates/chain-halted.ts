@@ -15,7 +15,7 @@ export function chainHaltedReason({ snapshot }: Pick<DecisionContext, 'snapshot'
 }
 
 /**
- * No further node is stopped while the chain stands (D4a). Retries, rollbacks, forced rollouts and `all_at_once` pass:
+ * No further node is stopped while the chain stands. Retries, rollbacks, forced rollouts and `all_at_once` pass:
  * they may be the cure.
  */
 export const chainHalted: StartGate = ({ purpose }, context) => {

@@ -50,7 +50,7 @@ describe('a disruption budget', () => {
     expect(told(decideNext(both, now))).toBe('wait disruption_budget_reached (running)');
   });
 
-  test('the way back and a retry obey it too (field-case 102)', () => {
+  test('the way back and a retry obey it too', () => {
     const retry = [ended('a', 'failed', { requestedAttempt: 2 })];
     expect(told(decideNext(aSnapshot({ rollout: { failureThreshold: 1 }, nodes: retry, budgets: [full] }), now))).toBe(
       'wait disruption_budget_reached (running)',

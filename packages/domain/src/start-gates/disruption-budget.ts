@@ -11,7 +11,7 @@ const MOST_NAMES = 5;
 
 /**
  * Never more unavailable nodes than a budget allows, across all rollouts and chains, on the way back and for retries too
- * (field-cases 101 and 102). A node that is down counts already, so it may start. What this answers is an offer: the place is
+ *. A node that is down counts already, so it may start. What this answers is an offer: the place is
  * taken when the attempt begins, where the gate is asked once more under the budget's lock.
  */
 export const disruptionBudget: StartGate = ({ row }, context) => {

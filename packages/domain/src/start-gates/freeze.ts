@@ -25,7 +25,7 @@ export function freezeHolds(node: ScopedNode | undefined, freezes: RolloutSnapsh
 
 /**
  * No covered node starts in a freeze, and each freeze is told. An emergency crosses it with the word of two people. What
- * runs goes on to its end, and the way back is the cure and passes (ADR 0031).
+ * runs goes on to its end, and the way back is the cure and passes.
  */
 export const freeze: StartGate = ({ row, purpose }, { snapshot, now }) => {
   if (purpose === 'rollback') return OPEN;

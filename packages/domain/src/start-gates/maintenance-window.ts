@@ -43,7 +43,7 @@ export function ownWindowHolds(windows: readonly WeeklyWindow[] | null | undefin
 /**
  * A node starts only while every window that covers it is open: each is a promise of its own, and a node that none covers
  * is always free. Of the rollout's own windows one is enough. A retry waits as a first start does, since it stops the node
- * just so; the way back is the cure and passes (ADR 0031).
+ * just so; the way back is the cure and passes.
  */
 export const maintenanceWindow: StartGate = ({ row, purpose }, { snapshot, now }) => {
   if (purpose === 'rollback') return OPEN;

@@ -17,7 +17,7 @@ const now = 10_000;
 describe('start gates', () => {
   const halted = { bestHeight: 7, heightGrewAt: 0, maxBlockIntervalMs: 1_000 };
 
-  test('a halted chain pauses the rollout once nothing is in flight (D4a)', () => {
+  test('a halted chain pauses the rollout once nothing is in flight', () => {
     expect(told(decideNext(aSnapshot({ chain: halted, nodes: [aRow('a')] }), now))).toBe('pause chain_halted');
     const busy = aSnapshot({ rollout: { batchSize: 2 }, chain: halted, nodes: [inFlight('a'), aRow('b')] });
     expect(told(decideNext(busy, now))).toBe('wait pausing chain_halted nodes_in_flight (running)');
@@ -36,7 +36,7 @@ describe('start gates', () => {
     expect(told(decideNext(forced, now))).toBe('run a#1 (running)');
   });
 
-  test('an offline node is waited for under policy wait, and says since when (field-case 109)', () => {
+  test('an offline node is waited for under policy wait, and says since when', () => {
     const fleet = [aNode('a', { online: false, lastHeartbeatAt: 0 })];
     const decision = decideNext(aSnapshot({ rollout: { offlinePolicy: 'wait' }, nodes: [aRow('a')], fleet }), now);
     expect(decision).toMatchObject({
@@ -50,7 +50,7 @@ describe('start gates', () => {
     expect(told(decideNext(aSnapshot({ nodes: [aRow('a')], fleet }), now))).toBe('run a#1 (running)');
   });
 
-  test('a node that another rollout changes is waited for (C2a)', () => {
+  test('a node that another rollout changes is waited for', () => {
     const fleet = [aNode('a', { busyWithRolloutId: 'r0' })];
     const nodes = [aRow('a'), aRow('b')];
     const decision = decideNext(aSnapshot({ rollout: { batchSize: 2 }, nodes, fleet }), now);
@@ -58,7 +58,7 @@ describe('start gates', () => {
     expect(decision).toMatchObject({ reasons: [{ code: 'node_busy', nodeIds: ['a'] }] });
   });
 
-  test('a quarantined node is not started, not even as a retry (B3)', () => {
+  test('a quarantined node is not started, not even as a retry', () => {
     const fleet = [aNode('a', { quarantined: true })];
     const nodes = [ended('a', 'failed', { requestedAttempt: 2 })];
     const decision = decideNext(aSnapshot({ rollout: { failureThreshold: 1 }, nodes, fleet }), now);
@@ -101,7 +101,7 @@ describe('start gates', () => {
     });
   });
 
-  test('max_in_flight caps nodes in flight and offered ones together (C7)', () => {
+  test('max_in_flight caps nodes in flight and offered ones together', () => {
     const nodes = [inFlight('a'), aRow('b', { offeredAt: now }), aRow('c'), aRow('d')];
     const rollout = { strategy: 'all_at_once', maxInFlight: 3 } as const;
     expect(told(decideNext(aSnapshot({ rollout, nodes }), now))).toBe('run c#1 (running)');

@@ -60,7 +60,7 @@ function checkBatch({ rollout, coverage }: RolloutWorld, flying: readonly Rollou
 const lastResumeOf = ({ controls }: RolloutWorld) =>
   controls.reduce((latest, { kind, createdAt }) => (kind === 'resume' ? Math.max(latest, createdAt) : latest), 0);
 
-/** First attempts above batch 0 of a canary rollout start only on proof, and on approval when it breaks (C6). */
+/** First attempts above batch 0 of a canary rollout start only on proof, and on approval when it breaks. */
 function checkCanaries(world: RolloutWorld): void {
   const { rollout, rows, controls, coverage } = world;
   const canaries = rows.filter((row) => row.batchIndex === 0 && row.status !== 'skipped');

@@ -24,7 +24,7 @@ import { aChain, aControl, aNode } from './snapshot-builder.ts';
 /** Controls that name a node. */
 const OF_A_NODE: readonly RolloutControlKind[] = ['retry', 'skip'];
 
-/** Controls that a signal sent by hand can bring, past the rules of the API (C7a). */
+/** Controls that a signal sent by hand can bring, past the rules of the API. */
 const BY_HAND: readonly RolloutControlKind[] = ['pause', 'resume', 'cancel', 'force', 'approve_canary'];
 
 /**
@@ -133,7 +133,7 @@ export class RolloutWorld {
    */
   order(kind: RolloutControlKind, nodeId: string | null = null, byHand = false): boolean {
     const named = OF_A_NODE.includes(kind) ? nodeId : null;
-    // a component's group orders what people may not order of it (C2)
+    // a component's group orders what people may not order of it
     const facts = { ...controlFacts(this.snapshot(), { rollout: null, node: null }, named), inGroup: false };
     if (!controlVerdict(kind, facts).legal && !(byHand && BY_HAND.includes(kind))) return false;
     const failuresAcknowledged = kind === 'resume' ? this.rows.filter(isFailure).length : null;

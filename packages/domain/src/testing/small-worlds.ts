@@ -19,7 +19,7 @@ const BOTH: Budget = { orders: 1, faults: 1 };
 const rolling = { strategy: 'rolling', batchSize: 2 } as const;
 const canary = { strategy: 'canary', batchSize: 2, canarySize: 1, healthWaitMs: 15_000 } as const;
 const breaking = { ...canary, migrationType: 'breaking' } as const;
-/** It fails where another would pause, and its group takes back what was upgraded (C4, C10). */
+/** It fails where another would pause, and its group takes back what was upgraded. */
 const component = { batchSize: 1, maxFailures: 0, groupFailurePolicy: 'rollback_all' } as const;
 const tolerant = { ...rolling, failureThreshold: 0.5, maxFailures: 1, offlinePolicy: 'wait' } as const;
 

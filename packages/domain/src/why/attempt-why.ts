@@ -73,7 +73,7 @@ function commandReasons(attempt: AttemptFacts, usual: UsualDuration): Reason[] {
   return [reason('command_begins', { operation, since })];
 }
 
-/** A silent agent is no failed command: it has until the deadline (B5a). */
+/** A silent agent is no failed command: it has until the deadline. */
 function silence({ command, nodeId: node }: AttemptFacts, fleet: AgentFacts | undefined): Reason[] {
   if (fleet === undefined || fleet.online || command === null) return [];
   const since = fleet.lastHeartbeatAt === null ? 'ever' : isoTime(fleet.lastHeartbeatAt);

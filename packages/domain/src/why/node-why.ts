@@ -97,7 +97,7 @@ export interface NodeWhyFacts {
 }
 
 /**
- * Why a node is where it is in a rollout, in the reasons' own sentences (C11): never empty, the most important first.
+ * Why a node is where it is in a rollout, in the reasons' own sentences: never empty, the most important first.
  * @param rollout the rollout's own answer, asked once for all its nodes, and only when one of them has not begun
  */
 export function whyNodeWaits(

@@ -79,7 +79,7 @@ function reasonsOf(context: DecisionContext, decision: RolloutDecision, stored: 
 }
 
 /**
- * Why a rollout stands where it stands, from its rows of this moment (C7a, C11). Pure, and the same rules by which it is
+ * Why a rollout stands where it stands, from its rows of this moment. Pure, and the same rules by which it is
  * led: `decideNext` is asked, so the answer can't be another one than the reason for which nothing happens.
  * @param stored the reason of its status with its figures, as it was told
  * @param now epoch milliseconds

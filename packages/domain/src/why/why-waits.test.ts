@@ -13,7 +13,7 @@ import { HISTORY_ONLY, isWaitingReason, WAITING_REASONS, type WaitingReasonCode 
 const NOW = Date.parse('2026-01-01T00:00:00Z');
 const codes = Object.keys(WAITING_REASONS) as WaitingReasonCode[];
 
-describe('why does it wait (C11)', () => {
+describe('why does it wait', () => {
   test.each(codes)('%s is answered in a state that has it', (code) => {
     const answer = answerOf(WHY_CASES[code](NOW), NOW);
     expect(answer.map((one) => one.code)).toContain(code);

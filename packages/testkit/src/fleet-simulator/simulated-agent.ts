@@ -80,7 +80,7 @@ export interface Done {
 
 /**
  * An agent over the real protocol without a node: it comes back by the real agent's rule whenever it is cut off, keeps what it
- * did as the real one keeps its records, and says its results until they are acknowledged (B1, B2, B6).
+ * did as the real one keeps its records, and says its results until they are acknowledged.
  */
 export class SimulatedAgent {
   readonly done = new Map<string, Done>();

@@ -25,7 +25,7 @@ ExecStart=/usr/bin/env node ${AGENT_ON_HOST.program} run
 EnvironmentFile=-${AGENT_ON_HOST.environment}
 Restart=always
 RestartSec=0
-# what supervises nodes under runtime type process outlives the agent (A18a)
+# what supervises nodes under runtime type process outlives the agent
 KillMode=process
 
 [Install]

@@ -3,7 +3,7 @@ import { type Check, ok, warning } from './finding.ts';
 
 const ASK_MS = 10_000;
 
-/** Whether something keeps the clock right. Certificates and deadlines are judged by it; liveness is not (B6). */
+/** Whether something keeps the clock right. Certificates and deadlines are judged by it; liveness is not. */
 export const checkClock: Check = async () => {
   const synchronized = await isSynchronized();
   if (synchronized === true) return [ok('clock', 'the clock is kept by NTP')];

@@ -10,7 +10,7 @@ export interface MemberFileOptions {
   readonly url: string;
   readonly member: string;
   readonly signal: AbortSignal;
-  /** Called with the size that the archive declares before the first byte is written (A10). */
+  /** Called with the size that the archive declares before the first byte is written. */
   readonly requireSpace: (bytes: number) => Promise<void>;
 }
 

@@ -70,7 +70,7 @@ describe.each([
 ])('a %s', (_, packIt) => {
   beforeEach(packIt);
 
-  it('gives its member, with the checksum of the member and the owner and mode of ours (A6, A11, field-case 31)', async () => {
+  it('gives its member, with the checksum of the member and the owner and mode of ours', async () => {
     const asked: number[] = [];
     const checksum = await unpack('bin/node', { requireSpace: async (bytes) => void asked.push(bytes) });
     expect(checksum).toBe(checksumOf(BINARY));
@@ -93,7 +93,7 @@ describe.each([
     expect(await OUT()).toEqual([]);
   });
 
-  it('leaves nothing when there is no room for the member (field-case 38)', async () => {
+  it('leaves nothing when there is no room for the member', async () => {
     const full = new HostError('disk_full', 'no room');
     await expect(unpack('bin/node', { requireSpace: () => Promise.reject(full) })).rejects.toBe(full);
     expect(await OUT()).toEqual([]);

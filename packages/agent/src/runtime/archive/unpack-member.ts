@@ -20,9 +20,9 @@ export interface Unpacking {
 }
 
 /**
- * Unpacks the named member of a `.tar.gz`, `.tar.xz` or `.zip` and nothing else (A11): to a path of ours, hashed while it
+ * Unpacks the named member of a `.tar.gz`, `.tar.xz` or `.zip` and nothing else: to a path of ours, hashed while it
  * is written, with our owner and mode. Nothing is left behind by a failure.
- * @returns `sha256:<hex>` of the member, which is what is compared from then on (A6)
+ * @returns `sha256:<hex>` of the member, which is what is compared from then on
  * @throws RuntimeError `archive_unsupported`, `archive_refused`, `member_missing`; HostError `disk_full`
  */
 export async function unpackMember(job: Unpacking): Promise<string> {

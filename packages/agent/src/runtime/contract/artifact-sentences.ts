@@ -41,7 +41,7 @@ export const ARTIFACT_SENTENCES: readonly ContractSentence[] = [
     },
   },
   {
-    says: 'runs only after a start: what is installed and what runs are two answers (A6)',
+    says: 'runs only after a start: what is installed and what runs are two answers',
     holds: async ({ service, adapter, soon, start, install }) => {
       await start();
       if (adapter.artifactKind === 'image') {

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { ContractSentence } from './contract-sentence.ts';
 
-/** What an undo needs and how it is used (A12, A13). */
+/** What an undo needs and how it is used. */
 export const BACKUP_SENTENCES: readonly ContractSentence[] = [
   {
     says: 'is whole or not there',
@@ -26,7 +26,7 @@ export const BACKUP_SENTENCES: readonly ContractSentence[] = [
     },
   },
   {
-    says: 'gives an artifact without the network (A12a)',
+    says: 'gives an artifact without the network',
     holds: async ({ service, adapter, soon, install, acquireOptions, newBackupDir, backUp }) => {
       await backUp();
       const { checksum } = await install('runs', service.backupDir);
@@ -46,7 +46,7 @@ export const BACKUP_SENTENCES: readonly ContractSentence[] = [
     },
   },
   {
-    says: 'is not used when it is damaged, and nothing is touched then (A12)',
+    says: 'is not used when it is damaged, and nothing is touched then',
     holds: async ({ service, adapter, soon, install, backUp }) => {
       await backUp();
       const { checksum } = await install('runs', service.backupDir);
@@ -58,7 +58,7 @@ export const BACKUP_SENTENCES: readonly ContractSentence[] = [
     },
   },
   {
-    says: 'can be removed, however often, and the service stays as it is (A13)',
+    says: 'can be removed, however often, and the service stays as it is',
     holds: async ({ service, adapter, start, install, newBackupDir, backUp, soon }) => {
       await backUp();
       const { checksum } = await install('runs', service.backupDir);

@@ -4,10 +4,10 @@ import type { ContractSentence } from './contract-sentence.ts';
 
 const CONFIG = Buffer.from('peers = 100\n');
 
-/** How config files are written and put back (A8, A9). */
+/** How config files are written and put back. */
 export const CONFIG_SENTENCES: readonly ContractSentence[] = [
   {
-    says: 'keeps its mode when it is replaced, and gets 0644 when it is new (A8)',
+    says: 'keeps its mode when it is replaced, and gets 0644 when it is new',
     holds: async ({ service, adapter }) => {
       const before = await service.readConfig(service.configPath);
       await adapter.writeConfig(service.configPath, CONFIG);
@@ -37,7 +37,7 @@ export const CONFIG_SENTENCES: readonly ContractSentence[] = [
     },
   },
   {
-    says: 'outside the configured roots is refused before anything is done (A9)',
+    says: 'outside the configured roots is refused before anything is done',
     holds: async ({ service, adapter, soon }) => {
       const refused = { code: 'path_refused' };
       await expect(adapter.writeConfig(service.forbiddenPath, CONFIG)).rejects.toMatchObject(refused);

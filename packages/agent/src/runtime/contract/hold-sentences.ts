@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import type { ContractSentence } from './contract-sentence.ts';
 
-/** How a service is kept down (A18a). */
+/** How a service is kept down. */
 export const HOLD_SENTENCES: readonly ContractSentence[] = [
   {
     says: 'is shown, and is set and released any number of times',
@@ -16,7 +16,7 @@ export const HOLD_SENTENCES: readonly ContractSentence[] = [
     },
   },
   {
-    says: 'keeps a service down that crashes, until a deliberate start (A18a)',
+    says: 'keeps a service down that crashes, until a deliberate start',
     holds: async ({ service, adapter, soon, start, patienceMs }) => {
       await start();
       const began = performance.now();

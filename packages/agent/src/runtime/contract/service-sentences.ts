@@ -90,7 +90,7 @@ export const SERVICE_SENTENCES: readonly ContractSentence[] = [
     },
   },
   {
-    says: 'is never killed: a stop past its budget says so, and the process ends by itself (A7)',
+    says: 'is never killed: a stop past its budget says so, and the process ends by itself',
     holds: async ({ service, adapter, soon, start, install, patienceMs }) => {
       await install('slow_to_stop');
       await start();
@@ -105,7 +105,7 @@ export const SERVICE_SENTENCES: readonly ContractSentence[] = [
     },
   },
   {
-    says: 'is not started beside an earlier instance that still stops (A19)',
+    says: 'is not started beside an earlier instance that still stops',
     holds: async ({ service, adapter, soon, start, install }) => {
       await install('slow_to_stop');
       await start();
@@ -130,7 +130,7 @@ export const SERVICE_SENTENCES: readonly ContractSentence[] = [
     },
   },
   {
-    says: 'is waited for only as long as the signal lasts, and lives on (A7)',
+    says: 'is waited for only as long as the signal lasts, and lives on',
     holds: async ({ service, adapter, soon, start, install }) => {
       await install('slow_to_stop');
       await start();

@@ -14,7 +14,7 @@ const LEFT_OUT = new Set(['Image', 'Hostname', 'Domainname', 'ArgsEscaped']);
 const WHOLE = ['User', 'WorkingDir', 'StopSignal', 'Shell', 'OnBuild'];
 
 /**
- * The part of a container's configuration that is the operator's: what the old image's own defaults don't explain (A14).
+ * The part of a container's configuration that is the operator's: what the old image's own defaults don't explain.
  * The engine merges the image's into it when a container is made; here that is undone, so that the defaults of the next
  * image take effect. Fields that no image sets are carried as they are, those unknown to us too.
  */

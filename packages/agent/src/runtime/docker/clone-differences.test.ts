@@ -35,7 +35,7 @@ const FREE = new Set([
 ]);
 
 describe('what differs between a container and its clone', () => {
-  it('is nothing where only id, times, image and handed out addresses do (A14)', () => {
+  it('is nothing where only id, times, image and handed out addresses do', () => {
     const other = 'e'.repeat(64);
     const clone = containerInspect({
       ...{ ...container, Id: other, Created: '2026-02-02T00:00:00Z', State: { Status: 'created' }, Image: 'sha256:2' },

@@ -21,7 +21,7 @@ interface Allowed {
   readonly why: string;
 }
 
-/** All that may differ between a container and its clone; whatever else does is a fault of the clone (A14). */
+/** All that may differ between a container and its clone; whatever else does is a fault of the clone. */
 export const MAY_DIFFER: readonly Allowed[] = [
   { paths: ['Image', 'Config.Image', 'ImageManifestDescriptor'], why: 'the image: the purpose of it all' },
   { paths: ['Id', 'Created', 'State', 'RestartCount', 'ExecIDs'], why: 'another container at another time' },

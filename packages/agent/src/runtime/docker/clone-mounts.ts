@@ -10,7 +10,7 @@ export interface CloneMounts {
 /**
  * Everything that is mounted now, by name. What the operator asked for is repeated as it was asked for; what the engine
  * made up (anonymous volumes of the image, of `-v /path`, of `--mount` without a source) and what came by `--volumes-from`
- * is named, or the clone would start on empty volumes (A14, field-case 76).
+ * is named, or the clone would start on empty volumes.
  */
 export function cloneMounts(container: ContainerInspect): CloneMounts {
   const { HostConfig, Mounts } = container;

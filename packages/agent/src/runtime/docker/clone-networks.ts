@@ -64,7 +64,7 @@ function chosen(container: ContainerInspect, endpoint: Endpoint): Json {
   return setOnly({ IPAMConfig, Links, DriverOpts, GwPriority, Aliases: aliases });
 }
 
-/** The default bridge knows neither aliases nor fixed addresses and refuses both (field-case 71). */
+/** The default bridge knows neither aliases nor fixed addresses and refuses both. */
 function onDefaultBridge({ DriverOpts, GwPriority }: Endpoint): Json {
   return setOnly({ DriverOpts, GwPriority });
 }

@@ -9,7 +9,7 @@ const ask = (parts: Partial<RefusalInput> = {}) =>
   cloneRefusals({ container: containerInspect(), oldImage: imageInspect(), others: [], written: [], ...parts });
 const codes = (parts: Partial<RefusalInput>) => ask(parts).map(({ code }) => code);
 
-describe('a container is replaced unless something would be lost (A14)', () => {
+describe('a container is replaced unless something would be lost', () => {
   it('an ordinary one is, with others beside it', () => {
     const others = [other({ NetworkMode: 'chain', VolumesFrom: ['nodes'], Links: ['/db:/other/node'] })];
     expect(ask({ others })).toEqual([]);
@@ -29,7 +29,7 @@ describe('a container is replaced unless something would be lost (A14)', () => {
     ['its volumes', { VolumesFrom: ['node:ro'] }],
     ['its volumes', { VolumesFrom: [containerInspect().Id.slice(0, 12)] }],
     ['a link to it', { Links: ['/node:/other/peer'] }],
-  ])('not one of which another uses %s: %o (field-case 76)', (what, HostConfig) => {
+  ])('not one of which another uses %s: %o', (what, HostConfig) => {
     const [refusal] = ask({ others: [other(HostConfig)] });
     expect(refusal?.code).toBe('depended_upon');
     expect(refusal?.reason).toContain(`Container other uses ${what}`);
@@ -55,7 +55,7 @@ describe('a container is replaced unless something would be lost (A14)', () => {
       expect(codes({ written: at(path) })).toEqual(['writable_layer']);
   });
 
-  it('not one whose removal is under way (field-case 73)', () => {
+  it('not one whose removal is under way', () => {
     expect(codes({ container: containerInspect({ State: { Status: 'removing' } }) })).toEqual(['being_removed']);
   });
 
@@ -63,7 +63,7 @@ describe('a container is replaced unless something would be lost (A14)', () => {
     expect(codes({ oldImage: null })).toEqual(['image_gone']);
   });
 
-  it('not one that an orchestrator would start a second time (A19)', () => {
+  it('not one that an orchestrator would start a second time', () => {
     const Labels = { 'com.docker.swarm.service.id': 'x' };
     expect(codes({ container: containerInspect({ Config: { Labels } }) })).toEqual(['managed_elsewhere']);
   });
@@ -74,7 +74,7 @@ describe('a container is replaced unless something would be lost (A14)', () => {
     expect(codes({ container, others: [other({})] })).toEqual([]);
   });
 
-  it('not one whose restart policy the engine can’t set aside: the old one could come back (A14, A19)', () => {
+  it('not one whose restart policy the engine can’t set aside: the old one could come back', () => {
     const [refusal] = ask({ changesRestartPolicy: false });
     expect(refusal?.code).toBe('restart_policy_fixed');
     expect(refusal?.reason).toContain('restart policy always');

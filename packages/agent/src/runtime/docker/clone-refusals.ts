@@ -33,7 +33,7 @@ export interface WrittenFile {
   readonly bytes: number;
 }
 
-/** 1 MB (A14). */
+/** 1 MB. */
 export const WRITABLE_LAYER_LIMIT = 1_000_000;
 /** Directories whose content a container may lose. */
 export const TEMP_AND_LOG = ['/tmp', '/var/tmp', '/run', '/var/run', '/var/log', '/var/cache', '/dev/shm'];
@@ -43,9 +43,9 @@ const ORCHESTRATORS = [
 ] as const;
 
 /**
- * Everything that speaks against replacing this container, to be asked before the stop (A14). Pure. Beyond A14's list:
+ * Everything that speaks against replacing this container, to be asked before the stop. Pure. Beyond A14's list:
  * legacy links of others, which keep pointing to the old container; orchestrators, which would start a second instance
- * as soon as this one stops (A19); a container that the engine is removing (field-case 73).
+ * as soon as this one stops; a container that the engine is removing.
  */
 export function cloneRefusals(input: RefusalInput): CloneRefusal[] {
   const { container, oldImage, others } = input;

@@ -22,7 +22,7 @@ describe('what is the image’s own', () => {
     Healthcheck: { Test: ['CMD', 'old'], Interval: 5 },
   };
 
-  it('is left to the next image (A14)', () => {
+  it('is left to the next image', () => {
     const sent = created(containerInspect({ Config: image }), image);
     expect(sent).toMatchObject({ Image: 'node:v2', name: 'node', Labels: {} });
     for (const field of Object.keys(image)) if (field !== 'Labels') expect(sent).not.toHaveProperty(field);
@@ -75,7 +75,7 @@ describe('mounts', () => {
     ...{ Driver: 'local', Mode: '', RW: true, Propagation: '' },
   });
 
-  it('names anonymous volumes, of the image, of -v and of --mount, so that their data come along (A14)', () => {
+  it('names anonymous volumes, of the image, of -v and of --mount, so that their data come along', () => {
     const { HostConfig } = created(
       containerInspect({
         Mounts: [volume('one', '/data'), volume('two', '/mine'), volume('three', '/named'), volume('four', '/asked')],
@@ -89,7 +89,7 @@ describe('mounts', () => {
     });
   });
 
-  it('names what came by volumes-from: the data set in use now, not the one the source has by then (field-case 76)', () => {
+  it('names what came by volumes-from: the data set in use now, not the one the source has by then', () => {
     const shared = { ...volume('theirs', '/shared'), RW: false };
     const bind = { ...shared, Type: 'bind', Source: '/srv', Destination: '/srv', Propagation: 'rslave', RW: true };
     const { HostConfig } = created(
@@ -108,7 +108,7 @@ describe('networks', () => {
     ...parts,
   });
 
-  it('keeps a fixed address, aliases and a MAC of the operator’s (field-case 69)', () => {
+  it('keeps a fixed address, aliases and a MAC of the operator’s', () => {
     const container = containerInspect({
       Config: { MacAddress: '02:00:00:00:00:01' },
       HostConfig: { NetworkMode: 'chain' },
@@ -126,7 +126,7 @@ describe('networks', () => {
     });
   });
 
-  it('carries no address and no MAC that the engine made up (field-case 70)', () => {
+  it('carries no address and no MAC that the engine made up', () => {
     const container = containerInspect({
       HostConfig: { NetworkMode: 'chain' },
       NetworkSettings: { Networks: { chain: net(), second: net({ NetworkID: 'd'.repeat(64) }) } },
@@ -137,7 +137,7 @@ describe('networks', () => {
     expect(made.connect).toEqual([{ network: 'd'.repeat(64), endpoint: {} }]);
   });
 
-  it('gives no aliases and no addresses to the default bridge, as main network and as a further one (field-case 71)', () => {
+  it('gives no aliases and no addresses to the default bridge, as main network and as a further one', () => {
     const bridge = net({ Aliases: ['rpc'], IPAMConfig: {} });
     const alone = clone(containerInspect({ NetworkSettings: { Networks: { bridge } } }));
     expect(alone.create).not.toHaveProperty('NetworkingConfig');
@@ -171,7 +171,7 @@ describe('the rest', () => {
     expect(made.create).not.toHaveProperty('Hostname');
   });
 
-  it('sets the restart policy aside: the engine must not start the clone by itself (A14)', () => {
+  it('sets the restart policy aside: the engine must not start the clone by itself', () => {
     const made = clone(containerInspect());
     expect(made.create.HostConfig?.RestartPolicy).toEqual({ Name: 'no', MaximumRetryCount: 0 });
     expect(made.restartPolicy).toEqual({ Name: 'always', MaximumRetryCount: 0 });

@@ -22,12 +22,12 @@ export interface ContainerClone {
   readonly create: Docker.ContainerCreateOptions;
   readonly disconnect: readonly string[];
   readonly connect: readonly NetworkConnect[];
-  /** The operator's; the clone is made with `no`, lest the engine start it by itself before its time (A14, A18a). */
+  /** The operator's; the clone is made with `no`, lest the engine start it by itself before its time. */
   readonly restartPolicy: RestartPolicy;
 }
 
 /**
- * How to make a container that differs from another in nothing but its image (A14): same name, mounts with their data
+ * How to make a container that differs from another in nothing but its image: same name, mounts with their data
  * (anonymous volumes too), networks, limits, rights, environment, labels. Pure; carries what it doesn't know as it is.
  */
 export function cloneOf(request: CloneRequest): ContainerClone {

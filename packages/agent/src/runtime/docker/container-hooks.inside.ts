@@ -106,7 +106,7 @@ describe('a container that an operator made', () => {
     expect(() => hooks.check(['/bin/sh', '-c', 'true'])).toThrow(expect.objectContaining({ code: 'hook_not_allowed' }));
   });
 
-  it('removes what an agent that died left of a step, and nobody else’s container (field-case 20)', async () => {
+  it('removes what an agent that died left of a step, and nobody else’s container', async () => {
     const left = hooks.run(shell('sleep 4242'), never);
     await expect.poll(() => names(name), { timeout: 60_000 }).toContain(`/${name}.hook-step`);
     await hooks.end('step');

@@ -3,7 +3,7 @@ import type { Engine } from './engine.ts';
 const HEADER_BYTES = 8;
 
 /**
- * The last lines that a container wrote since a time, oldest first (A18).
+ * The last lines that a container wrote since a time, oldest first.
  * @param sinceMs milliseconds since 1970; null: everything that is kept
  */
 export async function containerLog(

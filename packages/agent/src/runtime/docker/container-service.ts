@@ -165,7 +165,7 @@ export class ContainerService {
     await clearStaleNeighbours(this.#engine, await this.#require());
   }
 
-  /** No start beside an instance that lives, or that may come back: two of one validator sign twice (A19). */
+  /** No start beside an instance that lives, or that may come back: two of one validator sign twice. */
   async #requireFence({ state, record, view }: Look): Promise<void> {
     const left = await this.#living(record);
     if (state === 'stopping' || left.length > 0) {
@@ -176,7 +176,7 @@ export class ContainerService {
     if (duplicate !== undefined) throw fenceViolated(this.name, `the container ${duplicate} still runs`);
   }
 
-  /** Without a limit: the engine never kills (A7). The order isn't taken back when the budget ends. */
+  /** Without a limit: the engine never kills. The order isn't taken back when the budget ends. */
   #ask({ Id }: ContainerView): void {
     const asked = this.#engine
       .call(`stop ${this.name}`, null, (docker) => docker.getContainer(Id).stop({ t: -1 }), null)

@@ -29,7 +29,7 @@ const NETWORKS_LABEL = `${LABEL_PREFIX}networks`;
 const NO_PROGRAM = '/hoodcloud-placeholder-cannot-run';
 
 /**
- * Replaces the node's container and restores it from a backup (ADR 0057). The old container is removed before the new one
+ * Replaces the node's container and restores it from a backup. The old container is removed before the new one
  * is created under the same name, so there never are two that could run. A call that was interrupted can be repeated.
  */
 export class ContainerSwap {

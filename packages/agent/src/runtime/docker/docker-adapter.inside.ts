@@ -91,7 +91,7 @@ class DeadlyEngine extends Engine {
 }
 
 describe('a swap of containers', () => {
-  it('leaves one container, and the old one in the backup (field-cases 66, 67)', async () => {
+  it('leaves one container, and the old one in the backup', async () => {
     await adapter.start(START());
     const old = await docker.getContainer(node.name).inspect();
     const artifact = await node.offer('runs');
@@ -111,7 +111,7 @@ describe('a swap of containers', () => {
 
   const steps = [1, 2, 3, 4]; // placeholder made, old one removed, new one made, placeholder removed
   it.each(['before', 'after'] as const)(
-    'goes on, or goes back, from wherever an agent was killed %s one of its orders (field-case 73, A2)',
+    'goes on, or goes back, from wherever an agent was killed %s one of its orders',
     async (when) => {
       await node.dispose();
       node = await makeContainer(registry, { Mounts: [{ Type: 'volume', Source: '', Target: '/data' }] });
@@ -174,7 +174,7 @@ describe('a swap of containers', () => {
     ['.new', 'no'],
     ['.bak', 'always'],
   ])(
-    'is refused before the stop where a %s that is not ours has the name, with the policy %s (A19, field-case 73)',
+    'is refused before the stop where a %s that is not ours has the name, with the policy %s',
     async (suffix, Name) => {
       await adapter.start(START());
       const { Image } = await docker.getContainer(node.name).inspect();
@@ -188,7 +188,7 @@ describe('a swap of containers', () => {
     },
   );
 
-  it('leaves nothing of a rehearsal in which the agent was killed, once it is undone (A10)', async () => {
+  it('leaves nothing of a rehearsal in which the agent was killed, once it is undone', async () => {
     const artifact = await node.offer('runs');
     await adapter.backupState(node.backupDir, [], soon());
     const handle = await adapter.acquireArtifact(artifact, acquiring);
@@ -199,7 +199,7 @@ describe('a swap of containers', () => {
     expect(await adapter.findAcquiredArtifact(artifact)).toBeNull();
   });
 
-  it('is refused before the stop where data would be lost (A14)', async () => {
+  it('is refused before the stop where data would be lost', async () => {
     const careless = await makeContainer(registry, { AutoRemove: true, RestartPolicy: { Name: 'no' } });
     try {
       await expect(careless.adapter().backupState(careless.backupDir, [], soon())).rejects.toMatchObject({
@@ -212,7 +212,7 @@ describe('a swap of containers', () => {
 });
 
 describe('a container', () => {
-  it('that its operator stopped stays stopped, through an upgrade and the engine’s restart (field-case 74)', async () => {
+  it('that its operator stopped stays stopped, through an upgrade and the engine’s restart', async () => {
     const stopped = await makeContainer(registry, { RestartPolicy: { Name: 'unless-stopped' } });
     const kept = node;
     node = stopped;
@@ -240,7 +240,7 @@ describe('a container', () => {
     }
   });
 
-  it('is not started beside its .bak that somebody started (A19, field-case 137)', async () => {
+  it('is not started beside its .bak that somebody started', async () => {
     const artifact = await node.offer('runs');
     await upToStop(artifact);
     await swapTo(artifact);
@@ -257,7 +257,7 @@ describe('a container', () => {
     expect(await node.livePids()).toHaveLength(1);
   });
 
-  it('that ends while it is held and let go takes each order all the same, whatever the engine says to it (A18a)', async () => {
+  it('that ends while it is held and let go takes each order all the same, whatever the engine says to it', async () => {
     for (let ends = 0; ends < 5; ends++) {
       await adapter.start(START());
       const run = (await docker.getContainer(node.name).inspect()).State;
@@ -292,7 +292,7 @@ describe('a container', () => {
     expect(await node.livePids()).toEqual([]);
   });
 
-  it('that only its run before was told to stop, in the same second, is told before it is waited for (A7)', async () => {
+  it('that only its run before was told to stop, in the same second, is told before it is waited for', async () => {
     await adapter.start(START());
     const seconds = async () => {
       const { StartedAt, FinishedAt } = (await docker.getContainer(node.name).inspect()).State;
@@ -334,7 +334,7 @@ describe('a container', () => {
 });
 
 describe('an image', () => {
-  it('for another platform is refused before the stop, whichever way it comes (field-case 35)', async () => {
+  it('for another platform is refused before the stop, whichever way it comes', async () => {
     const foreign = process.arch === 'x64' ? 'arm64' : 'amd64';
     const single = await release(registry, 'runs', foreign);
     const handle = await adapter.acquireArtifact(single, acquiring);
@@ -355,7 +355,7 @@ describe('an image', () => {
     expect((await adapter.status()).installedChecksum).toBe(list.checksum);
   });
 
-  it('that the registry does not have fails at once and leaves nothing (field-case 35)', async () => {
+  it('that the registry does not have fails at once and leaves nothing', async () => {
     const { url } = await node.offer('runs');
     const checksum = `sha256:${'0'.repeat(64)}`;
     const unknown = { name: 'node', url: `${url.split('@')[0]}@${checksum}`, checksum, member: null };
@@ -363,7 +363,7 @@ describe('an image', () => {
     await adapter.discardArtifact(unknown);
   });
 
-  it('that is here is not pulled: a rollback needs no registry (A12a, field-case 98)', async () => {
+  it('that is here is not pulled: a rollback needs no registry', async () => {
     const artifact = await node.offer('runs');
     await adapter.acquireArtifact(artifact, acquiring);
     await registry.stop();
@@ -444,7 +444,7 @@ describe('a registry', () => {
     }
   });
 
-  it('that is overrun is left in peace before it is asked again, for no more than before (field-case 36)', async () => {
+  it('that is overrun is left in peace before it is asked again, for no more than before', async () => {
     const artifact = await node.offer('runs');
     const asked: { path: string; at: number }[] = [];
     const proxy = await overrun(registry.address, asked);

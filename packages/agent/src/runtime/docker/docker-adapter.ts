@@ -42,7 +42,7 @@ import { ServiceRecordFile } from './service-record.ts';
 /** So long the agent's start waits for the backups of release 0.1.0 to be converted; large images go on beside it. */
 const CONVERSION_WAIT_MS = 10_000;
 
-/** One component in a container, from the agent's own file (A17). */
+/** One component in a container, from the agent's own file. */
 export interface DockerComponent {
   readonly binaryName: string;
   /** Name of the container, without the engine's slash. */

@@ -7,7 +7,7 @@ export const DEFAULT_SOCKET = '/var/run/docker.sock';
 /** Milliseconds within which an engine answers anything but a stop or a pull, however busy its host is. */
 const ANSWER_MS = 60_000;
 
-/** What the engine shows of a container, as far as the agent looks at it; all else is carried (A14). */
+/** What the engine shows of a container, as far as the agent looks at it; all else is carried. */
 export interface ContainerView extends ContainerInspect {
   /** Id of its image. */
   readonly Image: string;

@@ -63,7 +63,7 @@ it('adds the bytes of all layers up, and tells a total only once every layer has
   ]);
 });
 
-describe('what no repetition cures fails at once (field-case 22)', () => {
+describe('what no repetition cures fails at once', () => {
   it.each([
     ['manifest for x not found: manifest unknown: manifest unknown', 'image_unknown'],
     ['pull access denied for x, repository does not exist', 'registry_refused'],
@@ -93,7 +93,7 @@ it('is given up after its tries, with the last trouble', async () => {
   });
 });
 
-it('a registry that is overrun is asked again only after its pause (field-case 36)', async () => {
+it('a registry that is overrun is asked again only after its pause', async () => {
   const engine = new ToldEngine(refused('toomanyrequests: You have reached your pull rate limit'), []);
   await pull(engine).done;
   expect((engine.pullsAt[1] ?? 0) - (engine.pullsAt[0] ?? 0)).toBeGreaterThanOrEqual(299);

@@ -88,7 +88,7 @@ export class ImageStore {
     await this.#remove(reference);
   }
 
-  /** Removes what the agent has pulled and nothing needs any more (A13). @param needed digests that stay */
+  /** Removes what the agent has pulled and nothing needs any more. @param needed digests that stay */
   async prune(needed: ReadonlySet<string>): Promise<void> {
     for (const reference of await this.#pulled()) {
       const digest = parsePinned(reference)?.digest ?? reference;
@@ -97,7 +97,7 @@ export class ImageStore {
   }
 
   /**
-   * The digest by which a container's image is known (A6): the one it was named by, else one that a registry knows it
+   * The digest by which a container's image is known: the one it was named by, else one that a registry knows it
    * by or knew it by, else the engine's own id.
    */
   async checksumOf({ Config, Image }: ContainerView): Promise<string> {

@@ -7,14 +7,14 @@ import type { RestartPolicy } from './container-inspect.ts';
 
 /** What the engine can't be asked for about one container: what the agent has done to it, and for whom. */
 export interface ServiceRecord {
-  /** The operator's restart policy while the container is held; null when it isn't (A18a). */
+  /** The operator's restart policy while the container is held; null when it isn't. */
   readonly heldPolicy: RestartPolicy | null;
   /**
    * A policy that a container which was left stopped gets once it runs: the engine would start one that never ran by
-   * itself, whereas it leaves one alone that was stopped (A3, field-case 74).
+   * itself, whereas it leaves one alone that was stopped.
    */
   readonly owedPolicy: { readonly containerId: string; readonly policy: RestartPolicy } | null;
-  /** Main processes of this boot that must be gone before any start (A19). */
+  /** Main processes of this boot that must be gone before any start. */
   readonly processes: readonly ProcessIdentity[];
   /** The run of a container that was asked to stop; named by the engine's own start time. */
   readonly askedToStop: { readonly containerId: string; readonly startedAt: string } | null;

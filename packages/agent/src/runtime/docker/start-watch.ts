@@ -14,8 +14,8 @@ export type StartVerdict =
 type Look = Pick<ContainerView, 'State' | 'RestartCount'>;
 
 /**
- * Judges a start by a series of looks: that the engine started a container says nothing (D4c), it is up when it has run
- * since the same moment for the whole time and was not restarted (A15). Time is an argument, in milliseconds of any clock.
+ * Judges a start by a series of looks: that the engine started a container says nothing, it is up when it has run
+ * since the same moment for the whole time and was not restarted. Time is an argument, in milliseconds of any clock.
  */
 export class StartJudge {
   readonly #stableMs: number;

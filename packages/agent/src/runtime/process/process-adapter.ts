@@ -10,7 +10,7 @@ import { supervisorCommand } from './supervisor-command.ts';
 
 const LOG_MAX_BYTES = 64 * 1024 * 1024;
 
-/** One component that runs as a plain process, from the agent's own file (A17). */
+/** One component that runs as a plain process, from the agent's own file. */
 export interface ProcessComponent {
   readonly binaryName: string;
   readonly installPath: string;
@@ -24,7 +24,7 @@ export interface ProcessComponent {
   readonly hookPrograms?: readonly string[];
 }
 
-/** A binary, its configs and our own supervisor that runs it (A16). The contract is the interface's. */
+/** A binary, its configs and our own supervisor that runs it. The contract is the interface's. */
 export class ProcessAdapter extends FileAdapter implements RuntimeAdapter {
   readonly runtimeType = 'process';
   readonly hooks: HookRunner;
@@ -109,7 +109,7 @@ export class ProcessAdapter extends FileAdapter implements RuntimeAdapter {
     return;
   }
 
-  /** Nothing is kept for an undo besides the backup, whose pruning is the attempt store's (A13). */
+  /** Nothing is kept for an undo besides the backup, whose pruning is the attempt store's. */
   async confirm(): Promise<void> {
     return;
   }

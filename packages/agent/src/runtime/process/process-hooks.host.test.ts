@@ -58,7 +58,7 @@ it('ends a step whose time is up with all that it started, what left its group t
   expect(left()).toEqual([]);
 });
 
-it('leaves nothing of a step that has ended, and does not wait for what it left (field-case 20)', async () => {
+it('leaves nothing of a step that has ended, and does not wait for what it left', async () => {
   const { code, output, timedOut } = await agent().run(
     shell(`setsid sleep ${token} & sleep ${token} & echo done`),
     never,
@@ -93,7 +93,7 @@ it('keeps the end of what a step said, stdout and stderr in their order', async 
   expect(output.endsWith('line 19999\nthe end\n')).toBe(true);
 });
 
-it("ends what an agent that died left of a step, and no other component's (field-case 20)", async () => {
+it("ends what an agent that died left of a step, and no other component's", async () => {
   const ended = agent().run(shell(`setsid sleep ${token}; sleep ${token}`), never);
   await expect.poll(left, { timeout: 60_000 }).not.toEqual([]);
   await agent('other').end('step');

@@ -27,7 +27,7 @@ export interface ProcessServiceSettings {
   /** Folder of this component in the agent's state. */
   readonly folder: string;
   readonly name: string;
-  /** Whoever runs this program and writes in this folder beside the supervisor is another instance (A19). */
+  /** Whoever runs this program and writes in this folder beside the supervisor is another instance. */
   readonly nodeFiles: NodeFiles;
   readonly spec: Omit<ServiceSpec, 'user'> & { readonly user: string | null };
   readonly autostart: boolean;
@@ -142,7 +142,7 @@ export class ProcessService {
 
   /**
    * A living supervisor has seen every process of the service gone after the last order, and starts none without looking
-   * again (A19): who relies on it spares the node's downtime a search of /proc.
+   * again: who relies on it spares the node's downtime a search of /proc.
    */
   async #isKnownStopped(): Promise<boolean> {
     const state = await this.#currentState();
@@ -182,7 +182,7 @@ export class ProcessService {
     );
   }
 
-  /** What would refuse the start, asked before the stop (A10). */
+  /** What would refuse the start, asked before the stop. */
   async requireReady(): Promise<void> {
     if (this.#files.readDesired()?.run !== true) return; // of a node that stays stopped nothing is started
     await this.#requireNoneOutside();
@@ -195,7 +195,7 @@ export class ProcessService {
     await requireNoInstanceOutside(this.name, nodeFiles, await processesOfService(this.#files.folder));
   }
 
-  /** No process of an earlier instance lives, and nobody will bring one back (A19). */
+  /** No process of an earlier instance lives, and nobody will bring one back. */
   async #requireFence([earlier]: readonly ProcessIdentity[]): Promise<void> {
     if (earlier === undefined) return this.#requireNoneOutside();
     throw new RuntimeError(

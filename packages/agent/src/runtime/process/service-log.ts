@@ -5,7 +5,7 @@ import { errnoOf } from '../../agent-error.ts';
 const MARK = '--- started by hoodcloud-agent';
 const TAIL_BYTES = 256 * 1024;
 
-/** Restarts after a crash leave no mark: their lines belong to the start that failed (A18). */
+/** Restarts after a crash leave no mark: their lines belong to the start that failed. */
 export function markDeliberateStart(path: string): void {
   appendFileSync(path, `${MARK} at ${new Date().toISOString()} ---\n`, { mode: 0o640 });
 }

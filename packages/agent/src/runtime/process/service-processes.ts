@@ -11,7 +11,7 @@ const CHUNK_BYTES = 16 * 1024;
 /** Environments that are read side by side: as many as the thread pool has threads. */
 const READERS = 4;
 
-/** Set in the node's environment and inherited by all that it starts: who belongs to the service (A19). */
+/** Set in the node's environment and inherited by all that it starts: who belongs to the service. */
 export function serviceMark(folder: string): { readonly [VARIABLE]: string } {
   return { [VARIABLE]: createHash('sha256').update(folder).digest('hex').slice(0, 32) };
 }

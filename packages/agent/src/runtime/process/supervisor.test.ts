@@ -93,7 +93,7 @@ it('leaves the node alone when it is killed, and the next one takes it over', as
   await expect.poll(async () => (await status()).state, { timeout: 20_000 }).toBe('running');
 });
 
-it('finds a node whose supervisor died before it could note its pid, and starts no second one (A19)', async () => {
+it('finds a node whose supervisor died before it could note its pid, and starts no second one', async () => {
   await service().prepare();
   await start();
   const { mainPid } = await status();
@@ -106,7 +106,7 @@ it('finds a node whose supervisor died before it could note its pid, and starts 
   expect(lines.filter((line) => line === 'node starts')).toHaveLength(1);
 });
 
-it('is not started beside an instance that somebody runs by hand on its data (A19)', async () => {
+it('is not started beside an instance that somebody runs by hand on its data', async () => {
   await service().prepare();
   await start();
   await mkdir(join(folder, 'data'));
@@ -123,7 +123,7 @@ it('is not started beside an instance that somebody runs by hand on its data (A1
   await start();
 });
 
-it('starts nothing after a power cut in the middle of a change: the hold file stands (A18a)', async () => {
+it('starts nothing after a power cut in the middle of a change: the hold file stands', async () => {
   await service().prepare();
   await start();
   await service().hold();

@@ -11,9 +11,9 @@ const TICK_MS = 500;
 const UNSEEN_EXIT = 'an exit that its supervisor did not see';
 
 /**
- * Keeps one node running as `Restart=always` would, in a process of its own that outlives the agent (A16). It takes its
- * orders from `desired.json` (SIGHUP says that there is a new one), obeys the hold file (A18a), never kills, and never
- * starts a second instance: first every process of the earlier one must be gone (A19).
+ * Keeps one node running as `Restart=always` would, in a process of its own that outlives the agent. It takes its
+ * orders from `desired.json` (SIGHUP says that there is a new one), obeys the hold file, never kills, and never
+ * starts a second instance: first every process of the earlier one must be gone.
  */
 export class Supervisor {
   readonly #files: ServiceFiles;

@@ -17,7 +17,7 @@ interface HoldRecord {
 }
 
 /**
- * Keeps one unit down while it is being changed (A18a). A drop-in gives the unit the condition that a hold file must not
+ * Keeps one unit down while it is being changed. A drop-in gives the unit the condition that a hold file must not
  * exist; so the unit comes up neither at boot after a power loss, nor by its `Restart=`, nor through `systemctl start`.
  */
 export class Hold {
@@ -36,7 +36,7 @@ export class Hold {
     this.dropIn = join(scope.permanentFolder, `${unit}.d`, DROP_IN);
     const folder = holdDir === undefined ? scope.holdDirInUnits : escaped(holdDir);
     const mark = join(folder, escaped(unit));
-    this.#dropInContent = `# Written by hoodcloud-agent: a unit that is being upgraded stays down (A18a).\n[Unit]\nConditionPathExists=!${mark}\n`;
+    this.#dropInContent = `# Written by hoodcloud-agent: a unit that is being upgraded stays down.\n[Unit]\nConditionPathExists=!${mark}\n`;
   }
 
   /** Lays the drop-in; whether systemd must reload for it. */
@@ -99,7 +99,7 @@ export class Hold {
     throw new RuntimeError('hold_not_visible', sentence);
   }
 
-  /** Those of the processes named by the mark that still live (A19). */
+  /** Those of the processes named by the mark that still live. */
   async livingProcesses(): Promise<ProcessIdentity[]> {
     const record = parseRecord((await readTextIfThere(this.path)) ?? '');
     if (record === null || record.bootId !== (await bootId())) return [];

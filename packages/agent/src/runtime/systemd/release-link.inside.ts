@@ -119,7 +119,7 @@ async function process(): Promise<{ exe: string; capabilities: string | undefine
 
 const configLooks = async () => ({ ...(await extendedAttributesOf(CONFIG)), mode: (await stat(CONFIG)).mode });
 
-it('the link leads to the new release, which runs as nobody with the capabilities of the old one (A8, field-cases 48, 50)', async () => {
+it('the link leads to the new release, which runs as nobody with the capabilities of the old one', async () => {
   expect(await process()).toEqual({ exe: `${APP}/releases/v1/bin/node`, capabilities: '400' });
   const before = await configLooks();
   const configFiles = [{ path: CONFIG, content: Buffer.from('peers = 100\n') }];
@@ -131,7 +131,7 @@ it('the link leads to the new release, which runs as nobody with the capabilitie
   expect(await configLooks()).toEqual(before);
 });
 
-it('a release that crashes is undone: the exact link is back, its folder is gone, the earlier one runs (field-case 11)', async () => {
+it('a release that crashes is undone: the exact link is back, its folder is gone, the earlier one runs', async () => {
   const link = await lstat(join(APP, 'current'));
   const ends = Buffer.concat([await readFile('/usr/bin/true'), Buffer.from('v3')]);
   const result = await upgrade({ artifact: offer(ends), releaseName: 'v3' });

@@ -14,7 +14,7 @@ const look = (values: Record<string, string>, more: Partial<StartLook> = {}): St
   ...more,
 });
 
-describe('a start (A15, D4c)', () => {
+describe('a start', () => {
   it('is good when the same process stays up for the whole time', () => {
     const judge = new StartJudge(1000);
     expect(judge.judge(look({}), 0).kind).toBe('wait');
@@ -75,7 +75,7 @@ describe('a start (A15, D4c)', () => {
   });
 });
 
-describe('restarts that a chain tolerates (D4c)', () => {
+describe('restarts that a chain tolerates', () => {
   const restarts = (count: number, more: Record<string, string> = {}) =>
     look({ NRestarts: String(count), ExecMainCode: '1', ExecMainStatus: '1', Restart: 'always', ...more });
 

@@ -27,8 +27,8 @@ export type StartVerdict =
   | { readonly kind: 'failed'; readonly cause: string };
 
 /**
- * Judges a start by a series of looks: `systemctl start` says nothing (D4c), a service is up when it is active with the
- * same processes for the whole time and was not restarted (A15). Time is an argument, in milliseconds of any clock.
+ * Judges a start by a series of looks: `systemctl start` says nothing, a service is up when it is active with the
+ * same processes for the whole time and was not restarted. Time is an argument, in milliseconds of any clock.
  */
 export class StartJudge {
   readonly #stableMs: number;

@@ -33,7 +33,7 @@ beforeEach(async () => {
 const commandLine = async () =>
   (await readFile(`/proc/${(await adapter.status()).mainPid}/cmdline`, 'utf8')).split('\0');
 
-it('comes back with the old command line after a changed unit file and a start that failed (A1)', async () => {
+it('comes back with the old command line after a changed unit file and a start that failed', async () => {
   const backupDir = join(folder, '.upgrade-backup', 'attempt-1');
   await mkdir(backupDir, { recursive: true });
   const before = await readFile(UNIT_FILE, 'utf8');

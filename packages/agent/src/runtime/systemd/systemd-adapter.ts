@@ -5,7 +5,7 @@ import type { RuntimeAdapter, RuntimeStatus, StartOptions } from '../runtime-ada
 import { type SystemdParts, SystemdService } from './systemd-service.ts';
 import { UnitHooks } from './unit-hooks.ts';
 
-/** One component under systemd, from the agent's own file (A17). */
+/** One component under systemd, from the agent's own file. */
 export interface SystemdComponent {
   /** Full name of the unit, e.g. `cometbft.service`. */
   readonly unit: string;

@@ -62,7 +62,7 @@ describe.skipIf(!hostsAvailable())('a systemd unit', () => {
     host.must('systemctl', 'show', UNIT, '-p', property, '--value').then((text) => text.trim());
   const mainPid = () => show('MainPID').then(Number);
 
-  it('shows what runs: pid with start time, checksum of the running and of the installed file (A6)', async () => {
+  it('shows what runs: pid with start time, checksum of the running and of the installed file', async () => {
     const pid = await mainPid();
     const v2 = await release('v2');
     await host.writeFile(PROGRAM, v2, 0o755);
@@ -82,7 +82,7 @@ describe.skipIf(!hostsAvailable())('a systemd unit', () => {
     });
   });
 
-  it('stops and starts, each twice, and leaves no drop-in of the stop behind (A7)', async () => {
+  it('stops and starts, each twice, and leaves no drop-in of the stop behind', async () => {
     const pid = await mainPid();
     await must('hold');
     await must('stop');
@@ -96,7 +96,7 @@ describe.skipIf(!hostsAvailable())('a systemd unit', () => {
     expect(await show('TimeoutStopUSec')).not.toBe('infinity');
   });
 
-  it('never kills a unit that takes longer to stop than its TimeoutStopSec and its budget (A7)', async () => {
+  it('never kills a unit that takes longer to stop than its TimeoutStopSec and its budget', async () => {
     const slow = `ExecStart=/bin/bash -c 'trap "until [ -e /run/flushed ]; do sleep 0.1; done; echo flushed; exit 0" TERM; while :; do sleep 0.1; done'`;
     await install(unitFile(slow, 'TimeoutStopSec=1'));
     await host.writeFile(`/etc/systemd/system/${UNIT}.d/override.conf`, '[Service]\nTimeoutStopSec=1\n');
@@ -117,7 +117,7 @@ describe.skipIf(!hostsAvailable())('a systemd unit', () => {
     }
   });
 
-  it('does not start beside a process of the old run that escaped the unit (A19)', async () => {
+  it('does not start beside a process of the old run that escaped the unit', async () => {
     await install(unitFile(`ExecStart=/bin/bash -c 'sleep 300 & exec ${PROGRAM} infinity'\nKillMode=process`));
     await must('hold');
     expect((await drive('stop', 1500)).error).toMatchObject({ code: 'stop_overrun' });
@@ -129,7 +129,7 @@ describe.skipIf(!hostsAvailable())('a systemd unit', () => {
     await must('start');
   });
 
-  it('stays down through a power loss while it is held, and comes up after the release (A18a)', async () => {
+  it('stays down through a power loss while it is held, and comes up after the release', async () => {
     await must('hold');
     await must('stop');
     await host.kill();
@@ -144,7 +144,7 @@ describe.skipIf(!hostsAvailable())('a systemd unit', () => {
     await vi.waitUntil(async () => (await show('ActiveState')) === 'active', { timeout: 120_000 });
   });
 
-  it('brings no kind of unit up by itself after a power loss in the middle, and all when they are started (A18a)', async () => {
+  it('brings no kind of unit up by itself after a power loss in the middle, and all when they are started', async () => {
     const FORKS = `Type=forking\nExecStart=/bin/bash -c "${PROGRAM} infinity &"`;
     const NOTIFIES = `Type=notify\nNotifyAccess=all\nExecStart=/bin/bash -c "systemd-notify --ready; exec ${PROGRAM} infinity"`;
     const USER = 'echo val:x:2000:2000::/home/hoodcloud-val:/bin/sh >>/etc/passwd; echo val:x:2000: >>/etc/group';
@@ -204,7 +204,7 @@ describe.skipIf(!hostsAvailable())('a systemd unit', () => {
     await all('leave');
   });
 
-  it('counts a unit in auto-restart as wanted running, one that an operator stopped as not (A3)', async () => {
+  it('counts a unit in auto-restart as wanted running, one that an operator stopped as not', async () => {
     await host.writeFile(PROGRAM, '#!/bin/sh\nexit 1\n', 0o755);
     await host.sh(`kill $(systemctl show ${UNIT} -p MainPID --value)`);
     await vi.waitUntil(async () => (await show('SubState')) === 'auto-restart', { timeout: 120_000 });
@@ -231,7 +231,7 @@ describe.skipIf(!hostsAvailable())('a systemd unit', () => {
     ['is built for another platform', Buffer.concat([elf, Buffer.alloc(200)]), 0o755, /203\/EXEC/],
     ['is half an ELF file', 'half', 0o755, /signal|203\/EXEC/],
   ])(
-    'says why a release does not stay up that %s, whatever systemctl start returns (D4c)',
+    'says why a release does not stay up that %s, whatever systemctl start returns',
     async (_, content, mode, cause) => {
       for (const type of ['simple', 'exec']) {
         await install(unitFile(RUNS, `Type=${type}`));
@@ -247,7 +247,7 @@ describe.skipIf(!hostsAvailable())('a systemd unit', () => {
     },
   );
 
-  it('starts again after systemd has refused starts, and gives the log since the latest start (A15, A18)', async () => {
+  it('starts again after systemd has refused starts, and gives the log since the latest start', async () => {
     const limit = '[Unit]\nStartLimitIntervalSec=1h'; // however slow the machine, the start by hand is within it
     await install(unitFile(`ExecStart=${PROGRAM} infinity\nRestart=always\nRestartSec=100ms`, limit));
     await must('hold');

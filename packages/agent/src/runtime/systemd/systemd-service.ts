@@ -22,7 +22,7 @@ export interface SystemdUnit {
   /** Full name, e.g. `cometbft.service`. */
   readonly unit: string;
   readonly installPath: string;
-  /** Whoever writes in here beside the unit is another instance of the node (A19). */
+  /** Whoever writes in here beside the unit is another instance of the node. */
   readonly dataDir: string;
   readonly holdDir?: string;
   /** Only the main process is the component; the unit's others outlive it by design (`KillMode=process`). */
@@ -84,7 +84,7 @@ export class SystemdService {
     await this.#guard.lower();
   }
 
-  /** What would stand in the way after the stop, asked before it (A10). @throws RuntimeError with the reason */
+  /** What would stand in the way after the stop, asked before it. @throws RuntimeError with the reason */
   async requireReady(): Promise<void> {
     const { found, settings } = await this.#looks.lookAtSettings();
     const { view, state, processes } = found;
@@ -199,13 +199,13 @@ export class SystemdService {
     await this.#order(signal);
   }
 
-  /** Only queued: what becomes of it the unit shows, whatever the client hears (field-case 57). */
+  /** Only queued: what becomes of it the unit shows, whatever the client hears. */
   async #order(signal: AbortSignal): Promise<void> {
     const refused = await this.#systemctl.orderStart(this.unit, signal);
     if (refused !== '') throw startFailed(this.unit, `systemd refused the start: ${refused}`);
   }
 
-  /** No start beside an instance that lives: two of one validator sign twice (A19). */
+  /** No start beside an instance that lives: two of one validator sign twice. */
   async #requireFence({ state, processes }: Look): Promise<void> {
     const outside = this.#where.childrenStay ? [] : await instancesOutside(this.#where, processes);
     const left = (await this.#hold.livingProcesses()).concat(processes, outside);

@@ -53,7 +53,7 @@ it('ends a step whose time is up with all that it started, and not the node', as
   expect((await run('systemctl', ['is-active', UNIT])).stdout.trim()).toBe('active');
 });
 
-it('ends what an agent that died left of a step, and has nothing to end afterwards (field-case 20)', async () => {
+it('ends what an agent that died left of a step, and has nothing to end afterwards', async () => {
   const left = hooks.run(shell('sleep 4243'), never);
   await expect.poll(async () => (await run('ps', ['-eo', 'args'])).stdout, { timeout: 30_000 }).toContain('sleep 4243');
   await hooks.end('step');

@@ -74,7 +74,7 @@ it('stops and starts a unit whose file is linked in from elsewhere, and sees tha
   expect(await readFile(`/proc/${mainPid}/environ`, 'utf8')).toContain('CHANGED=yes');
 });
 
-it('finds the artifact of a unit with a RootDirectory= of its own (A6)', async () => {
+it('finds the artifact of a unit with a RootDirectory= of its own', async () => {
   const installPath = '/srv/jail/bin/node';
   await shell(
     'mkdir -p /srv/jail/{bin,usr,proc,dev,sys,run,tmp,etc,var}; cp /usr/bin/sleep /srv/jail/bin/node; ln -sfn usr/lib /srv/jail/lib; ln -sfn usr/lib64 /srv/jail/lib64',
@@ -87,7 +87,7 @@ it('finds the artifact of a unit with a RootDirectory= of its own (A6)', async (
   expect((await adapter.status()).runningChecksum).toBe(checksumOf(await readFile(installPath)));
 });
 
-it('runs under a supervisor like Cosmovisor: the artifact is a child, behind a link that is followed (A6, field-case 52)', async () => {
+it('runs under a supervisor like Cosmovisor: the artifact is a child, behind a link that is followed', async () => {
   const installPath = '%FOLDER%/cosmovisor/current/bin/node';
   unit = await UnitUnderTest.write({
     service: 'ExecStart=/bin/bash %FOLDER%/supervisor.sh\nRestart=always',
@@ -120,7 +120,7 @@ it('runs under a supervisor like Cosmovisor: the artifact is a child, behind a l
   expect(after.runningChecksum).toBe(checksumOf(await readFile(version('upgrades/v2'))));
 });
 
-it('is a user unit: runs under the systemd of its user, is held, and leaves nothing behind (A18a)', async () => {
+it('is a user unit: runs under the systemd of its user, is held, and leaves nothing behind', async () => {
   const unitFolder = '/home/hoodcloud-val/.config/systemd/user';
   unit = await UnitUnderTest.write({ service: RUNS, user: 'val', unitFolder }, 'unode.service');
   await expect(unit.adapter().prepare()).rejects.toMatchObject({ code: 'no_linger' });
@@ -156,7 +156,7 @@ it('of a user without linger is refused, since it would end with the last login'
 it.each([
   ['Type=oneshot', 'Type=oneshot\nExecStart=/bin/true', '', /oneshot/],
   ['RefuseManualStart=yes', RUNS, 'RefuseManualStart=yes', /RefuseManualStart/],
-])('refuses a unit with %s before anything is stopped (A10)', async (_, service, section, sentence) => {
+])('refuses a unit with %s before anything is stopped', async (_, service, section, sentence) => {
   unit = await UnitUnderTest.write({ service, unit: section });
   const refused = { code: 'unit_not_supported', message: expect.stringMatching(sentence) };
   await expect(unit.prepared()).rejects.toMatchObject(refused);

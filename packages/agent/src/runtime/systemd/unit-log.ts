@@ -19,7 +19,7 @@ const EVENTS: Readonly<Record<string, UnitEvent>> = {
 /** A start that a condition skipped, such as our hold, is logged with the ID of a start. */
 const SKIPPED = /skipped/;
 
-/** The journal of one unit since the agent last started it (A18). */
+/** The journal of one unit since the agent last started it. */
 export class UnitLog {
   readonly #unit: string;
   readonly #mark: string;

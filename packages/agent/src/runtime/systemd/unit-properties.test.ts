@@ -33,7 +33,7 @@ describe('state of a unit', () => {
     ['deactivating', { SubState: 'stop-sigterm', Job: '77', Restart: 'always' }, 1, 'stopping', false],
     ['deactivating', { SubState: 'stop-post', Restart: 'always' }, 1, 'stopping', true],
     ['deactivating', { SubState: 'stop-post', Restart: 'no' }, 1, 'stopping', false],
-  ] as const)('%s %o with %i processes is %s (A3)', (activeState, more, processes, state, wanted) => {
+  ] as const)('%s %o with %i processes is %s', (activeState, more, processes, state, wanted) => {
     const unit = view(activeState, more);
     expect(unitState(unit, processes)).toBe(state);
     expect(wantedRunning(unit, state)).toBe(wanted);

@@ -110,7 +110,7 @@ export function parseUnit(output: string): UnitView {
 
 /**
  * The state of a unit in the words of the adapter's contract. `stopped` is inactive or failed, no job queued and no
- * process left in its cgroup; a unit that waits in auto-restart is not stopped (A3).
+ * process left in its cgroup; a unit that waits in auto-restart is not stopped.
  */
 export function unitState(view: UnitView, processes: number): RuntimeStatus['state'] {
   switch (view.activeState) {

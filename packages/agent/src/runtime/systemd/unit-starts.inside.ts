@@ -17,7 +17,7 @@ it.each([
   ['oftener than its chain tolerates', 3, 2, 'StartLimitIntervalSec=0', 'down'],
   ['into its start limit, within what its chain tolerates', 5, 8, 'StartLimitBurst=2\nStartLimitIntervalSec=60', 'up'],
 ])(
-  'a node that exits and is restarted %s is %4$s (D4c)'.replace('%4$s', 'waited for, or not'),
+  'a node that exits and is restarted %s is %4$s'.replace('%4$s', 'waited for, or not'),
   async (_, times, toleratedRestarts, section, end) => {
     const service = `ExecStart=/bin/bash -c '${refusesTimes(times)}'\nRestart=always\nRestartSec=100ms`;
     unit = await UnitUnderTest.write({ service: service.replaceAll('$', '$$'), unit: section });
@@ -35,7 +35,7 @@ it.each([
   },
 );
 
-it('starts again and again, and after an undo, whatever its start limit has counted (field-case 55, field-case 56)', async () => {
+it('starts again and again, and after an undo, whatever its start limit has counted', async () => {
   unit = await UnitUnderTest.write({ service: RUNS, unit: 'StartLimitBurst=2\nStartLimitIntervalSec=1h' });
   const adapter = await unit.started();
   const stopAndStart = async () => {
@@ -57,7 +57,7 @@ it('starts again and again, and after an undo, whatever its start limit has coun
   await unit.adapter().start({ signal: soon(), stableMs: 100 });
 });
 
-it('starts and stops while systemd is told again and again to read its files (field-case 57)', async () => {
+it('starts and stops while systemd is told again and again to read its files', async () => {
   unit = await UnitUnderTest.write({ service: RUNS });
   const adapter = await unit.started();
   await writeFile('/run/reload', '');

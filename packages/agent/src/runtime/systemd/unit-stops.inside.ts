@@ -30,7 +30,7 @@ const LIMITS = `TimeoutStopSec=1\nTimeoutAbortSec=1\nFinalKillSignal=SIGQUIT\nOO
 WatchdogSec=${RUN_LIMIT}\nRuntimeMaxSec=${RUN_LIMIT}`;
 const SCRIPT = 'Environment=DATA=%FOLDER%/data\nExecStart=/bin/bash %FOLDER%/node.sh';
 
-it('takes the time that it needs to stop, whatever its time-outs, watchdog and run time say (A7, field-case 62, field-case 63)', async () => {
+it('takes the time that it needs to stop, whatever its time-outs, watchdog and run time say', async () => {
   const service = `Type=notify\nNotifyAccess=all\n${LIMITS}\n${SCRIPT}`;
   const unit = await write({ service });
   await writeFile(join(unit.folder, 'node.sh'), FLUSHES.replace('sleep 3', `sleep ${RUN_LIMIT + 1}`));
@@ -43,7 +43,7 @@ it('takes the time that it needs to stop, whatever its time-outs, watchdog and r
   expect(await shell(`journalctl -u ${unit.name} -o cat --no-pager`)).not.toMatch(/SIGKILL|SIGQUIT|SIGABRT/);
 });
 
-it('takes that time under KillMode=mixed too, when its main process ends before the others (A7, field-case 62)', async () => {
+it('takes that time under KillMode=mixed too, when its main process ends before the others', async () => {
   const unit = await write({ service: `KillMode=mixed\nTimeoutStopSec=infinity\n${SCRIPT}` });
   await writeFile(join(unit.folder, 'child.sh'), FLUSHES);
   const ends = `trap 'echo flushed >>$DATA/flushed; exit 0' TERM`;
@@ -76,7 +76,7 @@ it('does not turn off the host when a stop succeeds or a start fails, and gives 
   await shell(`sed -i /Action/d /etc/systemd/system/${unit.name}; systemctl daemon-reload`);
 });
 
-it('does not depend on ExecStopPost=, which may fail, and waits until it has ended (field-case 60)', async () => {
+it('does not depend on ExecStopPost=, which may fail, and waits until it has ended', async () => {
   const unit = await write({ service: `${RUNS}\nExecStopPost=/bin/bash -c "sleep 1; touch %FOLDER%/post; exit 1"` });
   const adapter = await unit.started();
   await adapter.hold();
@@ -86,7 +86,7 @@ it('does not depend on ExecStopPost=, which may fail, and waits until it has end
   await adapter.start({ signal: soon(), stableMs: 100 });
 });
 
-it('is stopped also when the client never hears of it (field-case 57)', async () => {
+it('is stopped also when the client never hears of it', async () => {
   const unit = await write({ service: RUNS });
   const adapter = await unit.started();
   await adapter.hold();
@@ -110,7 +110,7 @@ async function withDeafClient(verb: string, work: () => Promise<void>): Promise<
   }
 }
 
-it('comes up once after a path, a timer and a socket unit have tried to start it in the middle, and those work again (field-case 59)', async () => {
+it('comes up once after a path, a timer and a socket unit have tried to start it in the middle, and those work again', async () => {
   const unit = await write({ service: RUNS }, 'triggered.service');
   // a busy machine doesn't come to the 200 times in 2 s after which systemd gives up by default
   const limit = 'TriggerLimitBurst=10\nTriggerLimitIntervalSec=1h';
@@ -184,7 +184,7 @@ it('says which unit did not come back with it', async () => {
 it.each([
   ['by hand', 'node'],
   ['by hand from a kept copy', 'node.bak'],
-])('is not started beside an instance that somebody runs %s on its data (A19, field-case 137)', async (_, program) => {
+])('is not started beside an instance that somebody runs %s on its data', async (_, program) => {
   const unit = await write({ service: RUNS });
   const adapter = await unit.started();
   await adapter.hold();
@@ -202,7 +202,7 @@ it.each([
   await adapter.start({ signal: soon(), stableMs: 100 });
 });
 
-it('is told of such an instance before it is stopped, and goes on (A10)', async () => {
+it('is told of such an instance before it is stopped, and goes on', async () => {
   const unit = await write({ service: RUNS });
   const adapter = await unit.started();
   const { mainPid } = await adapter.status();
@@ -230,7 +230,7 @@ function byHand(program: string, folder: string, redirect: string): string {
   return `(exec 9${redirect}${folder}/LOCK; exec setsid ${program} infinity </dev/null >/dev/null 2>&1) &`;
 }
 
-it('has its old process gone for good, by pid and start time, before it starts again (field-case 64)', async () => {
+it('has its old process gone for good, by pid and start time, before it starts again', async () => {
   const slow = 'Environment=DATA=%FOLDER%/data\nExecStart=/bin/bash %FOLDER%/node.sh\nRestart=always\nRestartSec=0';
   const unit = await write({ service: slow });
   const whenTold = 'until [ -e $DATA/may-stop ]; do sleep 0.1; done';

@@ -11,7 +11,7 @@ import { hookLogName, howItEnded, keepWords } from './vendor-hook.ts';
 
 /**
  * The last step before the stop: a program of the vendor says whether the node is free, and is asked until it is. A node
- * that does not run has no duty to miss. What can't be told is not free: the node stays as it is (ADR 0045).
+ * that does not run has no duty to miss. What can't be told is not free: the node stays as it is.
  */
 export function dutyQuestion(hook: VendorHook): UpgradeAction {
   return {

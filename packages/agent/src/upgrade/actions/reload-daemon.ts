@@ -9,6 +9,6 @@ export const reloadDaemon: UpgradeAction = {
   leavesNothingInDoubt: () => true,
   execute: ({ runtime, signal }) => runtime.reloadDaemon(signal),
   // a reload here would read the new files: they are put back only after this, in reverse order. The undo of
-  // stop_node reloads when all is back (A1)
+  // stop_node reloads when all is back
   compensate: async () => undefined,
 };

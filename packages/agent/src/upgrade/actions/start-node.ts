@@ -10,7 +10,7 @@ export const startNode: UpgradeAction = {
   timeoutMs: ({ budgets }) => startTimeoutMs(budgets),
   isAlreadyDone: async (params) => {
     const status = await params.runtime.status();
-    if (!params.before.wantedRunning) return !status.held; // left stopped, free to be started by its operator (A3)
+    if (!params.before.wantedRunning) return !status.held; // left stopped, free to be started by its operator
     // in doubt nobody has watched it for long enough: a start of what runs only watches
     return !params.inDoubt && !status.held && status.state === 'running' && runsWanted(params, status.runningChecksum);
   },
@@ -32,7 +32,7 @@ export const startNode: UpgradeAction = {
   undoTimeoutMs: () => null,
 };
 
-/** Judged by what runs, not by what was started (A6): `Restart=always` may have brought the old one back. */
+/** Judged by what runs, not by what was started: `Restart=always` may have brought the old one back. */
 function runsWanted(params: ActionParams, runningChecksum: string | null): boolean {
   return runningChecksum === requireWantedChecksum(params);
 }

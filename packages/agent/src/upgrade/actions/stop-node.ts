@@ -13,7 +13,7 @@ export const stopNode: UpgradeAction = {
     return state === 'stopped' && held;
   },
   execute: async ({ runtime, signal }) => {
-    await runtime.hold(); // before the stop: from here on nothing but a deliberate start brings it up (A18a)
+    await runtime.hold(); // before the stop: from here on nothing but a deliberate start brings it up
     await runtime.stop(signal);
   },
   compensate: async (params) => {
@@ -22,8 +22,8 @@ export const stopNode: UpgradeAction = {
     // One that is running or starting never got the request to stop.
     if (state === 'stopping') await waitOutStop(params);
     else if (state !== 'running' && state !== 'starting') await runtime.waitUntilGone(new AbortController().signal);
-    await runtime.reloadDaemon(AbortSignal.timeout(budgets.reloadMs)); // after the files are back, before the start (A1)
-    if (!before.wantedRunning) return runtime.release(); // an operator had stopped it: it stays stopped (A3)
+    await runtime.reloadDaemon(AbortSignal.timeout(budgets.reloadMs)); // after the files are back, before the start
+    if (!before.wantedRunning) return runtime.release(); // an operator had stopped it: it stays stopped
     await startPrevious(params);
   },
   undoTimeoutMs: () => null,

@@ -167,7 +167,7 @@ it('stops where its undo fails: the old binary on what nobody put back is worse 
   expect(results.at(-1)?.errorMessage).toContain("the undo of the vendor's step compact");
 });
 
-describe('a step at after_health (ADR 0046)', () => {
+describe('a step at after_health', () => {
   const check = {
     name: 'check',
     point: HookPoint.AFTER_HEALTH,
@@ -212,7 +212,7 @@ describe('a step at after_health (ADR 0046)', () => {
     expect(host.snapshot()).toEqual(before);
   });
 
-  it('does not run on a node that was found stopped (A3)', async () => {
+  it('does not run on a node that was found stopped', async () => {
     host.wanted = false;
     host.crash();
     await (await agent()).handle(upgrade([check]));
@@ -222,7 +222,7 @@ describe('a step at after_health (ADR 0046)', () => {
   });
 
   it.each(['before:after_health:check', 'before-undo', 'before-undo:start_node'])(
-    'is undone when the agent dies in the middle of it (A4): %s',
+    'is undone when the agent dies in the middle of it: %s',
     async (point) => {
       const before = host.snapshot();
       await (await agent()).handle(upgrade([check]));
@@ -245,7 +245,7 @@ describe('a step at after_health (ADR 0046)', () => {
   );
 });
 
-describe('a step at on_error (ADR 0046)', () => {
+describe('a step at on_error', () => {
   const collect = { name: 'collect', point: HookPoint.ON_ERROR, command: ['{binary}', 'collect'] };
   const failing = { name: 'compact', undo: ['{binary}', 'undo'] };
   const error = 'on_error:collect';
@@ -291,7 +291,7 @@ describe('a step at on_error (ADR 0046)', () => {
     [false, 'failed', 0],
     [true, 'executed', 1],
   ] as const)(
-    'is ended when an agent died in it, and the undo goes on, repeatable: %s (field-case 20)',
+    'is ended when an agent died in it, and the undo goes on, repeatable: %s',
     async (repeatable, state, runs) => {
       const before = host.snapshot();
       const hooks = [{ ...collect, repeatable }, failing];
@@ -319,7 +319,7 @@ describe('a step at on_error (ADR 0046)', () => {
   );
 });
 
-describe('an agent that dies while a step runs (field-case 20)', () => {
+describe('an agent that dies while a step runs', () => {
   /** Stands still for ever at a fault point, as the dead do. */
   async function dieAt(point: string, hook: Wanted): Promise<void> {
     await new Promise<void>((reached, failed) => {

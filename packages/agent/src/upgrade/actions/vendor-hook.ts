@@ -21,7 +21,7 @@ export function vendorHookAction(hook: VendorHook): UpgradeAction {
     execute: async (params) => {
       const { runtime, inDoubt } = params;
       if (inDoubt) await runtime.hooks.end(hook.name); // it may have outlived the agent that began it
-      // neither waited for nor repeated: what a vendor's step left half done only the vendor knows (field-case 20)
+      // neither waited for nor repeated: what a vendor's step left half done only the vendor knows
       if (inDoubt && !hook.repeatable) throw interrupted(hook);
       if (hook.at === 'after_install') await ensureStopped(params);
       await runVendorCommand(hook, hook.command, params, 'step');

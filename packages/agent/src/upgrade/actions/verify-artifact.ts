@@ -2,7 +2,7 @@ import { AgentError } from '../../agent-error.ts';
 import type { UpgradeAction } from '../action.ts';
 import { knownArtifact, requireWantedChecksum } from './wanted-checksum.ts';
 
-/** Everything that can be known of the new artifact before the node is stopped (A10). */
+/** Everything that can be known of the new artifact before the node is stopped. */
 export const verifyArtifact: UpgradeAction = {
   name: 'verify_artifact',
   timeoutMs: ({ budgets }) => budgets.verifyMs,

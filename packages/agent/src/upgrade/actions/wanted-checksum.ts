@@ -4,7 +4,7 @@ import type { ActionParams } from '../action.ts';
 
 type Known = Pick<ActionParams, 'artifact' | 'installedChecksum'>;
 
-/** Checksum of what is to be installed; null while nobody knows it: a member of an archive not yet unpacked (A6). */
+/** Checksum of what is to be installed; null while nobody knows it: a member of an archive not yet unpacked. */
 export function wantedChecksum({ artifact, installedChecksum }: Known): string | null {
   return installedChecksum ?? artifact.installedChecksum ?? (artifact.member === null ? artifact.checksum : null);
 }

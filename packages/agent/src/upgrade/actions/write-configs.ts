@@ -1,7 +1,7 @@
 import type { ActionParams, UpgradeAction } from '../action.ts';
 import { ensureStopped } from './ensure-stopped.ts';
 
-/** Writes the configs that the control plane rendered, or puts them back as an earlier attempt found them (C3). */
+/** Writes the configs that the control plane rendered, or puts them back as an earlier attempt found them. */
 export const writeConfigs: UpgradeAction = {
   name: 'write_configs',
   timeoutMs: ({ budgets }) => budgets.configsMs,
@@ -15,7 +15,7 @@ export const writeConfigs: UpgradeAction = {
       else await params.runtime.writeConfig(path, content);
     }
   },
-  // every file, not only those that were written: which ones is in doubt after a failure or a crash (A2)
+  // every file, not only those that were written: which ones is in doubt after a failure or a crash
   compensate: async ({ runtime, backupDir, configFiles }) => {
     for (const { path } of configFiles) await runtime.restoreConfig(backupDir, path);
   },

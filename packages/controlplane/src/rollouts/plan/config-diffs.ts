@@ -35,7 +35,7 @@ interface Wanted {
   readonly planned: { readonly content: Uint8Array; readonly checksum: string };
 }
 
-/** What a rollout would change in the config files of its nodes, the same change once (C12, E4). */
+/** What a rollout would change in the config files of its nodes, the same change once. */
 export async function configDiffs(
   db: Db,
   renderer: TemplateRenderer,

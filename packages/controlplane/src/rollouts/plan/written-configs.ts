@@ -17,7 +17,7 @@ interface Written {
 
 /**
  * What earlier rollouts wrote into config files. No content is kept anywhere: what a rollout wrote is rendered once more from
- * what it was created with (E3), and counts only when its hash is that of the file on the host.
+ * what it was created with, and counts only when its hash is that of the file on the host.
  */
 export class WrittenConfigs {
   readonly #renderer: TemplateRenderer;

@@ -12,7 +12,7 @@ export interface ContainerBackup {
   readonly format: 1;
   readonly container: ContainerView;
   readonly image: ImageView;
-  /** Digest of the image, in the words of `RuntimeStatus` (A6). */
+  /** Digest of the image, in the words of `RuntimeStatus`. */
   readonly imageChecksum: string;
 }
 
@@ -22,7 +22,7 @@ export interface KeptBackup {
   readonly backup: ContainerBackup;
 }
 
-/** The backup with the checksum of its text, so that a damaged one is told from a whole one (A12). */
+/** The backup with the checksum of its text, so that a damaged one is told from a whole one. */
 interface Sealed {
   readonly checksum: string;
   readonly backup: ContainerBackup;

@@ -59,7 +59,7 @@ describe.skipIf(!dockerAvailable())('a container made with random options', () =
 
   const inspected = async (container: Docker.Container) => (await container.inspect()) as unknown as ContainerInspect;
 
-  it('and its clone differ only in image, ids and times (A14)', async () => {
+  it('and its clone differ only in image, ids and times', async () => {
     const defaults = (await engine.getImage(image).inspect()) as unknown as ImageInspect;
     let number = 0;
     await fc.assert(

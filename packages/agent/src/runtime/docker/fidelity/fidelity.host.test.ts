@@ -71,7 +71,7 @@ describe.skipIf(!dockerAvailable())('a container that uses nearly every option o
   };
   const allKept = (paths: readonly string[]) => Object.fromEntries(paths.map((path) => [path, 'kept']));
 
-  it('has a clone that is the same in the raw inspect, from inside, and in the data of every mount (A14)', async () => {
+  it('has a clone that is the same in the raw inspect, from inside, and in the data of every mount', async () => {
     await run('run -d', 'full', ON_A_NETWORK, '-c /bin/app');
     await lab.engine.getNetwork('second-net').connect({ Container: 'full', EndpointConfig: { Aliases: ['later'] } });
     const readData = await writeData('full');
@@ -87,7 +87,7 @@ describe.skipIf(!dockerAvailable())('a container that uses nearly every option o
     await lab.engine.getContainer('full').remove({ force: true, v: true });
   });
 
-  it('made by Compose and changed by hand has the same clone, and Compose still knows it (A14)', async () => {
+  it('made by Compose and changed by hand has the same clone, and Compose still knows it', async () => {
     const project = new ComposeProject(lab.host);
     await project.up(lab.v1);
     await project.changeByHand();

@@ -46,7 +46,7 @@ describe.skipIf(!dockerAvailable())('a container of Podman, through its Docker-c
     return JSON.parse(text.replaceAll(Id, 'ID').replaceAll(Id.slice(0, 12), 'ID'))[0];
   };
 
-  it('has a clone that is the same in both inspects and in the data of its mounts, under its name (A14)', async () => {
+  it('has a clone that is the same in both inspects and in the data of its mounts, under its name', async () => {
     await host.sh(`mkdir -p /srv/rw; podman run -d --name node --env OWN=1 --label own=me --volume /anonymous --volume named:/named \\
       --volume /srv/rw:/rw --cap-add NET_ADMIN --cap-drop CHOWN --user 0:1000 --workdir /www --publish 18080:8080 \\
       --tmpfs /fast --shm-size 32m --stop-signal INT --stop-timeout 33 --add-host peer:10.0.0.3 --ulimit nofile=512:1024 --ulimit nproc=512:1024 \\
