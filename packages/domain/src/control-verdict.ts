@@ -66,7 +66,7 @@ const always: Details = () => LEGAL;
 
 function resume({ status, pausePending, checkStalled }: ControlFacts): ControlVerdict {
   if (status === 'paused' && checkStalled) {
-    const choices = 'Wait for it, accept the node (force), undo it (rollback) or leave it as it is (cancel).';
+    const choices = 'Wait for it, accept the node (force), roll it back (rollback) or leave it as it is (cancel).';
     return refuse(
       'health_check_stalled',
       `A health check has stalled, and the rollout resumes when it passes. ${choices}`,
@@ -79,24 +79,24 @@ function resume({ status, pausePending, checkStalled }: ControlFacts): ControlVe
 function approve(facts: ControlFacts): ControlVerdict {
   if (facts.startApprovalDue) return LEGAL;
   if (facts.strategy !== 'canary' || facts.migrationType !== 'breaking') {
-    const what = `Only a canary rollout of a breaking migration waits for an approval, and one whose chain demands a second person before its first node; this one is ${facts.strategy}`;
+    const what = `A rollout needs approval only if it is a canary rollout of a breaking migration, or if its chain requires a second person before the first node; this one is ${facts.strategy}`;
     return refuse('approval_not_needed', `${what} with migration_type ${facts.migrationType}.`);
   }
   if (facts.direction === 'rollback') {
-    return refuse('approval_not_needed', 'The rollout is being rolled back, which waits for no approval.');
+    return refuse('approval_not_needed', 'The rollout is being rolled back, which needs no approval.');
   }
   if (facts.canaryBatchEnded) return LEGAL;
-  return refuse('canary_not_ended', 'The canary batch has not ended: look at its nodes and approve it then.');
+  return refuse('canary_not_ended', 'The canary batch has not finished. When it has, check its nodes and approve it.');
 }
 
 function rollback({ checkStalled, succeededNodes, newerRolloutId, status, direction }: ControlFacts): ControlVerdict {
   if (direction === 'rollback' && (status === 'running' || status === 'paused')) {
-    return refuse('rollback_under_way', 'The rollout is being rolled back already.');
+    return refuse('rollback_under_way', 'The rollout is already being rolled back.');
   }
   if (succeededNodes === 0 && !checkStalled)
     return refuse('nothing_to_roll_back', 'No node of the rollout has succeeded.');
   if (newerRolloutId === null) return LEGAL;
-  return refuse('newer_rollout', `Rollout ${newerRolloutId} has changed nodes of this one since: roll that one back.`);
+  return refuse('newer_rollout', `Rollout ${newerRolloutId} has since changed nodes of this one: roll that one back.`);
 }
 
 /** What stands against the retry of a skipped node beyond what stands against any retry; null when nothing does. */
@@ -105,7 +105,10 @@ function refusalOfSkipped(node: ControlNodeFacts, { status, startApprovalDue }: 
     return refuse('node_not_retryable', 'Its last attempt may still be running: wait until its agent has reported.');
   }
   if (!isEndedRollout(status) || !(startApprovalDue || node.approvalMissing)) return null;
-  return refuse('node_not_retryable', 'The rollout ended without the approval that the node needs: create a new one.');
+  return refuse(
+    'node_not_retryable',
+    'The rollout finished without the approval that the node needs: create a new one.',
+  );
 }
 
 function retry(facts: ControlFacts): ControlVerdict {
@@ -119,15 +122,12 @@ function retry(facts: ControlFacts): ControlVerdict {
     );
   }
   if (direction === 'rollback' && node.attemptDirection === 'upgrade') {
-    return refuse(
-      'rolled_back',
-      'The rollout was rolled back, so the node is not upgraded any more: create a new rollout.',
-    );
+    return refuse('rolled_back', 'The rollout was rolled back, so it no longer upgrades nodes: create a new rollout.');
   }
   const refusal = node.status === 'skipped' ? refusalOfSkipped(node, facts) : null;
   if (refusal) return refusal;
   if (node.newerRolloutId === null) return LEGAL;
-  return refuse('newer_rollout', `Rollout ${node.newerRolloutId} has changed the node since: retry it there.`);
+  return refuse('newer_rollout', `Rollout ${node.newerRolloutId} has since changed the node: retry it there.`);
 }
 
 function skip({ node }: ControlFacts): ControlVerdict {
@@ -137,7 +137,7 @@ function skip({ node }: ControlFacts): ControlVerdict {
   if (node.offline && (isInFlight(node.status) || node.attemptWanted)) return LEGAL;
   return refuse(
     'node_not_pending',
-    `The node is ${node.status}: only pending nodes can be skipped, and offline ones that the rollout waits for.`,
+    `The node is ${node.status}: only pending nodes and offline nodes that the rollout is waiting for can be skipped.`,
   );
 }
 
@@ -168,14 +168,14 @@ export function controlVerdict(kind: RolloutControlKind, facts: ControlFacts): C
   if (!legalIn.includes(facts.status)) {
     return refuse(
       'control_not_legal',
-      `${kind} is legal for ${legalIn.join(', ')} rollouts; this one is ${facts.status}.`,
+      `${kind} is allowed only for ${legalIn.join(', ')} rollouts; this one is ${facts.status}.`,
     );
   }
   if (facts.inGroup && ORDERED_OF_THE_GROUP.includes(kind)) {
-    return refuse('belongs_to_group', `The rollout is a component of a group: order ${kind} of the group.`);
+    return refuse('belongs_to_group', `The rollout is a component of a group: run ${kind} on the group instead.`);
   }
   if (facts.cancelPending && !LEGAL_WHILE_CANCELING.includes(kind)) {
-    return refuse('canceling', 'The rollout is being canceled; a cancel cannot be taken back.');
+    return refuse('canceling', 'The rollout is being canceled; a cancel cannot be undone.');
   }
   return DETAILS[kind](facts);
 }

@@ -33,7 +33,7 @@ export function budgetLimit(maxUnavailable: number | string, members: number): B
   if (typeof maxUnavailable === 'number') return { count: maxUnavailable, how: '' };
   const share = Math.floor((members * Number.parseInt(maxUnavailable, 10)) / 100);
   if (share >= 1) return { count: share, how: ` (${maxUnavailable}, rounded down)` };
-  return { count: 1, how: ` (${maxUnavailable} is less than one node, so the least limit of 1 holds)` };
+  return { count: 1, how: ` (${maxUnavailable} is less than one node, so the minimum of 1 applies)` };
 }
 
 /** The group of a budget that the node belongs to; null when the budget is not for it. */

@@ -48,9 +48,9 @@ export function judgedFailures(
 /** What a class of failures is, as people read it. */
 const CLASS_TEXTS: Readonly<Record<FailureClass, string>> = {
   artifact: 'the artifact (download, checksum, signature or dry start): the release itself is not usable',
-  node: 'their own: they did not bear the release',
-  infrastructure: 'what surrounds them: agent, disk, network or deadline',
-  state: 'an undo that failed: a person must look at them',
+  node: 'the node itself: the release did not work there',
+  infrastructure: 'the infrastructure (agent, disk, network or timeout)',
+  state: 'a failed rollback, which needs manual recovery',
 };
 
 /**

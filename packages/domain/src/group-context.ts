@@ -66,7 +66,7 @@ export function passOn(
   control: ComponentOrder['control'],
   by: RolloutGroupControl,
 ): ComponentOrder {
-  return { componentIndex: component.index, control, actor: by.actor, why: by.reason ?? `ordered for the group` };
+  return { componentIndex: component.index, control, actor: by.actor, why: by.reason ?? 'requested for the group' };
 }
 
 /** Pauses the group, or keeps it paused. */

@@ -32,36 +32,39 @@ const resume: Details = ({ snapshot: { group }, controls, active }) => {
   }
   if (active === null && controls.pause === null && group.statusReason?.code === 'component_failed') {
     const binary = group.statusReason.params.binary;
-    return refuse('component_ended', `${binary} has ended and can't be resumed: skip it, roll back or cancel.`);
+    return refuse('component_ended', `${binary} has finished and cannot be resumed: skip it, roll back or cancel.`);
   }
   return LEGAL;
 };
 
 const rollback: Details = ({ snapshot: { group, components }, active }) => {
   if (group.direction === 'rollback' && (group.status === 'running' || group.status === 'paused')) {
-    return refuse('rollback_under_way', 'The group is being rolled back already.');
+    return refuse('rollback_under_way', 'The group is already being rolled back.');
   }
   const back = components.filter(({ rollout }) => (rollout?.succeededNodes ?? 0) > 0);
   if (back.length === 0 && active === null) return refuse('nothing_to_roll_back', 'No component has upgraded a node.');
   const newer = back.find(({ rollout }) => rollout?.newerRolloutId)?.rollout?.newerRolloutId;
   if (!newer) return LEGAL;
-  return refuse('newer_rollout', `Rollout ${newer} has changed nodes of this group since: roll that one back.`);
+  return refuse('newer_rollout', `Rollout ${newer} has since changed nodes of this group: roll that one back.`);
 };
 
 const skip: Details = ({ snapshot, controls }, componentIndex) => {
   if (snapshot.group.direction === 'rollback') {
-    return refuse('rollback_under_way', 'The group is being rolled back: no component can be left out of that.');
+    return refuse(
+      'rollback_under_way',
+      'The group is being rolled back: components cannot be skipped during a rollback.',
+    );
   }
   const here = skippableComponent(snapshot);
   const index = componentIndex ?? here;
   const component = snapshot.components.find((one) => one.index === index);
   if (index === null) return refuse('nothing_to_skip', 'No component is left to skip.');
   if (!component) return refuse('component_not_in_group', `The group has no component ${index}.`);
-  if (controls.skips.has(index)) return refuse('component_skipped', `${component.binaryName} is skipped already.`);
+  if (controls.skips.has(index)) return refuse('component_skipped', `${component.binaryName} is already skipped.`);
   if (here === null || index < here) {
     return refuse(
       'component_ended',
-      `${component.binaryName} has ended: only what is under way or follows is skipped.`,
+      `${component.binaryName} has finished: only the current component or a later one can be skipped.`,
     );
   }
   return LEGAL;
@@ -90,12 +93,15 @@ export function groupControlVerdict(
   const legalIn = GROUP_CONTROL_LEGAL_IN[kind];
   const { status } = snapshot.group;
   if (!legalIn.includes(status)) {
-    return refuse('control_not_legal', `${kind} is legal for ${legalIn.join(', ')} groups; this one is ${status}.`);
+    return refuse(
+      'control_not_legal',
+      `${kind} is allowed only for ${legalIn.join(', ')} groups; this one is ${status}.`,
+    );
   }
   const canceling =
     context.controls.cancel !== null && (status === 'pending' || status === 'running' || status === 'paused');
   if (canceling && kind !== 'cancel' && kind !== 'rollback') {
-    return refuse('canceling', 'The group is being canceled; a cancel cannot be taken back.');
+    return refuse('canceling', 'The group is being canceled; a cancel cannot be undone.');
   }
   return DETAILS[kind](context, componentIndex);
 }

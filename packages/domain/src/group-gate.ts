@@ -21,8 +21,8 @@ function holdsShut(node: GateNodeFacts, endedAt: number): string | null {
   if (node.quarantined) return 'quarantined';
   if (!node.online) return 'offline';
   if (node.state !== 'healthy') return node.state;
-  if (node.lastHeartbeatAt === null || node.lastHeartbeatAt <= endedAt) return 'no heartbeat since';
-  return node.runsTarget ? null : 'runs something else';
+  if (node.lastHeartbeatAt === null || node.lastHeartbeatAt <= endedAt) return 'no heartbeat since the upgrade';
+  return node.runsTarget ? null : 'not running the target version';
 }
 
 /**

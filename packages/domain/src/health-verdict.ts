@@ -170,7 +170,7 @@ function passed(
     last.applicationHealth === 'degraded' && 'healthy_expression is false',
     last.runtimeHealth === 'unhealthy' && "the container's health check fails",
     policy.judgesReady && last.ready !== true && 'ready_expression is not true',
-    (noBlock || last.syncStatus === 'stalled') && 'its height does not grow',
+    (noBlock || last.syncStatus === 'stalled') && 'its height is not increasing',
   ].filter((text) => text !== false);
   if (unwell.length > 0) return verdict(reason('passed_no_worse', { what: unwell.join(' and ') }));
   return verdict(reason(syncing ? 'passed_syncing' : 'health_passed'));

@@ -19,10 +19,10 @@ export function freeInSeconds(output: string): number | null {
   return said === undefined ? null : Number(said);
 }
 
-/** `its next free window comes in about 5 m` */
+/** `its next free window starts in about 5 m` */
 export function nextWindowText(waitSeconds: number | null): string {
-  if (waitSeconds === null) return 'when it is free next is not known';
-  return `its next free window comes in about ${renderDuration(waitSeconds * 1000)}`;
+  if (waitSeconds === null) return 'its next free window is unknown';
+  return `its next free window starts in about ${renderDuration(waitSeconds * 1000)}`;
 }
 
 /** What a chain's expression said of one duty of a node, by the node's latest heartbeat. */

@@ -46,11 +46,11 @@ function nodeDifferences(saved: PlanFacts['nodes'], now: PlanFacts['nodes']): Pl
     const [was, is] = [saved[id], now[id]];
     if (was && is) return oneNode(was, is);
     if (is) {
-      const message = `${is.name} has come since and is not in the plan.`;
+      const message = `${is.name} was added after the plan was saved and is not in it.`;
       return [{ field: is.name, code: 'node_added', message }];
     }
     const name = nameOf(id);
-    return [{ field: name, code: 'node_gone', message: `${name} is gone, or not of this chain and type any more.` }];
+    return [{ field: name, code: 'node_gone', message: `${name} was removed, or no longer has this chain and type.` }];
   });
 }
 
@@ -61,16 +61,16 @@ function oneNode(was: PlanNodeFacts, is: PlanNodeFacts): PlanDifference[] {
   if (was.version !== is.version) {
     found.push(said(`${name} had ${shown(was.version)} and has ${shown(is.version)} now.`));
   } else if (was.running !== is.running) {
-    found.push(said(`${name} runs another program than then (${shown(was.running)}, now ${shown(is.running)}).`));
+    found.push(said(`${name} runs a different binary (was ${shown(was.running)}, now ${shown(is.running)}).`));
   }
   if (was.leftOut?.code !== is.leftOut?.code) found.push(said(eligibilityChange(was, is)));
   return [...found, ...configDifferences(was, is)];
 }
 
 function eligibilityChange({ leftOut: was }: PlanNodeFacts, { name, leftOut: is }: PlanNodeFacts): string {
-  if (is === null) return `${name} was left out (${was?.sentence}) and could be upgraded now.`;
-  if (was === null) return `${name} was to be upgraded and would be left out now: ${is.sentence}`;
-  return `${name} is left out for another reason: ${is.sentence}`;
+  if (is === null) return `${name} was skipped (${was?.sentence}) and could be upgraded now.`;
+  if (was === null) return `${name} was to be upgraded and would be skipped now: ${is.sentence}`;
+  return `${name} is skipped for a different reason: ${is.sentence}`;
 }
 
 function configDifferences(was: PlanNodeFacts, is: PlanNodeFacts): PlanDifference[] {
@@ -78,8 +78,8 @@ function configDifferences(was: PlanNodeFacts, is: PlanNodeFacts): PlanDifferenc
   return keysOf(was.configs, is.configs).flatMap((path) => {
     const [before, after] = [was.configs[path], is.configs[path]];
     const found: PlanDifference[] = [];
-    if (before?.planned !== after?.planned) found.push(said(`${path} would be written otherwise on ${is.name}.`));
-    if ((before?.now ?? null) !== (after?.now ?? null)) found.push(said(`${path} was changed on ${is.name} since.`));
+    if (before?.planned !== after?.planned) found.push(said(`${path} would get different content on ${is.name}.`));
+    if ((before?.now ?? null) !== (after?.now ?? null)) found.push(said(`${path} has since changed on ${is.name}.`));
     return found;
   });
 }

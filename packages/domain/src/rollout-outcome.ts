@@ -25,8 +25,8 @@ const SKIP_LABELS: Readonly<Record<string, string>> = {
   earlier_component_failed: 'with a failed earlier component',
   failed_this_version: 'failed this version before',
   skipped_by_operator: 'skipped by an operator',
-  outcome_unknown: 'silent during the attempt',
-  attempt_not_started: 'silent before the attempt',
+  outcome_unknown: 'unreachable during the attempt',
+  attempt_not_started: 'unreachable before the attempt',
 } satisfies Partial<Record<ReasonCode, string>>;
 
 /** Whether a node that was skipped for this reason is left without an upgrade that was meant for it. */
@@ -85,7 +85,7 @@ export function noEligibleTargets(rows: Rows): Reason {
 export function withUnknownOutcomes({ code, params }: Reason, rows: Rows): Reason {
   return reason(code, {
     ...params,
-    ...detail(listed('Outcome unknown, agent silent', rows.filter(hasUnknownOutcome))),
+    ...detail(listed('Outcome unknown, agent unreachable', rows.filter(hasUnknownOutcome))),
   });
 }
 

@@ -7,7 +7,7 @@ const NAMES: readonly string[] = WEEKDAYS;
 /** A window as people write it: `mon-fri 22:00-04:00 Europe/Berlin`; several times of one zone are joined by "and". */
 export function weeklyWindowText({ time_zone, weekly, min_left_minutes = 0 }: WeeklyWindow): string {
   const times = weekly.map(({ days, from, to }) => `${daysText(days)} ${from}-${to}`);
-  const left = min_left_minutes > 0 ? `, to the last ${min_left_minutes} min` : '';
+  const left = min_left_minutes > 0 ? `, except the last ${min_left_minutes} min` : '';
   return `${times.join(' and ')} ${time_zone}${left}`;
 }
 

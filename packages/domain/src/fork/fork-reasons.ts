@@ -4,15 +4,15 @@ import type { ReasonDefinition } from '../reason-definition.ts';
 export const FORK_REASONS = {
   waiting_for_height: {
     severity: 'info',
-    sentence: 'Waits for height {height}: the chain is at {best}, {left blocks} before it; {eta}.',
+    sentence: 'Waiting for height {height}: the chain is at {best}, {left blocks} to go; {eta}.',
   },
   staging_nodes: {
     severity: 'info',
-    sentence: 'Nodes make ready ahead: {ready} of {count nodes} are, {not_ready} can not yet.',
+    sentence: 'Staging: {ready} of {count nodes} staged, {not_ready} not ready.',
   },
   armed_for_height: {
     severity: 'info',
-    sentence: 'The agents swap by themselves at height {height}: {armed} of {count nodes} are armed.',
+    sentence: 'The agents switch versions on their own at height {height}: {armed} of {count nodes} are armed.',
   },
   node_before_height: {
     severity: 'info',
@@ -21,14 +21,14 @@ export const FORK_REASONS = {
   no_halt_at_height: {
     severity: 'warning',
     sentence:
-      '{node} is at height {at} and was not seen to halt for the plan at height {height}, so it is not swapped.',
+      '{node} is at height {at} and was not seen halting for the upgrade plan at height {height}, so it is not upgraded.',
   },
   chain_height_unknown: {
     severity: 'warning',
-    sentence: "Waits for height {height}, and no node tells the chain's height.",
+    sentence: "Waiting for height {height}, but no node reports the chain's height.",
   },
   height_passed_idle: {
     severity: 'critical',
-    sentence: 'The chain reached height {height} at {since}, and no node of the rollout was begun: {why}',
+    sentence: 'The chain reached height {height} at {since}, but no node of the rollout has started: {why}',
   },
 } as const satisfies Readonly<Record<string, ReasonDefinition>>;

@@ -2,7 +2,7 @@ import type { ReasonDefinition } from '../reason-definition.ts';
 
 /** Reasons that a health check or a node's heartbeats give. */
 export const HEALTH_REASONS = {
-  no_fresh_heartbeat: { severity: 'warning', sentence: 'No heartbeat since the command ended.' },
+  no_fresh_heartbeat: { severity: 'warning', sentence: 'No heartbeat since the command finished.' },
   wrong_version_running: { severity: 'warning', sentence: 'The running executable is {actual}, not {expected}.' },
   application_critical: { severity: 'warning', sentence: 'application_health is critical.' },
   sync_stalled: { severity: 'warning', sentence: 'sync_status is stalled at height {height}.' },
@@ -12,20 +12,26 @@ export const HEALTH_REASONS = {
   heartbeats_stopped: { severity: 'warning', sentence: 'The last heartbeat is {seconds} s old.' },
   application_unknown: { severity: 'warning', sentence: 'application_health is unknown: its metrics are missing.' },
   sync_unknown: { severity: 'warning', sentence: 'sync_status is unknown: its metrics are missing.' },
-  not_stable_yet: { severity: 'info', sentence: 'The process has shown life for {seconds} s of {wanted} s.' },
-  health_window: { severity: 'info', sentence: 'Health is watched until {until}.' },
+  not_stable_yet: { severity: 'info', sentence: 'The process has been up for {seconds} s of the required {wanted} s.' },
+  health_window: { severity: 'info', sentence: 'Checking health until {until}.' },
   health_observed: {
     severity: 'info',
     sentence: 'Its heartbeats show application_health {application_health} and sync_status {sync_status}.',
   },
-  component_not_running: { severity: 'warning', sentence: 'A component of {node} does not run.' },
+  component_not_running: { severity: 'warning', sentence: 'A component of {node} is not running.' },
   not_ready: { severity: 'warning', sentence: 'ready_expression is {ready}.' },
   node_starting: { severity: 'info', sentence: 'The node is starting: {cause}.' },
   startup_timed_out: { severity: 'warning', sentence: 'The node has not finished starting within {timeout}.' },
   probe_failed: { severity: 'warning', sentence: 'The probe failed: {cause}.' },
-  health_regressed: { severity: 'warning', sentence: 'healthy_expression held before the upgrade and is false now.' },
+  health_regressed: {
+    severity: 'warning',
+    sentence: 'healthy_expression was true before the upgrade and is false now.',
+  },
   container_unhealthy: { severity: 'warning', sentence: "The container's own health check fails." },
-  other_component_down: { severity: 'warning', sentence: '{binary} ran before the upgrade and does not now.' },
+  other_component_down: {
+    severity: 'warning',
+    sentence: '{binary} was running before the upgrade and is not running now.',
+  },
   waiting_for_block: { severity: 'info', sentence: 'No new block yet: the node is at height {height}.' },
   duplicate_instance: { severity: 'critical', sentence: 'A second instance of the node is running: {others}.' },
   passed_syncing: { severity: 'info', sentence: 'Upgraded and still syncing.' },

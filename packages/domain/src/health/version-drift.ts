@@ -24,5 +24,5 @@ function differ(one: string | null, other: string | null): boolean {
 /** Completes a sentence that begins with the component's name. */
 export const DRIFT_TEXTS: Readonly<Record<DriftKind, string>> = {
   other_version: 'is not the version that its last rollout installed',
-  file_differs: 'runs another binary than the one on disk, so its next restart changes its version',
+  file_differs: 'is running a different binary from the one on disk, so its next restart will change its version',
 };

@@ -31,7 +31,9 @@ export function readGithubRelease(document: unknown, question: ReleaseQuestion):
   const place = { file, field: '' };
   const release = asRecord(document);
   if (release === null || !Array.isArray(release.assets)) {
-    const what = Array.isArray(document) ? 'A list of releases: give one of them' : 'No release: it has no "assets"';
+    const what = Array.isArray(document)
+      ? 'This is a list of releases: give a single release'
+      : 'This is not a release: it has no "assets"';
     return { ...NOTHING, place, defects: [importDefect('file_malformed', place, { what })] };
   }
   const tag = asText(release.tag_name) ?? asText(release.tagName);
@@ -84,7 +86,7 @@ function readAssets(values: readonly unknown[], file: string): { assets: Asset[]
     const name = asText(asset?.name);
     const url = asText(asset?.browser_download_url) ?? asText(asset?.url);
     if (name === null || url === null) {
-      defects.push(importDefect('file_malformed', place, { what: 'An asset without name or address' }));
+      defects.push(importDefect('file_malformed', place, { what: 'An asset has no name or no URL' }));
     } else {
       assets.push({ ...place, name, url, digest: asText(asset?.digest) });
     }

@@ -14,38 +14,39 @@ export const IMPORT_DEFECTS = {
   file_malformed: {
     stops: true,
     sentence: '{what}.',
-    advice: 'Get the file anew, and look at it: half a download or an HTML page instead of JSON ends here.',
+    advice:
+      'Download the file again and inspect it. Common causes are a partial download or an HTML page instead of JSON.',
   },
   version_unknown: {
     stops: true,
-    sentence: 'There is no version "{version}"; there are: {known}.',
-    advice: "Name one of them, as the file's own `name`, `tag` or `recommended_version` has it.",
+    sentence: 'There is no version "{version}". Available versions: {known}.',
+    advice: "Give one of them, spelled as in the file's `name`, `tag` or `recommended_version`.",
   },
   version_duplicate: {
     stops: true,
     sentence: 'Two entries are called "{version}", at {places}.',
-    advice: 'Ask by a `tag` that only one of them has, or have the file mended.',
+    advice: 'Select it by a `tag` that only one of them has, or have the file fixed.',
   },
   // which version it is
   version_missing: {
     stops: true,
-    sentence: 'Which version "{name}" brings is not said.',
-    advice: 'Give `--target-version`: what the new program itself calls its version.',
+    sentence: 'No version is specified for "{name}".',
+    advice: 'Give `--target-version`: the version that the new binary reports.',
   },
   version_disputed: {
     stops: true,
-    sentence: 'recommended_version is {recommended}, the tag {tag}.',
+    sentence: 'recommended_version is {recommended}, but the tag is {tag}.',
     advice: 'Find out which one the binaries are, and give it as `--target-version`.',
   },
   version_spelled_twice: {
     stops: false,
-    sentence: 'recommended_version is {recommended}, the tag {tag}: the tag is taken.',
-    advice: 'None is needed when nodes report the tag; otherwise give `--target-version`.',
+    sentence: 'recommended_version is {recommended} and the tag is {tag}: the tag is used.',
+    advice: 'No action is needed if nodes report the tag; otherwise give `--target-version`.',
   },
   prerelease: {
     stops: true,
     sentence: '{version} is a pre-release.',
-    advice: 'Give `--allow-prerelease` when that is what you want, on a test network say.',
+    advice: 'Give `--allow-prerelease` if that is what you want, for example on a testnet.',
   },
   draft: {
     stops: true,
@@ -55,65 +56,65 @@ export const IMPORT_DEFECTS = {
   height_missing: {
     stops: false,
     sentence: 'No height is given, so the upgrade cannot wait for one.',
-    advice: 'Take the height from the chain itself (`PROGRAM query upgrade plan`).',
+    advice: 'Take the height from the chain itself (`BINARY query upgrade plan`).',
   },
   // which files it has
   binaries_missing: {
     stops: true,
-    sentence: 'No binary is named.',
-    advice: 'The project announces source or images only: build the program, or write the manifest by hand.',
+    sentence: 'No binary is listed.',
+    advice: 'The project announces source or images only: build the binary, or write the manifest manually.',
   },
   platform_missing: {
     stops: true,
-    sentence: 'There is no file for {platform}; there are some for: {known}.',
-    advice: 'Leave the platform out (`--platform`), or get a build for it elsewhere.',
+    sentence: 'There is no file for {platform}. Available platforms: {known}.',
+    advice: 'Omit the platform (`--platform`), or get a build for it elsewhere.',
   },
   platform_unknown: {
     stops: false,
-    sentence: '"{platform}" is no platform that nodes run on; it is left out.',
-    advice: 'Platforms are named as Go does: linux/amd64. "any" ties a file to none, so it is never taken.',
+    sentence: '"{platform}" is not a known platform and is skipped.',
+    advice: 'Platforms use Go names, such as linux/amd64. "any" names no platform, so it is never imported.',
   },
   platform_mismatch: {
     stops: true,
-    sentence: 'The file "{file}" is for {found} by its name, and stands under {platform}.',
-    advice: 'Have the announcement mended; a node of {platform} cannot run it.',
+    sentence: 'The name of the file "{file}" indicates {found}, but it is listed under {platform}.',
+    advice: 'Have the announcement fixed; a {platform} node cannot run it.',
   },
   image_only: {
     stops: true,
     sentence: '"{url}" names a container image.',
-    advice: 'Write a manifest with the digest of the image by hand: an image is pinned by digest, not by a tag.',
+    advice: 'Write the manifest manually, with the digest of the image: images are pinned by digest, not by tag.',
   },
   asset_ambiguous: {
     stops: true,
     sentence: 'Several files are for {platform}: {files}.',
-    advice: 'Say which one: `--asset PLATFORM=NAME`.',
+    advice: 'Choose one with `--asset PLATFORM=NAME`.',
   },
   asset_unknown: {
     stops: true,
     sentence: 'The release has no file "{file}".',
-    advice: 'Names are to the letter; the release lists them under `assets`.',
+    advice: 'The name must match exactly; the release lists them under `assets`.',
   },
   // where they are
   url_malformed: {
     stops: true,
-    sentence: '"{url}" is no web address.',
-    advice: 'Have the announcement mended.',
+    sentence: '"{url}" is not a web URL.',
+    advice: 'Have the announcement fixed.',
   },
   url_not_https: {
     stops: true,
-    sentence: '"{url}" is not https: whoever is on the way can see and change it.',
-    advice: 'Most servers have the same file under https; have the announcement mended.',
+    sentence: '"{url}" is not https, so the download can be read and altered in transit.',
+    advice: 'Most servers have the same file under https; have the announcement fixed.',
   },
   url_shared: {
     stops: true,
     sentence: '{platform} and {other} have the same file.',
     advice:
-      'One of them is wrong, unless it is an archive with a program for each: then give `--member PLATFORM=FILE` for both.',
+      'One of them is wrong, unless it is an archive with a binary for each: then give `--member PLATFORM=FILE` for both.',
   },
   url_other_version: {
     stops: true,
-    sentence: 'The address is of release {found}, and the version is {version}.',
-    advice: 'Have the announcement mended, or give `--target-version` when the address is right.',
+    sentence: 'The URL points to release {found}, but the version is {version}.',
+    advice: 'Have the announcement fixed, or give `--target-version` if the URL is correct.',
   },
   // what they hash to
   checksum_missing: {
@@ -124,48 +125,48 @@ export const IMPORT_DEFECTS = {
   },
   checksum_without_algorithm: {
     stops: true,
-    sentence: '"{checksum}" does not say what it is: 64 digits may be SHA-256 or another hash.',
-    advice: '`--verify` downloads the file and finds out; or have "sha256:" put before it.',
+    sentence: '"{checksum}" does not name its algorithm: 64 digits may be SHA-256 or another hash.',
+    advice: 'Use `--verify` to download the file and check, or have the prefix "sha256:" added.',
   },
   checksum_wrong_algorithm: {
     stops: true,
-    sentence: '"{checksum}" is {algorithm}, and only SHA-256 is taken.',
+    sentence: '"{checksum}" is {algorithm}, but only SHA-256 is accepted.',
     advice: 'Look for a list of SHA-256 sums (SHA256SUMS, checksums.txt) and give it as `--checksums`.',
   },
   checksum_malformed: {
     stops: true,
-    sentence: '"{checksum}" is no SHA-256: it has {length}, and a SHA-256 has 64 hex digits.',
-    advice: 'Cut off or mistyped: have it mended. It is never made to fit.',
+    sentence: '"{checksum}" is not a SHA-256 checksum: it has {length}, and a SHA-256 has 64 hex digits.',
+    advice: 'It is truncated or mistyped: have it fixed. The import never pads or trims a checksum.',
   },
   checksum_upper_case: {
     stops: false,
-    sentence: '"{checksum}" is in upper case; it was taken in lower case.',
-    advice: 'None is needed.',
+    sentence: '"{checksum}" is in upper case; it was converted to lower case.',
+    advice: 'No action is needed.',
   },
   checksum_shared: {
     stops: true,
-    sentence: '{platform} and {other} have the same checksum, and different files.',
-    advice: 'One was copied to the other: take both from the list of the release (`--checksums`).',
+    sentence: '{platform} and {other} have the same checksum but different files.',
+    advice: 'One was copied to the other: take both from the checksum list of the release (`--checksums`).',
   },
   checksum_disputed: {
     stops: true,
     sentence: 'Two checksums are given for "{file}": {one} and {two}.',
-    advice: 'One of the two is of another build, or somebody changed the file. Ask the project.',
+    advice: 'One of them belongs to a different build, or the file was changed. Ask the project.',
   },
   checksum_line_malformed: {
     stops: false,
-    sentence: 'The line "{line}" is no checksum of a file; it was left out.',
-    advice: 'Forms that are read: `HASH  NAME`, `HASH *NAME`, `SHA256 (NAME) = HASH`.',
+    sentence: 'The line "{line}" is not a file checksum and was skipped.',
+    advice: 'Supported formats: `HASH  NAME`, `HASH *NAME`, `SHA256 (NAME) = HASH`.',
   },
   // archives
   archive_member_missing: {
     stops: true,
-    sentence: '"{file}" is an archive, and which file of it is the program is not said.',
+    sentence: '"{file}" is an archive, and the binary inside it is not specified.',
     advice: 'Give `--member FILE`, as `tar -tf` lists it.',
   },
   archive_unsupported: {
     stops: true,
-    sentence: '"{file}" is no form of archive that agents unpack.',
+    sentence: '"{file}" is not in an archive format that agents can unpack.',
     advice: 'Agents unpack .tar.gz, .tar.xz and .zip.',
   },
   // an on-chain plan
@@ -176,29 +177,29 @@ export const IMPORT_DEFECTS = {
   },
   plan_info_unchecked: {
     stops: true,
-    sentence: "The plan's info is the address {url} without a checksum: what stands there may change after the vote.",
-    advice: 'Read what stands there now, keep it as a file, and import that.',
+    sentence: "The plan's info is the URL {url} without a checksum: its content may change after the vote.",
+    advice: 'Review its current content, save it to a file, and import that file.',
   },
   // what --verify finds
   download_failed: {
     stops: true,
     sentence: 'The file could not be downloaded: {why}.',
-    advice: 'Try again; a release that has been taken back answers 404.',
+    advice: 'Try again. A withdrawn release returns 404.',
   },
   checksum_differs: {
     stops: true,
-    sentence: 'What stands at the address hashes to {found}, and {checksum} was announced.',
-    advice: 'The file was replaced, or the announcement is wrong. Do not go on before the project has said which.',
+    sentence: 'The downloaded file hashes to {found}, but {checksum} was announced.',
+    advice: 'The file was replaced, or the announcement is wrong. Do not continue until the project confirms which.',
   },
   program_other_platform: {
     stops: true,
-    sentence: 'The program is built for {found}, and stands under {platform}.',
-    advice: 'Have the announcement mended; a node of {platform} cannot run it.',
+    sentence: 'The binary is built for {found}, but it is listed under {platform}.',
+    advice: 'Have the announcement fixed; a {platform} node cannot run it.',
   },
   member_not_found: {
     stops: true,
     sentence: 'The archive has no file "{member}".',
-    advice: 'Look with `tar -tf`; the name is to the letter.',
+    advice: 'List the files with `tar -tf`; the name must match exactly.',
   },
 } as const satisfies Readonly<Record<string, DefectDefinition>>;
 

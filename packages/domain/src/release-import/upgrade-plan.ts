@@ -74,7 +74,7 @@ export function readPlanInfo(info: string, place: AnnouncedPlace): PlanInfo {
   if (/^[a-z][a-z0-9+.-]*:\/\/\S+$/i.test(info)) return { kind: 'elsewhere', ...splitAddress(info) };
   const binaries = asRecord(asRecord(parsed(info))?.binaries);
   if (binaries === null) {
-    const what = `Neither JSON with "binaries" nor an address: "${info.slice(0, 60)}"`;
+    const what = `Neither JSON with "binaries" nor a URL: "${info.slice(0, 60)}"`;
     return { kind: 'unusable', defect: importDefect('file_malformed', place, { what }) };
   }
   return { kind: 'binaries', ...readBinaries(binaries, { ...place, field: joined(place.field, 'binaries') }) };
@@ -98,7 +98,7 @@ export function readBinaries(
         checksum: checksum === null ? null : { ...place, text: checksum, says: null },
       });
     } else {
-      defects.push(importDefect('file_malformed', place, { what: 'An address must be text' }));
+      defects.push(importDefect('file_malformed', place, { what: 'A URL must be a string' }));
     }
   }
   if (files.length === 0 && defects.length === 0) defects.push(importDefect('binaries_missing', { file, field }));

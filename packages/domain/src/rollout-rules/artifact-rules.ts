@@ -15,7 +15,7 @@ export function checksumGiven({ artifacts, artifactKind }: RolloutRuleInput): Vi
     }
     // An image's checksum is judged by rule 2 alone, so that one mistake is reported once.
     if (artifactKind === 'image' || isSha256(checksum)) return [];
-    const message = `"${checksum}" is no SHA-256: give 64 hex digits, with or without "sha256:" before them.`;
+    const message = `"${checksum}" is not a SHA-256 checksum: give 64 hex digits, with or without the prefix "sha256:".`;
     return [violation(1, 'checksum_malformed', field, message)];
   });
 }
@@ -26,7 +26,7 @@ export function imageChecksumPrefixed({ artifacts, artifactKind }: RolloutRuleIn
   return artifacts
     .filter(({ checksum }) => checksum.trim() !== '' && !isPrefixedSha256(checksum))
     .map((artifact) => {
-      const message = `"${artifact.checksum}" is no image digest: give "sha256:" and 64 hex digits.`;
+      const message = `"${artifact.checksum}" is not an image digest: give "sha256:" and 64 hex digits.`;
       return violation(2, 'image_checksum_unprefixed', checksumField(artifact), message);
     });
 }

@@ -17,10 +17,10 @@ function orderedIndexes({ componentOrder }: GroupRuleInput): Violation[] {
   componentOrder.forEach(({ binaryName, componentIndex }, position) => {
     const field = `component_order[${position}].component_index`;
     if (seen.has(componentIndex)) {
-      const message = `component_index ${componentIndex} of ${binaryName} is taken: each component has its own.`;
+      const message = `component_index ${componentIndex} of ${binaryName} is already used: each component needs its own.`;
       found.push(violation(8, 'component_index_duplicate', field, message));
     } else if (componentIndex !== position) {
-      const message = `${binaryName} stands at place ${position} and has component_index ${componentIndex}: make them the same.`;
+      const message = `${binaryName} is at position ${position} but has component_index ${componentIndex}: make them the same.`;
       found.push(violation(8, 'component_order_mismatch', field, message));
     }
     seen.add(componentIndex);
@@ -43,15 +43,17 @@ function completeGroup({ componentOrder, desiredVersions, failurePolicy }: Group
   componentOrder.forEach(({ binaryName }, position) => {
     const field = `component_order[${position}].binary_name`;
     if (componentOrder.findIndex((other) => other.binaryName === binaryName) < position) {
-      found.push(violation(9, 'component_duplicate', field, `${binaryName} is named twice: a group upgrades it once.`));
+      found.push(
+        violation(9, 'component_duplicate', field, `${binaryName} is listed twice: a group upgrades it once.`),
+      );
     } else if (wanted.length > 0 && !wanted.includes(binaryName)) {
-      const message = `${binaryName} has no entry in desired_versions: say which version it is to have.`;
+      const message = `${binaryName} has no entry in desired_versions: add its target version.`;
       found.push(violation(9, 'component_not_desired', field, message));
     }
   });
   const missing = wanted.filter((name) => !ordered.has(name));
   if (missing.length > 0) {
-    const message = `component_order leaves out ${missing.join(', ')}: every entry of desired_versions needs its place.`;
+    const message = `component_order is missing ${missing.join(', ')}: it must list every entry of desired_versions.`;
     found.push(violation(9, 'component_order_incomplete', 'component_order', message));
   }
   return found;

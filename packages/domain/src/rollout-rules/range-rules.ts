@@ -17,7 +17,7 @@ function single(input: RolloutRuleInput): Violation[] {
     ...wholeNumber('max_in_flight', input.maxInFlight, 1),
   ];
   if (!(threshold >= 0 && threshold <= 1)) {
-    const message = `failure_threshold is ${threshold}: it is a share of the attempted nodes, from 0 to 1.`;
+    const message = `failure_threshold is ${threshold}: it must be a fraction of the attempted nodes, from 0 to 1.`;
     found.push(violation('range', 'failure_threshold_out_of_range', 'failure_threshold', message));
   }
   if (!Number.isFinite(healthWaitMs) || healthWaitMs < 0) {
@@ -37,13 +37,13 @@ function canarySize({ strategy, canarySize: given, eligibleNodes, order }: Rollo
   }
   const alone = wholeNumber('canary_size', size, 1);
   if (alone.length > 0 || eligibleNodes === null || eligibleNodes === 0 || size < eligibleNodes) return alone;
-  const message = `${field} is ${size} of ${eligibleNodes} eligible nodes: at least one must be left to protect.`;
+  const message = `${field} is ${size} of ${eligibleNodes} eligible nodes: at least one node must not be a canary.`;
   return [violation('range', 'canary_size_covers_all', field, message)];
 }
 
 function minAttempted({ minAttempted: least, eligibleNodes }: RolloutRuleInput): Violation[] {
   if (eligibleNodes === null || eligibleNodes === 0 || least <= eligibleNodes) return [];
-  const message = `min_attempted is ${least} of ${eligibleNodes} eligible nodes: the failure threshold would never count.`;
+  const message = `min_attempted is ${least} of ${eligibleNodes} eligible nodes: the failure threshold would never apply.`;
   return [violation('range', 'min_attempted_never_reached', 'min_attempted', message)];
 }
 

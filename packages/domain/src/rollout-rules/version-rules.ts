@@ -5,14 +5,14 @@ import { type Violation, violation } from './violation.ts';
 /** Rule 4 as E6 settles it: the version changes, or at least a config file does. */
 export function versionChanges({ sourceVersion, targetVersion, configChangeCount }: RolloutRuleInput): Violation[] {
   if (sourceVersion !== targetVersion || configChangeCount > 0) return [];
-  const message = `The target version ${targetVersion} is the source version and no config changes: nothing would be done.`;
+  const message = `The target version ${targetVersion} is the source version and there are no config changes: nothing to do.`;
   return [violation(4, 'same_version', 'target_version', message)];
 }
 
 /** Rule 5: one active rollout or group a chain. The database's index decides when two come at once. */
 export function chainIsFree({ activeRolloutId }: RolloutRuleInput): Violation[] {
   if (activeRolloutId === null) return [];
-  const message = `Rollout ${activeRolloutId} is active on this chain: let it end or cancel it first.`;
+  const message = `Rollout ${activeRolloutId} is active on this chain: wait for it to finish, or cancel it.`;
   return [violation(5, 'active_rollout', 'chain_profile_id', message)];
 }
 
@@ -24,7 +24,7 @@ export function manifestHashed({ manifestContentHash }: RolloutRuleInput): Viola
     return [violation(6, 'manifest_hash_missing', field, message)];
   }
   if (isPrefixedSha256(manifestContentHash)) return [];
-  const message = `"${manifestContentHash}" is no content hash: give "sha256:" and 64 hex digits.`;
+  const message = `"${manifestContentHash}" is not a content hash: give "sha256:" and 64 hex digits.`;
   return [violation(6, 'manifest_hash_malformed', field, message)];
 }
 

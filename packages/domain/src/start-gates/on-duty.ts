@@ -5,7 +5,7 @@ import { type Hold, OPEN, type StartGate, wait } from './start-gate.ts';
 
 function dutyReason(node: FleetNodeFacts, { name, free, waitSeconds, missing }: NodeDuty): Reason {
   if (free === null) {
-    const what = missing.length > 0 ? `its metric ${missing.join(', ')} is` : 'what its expression asks is';
+    const what = missing.length > 0 ? `its metric ${missing.join(', ')} is` : 'the value of its expression is';
     return reason('duty_unknown', { node: node.nodeId, duty: name, what });
   }
   return reason('on_duty', { node: node.nodeId, duty: name, next: nextWindowText(waitSeconds) });

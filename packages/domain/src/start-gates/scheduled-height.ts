@@ -30,7 +30,7 @@ export const scheduledHeight: StartGate = ({ row, purpose }, context) => {
   }
   if (bestHeight >= height) return untilNodeArrives(row.nodeId, height, context);
   const expected = expectedAt(height, chain);
-  const eta = expected === null ? 'nobody knows when yet' : `about ${isoTime(expected)}`;
+  const eta = expected === null ? 'no time estimate yet' : `about ${isoTime(expected)}`;
   return wait({
     reason: reason('waiting_for_height', { height, best: bestHeight, left: height - bestHeight, eta }),
     until: now + (bestHeight === height - 1 ? SHORTEST_SLEEP_MS : sleepBefore(expected, now)),

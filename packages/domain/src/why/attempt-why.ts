@@ -51,7 +51,10 @@ function stepReason({ step }: CommandFacts, usual: UsualDuration): Reason[] {
       action: step.action,
       since: isoTime(step.since),
       done: parts.length === 0 ? '' : ` (${parts.join(', ')})`,
-      usual: ms === null ? 'no earlier run tells how long that takes' : `it usually takes ${renderDuration(ms)}`,
+      usual:
+        ms === null
+          ? 'there is no earlier run to estimate its duration from'
+          : `it usually takes ${renderDuration(ms)}`,
     }),
   ];
 }

@@ -2,14 +2,14 @@ import { REASONS, type ReasonCode } from '../reasons.ts';
 
 /** Where an answer to "why does it wait?" is decided. */
 export const WAITING_SOURCES = {
-  control: 'a person',
+  control: 'an operator',
   rollout: 'the rollout as a whole',
   batches: 'the strategy and its batches',
   gate: 'a start gate',
   limit: 'a failure limit',
-  command: 'the command that the agent has',
-  proof: 'the proof of health',
-  targets: 'the choice of nodes',
+  command: 'the command sent to the agent',
+  proof: 'the health check',
+  targets: 'node selection',
   end: 'the end of the attempt',
   group: 'the group',
 } as const;
@@ -21,15 +21,15 @@ interface WaitingReason {
   readonly next: string;
 }
 
-const NOTHING = 'Nothing: it goes on by itself.';
+const NOTHING = 'Nothing: it continues automatically.';
 const READ_LOG = 'Read its log (hoodctl rollout logs), then retry it or leave it as it is.';
-const LEFT_OUT = 'If it should have the version, fix the cause and retry it (hoodctl rollout retry).';
-const LOOK_AT_HOST = 'Look at the host: its agent is down or can not reach the gateway.';
-const LOOK_AT_NODE = 'Look at the log of the node; past the window the upgrade is undone by itself.';
+const RETRY_SKIPPED = 'If the node should be upgraded, fix the cause and retry it (hoodctl rollout retry).';
+const CHECK_HOST = 'Check the host: its agent is down or cannot reach the gateway.';
+const CHECK_NODE = "Read the node's log. If the health check times out, the upgrade is rolled back automatically.";
 const READ_NODE_LOG = "Read the node's log.";
-const JUDGE = 'Find out why they failed, then resume, force or roll back.';
-const CANARY = 'Look at the canary, then resume to go on all the same, or roll back.';
-const COMPONENT = "Look at that component's rollout.";
+const INVESTIGATE = 'Find out why they failed, then resume, force or roll back.';
+const CANARY = 'Check the canary, then resume to continue anyway, or roll back.';
+const COMPONENT = "Check that component's rollout.";
 
 /**
  * Every reason that can be the answer to "why does it wait?", of a rollout, a node or a group, with what to do about it.
@@ -44,19 +44,19 @@ export const WAITING_REASONS = {
   paused_by_operator: { from: 'control', next: 'Ask whoever paused it, then resume it.' },
   pausing: { from: 'control', next: NOTHING },
   canceling: { from: 'control', next: NOTHING },
-  canceled_by_operator: { from: 'control', next: 'Create another rollout for the nodes that are left, or roll back.' },
+  canceled_by_operator: { from: 'control', next: 'Create another rollout for the remaining nodes, or roll back.' },
   rollback_draining: { from: 'control', next: NOTHING },
   rollback_by_operator: { from: 'control', next: NOTHING },
   retry_by_operator: { from: 'control', next: NOTHING },
-  skipped_by_operator: { from: 'control', next: LEFT_OUT },
+  skipped_by_operator: { from: 'control', next: RETRY_SKIPPED },
   // the rollout
-  targets_unresolved: { from: 'rollout', next: 'Nothing; if it lasts, see that a worker runs.' },
+  targets_unresolved: { from: 'rollout', next: 'Nothing; if this persists, check that a worker is running.' },
   nodes_in_flight: { from: 'rollout', next: NOTHING },
-  nodes_offered: { from: 'rollout', next: 'Nothing; if it lasts, see that a worker runs.' },
-  internal_error: { from: 'rollout', next: "Read the worker's log, mend the cause, then resume or retry." },
+  nodes_offered: { from: 'rollout', next: 'Nothing; if this persists, check that a worker is running.' },
+  internal_error: { from: 'rollout', next: "Read the worker's log, fix the cause, then resume or retry." },
   all_nodes_ended: { from: 'rollout', next: 'Nothing, or retry failed and skipped nodes (hoodctl rollout retry).' },
-  no_eligible_targets: { from: 'rollout', next: 'See for each node why it was left out (hoodctl rollout nodes).' },
-  rollback_completed: { from: 'rollout', next: 'Nothing: it is over.' },
+  no_eligible_targets: { from: 'rollout', next: 'See why each node was skipped (hoodctl rollout nodes).' },
+  rollback_completed: { from: 'rollout', next: 'Nothing: it has finished.' },
   rollback_incomplete: {
     from: 'rollout',
     next: 'See which nodes failed (hoodctl rollout nodes), and roll back again.',
@@ -64,10 +64,10 @@ export const WAITING_REASONS = {
   // strategy and batches
   batch_waits: { from: 'batches', next: NOTHING },
   batch_started: { from: 'batches', next: NOTHING },
-  start_offered: { from: 'batches', next: 'Nothing; if it lasts, see that a worker runs.' },
+  start_offered: { from: 'batches', next: 'Nothing; if this persists, check that a worker is running.' },
   rollback_turn: { from: 'batches', next: NOTHING },
   canary_observation: { from: 'batches', next: NOTHING },
-  waiting_for_approval: { from: 'batches', next: 'Look at the canaries, then approve (hoodctl rollout approve).' },
+  waiting_for_approval: { from: 'batches', next: 'Check the canaries, then approve (hoodctl rollout approve).' },
   second_person_needed: { from: 'batches', next: 'Ask a colleague to approve it with a key of their own.' },
   canary_failed: { from: 'batches', next: CANARY },
   canary_not_proven: { from: 'batches', next: CANARY },
@@ -76,43 +76,46 @@ export const WAITING_REASONS = {
   max_in_flight_reached: { from: 'gate', next: NOTHING },
   quorum_at_risk: {
     from: 'gate',
-    next: 'Nothing when they are being upgraded; else mend them, or set the quorum guard aside for this rollout.',
+    next: 'Nothing if those nodes are being upgraded. Otherwise fix them, or override the quorum guard for this rollout.',
   },
   voting_power_unknown: {
     from: 'gate',
-    next: 'See that the metrics of these nodes can be read, or give their power by hand (label voting_power).',
+    next: 'Check that the metrics of these nodes can be read, or set their voting power manually (label voting_power).',
   },
   disruption_budget_reached: {
     from: 'gate',
-    next: 'Nothing when they are being upgraded; else mend them, or set the budget aside for this rollout.',
+    next: 'Nothing if those nodes are being upgraded. Otherwise fix them, or override the disruption budget for this rollout.',
   },
-  agent_offline: { from: 'gate', next: LOOK_AT_HOST },
-  agent_reconnecting: { from: 'gate', next: 'Nothing; if it lasts, check that a gateway is running.' },
+  agent_offline: { from: 'gate', next: CHECK_HOST },
+  agent_reconnecting: { from: 'gate', next: 'Nothing; if this persists, check that a gateway is running.' },
   node_busy: { from: 'gate', next: 'Wait for that rollout, or see why it waits (hoodctl rollout status).' },
   node_held: {
     from: 'gate',
-    next: 'Ask whoever holds it, then release it (hoodctl node release) or set the hold aside for this rollout.',
+    next: 'Ask whoever holds it, then release it (hoodctl node release) or override the hold for this rollout.',
   },
   on_duty: { from: 'gate', next: NOTHING },
   duty_unknown: {
     from: 'gate',
-    next: 'See that the node reports that metric, or set the duty aside for this rollout.',
+    next: 'Check that the node reports that metric, or override the duty for this rollout.',
   },
   node_quarantined: { from: 'gate', next: 'Stop the copy of the host, then join the real one again.' },
   frozen: {
     from: 'gate',
-    next: 'Nothing: it goes on by itself. An emergency crosses it with two people (hoodctl rollout override).',
+    next: 'Nothing: it continues automatically. In an emergency, two people can override the freeze (hoodctl rollout override).',
   },
   outside_window: {
     from: 'gate',
-    next: 'Nothing: it goes on by itself. A person may set the window aside (hoodctl rollout override).',
+    next: 'Nothing: it continues automatically. An operator can override the window (hoodctl rollout override).',
   },
   waiting_for_start_time: {
     from: 'gate',
-    next: 'Nothing: it goes on by itself. A person may set the time aside (hoodctl rollout override).',
+    next: 'Nothing: it continues automatically. An operator can override the start time (hoodctl rollout override).',
   },
   waiting_for_height: { from: 'gate', next: NOTHING },
-  staging_nodes: { from: 'gate', next: 'Nothing; which nodes are not ready and why: hoodctl rollout nodes.' },
+  staging_nodes: {
+    from: 'gate',
+    next: 'Nothing. To see which nodes are not ready and why, run hoodctl rollout nodes.',
+  },
   armed_for_height: { from: 'gate', next: 'Nothing; a pause or a cancel before the height disarms them.' },
   node_before_height: {
     from: 'gate',
@@ -124,77 +127,80 @@ export const WAITING_REASONS = {
   },
   chain_height_unknown: {
     from: 'gate',
-    next: "See that the chain's height expression and a node's metrics can be read.",
+    next: "Check the chain's height expression, and that a node's metrics can be read.",
   },
   release_too_young: {
     from: 'gate',
-    next: 'Nothing: it goes on by itself. When it can not wait, two people set trust/cooldown aside for this rollout.',
+    next: 'Nothing: it continues automatically. If it cannot wait, two people can override trust/cooldown for this rollout.',
   },
   origin_not_allowed: {
     from: 'gate',
-    next: "Find out who named that address; then mend the manifest or the chain's trust.allowed_origins.",
+    next: "Find out who added that URL, then fix the manifest or the chain's trust.allowed_origins.",
   },
   manifest_signer_untrusted: {
     from: 'gate',
-    next: 'Cancel it, have the manifest signed by a key of HOODCLOUD_MANIFEST_KEYS, and create it again.',
+    next: 'Cancel it, have the manifest signed by a key in HOODCLOUD_MANIFEST_KEYS, and create it again.',
   },
   start_approval_needed: {
     from: 'gate',
-    next: 'Ask a colleague to look at it and approve it with a key of their own (hoodctl rollout approve).',
+    next: 'Ask a colleague to review and approve it with a key of their own (hoodctl rollout approve).',
   },
-  signature_demanded: { from: 'gate', next: 'Cancel it, name the signature in the manifest, and create it again.' },
-  chain_halted: { from: 'gate', next: 'Find out why the chain stands; force goes on all the same.' },
+  signature_demanded: { from: 'gate', next: 'Cancel it, add the signature to the manifest, and create it again.' },
+  chain_halted: { from: 'gate', next: 'The chain has halted. Investigate, or force the rollout to continue.' },
   catching_up: {
     from: 'gate',
-    next: 'Nothing: the next batch starts when the node is synced. To go on sooner, override catching-up (hoodctl rollout override).',
+    next: 'Nothing: the next batch starts when the node is synced. To continue sooner, override catching-up (hoodctl rollout override).',
   },
   catch_up_timed_out: {
     from: 'gate',
     next: 'Investigate the node, then resume to wait another hour, or roll back.',
   },
   // limits
-  failure_threshold_exceeded: { from: 'limit', next: JUDGE },
-  failure_class_limit: { from: 'limit', next: JUDGE },
-  max_failures_exceeded: { from: 'limit', next: JUDGE },
+  failure_threshold_exceeded: { from: 'limit', next: INVESTIGATE },
+  failure_class_limit: { from: 'limit', next: INVESTIGATE },
+  max_failures_exceeded: { from: 'limit', next: INVESTIGATE },
   // the command
-  command_being_made: { from: 'command', next: 'Nothing; if it lasts, see that a worker runs.' },
-  command_undelivered: { from: 'command', next: LOOK_AT_HOST },
-  command_unacknowledged: { from: 'command', next: LOOK_AT_HOST },
+  command_being_made: { from: 'command', next: 'Nothing; if this persists, check that a worker is running.' },
+  command_undelivered: { from: 'command', next: CHECK_HOST },
+  command_unacknowledged: { from: 'command', next: CHECK_HOST },
   command_begins: { from: 'command', next: NOTHING },
   stop_timed_out: {
     from: 'command',
-    next: 'Read its log on the host: wait if it is still flushing, otherwise end the process yourself.',
+    next: 'Read its log on the host: wait if it is still flushing, otherwise kill the process yourself.',
   },
-  agent_step: { from: 'command', next: 'Nothing; if it takes much longer than usual, look at the host.' },
-  agent_silent: { from: 'command', next: LOOK_AT_HOST },
-  result_arrived: { from: 'command', next: 'Nothing; if it lasts, see that worker and reconciler run.' },
+  agent_step: { from: 'command', next: 'Nothing; if it takes much longer than usual, check the host.' },
+  agent_silent: { from: 'command', next: CHECK_HOST },
+  result_arrived: {
+    from: 'command',
+    next: 'Nothing; if this persists, check that a worker and a reconciler are running.',
+  },
   // the proof of health
-  proof_begins: { from: 'proof', next: 'Nothing; if it lasts, see that a reconciler runs.' },
+  proof_begins: { from: 'proof', next: 'Nothing; if this persists, check that a reconciler is running.' },
   health_window: { from: 'proof', next: NOTHING },
   not_stable_yet: { from: 'proof', next: NOTHING },
-  no_fresh_heartbeat: { from: 'proof', next: LOOK_AT_HOST },
-  heartbeats_stopped: { from: 'proof', next: LOOK_AT_HOST },
-  wrong_version_running: { from: 'proof', next: LOOK_AT_NODE },
-  application_critical: { from: 'proof', next: LOOK_AT_NODE },
-  application_unknown: { from: 'proof', next: "See that the node's metrics can be read from its host." },
-  sync_stalled: { from: 'proof', next: LOOK_AT_NODE },
-  sync_unknown: { from: 'proof', next: "See that the node's metrics can be read from its host." },
-  node_down: { from: 'proof', next: LOOK_AT_NODE },
-  crash_loop: { from: 'proof', next: LOOK_AT_NODE },
-  no_main_process: { from: 'proof', next: LOOK_AT_NODE },
-  not_ready: { from: 'proof', next: LOOK_AT_NODE },
+  no_fresh_heartbeat: { from: 'proof', next: CHECK_HOST },
+  heartbeats_stopped: { from: 'proof', next: CHECK_HOST },
+  wrong_version_running: { from: 'proof', next: CHECK_NODE },
+  application_critical: { from: 'proof', next: CHECK_NODE },
+  application_unknown: { from: 'proof', next: "Check that the node's metrics can be read from its host." },
+  sync_stalled: { from: 'proof', next: CHECK_NODE },
+  sync_unknown: { from: 'proof', next: "Check that the node's metrics can be read from its host." },
+  node_down: { from: 'proof', next: CHECK_NODE },
+  crash_loop: { from: 'proof', next: CHECK_NODE },
+  no_main_process: { from: 'proof', next: CHECK_NODE },
+  not_ready: { from: 'proof', next: CHECK_NODE },
   health_passed: { from: 'proof', next: NOTHING },
-  node_starting: { from: 'proof', next: 'Nothing: the health wait begins at its first answer.' },
+  node_starting: { from: 'proof', next: 'Nothing: the health wait starts when the node first responds.' },
   startup_timed_out: { from: 'proof', next: READ_NODE_LOG },
   probe_failed: { from: 'proof', next: "Check metrics_url in agent.yaml and the metric names in the chain's profile." },
   health_regressed: { from: 'proof', next: READ_NODE_LOG },
   container_unhealthy: { from: 'proof', next: "Read the container's health log (docker inspect)." },
   other_component_down: { from: 'proof', next: "Read that component's log." },
-  waiting_for_block: { from: 'proof', next: 'Nothing; if it lasts, check whether the chain is producing blocks.' },
+  waiting_for_block: { from: 'proof', next: 'Nothing; if this persists, check whether the chain is producing blocks.' },
   duplicate_instance: { from: 'proof', next: 'Stop one of the instances now.' },
   health_check_stalled: {
     from: 'proof',
-    next: "Read the node's log, then wait, accept it (force), undo it (rollback) or leave it (cancel).",
+    next: "Read the node's log, then wait, accept it (force), roll it back (rollback) or leave it (cancel).",
   },
   passed_syncing: { from: 'end', next: 'Nothing: it catches up by itself.' },
   passed_no_worse: { from: 'end', next: 'Investigate the node: its problem is older than the upgrade.' },
@@ -206,13 +212,13 @@ export const WAITING_REASONS = {
     next: 'Check the node yourself, and roll out a fixed release if it needs one.',
   },
   // left out
-  already_at_target: { from: 'targets', next: 'Nothing: it has the version.' },
-  node_ineligible: { from: 'targets', next: LEFT_OUT },
-  node_type_mismatch: { from: 'targets', next: LEFT_OUT },
-  binary_missing: { from: 'targets', next: LEFT_OUT },
+  already_at_target: { from: 'targets', next: 'Nothing: it is up to date.' },
+  node_ineligible: { from: 'targets', next: RETRY_SKIPPED },
+  node_type_mismatch: { from: 'targets', next: RETRY_SKIPPED },
+  binary_missing: { from: 'targets', next: RETRY_SKIPPED },
   runtime_mismatch: {
     from: 'targets',
-    next: 'Make host and chain profile agree, then upgrade it with another rollout.',
+    next: 'Make the host and the chain profile agree, then upgrade the node with another rollout.',
   },
   no_artifact_for_platform: { from: 'targets', next: 'Add an artifact for the platform to the manifest.' },
   node_pinned: { from: 'targets', next: 'Ask whoever pinned it, then release it (hoodctl node release).' },
@@ -220,36 +226,39 @@ export const WAITING_REASONS = {
   earlier_component_failed: { from: 'targets', next: COMPONENT },
   failed_this_version: {
     from: 'targets',
-    next: 'See there why it failed; once that is mended, create a rollout with retry_failed (--retry-failed).',
+    next: 'See why it failed in that rollout, fix the cause, then create a rollout with retry_failed (--retry-failed).',
   },
   // ended
-  attempt_ended: { from: 'end', next: 'Nothing: it is over.' },
+  attempt_ended: { from: 'end', next: 'Nothing: it has finished.' },
   left_stopped: { from: 'end', next: 'Start the node yourself when it should run.' },
-  validation_skipped: { from: 'end', next: 'See for yourself that it is well.' },
+  validation_skipped: { from: 'end', next: 'Check the health of the node yourself.' },
   upgrade_rolled_back: { from: 'end', next: READ_LOG },
   upgrade_untouched: { from: 'end', next: READ_LOG },
-  upgrade_refused: { from: 'end', next: 'Mend what the agent refused, then retry it.' },
+  upgrade_refused: { from: 'end', next: 'Fix the cause of the refusal, then retry the node.' },
   health_failed: { from: 'end', next: READ_LOG },
   failed_rollback: { from: 'end', next: 'Go to the host and follow the incident (hoodctl incident list).' },
-  agent_unreachable: { from: 'end', next: LOOK_AT_HOST },
-  outcome_unknown: { from: 'end', next: 'Bring its agent back: the attempt then ends with what the agent reports.' },
+  agent_unreachable: { from: 'end', next: CHECK_HOST },
+  outcome_unknown: {
+    from: 'end',
+    next: 'Bring its agent back online. The attempt then finishes with the result that the agent reports.',
+  },
   attempt_not_started: { from: 'end', next: 'Retry it when its agent is back (hoodctl rollout retry).' },
-  superseded: { from: 'end', next: 'Nothing: the newer attempt counts.' },
-  not_in_rollout: { from: 'end', next: 'Nothing: plan a rollout when it should change.' },
+  superseded: { from: 'end', next: 'Nothing: the newer attempt replaces this one.' },
+  not_in_rollout: { from: 'end', next: 'Nothing: plan a rollout to upgrade it.' },
   // the group
   component_running: { from: 'group', next: COMPONENT },
-  component_gate: { from: 'group', next: 'Look at those nodes; the next component begins when they are well.' },
-  component_unhealthy: { from: 'group', next: 'Mend those nodes, then resume or skip the component, or roll back.' },
+  component_gate: { from: 'group', next: 'Check those nodes. The next component starts when they are healthy.' },
+  component_unhealthy: { from: 'group', next: 'Fix those nodes, then resume or skip the component, or roll back.' },
   component_failed: { from: 'group', next: 'Skip the component, or roll the group back.' },
-  component_paused: { from: 'group', next: 'Settle what paused it, then resume the group.' },
+  component_paused: { from: 'group', next: 'Resolve the cause of the pause, then resume the group.' },
   component_pausing: { from: 'group', next: NOTHING },
   component_resuming: { from: 'group', next: NOTHING },
   component_canceling: { from: 'group', next: NOTHING },
   component_skipping: { from: 'group', next: NOTHING },
   component_rolling_back: { from: 'group', next: COMPONENT },
-  all_components_ended: { from: 'group', next: 'Nothing: it is over.' },
-  all_components_skipped: { from: 'group', next: 'Nothing: it is over.' },
-  group_rolled_back: { from: 'group', next: 'Nothing: it is over.' },
+  all_components_ended: { from: 'group', next: 'Nothing: it has finished.' },
+  all_components_skipped: { from: 'group', next: 'Nothing: it has finished.' },
+  group_rolled_back: { from: 'group', next: 'Nothing: it has finished.' },
   group_rollback_incomplete: { from: 'group', next: COMPONENT },
 } as const satisfies Readonly<Partial<Record<ReasonCode, WaitingReason>>>;
 
@@ -257,16 +266,16 @@ export type WaitingReasonCode = keyof typeof WAITING_REASONS;
 
 /** Reasons that are told in the history alone: what stands afterwards has another one. */
 export const HISTORY_ONLY: Readonly<Record<Exclude<ReasonCode, WaitingReasonCode>, string>> = {
-  started_by_group: 'a component waits for its start no moment longer',
-  agent_completed: 'its proof of health begins at once',
-  height_passed_idle: 'told by its incident; what holds the rollout has a reason of its own',
-  attempt_resumed: 'the attempt has reasons of its own from then on',
-  picked_up_late: 'what its batch and its gates wait for has reasons of its own',
-  maintenance_released: 'of the state of a node',
-  health_observed: 'of the state of a node',
-  component_not_running: 'of the state of a node',
-  crash_looping: 'of the state of a node',
-  version_drift: 'of an incident',
+  started_by_group: 'the component starts at once',
+  agent_completed: 'its health check starts at once',
+  height_passed_idle: 'reported by its incident; whatever blocks the rollout has its own reason',
+  attempt_resumed: 'the attempt has its own reasons from then on',
+  picked_up_late: 'its batch and its gates have their own reasons',
+  maintenance_released: 'describes the state of a node',
+  health_observed: 'describes the state of a node',
+  component_not_running: 'describes the state of a node',
+  crash_looping: 'describes the state of a node',
+  version_drift: 'describes an incident',
 };
 
 /** What to do about a reason; null when the code is of a newer server, or only ever history. */
