@@ -1,6 +1,6 @@
 import type { ReasonCode } from './reasons.ts';
 
-/** Reasons of a rollout that stands until somebody approves it: its canaries, or before its first node (trust.approvals). */
+/** Reasons of a rollout that waits for approval: of its canaries, or before its first node (trust.approvals). */
 export const APPROVAL_REASONS = [
   'waiting_for_approval',
   'start_approval_needed',

@@ -7,14 +7,14 @@ import { STRATEGIES } from './rollout-strategy/strategies.ts';
 import { waitsForAttempts } from './silent-attempts.ts';
 import { roomInWave } from './wave.ts';
 
-/** A snapshot before anything is known of its fleet. */
+/** A snapshot whose fleet has not been loaded yet. */
 export type FleetlessSnapshot = Pick<RolloutSnapshot, 'rollout' | 'nodes' | 'controls'>;
 
 /**
- * Ids of the nodes about which `decideNext` may ask the fleet: whose turn it is, who is wanted again, who goes back, the
- * canaries, whom a cancel or a rollback waits for, and everybody of a rollout that makes ready ahead. A snapshot with a fleet of these alone gets the same
- * decision, so that a rollout over ten thousand nodes need not read ten thousand of them at each question.
- * @param now epoch milliseconds, the same as of the decision
+ * Ids of the nodes whose fleet data `decideNext` may read: the current batch, retries, nodes to roll back, canaries,
+ * nodes that a cancel or a rollback waits for, and all nodes of a rollout that stages. A snapshot with only these nodes
+ * gives the same decision, so a rollout of ten thousand nodes need not load them all for each decision.
+ * @param now epoch milliseconds, the same value that the decision uses
  */
 export function askedNodes(snapshot: FleetlessSnapshot, now: number): ReadonlySet<string> {
   const { rollout, nodes } = snapshot;
@@ -26,7 +26,7 @@ export function askedNodes(snapshot: FleetlessSnapshot, now: number): ReadonlySe
     if (watchesAttempts && isInFlight(row.status)) return true;
     if (hasCanaries && row.batchIndex === 0) return true;
     if (!wantsAttempt(row)) return false;
-    // an offer that is out counts as starting, whatever its batch
+    // An outstanding offer counts as starting, whatever its batch.
     return row.status !== 'pending' || row.batchIndex === batch || row.offeredAt !== null;
   });
   return new Set(asked.map(({ nodeId }) => nodeId));

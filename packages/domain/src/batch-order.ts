@@ -1,11 +1,11 @@
 import type { PolicyScope } from './policy-scope.ts';
 
-/** One batch that somebody named: which nodes, and how many of them at the most. */
+/** A batch that the request defines: which nodes, and at most how many. */
 export interface NamedBatch {
   readonly selector: PolicyScope;
-  /** At most so many; with neither `count` nor `percent` it is all that fit. */
+  /** The maximum number of nodes. Without `count` or `percent`, the batch takes every matching node. */
   readonly count?: number | undefined;
-  /** Of all nodes that fit, rounded up, so that it is never nobody. */
+  /** A percentage of the matching nodes, rounded up so that the batch is never empty. */
   readonly percent?: number | undefined;
 }
 
@@ -13,23 +13,23 @@ export interface NamedBatch {
 export interface Ramp {
   readonly start: number;
   readonly factor: number;
-  /** Left out: they grow without end. */
+  /** Omitted: no upper limit. */
   readonly max?: number | undefined;
 }
 
-/** Who goes when, beyond the sizes that the specification knows; in the request's own words, as it is stored. */
+/** Node ordering beyond the specification's batch sizes. It is stored with the request's field names. */
 export interface BatchOrder {
-  /** The canaries by name; instead of drawing them. */
+  /** Explicit canaries, instead of a random selection. */
   readonly canary_node_ids?: readonly string[] | undefined;
-  /** Which nodes the canaries are drawn from. */
+  /** The nodes that canaries are selected from. */
   readonly canary_selector?: PolicyScope | undefined;
-  /** Batches in their order; what none of them names comes last. */
+  /** Batches in order. Nodes that match none of them come last. */
   readonly batches?: readonly NamedBatch[] | undefined;
-  /** Sizes of the batches of what no batch names; instead of `batch_size`. */
+  /** Batch sizes for the nodes that no batch selects. Replaces `batch_size`. */
   readonly ramp?: Ramp | undefined;
 }
 
-/** How many of `fitting` nodes a batch takes at the most. */
+/** The most nodes that a batch takes out of `fitting` matching nodes. */
 export function namedBatchSize({ count, percent }: NamedBatch, fitting: number): number {
   if (count !== undefined) return count;
   return percent === undefined ? fitting : Math.max(1, Math.ceil((fitting * percent) / 100 - 1e-9));
@@ -52,7 +52,7 @@ export function namedBatchText({ selector, count, percent }: NamedBatch): string
   return [selectorText(selector), ...size].join(', ');
 }
 
-/** A selector in a few words, e.g. `zone=eu|us tier=1`; `every node` when it narrows nothing. */
+/** A selector in a few words, e.g. `zone=eu|us tier=1`; `every node` for an empty selector. */
 export function selectorText({ chains, node_types, labels }: PolicyScope): string {
   const words = [
     ...(chains === undefined ? [] : [`chain=${chains.join('|')}`]),

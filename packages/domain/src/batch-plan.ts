@@ -7,33 +7,32 @@ import { seededShuffle } from './seeded-random.ts';
 
 export interface BatchPlanInput {
   readonly strategy: RolloutStrategyName;
-  /** Nodes at a time, at least 1; without meaning for `all_at_once` and with a ramp. */
+  /** Nodes at a time, at least 1. Ignored for `all_at_once` and with a ramp. */
   readonly batchSize: number;
-  /** Nodes of the canary batch, at least 1; read by `canary` only, and without meaning when the canaries are named. */
+  /** Nodes in the canary batch, at least 1. Used only by `canary`, and ignored when the canaries are listed. */
   readonly canarySize: number;
-  /** The rollout's id: the same rollout always draws the same canaries. */
+  /** The rollout's id, so that the same rollout always selects the same canaries. */
   readonly seed: string;
   /** Ids of the eligible nodes, in any order, each once. */
   readonly nodes: readonly string[];
-  /** Null or left out: nothing but the sizes. */
+  /** Null or omitted: only the sizes apply. */
   readonly order?: BatchOrder | null;
-  /** What selectors ask of each node; one that is missing fits none. Needed when the order has selectors. */
+  /** The node data that selectors match on; a missing node matches none. Required when `order` has selectors. */
   readonly facts?: ReadonlyMap<string, ScopedNode>;
 }
 
-/** Why nodes go together: they are the canaries, the batch at this place of the order names them, or none does. */
+/** Where a batch comes from: the canaries, the named batch at this position, or the remaining nodes. */
 export type BatchSource =
   | { readonly kind: 'canary' }
   | { readonly kind: 'named'; readonly position: number }
   | { readonly kind: 'rest' };
 
-/** Nodes that go together, never none. */
+/** Nodes that are upgraded together. Never empty. */
 export interface PlannedBatch {
   readonly source: BatchSource;
   readonly nodeIds: readonly string[];
 }
 
-/** A size that no batch can have. */
 export class InvalidBatchSizeError extends DomainError {
   constructor(field: string, value: number) {
     super('invalid_batch_size', `${field} is ${value}: it must be a whole number of at least 1`, { field, value });
@@ -54,8 +53,8 @@ export function planBatches(input: BatchPlanInput): Map<string, number> {
 }
 
 /**
- * The batches in their order: the canaries, what the order names, then the rest. Named canaries that can all not be
- * upgraded are drawn instead, since a canary rollout without canaries would protect nobody.
+ * The batches in order: the canaries, the named batches, then the rest. If none of the listed canaries can be upgraded,
+ * canaries are selected at random, since a canary rollout without canaries protects nothing.
  * @throws InvalidBatchSizeError
  */
 export function plannedBatches(input: BatchPlanInput): PlannedBatch[] {

@@ -7,7 +7,7 @@ export interface BatchCount {
   readonly nodes: number;
 }
 
-/** A batch fills up from the left: what is over, what happens, what comes. */
+/** Display order within a batch: finished, in progress, pending. */
 const PLACE: Readonly<Record<NodeUpgradeStatus, number>> = {
   succeeded: 0,
   failed: 1,
@@ -18,7 +18,7 @@ const PLACE: Readonly<Record<NodeUpgradeStatus, number>> = {
   skipped: 6,
 };
 
-/** One batch, or neighbours that look alike; `counts` with what is over first, none of them zero. */
+/** One batch, or a run of identical neighbours. `counts` lists finished statuses first and omits zeros. */
 export interface BatchRange {
   readonly first: number;
   readonly last: number;
@@ -27,8 +27,8 @@ export interface BatchRange {
 }
 
 /**
- * A picture of thousands of batches that stays small: those in which something happens stand alone, runs of batches of one
- * size whose nodes all have the same status become one range. Nodes left out at the start (batch -1) come last.
+ * Summarizes thousands of batches compactly. Active batches are listed alone. Consecutive batches of one size whose
+ * nodes all have the same status become one range. Nodes skipped at the start (batch -1) come last.
  */
 export function batchRanges(counts: readonly BatchCount[]): BatchRange[] {
   const ranges: BatchRange[] = [];

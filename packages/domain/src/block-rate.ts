@@ -1,14 +1,14 @@
 import type { ChainHeight } from './chain-height.ts';
 import type { ChainFacts } from './rollout-snapshot.ts';
 
-/** Share by which one block's time moves the average: the last hundred blocks or so count. */
+/** The weight of one block in the moving average, so that roughly the last hundred blocks count. */
 const SHARE_OF_ONE_BLOCK = 0.01;
-/** A pause of the chain is no block rate: one growth counts at most as so many times the average. */
+/** One interval counts as at most this multiple of the average, so that a chain halt does not distort the rate. */
 const LONGEST_IN_AVERAGES = 10;
 
 /**
- * Average time between the chain's blocks after it grew, in milliseconds; null while it never grew twice.
- * @param average before
+ * The average block interval after the height grew, in milliseconds; null until it has grown twice.
+ * @param average the previous average
  */
 export function blockIntervalAfter(average: number | null, before: ChainHeight, after: ChainHeight): number | null {
   if (before.bestHeight === null || after.bestHeight === null || before.grewAt === null || after.grewAt === null) {

@@ -6,7 +6,7 @@ export interface ChainHeight {
   readonly grewAt: number | null;
 }
 
-/** Height one node reported; null when its metrics did not say. */
+/** The height that one node reported; null when its metrics had none. */
 export interface HeightReport {
   readonly height: number | null;
   /** Server receive time, epoch milliseconds. */
@@ -24,16 +24,16 @@ export function advanceChainHeight(before: ChainHeight, reports: readonly Height
   }, before);
 }
 
-/** Whether the chain stands for longer than its normal pause. An unknown height is not a halt. */
+/** Whether the chain has made no block for longer than its longest normal interval. An unknown height is not a halt. */
 export function isHalted(chain: ChainFacts, now: number): boolean {
   if (chain.bestHeight === null || chain.heightGrewAt === null || chain.maxBlockIntervalMs === null) return false;
   return now - chain.heightGrewAt > chain.maxBlockIntervalMs;
 }
 
 /**
- * Whether a node stands still while its chain grows. A node that is behind but grows is syncing, and on a halted chain
- * nobody is stalled.
- * @param toleranceMs how long a node may stand while the chain grows
+ * Whether a node's height is stuck while its chain grows. A node that is behind but growing is syncing, and no node is
+ * stalled on a halted chain.
+ * @param toleranceMs how long a node may stay at one height while the chain grows
  */
 export function isStalled(node: NodeHeight, chain: ChainFacts, now: number, toleranceMs: number): boolean {
   if (node.height === null || node.grewAt === null) return false;

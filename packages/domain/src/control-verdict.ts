@@ -12,9 +12,9 @@ import { startApprovalDue } from './start-gates/trust.ts';
 export interface ControlNodeFacts {
   readonly status: NodeUpgradeStatus;
   readonly attemptDirection: RolloutDirection;
-  /** Code of the reason of its status. */
+  /** The reason code of its status. */
   readonly statusReason?: string | null;
-  /** An attempt is wanted that has not begun. */
+  /** An attempt was requested and has not started. */
   readonly attemptWanted?: boolean;
   /** Its agent is known to be offline. */
   readonly offline?: boolean;
@@ -32,13 +32,13 @@ export interface ControlFacts {
   readonly direction: RolloutDirection;
   readonly strategy: RolloutStrategyName;
   readonly migrationType: MigrationType;
-  /** A pause was ordered and the rollout is still running. */
+  /** A pause was requested and the rollout is still running. */
   readonly pausePending: boolean;
-  /** A cancel was ordered and the rollout has not ended yet. */
+  /** A cancel was requested and the rollout has not finished yet. */
   readonly cancelPending: boolean;
   /** The canary batch exists and has ended. */
   readonly canaryBatchEnded: boolean;
-  /** Its chain demands a second person's word before the first node, and nobody has given it. */
+  /** Its chain requires a second person's approval before the first node, and nobody has given it. */
   readonly startApprovalDue?: boolean;
   readonly succeededNodes: number;
   /** A node's health check waits for a person. */
@@ -99,7 +99,7 @@ function rollback({ checkStalled, succeededNodes, newerRolloutId, status, direct
   return refuse('newer_rollout', `Rollout ${newerRolloutId} has since changed nodes of this one: roll that one back.`);
 }
 
-/** What stands against the retry of a skipped node beyond what stands against any retry; null when nothing does. */
+/** The additional checks for retrying a skipped node; null when they pass. */
 function refusalOfSkipped(node: ControlNodeFacts, { status, startApprovalDue }: ControlFacts): ControlVerdict | null {
   if (hasUnknownOutcome(node)) {
     return refuse('node_not_retryable', 'Its last attempt may still be running: wait until its agent has reported.');
@@ -153,15 +153,15 @@ const DETAILS: Readonly<Record<RolloutControlKind, Details>> = {
   skip,
 };
 
-/** What ends or turns a component is ordered of its group, which keeps the order of its components. */
+/** These controls must be sent to the group, which keeps its components in order. */
 const ORDERED_OF_THE_GROUP: readonly RolloutControlKind[] = ['start', 'cancel', 'rollback'];
 
-/** Controls that a pending cancel leaves legal: a second cancel changes nothing, a rollback is another direction. */
+/** Controls allowed while a cancel is pending: a second cancel changes nothing, and a rollback replaces it. */
 const LEGAL_WHILE_CANCELING: readonly RolloutControlKind[] = ['cancel', 'rollback'];
 
 /**
- * Whether a person may order the control now; when not, a stable code and the sentence the operator reads (409). One
- * table of control and status (`CONTROL_LEGAL_IN`) and what a rollout's details add to it.
+ * Whether the control is allowed now. A refusal has a stable code and a message for the operator (409). The rollout's
+ * status is checked first (`CONTROL_LEGAL_IN`), then its details.
  */
 export function controlVerdict(kind: RolloutControlKind, facts: ControlFacts): ControlVerdict {
   const legalIn = CONTROL_LEGAL_IN[kind];

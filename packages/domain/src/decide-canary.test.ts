@@ -6,7 +6,7 @@ import { aControl, aNode, aRow, aSnapshot, ended, inFlight } from './testing/sna
 const canary = { strategy: 'canary', healthWaitMs: 60_000, failureThreshold: 1 } as const;
 const breaking = { ...canary, migrationType: 'breaking' } as const;
 const rest = aRow('z', { batchIndex: 1 });
-/** The canaries of the tests end at 1,000, so they are watched until 121,000. */
+/** The canaries of these tests finish at 1,000, so they are observed until 121,000. */
 const observed = 121_000;
 
 describe('canary', () => {

@@ -4,7 +4,7 @@ import { obeyPause, obeyResume } from './group-pause.ts';
 import { type Reason, reason, sentenceOf } from './reasons.ts';
 import { isEndedRollout } from './rollout-status.ts';
 
-/** Why the group goes back: a person ordered it, or its policy did. */
+/** Why the group is rolling back: an operator requested it, or the failure policy did. */
 function whyBack({ snapshot, controls }: GroupContext): Reason {
   if (controls.rollback) return groupControlReason('rollback_by_operator', controls.rollback);
   return snapshot.group.statusReason ?? reason('internal_error', { error: 'no reason was recorded' });
@@ -15,14 +15,14 @@ function backwards(context: GroupContext, component: BegunComponent): ComponentO
   return { componentIndex: component.index, control: 'rollback', actor, why: sentenceOf(whyBack(context)) };
 }
 
-/** Whether its rollback in this turn of the group ended without bringing every node back. */
+/** Whether the component's rollback, during this rollback of the group, finished without restoring every node. */
 function endedIncomplete({ snapshot }: GroupContext, { rollout }: BegunComponent): boolean {
   const since = snapshot.group.rollbackBeganAt ?? 0;
   const inThisTurn = rollout.direction === 'rollback' && rollout.statusChangedAt >= since;
   return inThisTurn && (rollout.status === 'failed' || rollout.status === 'canceled');
 }
 
-/** What the component still needs to be back on its previous version; null when nothing. */
+/** The next step to roll the component back; null when there is none. */
 function bringBack(context: GroupContext, component: BegunComponent): GroupDecision | null {
   const { rollout, binaryName: binary } = component;
   const goingBack = reason('component_rolling_back', { binary });
@@ -30,7 +30,7 @@ function bringBack(context: GroupContext, component: BegunComponent): GroupDecis
     return obeyResume(context, component) ?? waitFor(context, goingBack, 'running');
   }
   if (rollout.rollbackOrdered) return waitFor(context, goingBack, 'running');
-  // One that runs has nodes in flight which may still succeed: it drains them and takes them back itself.
+  // A running rollout has nodes in flight that may still succeed. It waits for them and rolls them back itself.
   if (!isEndedRollout(rollout.status)) return steer(context, backwards(context, component), goingBack, 'running');
   if (endedIncomplete(context, component)) {
     if (rollout.leftOnlySilentNodes) return null;
@@ -42,10 +42,9 @@ function bringBack(context: GroupContext, component: BegunComponent): GroupDecis
 }
 
 /**
- * Next step of a group that goes back: the component that failed first, then those that were upgraded, in reverse
- * order, each when the one after it is back. One that can't be brought back wholly ends the group: what the others
- * stand on must not go from under them. Silent hosts are the exception: they keep the earlier components, and the other
- * nodes go on.
+ * The next step of a group rollback: first the failed component, then the upgraded ones in reverse order, one at a
+ * time. If a component cannot be fully rolled back, the group stops, because it depends on the earlier components.
+ * Unreachable hosts are the exception: they keep the earlier components, and the other nodes continue.
  */
 export function decideGroupRollback(context: GroupContext): GroupDecision {
   const paused = obeyPause(context);

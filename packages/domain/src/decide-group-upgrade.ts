@@ -8,12 +8,12 @@ import type { FailurePolicy } from './rollout-group-status.ts';
 
 const isUpgraded = ({ rollout }: GroupComponentFacts): boolean => rollout?.status === 'completed';
 
-/** A component under way: skipped, paused, resumed, or left to go on. */
+/** Decides whether the active component is skipped, paused, resumed or left running. */
 function decideActive(context: GroupContext, active: BegunComponent): GroupDecision {
   const { controls, snapshot } = context;
   const skip = controls.skips.get(active.index);
   if (skip) {
-    // C2: what is skipped is canceled first; its nodes in flight end.
+    // A skipped component is canceled first, and its nodes in flight finish.
     const why = reason('component_skipping', { binary: active.binaryName });
     return active.rollout.cancelOrdered ? waitFor(context, why) : steer(context, passOn(active, 'cancel', skip), why);
   }
@@ -24,19 +24,19 @@ function decideActive(context: GroupContext, active: BegunComponent): GroupDecis
   return waitFor(context, why, 'running');
 }
 
-/** Whether what paused the group, with no component under way, was answered by a person since, or is gone by itself. */
+/** For a paused group with no active component: whether an operator has responded since, or the cause has cleared. */
 function isAnswered({ snapshot, controls }: GroupContext): boolean {
   const { statusChangedAt, statusReason } = snapshot.group;
-  if (statusReason?.code === 'component_paused') return true; // that component has ended meanwhile
+  if (statusReason?.code === 'component_paused') return true; // That component has finished in the meantime.
   const answers = [controls.resume, ...controls.skips.values()];
   return answers.some((answer) => answer !== null && answer.createdAt >= statusChangedAt);
 }
 
 type Policy = (context: GroupContext, why: Reason) => GroupDecision;
 
-/** What becomes of the group when a component failed, or its nodes did not get healthy (spec "Failure policies"). */
+/** What the group does when a component fails or its nodes do not become healthy (spec "Failure policies"). */
 const POLICIES: Readonly<Record<FailurePolicy, Policy>> = {
-  // Nothing after the failed component begins; what was upgraded stays.
+  // No later component starts, and upgraded components stay upgraded.
   partial_ok: ({ snapshot: { components } }, why) => {
     const upgraded = components.filter(isUpgraded).length;
     return { kind: 'finish', status: upgraded > 0 ? 'partial' : 'failed', reason: why };
@@ -49,7 +49,7 @@ function applyPolicy(context: GroupContext, why: Reason): GroupDecision {
   return POLICIES[context.snapshot.group.failurePolicy](context, why);
 }
 
-/** The component whose nodes the gate before `next` looks at; null when there is none, or a person skipped it. */
+/** The component whose nodes the gate before `next` checks; null when there is none, or an operator skipped it. */
 function gateKeeper({ snapshot, controls }: GroupContext, next: GroupComponentFacts): BegunComponent | null {
   const before = snapshot.components
     .filter((component): component is BegunComponent => component.rollout !== null && component.index < next.index)
@@ -57,7 +57,7 @@ function gateKeeper({ snapshot, controls }: GroupContext, next: GroupComponentFa
   return before === undefined || controls.skips.has(before.index) ? null : before;
 }
 
-/** Begins the component when the one before it is proved well. */
+/** Starts the component once the previous one has passed its health gate. */
 function begin(context: GroupContext, next: GroupComponentFacts): GroupDecision {
   const keeper = gateKeeper(context, next);
   const gate = keeper === null ? ({ kind: 'pass' } as const) : judgeGate(context, keeper);
@@ -86,7 +86,7 @@ function finish({ snapshot: { components } }: GroupContext): GroupDecision {
   return { kind: 'finish', status: 'completed', reason: reason('all_components_ended', params) };
 }
 
-/** Next step of a started, neither cancelled nor reversed group: its components one after the other, in their order. */
+/** The next step of a group that is started and neither canceled nor rolling back. Components run one at a time. */
 export function decideGroupUpgrade(context: GroupContext): GroupDecision {
   const { active, snapshot, controls } = context;
   if (active) return decideActive(context, active);

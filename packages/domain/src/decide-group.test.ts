@@ -11,7 +11,7 @@ const STEPS: readonly RolloutStep[] = ['node', 'complete', 'fail', 'obey', 'heal
 const ORDERS: readonly RolloutGroupControlKind[] = ['pause', 'resume', 'cancel', 'rollback', 'skip'];
 const MOVES: readonly Move[] = [...STEPS, ...ORDERS, 'time'];
 
-/** Past the gate's time of the small world. */
+/** Longer than the small world's gate timeout. */
 const LONG = 200;
 
 /** @returns whether the move was possible; the world has settled then */
@@ -61,7 +61,7 @@ function isSkipped(world: GroupWorld, index: number): boolean {
   return world.controls.some(({ kind, componentIndex }) => kind === 'skip' && componentIndex === index);
 }
 
-/** Brings a world to its end as people and time would; fails when it can not end. */
+/** Finishes a world as operators and time would; fails if it cannot finish. */
 function end(world: GroupWorld): void {
   for (let moves = 0; moves < 60; moves += 1) {
     if (isEndedGroup(world.group.status)) return;
@@ -79,7 +79,7 @@ function keyOf(world: GroupWorld): string {
   return text.replace(/\d{4,}/g, (time) => `${times.indexOf(Number(time))}${Number(time) < late ? 'late' : ''}`);
 }
 
-/** Every state that so many moves reach, each checked and each able to end. */
+/** Explores every state within `depth` moves, checking each one and that it can finish. */
 function walk(policy: FailurePolicy, depth: number): { states: number; moves: number; statuses: Set<string> } {
   const seen = new Set<string>();
   const statuses = new Set<string>();

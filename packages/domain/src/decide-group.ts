@@ -7,11 +7,11 @@ import { reason } from './reasons.ts';
 import { ROLLOUT_GROUP_TRANSITIONS } from './rollout-group-status.ts';
 import { canTransition } from './transition.ts';
 
-/** Ends a cancelled group once its component has: in-flight nodes run to their end, no later component begins. */
+/** Finishes a canceled group once its active component has finished. No later component starts. */
 function cancel(context: GroupContext): GroupDecision {
   const { snapshot, controls, active } = context;
   const why = groupControlReason('canceled_by_operator', controls.cancel);
-  // A rollback that was ordered of an ended component and has not begun is taken back too.
+  // A rollback that was requested for a finished component and has not started is canceled too.
   const open = active ?? snapshot.components.find(({ rollout }) => rollout?.rollbackOrdered) ?? null;
   if (open === null || controls.cancel === null) return { kind: 'finish', status: 'canceled', reason: why };
   const canceling = reason('component_canceling', { binary: open.binaryName });
@@ -25,7 +25,7 @@ function decidePending({ controls: { start }, now }: GroupContext): GroupDecisio
   return { kind: 'wait', status: 'running', until: now, reasons };
 }
 
-/** A paused group with nothing left to do runs again before it ends: no end but a bad one follows `paused`. */
+/** A paused group with nothing left to do passes through `running`, because it cannot complete from `paused`. */
 function throughRunning(context: GroupContext, decision: GroupDecision): GroupDecision {
   const { status } = context.snapshot.group;
   if (decision.kind !== 'finish' || canTransition(ROLLOUT_GROUP_TRANSITIONS, status, decision.status)) return decision;
@@ -33,9 +33,10 @@ function throughRunning(context: GroupContext, decision: GroupDecision): GroupDe
 }
 
 /**
- * What a group of rollouts does next, from rows alone. Pure: the same snapshot and time give the same answer,
- * however often it is asked. The caller obeys in the transaction of the question: it inserts a component's rollout, stores
- * a control of one, turns the group round or ends it. `wait` with `until` of now means: write the status and ask again.
+ * What a rollout group does next, from its rows alone. Pure: the same snapshot and time always give the same decision.
+ * The caller applies it in the transaction that read the snapshot: it inserts a component's rollout, stores a control
+ * for one, starts the group's rollback or finishes the group. `wait` with `until` equal to now means: write the status
+ * and decide again.
  * @param now epoch milliseconds
  */
 export function decideGroup(snapshot: GroupSnapshot, now: number): GroupDecision {

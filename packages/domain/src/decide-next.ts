@@ -13,7 +13,7 @@ import { rollbackIsDue } from './silent-attempts.ts';
 import { controlReason, isReasonCode } from './standing-pause.ts';
 import { canTransition } from './transition.ts';
 
-/** Reason of an end that already stands, for one that recorded none. */
+/** The fallback reason for a finished rollout that recorded none. */
 const DEFAULT_END: Readonly<Partial<Record<RolloutStatus, ReasonCode>>> = {
   completed: 'all_nodes_ended',
   failed: 'internal_error',
@@ -28,7 +28,7 @@ function endReason({ snapshot, controls }: DecisionContext): Reason {
   return SUMMARIES[code]?.(snapshot.nodes) ?? reason(code);
 }
 
-/** A rollout that is over stays so; only retries that a person ordered still run, and never after a cancel. */
+/** A finished rollout stays finished. Only retries that an operator requested still run, and never after a cancel. */
 function decideEnded(context: DecisionContext): RolloutDecision {
   const { status } = context.snapshot.rollout;
   if (status !== 'canceled') {
@@ -45,7 +45,7 @@ function beginRollback(context: DecisionContext): RolloutDecision {
   return drain(context, context.snapshot.rollout.status, [draining], { kind: 'roll_back', reason: why });
 }
 
-/** Ends a cancelled rollout once nothing is under way: no forced cancellation of a node in the middle. */
+/** Finishes a canceled rollout once nothing is in progress. A node is never interrupted mid-upgrade. */
 function cancel(context: DecisionContext): RolloutDecision {
   const canceling = reason('canceling', { count: underwayCount(context) });
   const why = withUnknownOutcomes(
@@ -59,14 +59,14 @@ function cancel(context: DecisionContext): RolloutDecision {
   });
 }
 
-/** A start makes the rollout running before anything else, since nothing but `running` and `canceled` follows `pending`. */
+/** A start first sets the rollout to `running`, since only `running` and `canceled` can follow `pending`. */
 function decidePending({ controls: { start }, now }: DecisionContext): RolloutDecision {
   if (start === null) return { kind: 'wait', status: 'pending', until: null, reasons: [reason('not_started')] };
   const reasons = [reason('started_by_operator', { actor: start.actor })];
   return { kind: 'wait', status: 'running', until: now, reasons };
 }
 
-/** A resumed rollout with nothing left to do runs again before it ends: no end but a bad one follows `paused`. */
+/** A resumed rollout with nothing left to do passes through `running`, because it cannot complete from `paused`. */
 function throughRunning(context: DecisionContext, decision: RolloutDecision): RolloutDecision {
   const { status } = context.snapshot.rollout;
   if (decision.kind !== 'finish' || status !== 'paused') return decision;
@@ -77,12 +77,13 @@ function throughRunning(context: DecisionContext, decision: RolloutDecision): Ro
 }
 
 /**
- * What the rollout does next, from its rows alone. Pure: the same snapshot and time give the same answer, however
- * often it is asked, so workflow, plan, dashboard and simulation all ask it.
+ * What the rollout does next, from its rows alone. Pure: the same snapshot and time always give the same decision, so
+ * the workflow, the plan, the dashboard and the simulation all use it.
  *
- * The caller obeys: `run` writes `offeredAt` of the nodes and starts their children; `roll_back` sets the direction to
- * `rollback`, the status to `running`, and requests the next attempt of every succeeded node, in that direction and with
- * its offer cleared; a retry that has not begun is not begun any more. `wait` with `until` of now means: write the status and ask again.
+ * The caller applies the decision. `run`: write `offeredAt` of the nodes and start their child workflows. `roll_back`:
+ * set the direction to `rollback` and the status to `running`, and request the next attempt of every succeeded node, in
+ * that direction and with its offer cleared; a retry that has not started is dropped. `wait` with `until` equal to now:
+ * write the status and decide again.
  * @param now epoch milliseconds
  */
 export function decideNext(snapshot: RolloutSnapshot, now: number): RolloutDecision {

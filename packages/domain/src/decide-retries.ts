@@ -20,13 +20,15 @@ function merge(first: GateSelection, second: GateSelection): GateSelection {
   };
 }
 
-/** Batches never overlap and go in order, so a batch waits for pending nodes before it and for any other under way. */
+/**
+ * Batches run in order and never overlap, so a batch waits for earlier pending nodes and for any other active batch.
+ */
 function isTurnOf(batch: number, { snapshot, inFlight, offered }: DecisionContext): boolean {
   if (snapshot.nodes.some((row) => row.status === 'pending' && row.batchIndex < batch)) return false;
   return [...inFlight, ...offered].every((row) => row.batchIndex === batch);
 }
 
-/** What the strategy and the gates let start of skipped nodes of one batch. */
+/** The skipped nodes of one batch that the strategy and the gates allow to start. */
 function selectOfBatch(
   context: DecisionContext,
   batch: number,
@@ -46,7 +48,7 @@ function selectOfBatch(
   return selectStarts(candidates, context, before, isUnbounded ? before.length + room : undefined);
 }
 
-/** A skipped node has never had its turn, so its retry keeps to the order and size of batches and to the canaries. */
+/** A skipped node has never run, so its retry respects the order and size of batches, and the canaries. */
 function selectSkipped(context: DecisionContext, rows: readonly RolloutNodeFacts[], others: GateSelection) {
   let selection = others;
   for (const batch of [...new Set(rows.map((row) => row.batchIndex))].sort((a, b) => a - b)) {
@@ -60,8 +62,8 @@ function selectSkipped(context: DecisionContext, rows: readonly RolloutNodeFacts
 }
 
 /**
- * Retries that a person ordered start while the rollout is paused or over, those of failed nodes whatever their batch. One
- * that was ordered on the way up is not begun on the way back, nor after it.
+ * Retries that an operator requested start even while the rollout is paused or finished, and failed nodes are retried
+ * whatever their batch. A retry requested during the upgrade does not start during or after a rollback.
  */
 export function selectRetries(context: DecisionContext): GateSelection {
   const { rollout, nodes } = context.snapshot;

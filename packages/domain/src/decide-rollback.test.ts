@@ -6,7 +6,7 @@ import { aControl, aNode, aRow, aSnapshot, ended, inFlight } from './testing/sna
 const now = 10_000;
 const ordered = aControl('rollback', 2_000);
 const back = { direction: 'rollback', batchSize: 2 } as const;
-/** A succeeded row whose way back is wanted. */
+/** A succeeded row whose rollback is requested. */
 const due = (nodeId: string, durationMs: number, over = {}) =>
   ended(nodeId, 'succeeded', { requestedAttempt: 2, attemptDirection: 'rollback', durationMs, ...over });
 const returned = (nodeId: string, status: 'rolled_back' | 'failed') =>

@@ -9,7 +9,7 @@ import { standingPause } from './standing-pause.ts';
 import type { StartCandidate } from './start-gates/start-gate.ts';
 import { selectStarts } from './start-gates/start-gates.ts';
 
-/** Order of a rollback: the fastest nodes first, so that most are back soonest; ids settle a tie. */
+/** Rolls back the fastest nodes first, so that most nodes recover soonest. Ids break ties. */
 function rollbackOrder(a: RolloutNodeFacts, b: RolloutNodeFacts): number {
   const difference = (a.durationMs ?? Number.MAX_SAFE_INTEGER) - (b.durationMs ?? Number.MAX_SAFE_INTEGER);
   return difference !== 0 ? difference : a.nodeId < b.nodeId ? -1 : 1;
@@ -21,9 +21,8 @@ function finish({ snapshot: { nodes } }: DecisionContext): RolloutDecision {
 }
 
 /**
- * Next step of a rollback: batches of `batchSize`, fastest first, one after the other; no canaries, no
- * observation, no approval, no threshold, but the same gates. A node that a gate holds
- * back keeps no other from going back.
+ * The next step of a rollback: sequential batches of `batchSize`, fastest nodes first. Canaries, observation, approval
+ * and the failure threshold do not apply, but the gates do. A node that a gate blocks does not block the others.
  */
 export function decideRollback(context: DecisionContext): RolloutDecision {
   const { snapshot, now } = context;
@@ -36,7 +35,7 @@ export function decideRollback(context: DecisionContext): RolloutDecision {
   const wanted = snapshot.nodes.filter(
     (row) => row.attemptDirection === 'rollback' && wantsAttempt(row) && !isOffered(row, now),
   );
-  // A lapsed offer belongs to the batch under way; a batch that is new begins when nothing is under way.
+  // An expired offer belongs to the current batch. A new batch starts only when nothing is in progress.
   const lapsed = wanted.filter((row) => row.offeredAt !== null);
   const room = snapshot.rollout.batchSize - underwayCount(context);
   const pool = underwayCount(context) > 0 ? lapsed.slice(0, Math.max(room, 0)) : wanted;

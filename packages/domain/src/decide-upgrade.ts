@@ -14,12 +14,12 @@ import type { StartCandidate } from './start-gates/start-gate.ts';
 import { type GateSelection, selectStarts } from './start-gates/start-gates.ts';
 import { NEXT_WAVE_MS, roomInWave } from './wave.ts';
 
-/** Rows whose attempt is wanted and not offered, in the order in which they start. */
+/** Rows with a requested attempt that has not been offered, in start order. */
 function startable(context: DecisionContext, accept: (row: RolloutNodeFacts) => boolean): RolloutNodeFacts[] {
   return context.snapshot.nodes.filter((row) => wantsAttempt(row) && !isOffered(row, context.now) && accept(row));
 }
 
-/** The lowest batch with a row that has not ended; null when every row has. `retried` counts as not ended. */
+/** The lowest batch with an unfinished row; null when every row has finished. `retried` counts as unfinished. */
 export function currentBatch(
   { snapshot, now }: { readonly snapshot: Pick<RolloutSnapshot, 'nodes'>; readonly now: number },
   retried: ReadonlySet<string>,
@@ -37,7 +37,7 @@ interface Turn {
   readonly selection: GateSelection;
 }
 
-/** What the current batch may start now. Batches are sequential: the next one begins when all before have ended. */
+/** What the current batch may start now. A batch starts only when all earlier ones have finished. */
 function takeTurn(context: DecisionContext, retries: GateSelection): Turn {
   const retried = new Set(retries.chosen.map((node) => node.nodeId));
   const batch = currentBatch(context, retried);
@@ -51,7 +51,7 @@ function takeTurn(context: DecisionContext, retries: GateSelection): Turn {
   return { verdict, selection: selectStarts(candidates, context, retries.chosen, room) };
 }
 
-/** Pauses that mean "this release fails here"; a person's pause and a halted chain do not. */
+/** Pause reasons that mean "this release fails here". An operator's pause and a halted chain do not. */
 const FAILURES: readonly ReasonCode[] = [
   'failure_threshold_exceeded',
   'max_failures_exceeded',
@@ -62,8 +62,8 @@ const FAILURES: readonly ReasonCode[] = [
 ];
 
 /**
- * Where a rollout stands still because of `hold`: paused, until a person decides. Inside a group whose policy decides
- * instead, nobody is asked and a failing rollout has failed.
+ * The rollout pauses because of `hold` until an operator decides. In a group whose failure policy decides instead, a
+ * failing rollout fails at once.
  */
 function standStill({ snapshot }: DecisionContext, hold: Reason, reasons: readonly Reason[]): RolloutDecision {
   const policy = snapshot.rollout.groupFailurePolicy ?? 'manual';
@@ -72,8 +72,8 @@ function standStill({ snapshot }: DecisionContext, hold: Reason, reasons: readon
 }
 
 /**
- * Nothing new starts because of `hold`: what runs ends, retries go on, then the rollout stands still.
- * @param others what else holds nodes whose turn it is: it is there still when `hold` is gone
+ * Starts nothing new because of `hold`. Running attempts finish and retries continue, then the rollout pauses.
+ * @param others other reasons that block nodes of the current batch, which remain when `hold` clears
  */
 function holdBack(
   context: DecisionContext,
@@ -88,18 +88,18 @@ function holdBack(
   return drain(context, status, [...pausing, ...reasons], standStill(context, hold, reasons), retries.until);
 }
 
-/** The end of an upgrade whose nodes have all ended within the threshold, or were forced or acknowledged. */
+/** Finishes an upgrade whose nodes are all done, with failures within the threshold, forced or acknowledged. */
 function finish({ snapshot: { nodes } }: DecisionContext): RolloutDecision {
   const skipped = nodes.filter((row) => row.status === 'skipped');
   const nothingToDo = skipped.every((row) => row.statusReason === 'already_at_target');
-  // Done with nothing done is no success, unless everything ran the target already.
+  // Skipping every node is not a success, unless they all ran the target already.
   if (skipped.length === nodes.length && !(nodes.length > 0 && nothingToDo)) {
     return { kind: 'finish', status: 'failed', reason: noEligibleTargets(nodes) };
   }
   return { kind: 'finish', status: 'completed', reason: allNodesEnded(nodes) };
 }
 
-/** Next step of a started, neither cancelled nor reversed rollout on its way up. */
+/** The next step of a rollout that is started and neither canceled nor rolling back. */
 export function decideUpgrade(context: DecisionContext): RolloutDecision {
   const retries = selectRetries(context);
   const paused = standingPause(context);

@@ -3,18 +3,17 @@ import { isInFlight } from './node-upgrade-status.ts';
 import { isOffered } from './rollout-rows.ts';
 import type { RolloutNodeFacts, RolloutSnapshot } from './rollout-snapshot.ts';
 
-/** A snapshot with what every rule asks of it, computed once a question. */
+/** A snapshot plus the derived values that every rule needs, computed once per decision. */
 export interface DecisionContext {
   readonly snapshot: RolloutSnapshot;
   /** Epoch milliseconds. */
   readonly now: number;
   readonly controls: EffectiveControls;
   readonly inFlight: readonly RolloutNodeFacts[];
-  /** Rows whose offer is out and not taken yet. */
+  /** Rows with an outstanding offer. */
   readonly offered: readonly RolloutNodeFacts[];
 }
 
-/** Builds the context of one question. */
 export function decisionContext(snapshot: RolloutSnapshot, now: number): DecisionContext {
   return {
     snapshot,

@@ -1,6 +1,6 @@
 import { covers, type PolicyScope, type ScopedNode } from './policy-scope.ts';
 
-/** A disruption budget that stands, counted over the whole fleet at the moment of the question. */
+/** An active disruption budget, counted over the whole fleet at the time of the decision. */
 export interface BudgetFacts {
   readonly name: string;
   readonly scope: PolicyScope;
@@ -8,7 +8,7 @@ export interface BudgetFacts {
   readonly per: string | null;
   /** A count, or a percentage of the members such as `25%`. */
   readonly maxUnavailable: number | string;
-  /** By value of `per`; the key is '' when there is no `per`. A group that nobody is in is left out. */
+  /** Keyed by the value of `per`, or by '' when there is no `per`. Empty groups are omitted. */
   readonly groups: ReadonlyMap<string, BudgetGroup>;
 }
 
@@ -17,18 +17,18 @@ export interface BudgetGroup {
   readonly members: number;
   /** Members that count already, this rollout's nodes in flight included (`isUnavailable`). */
   readonly unavailable: number;
-  /** Names of some of them, for people. */
+  /** Some of their names, for messages. */
   readonly names: readonly string[];
 }
 
 /** How many members may be unavailable at once. */
 export interface BudgetLimit {
   readonly count: number;
-  /** How the count came about, as a part of a sentence; empty when it was given as a count. */
+  /** How the count was derived, as a message fragment; empty when it was given as a count. */
   readonly how: string;
 }
 
-/** A percentage rounds down and never below 1, which is said: a budget of nothing would stop every rollout in silence. */
+/** A percentage rounds down, but never below 1, since a limit of 0 would silently block every rollout. */
 export function budgetLimit(maxUnavailable: number | string, members: number): BudgetLimit {
   if (typeof maxUnavailable === 'number') return { count: maxUnavailable, how: '' };
   const share = Math.floor((members * Number.parseInt(maxUnavailable, 10)) / 100);
@@ -36,7 +36,7 @@ export function budgetLimit(maxUnavailable: number | string, members: number): B
   return { count: 1, how: ` (${maxUnavailable} is less than one node, so the minimum of 1 applies)` };
 }
 
-/** The group of a budget that the node belongs to; null when the budget is not for it. */
+/** The budget's group that the node belongs to; null when the budget does not apply to it. */
 export function budgetGroupOf({ scope, per }: Pick<BudgetFacts, 'scope' | 'per'>, node: ScopedNode): string | null {
   if (!covers(scope, node)) return null;
   return per === null ? '' : (node.labels[per] ?? null);

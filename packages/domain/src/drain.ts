@@ -5,7 +5,7 @@ import { earliestOfferLapse } from './rollout-rows.ts';
 import type { RolloutNodeFacts } from './rollout-snapshot.ts';
 import type { RolloutStatus } from './rollout-status.ts';
 
-/** Nodes that must end, or whose offer must lapse, before the rollout stands still. */
+/** Nodes that must finish, or whose offer must expire, before the rollout is idle. */
 export function underwayCount({ inFlight, offered }: DecisionContext): number {
   return inFlight.length + offered.length;
 }
@@ -14,7 +14,7 @@ function idsOf(rows: readonly RolloutNodeFacts[]): string[] {
   return rows.map((row) => row.nodeId);
 }
 
-/** Reasons that say what is under way. */
+/** Reasons that describe the work in progress. */
 export function underwayReasons({ inFlight, offered }: DecisionContext): Reason[] {
   const reasons: Reason[] = [];
   if (inFlight.length > 0) {
@@ -31,7 +31,7 @@ export function earliest(...times: readonly (number | null)[]): number | null {
   return known.length === 0 ? null : Math.min(...known);
 }
 
-/** Waits for what is under way; `why` comes first. Wakes by itself when an offer lapses, and when a gate may open. */
+/** Waits for the work in progress, with `why` listed first. Wakes when an offer expires or a gate may open. */
 export function waitForUnderway(
   context: DecisionContext,
   status: RolloutStatus,
@@ -42,7 +42,7 @@ export function waitForUnderway(
   return { kind: 'wait', status, until, reasons: [...why, ...underwayReasons(context)] };
 }
 
-/** Waits while anything is under way, then does `then`. In-flight nodes always run to their end (spec "Cancellation"). */
+/** Waits while anything is in progress, then does `then`. Nodes in flight always finish (spec "Cancellation"). */
 export function drain(
   context: DecisionContext,
   status: RolloutStatus,

@@ -1,17 +1,17 @@
 import type { RolloutControl, RolloutControlKind } from './rollout-control.ts';
 
-/** What a rollout's controls amount to; each field holds the control in force, null when there is none. */
+/** The net effect of a rollout's controls. Each field is the control in force, or null. */
 export interface EffectiveControls {
   readonly start: RolloutControl | null;
   /** A pause that no later resume has lifted. */
   readonly pause: RolloutControl | null;
   /** The latest resume; it acknowledges the failures that came before it. */
   readonly resume: RolloutControl | null;
-  /** Sticky: only a later rollback, which is another direction, takes its place. */
+  /** Sticky: only a later rollback replaces it. */
   readonly cancel: RolloutControl | null;
   readonly rollback: RolloutControl | null;
   readonly force: RolloutControl | null;
-  /** The latest approval; whether it still counts is judged against the canaries (`approvalCounts`). */
+  /** The latest approval. `approvalCounts` decides whether it is still valid for the canaries. */
   readonly approval: RolloutControl | null;
 }
 
@@ -32,7 +32,7 @@ const unchanged: Step = (before) => before;
 
 const STEPS: Readonly<Record<RolloutControlKind, Step>> = {
   start: (before, start) => ({ ...before, start }),
-  // Nothing but a rollback follows a cancel, so a pause or a resume that slipped in after it does nothing.
+  // Only a rollback can follow a cancel, so a later pause or resume has no effect.
   pause: (before, pause) => (before.cancel ? before : { ...before, pause }),
   resume: (before, resume) => (before.cancel ? before : { ...before, resume, pause: null }),
   cancel: (before, cancel) => ({ ...before, cancel, pause: null, rollback: null }),

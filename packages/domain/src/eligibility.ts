@@ -4,7 +4,7 @@ import { type NodePin, pinnedReason } from './node-hold.ts';
 import type { NodeState } from './node-state.ts';
 import { type Reason, reason } from './reasons.ts';
 
-/** An attempt that ended badly: rolled back by the agent, or failed. */
+/** An attempt that failed or that the agent rolled back. */
 export interface FailedVersion {
   readonly rolloutId: string;
   /** Epoch milliseconds. */
@@ -28,7 +28,7 @@ export interface NodeEligibilityFacts {
   readonly nodeId: string;
   readonly nodeType: string;
   readonly state: NodeState;
-  /** Rollout or person that holds the node in `maintenance`; null when nobody does. */
+  /** The rollout or operator that keeps the node in `maintenance`; null when there is none. */
   readonly maintenanceOwner: string | null;
   /** An agent has joined for the node. */
   readonly joined: boolean;
@@ -42,11 +42,13 @@ export interface NodeEligibilityFacts {
   readonly platform: string | null;
   /** The component that the rollout's `binary_name` names; null when the node has none. */
   readonly component: ComponentFacts | null;
-  /** An earlier component of the rollout's group that failed on this node; null or left out: none did. */
+  /** An earlier component of the rollout's group that failed on this node; null or omitted if none did. */
   readonly failedBefore?: string | null;
-  /** How the latest upgrade of the component to the target version, in another rollout, failed; null or left out: it did not. */
+  /**
+   * How the component's latest upgrade to the target version failed in another rollout; null or omitted if it did not.
+   */
   readonly failedVersion?: FailedVersion | null;
-  /** What a person pinned the component with; null or left out: nobody did. */
+  /** An operator's pin on the component; null or omitted if there is none. */
   readonly pin?: NodePin | null;
 }
 
@@ -56,27 +58,27 @@ export interface RolloutTargetFacts {
   readonly nodeType: string | null;
   readonly binaryName: string;
   readonly targetVersion: string;
-  /** Epoch milliseconds at which it is judged. */
+  /** The time of the evaluation, in epoch milliseconds. */
   readonly now: number;
-  /** Runtime that the chain's files give for the component; null when they say nothing. */
+  /** The runtime that the chain's files specify for the component; null when they specify none. */
   readonly runtimeType: string | null;
-  /** Digests by which the running target is known: the checksum, and for an archive the member's. */
+  /** Digests that identify the running target: the checksum and, for an archive, the member's checksum. */
   readonly targetDigests: readonly string[];
-  /** Platforms that there are artifacts for; null: one artifact is for all. */
+  /** The platforms that have an artifact; null when one artifact serves all. */
   readonly platforms: readonly string[] | null;
   /** Hashes of the config files as they would be rendered for this node; empty without config changes. */
   readonly targetConfigHashes: ConfigHashes;
   readonly offlinePolicy: 'skip' | 'wait';
-  /** A person asked that nodes that failed the version are offered it again. */
+  /** An operator asked to include nodes that failed this version before. */
   readonly retryFailed: boolean;
 }
 
 export type Eligibility = { readonly kind: 'eligible' } | { readonly kind: 'skipped'; readonly reason: Reason };
 
-/** States in which a node can be upgraded: it runs, well or badly, and a person has not given it up. */
+/** States in which a node can be upgraded: it is running, healthy or not, and has not been decommissioned. */
 const ELIGIBLE_STATES: readonly NodeState[] = ['syncing', 'healthy', 'degraded', 'down'];
 
-/** Whether the node runs the target with the target's configs: hashes, not version strings, say so. */
+/** Whether the node runs the target with the target's configs. It compares hashes, not version strings. */
 export function isAtTarget(component: ComponentFacts, target: RolloutTargetFacts): boolean {
   const running = component.runningDigest;
   if (running === null || !target.targetDigests.some((digest) => bareSha256(digest) === bareSha256(running)))
@@ -125,8 +127,8 @@ function whySkipped(node: NodeEligibilityFacts, target: RolloutTargetFacts): Rea
 }
 
 /**
- * Whether a rollout may change the node, with the reason when not. Asked when the targets are resolved and again by the
- * node's pre-check at its turn, when much may have changed. What cannot change by waiting comes first.
+ * Whether a rollout may change the node, and the reason if not. Evaluated when the targets are resolved, and again just
+ * before the node starts, since much may have changed. Causes that waiting cannot fix are reported first.
  */
 export function judgeEligibility(node: NodeEligibilityFacts, target: RolloutTargetFacts): Eligibility {
   const why = whySkipped(node, target);

@@ -1,4 +1,4 @@
-/** An expected refusal with a stable code; carries a sentence that the operator reads. */
+/** An expected refusal with a stable code and a message for the operator. */
 export class DomainError extends Error {
   readonly code: string;
   readonly details: Readonly<Record<string, unknown>>;
@@ -11,7 +11,7 @@ export class DomainError extends Error {
   }
 }
 
-/** A status may not follow another one (the table of that state machine says so). */
+/** A status change that the state machine's transition table does not allow. */
 export class IllegalTransitionError extends DomainError {
   constructor(machine: string, from: string, to: string, legal: readonly string[]) {
     const may = legal.length > 0 ? `may become ${legal.join(', ')}` : 'is final';

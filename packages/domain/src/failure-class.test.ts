@@ -10,9 +10,9 @@ test.each([
   ['infrastructure', 'agent_unreachable', null],
   ['node', 'upgrade_rolled_back', 'start_failed'],
   ['node', 'health_failed', null],
-  // the way there does not matter any more
+  // the error that led to it no longer matters
   ['state', 'failed_rollback', 'checksum_mismatch'],
-  // nobody knows: as it always counted
+  // an unknown code counts as a node failure
   ['node', 'upgrade_rolled_back', 'enoent'],
   ['node', 'upgrade_rolled_back', 'toString'],
   ['node', 'toString', null],

@@ -1,13 +1,13 @@
 import type { ReasonCode } from './reasons.ts';
 
-/** What a failure tells: about the release, this node, what surrounds both, or the state that an undo left behind. */
+/** What a failure points to: the release, this node, the infrastructure, or the state that a failed rollback left. */
 export const FAILURE_CLASSES = ['artifact', 'node', 'infrastructure', 'state'] as const;
 export type FailureClass = (typeof FAILURE_CLASSES)[number];
 
 /**
- * What each error of the agent tells. The agent's errors take their codes from here alone, so that none is without a class:
- * `artifact` fails the same way on every host; with `node` this one did not bear the release, or a person is needed there;
- * with `infrastructure` neither is to blame; with `state` nobody may go on before a person has looked.
+ * The class of each agent error. The agent takes its error codes only from here, so every error has a class.
+ * `artifact`: it fails the same way on every host. `node`: the release does not work on this node, or the node needs an
+ * operator. `infrastructure`: neither is at fault. `state`: an operator must investigate before the rollout continues.
  */
 const AGENT_ERROR_CLASSES = {
   // artifact
@@ -132,7 +132,7 @@ const AGENT_ERROR_CLASSES = {
 /** Every code that an error of the agent may have. */
 export type AgentErrorCode = keyof typeof AGENT_ERROR_CLASSES;
 
-/** Ends that say more than what the agent met on its way there. */
+/** Status reasons that determine the class, whatever error the agent reported. */
 const REASON_CLASSES: Partial<Readonly<Record<ReasonCode, FailureClass>>> = {
   failed_rollback: 'state',
   health_failed: 'node',
@@ -142,8 +142,8 @@ const REASON_CLASSES: Partial<Readonly<Record<ReasonCode, FailureClass>>> = {
 };
 
 /**
- * The class of a failure, by the reason of the row's status and the agent's error code. A code that nobody knows, of a
- * system call or of a newer agent, counts against the node: then it counts as it always did.
+ * The class of a failure, from the row's status reason and the agent's error code. An unknown code, from a system call
+ * or a newer agent, counts as a node failure, as it would without failure classes.
  */
 export function failureClassOf(statusReason: string | null, errorCode: string | null): FailureClass {
   const byReason = Object.hasOwn(REASON_CLASSES, statusReason ?? '') && REASON_CLASSES[statusReason as ReasonCode];
@@ -155,7 +155,7 @@ function isAgentErrorCode(code: string | null): code is AgentErrorCode {
   return code !== null && Object.hasOwn(AGENT_ERROR_CLASSES, code);
 }
 
-/** How many failures of a class a rollout bears; node failures are the failure threshold's. */
+/** How many failures of each class a rollout tolerates. The failure threshold covers node failures. */
 export interface FailureClassLimits {
   readonly artifact: number;
   readonly infrastructure: number;

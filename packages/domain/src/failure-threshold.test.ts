@@ -149,7 +149,7 @@ describe('failures told apart by class', () => {
 
   test('infrastructure is no evidence about the release, until there is more of it than is borne', () => {
     expect(decided([failed('a', 'infrastructure')])).toBe('run z#1 (running)');
-    // 2 of 4 would be more than the threshold of 0.49; without the one of the infrastructure it is 1 of 3
+    // 2 of 4 would exceed the threshold of 0.49; without the infrastructure failure it is 1 of 3
     const tight = { ...rollout, failureThreshold: 0.49, minAttempted: 1 };
     const nodes = [failed('a', 'infrastructure'), failed('b', 'node'), ...well.slice(1), later];
     expect(told(decideNext(aSnapshot({ rollout: tight, nodes }), now))).toBe('run z#1 (running)');

@@ -7,16 +7,16 @@ import type { RolloutFacts, RolloutNodeFacts } from './rollout-snapshot.ts';
 
 /** What the threshold compares. */
 export interface FailureCounts {
-  /** Rows of which an attempt has begun; skipped and offline ones are not among them. */
+  /** Rows with a started attempt. Skipped and offline nodes are not counted. */
   readonly attempted: number;
   /** Failures that no resume has acknowledged. */
   readonly failed: number;
 }
 
 /**
- * Counts attempted nodes and failures since the latest resume.
- * A resume carries the count it acknowledged, but a node that was retried since may have left that count while another
- * one failed, so failures that ended after the resume are counted too and the greater number stands.
+ * Counts attempted nodes, and failures since the latest resume. A resume stores the count that it acknowledged, but a
+ * retried node may have left that count while another one failed. So failures that finished after the resume are
+ * counted too, and the greater number is used.
  */
 export function countFailures(rows: readonly RolloutNodeFacts[], resume: RolloutControl | null): FailureCounts {
   const attempted = rows.filter((row) => row.attemptCount > 0).length;
@@ -28,8 +28,8 @@ export function countFailures(rows: readonly RolloutNodeFacts[], resume: Rollout
 }
 
 /**
- * The rows that the threshold judges: all of them, unless the rollout tells classes of failures apart. Then failures of the
- * infrastructure are no evidence about the release, neither as failures nor as attempts.
+ * The rows that the threshold counts. With failure classes, infrastructure failures say nothing about the release and
+ * count neither as failures nor as attempts. Without them, every row counts.
  */
 function judgedRows(rows: readonly RolloutNodeFacts[], { failureClasses }: Pick<RolloutFacts, 'failureClasses'>) {
   if (!failureClasses) return rows;
@@ -45,7 +45,7 @@ export function judgedFailures(
   return countFailures(judgedRows(rows, rollout), resume);
 }
 
-/** What a class of failures is, as people read it. */
+/** Each failure class as a message fragment. */
 const CLASS_TEXTS: Readonly<Record<FailureClass, string>> = {
   artifact: 'the artifact (download, checksum, signature or dry start): the release itself is not usable',
   node: 'the node itself: the release did not work there',
@@ -54,8 +54,8 @@ const CLASS_TEXTS: Readonly<Record<FailureClass, string>> = {
 };
 
 /**
- * The class of failures of which there are more than the rollout bears, null when there is none or it does not tell them
- * apart. However few were attempted: one broken artifact proves what a share can't.
+ * The reason for a failure class that exceeds its limit; null when none does, or the rollout has no failure classes. It
+ * applies however few nodes were attempted, since one failure can prove that the artifact is broken.
  */
 export function classReason({ snapshot, controls }: DecisionContext): Reason | null {
   const limits = snapshot.rollout.failureClasses;
@@ -76,20 +76,20 @@ export function classReason({ snapshot, controls }: DecisionContext): Reason | n
   return null;
 }
 
-/** Reason of a breach of the ratio, with the numbers of now. */
+/** The reason for exceeding the failure ratio, with the current counts. */
 export function ratioReason({ snapshot, controls }: DecisionContext): Reason {
   const { attempted, failed } = judgedFailures(snapshot.nodes, snapshot.rollout, controls.resume);
   return reason('failure_threshold_exceeded', { failed, attempted, threshold: snapshot.rollout.failureThreshold });
 }
 
-/** Reason of a breach of the absolute limit, with the numbers of now. */
+/** The reason for exceeding the absolute limit, with the current counts. */
 export function maxFailuresReason({ snapshot, controls }: DecisionContext): Reason {
   const { failed } = judgedFailures(snapshot.nodes, snapshot.rollout, controls.resume);
   return reason('max_failures_exceeded', { failed, limit: snapshot.rollout.maxFailures ?? 0 });
 }
 
 /**
- * Why too many nodes failed, null when they did not. Judged over the whole rollout and whenever a node ends, not
+ * The reason that too many nodes have failed, or null. Evaluated over the whole rollout whenever a node finishes, not
  * only at the end of a batch. `force` overrides it.
  */
 export function thresholdBreach(context: DecisionContext): Reason | null {

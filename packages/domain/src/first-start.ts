@@ -5,15 +5,15 @@ import { ownWindowHolds, policyWindowHolds } from './start-gates/maintenance-win
 import { startTimeHolds } from './start-gates/scheduled-start.ts';
 import type { Hold } from './start-gates/start-gate.ts';
 
-/** Every rule about when a node may start: what a plan can tell before there is a rollout. */
+/** The rules about when a node may start, which a plan can evaluate before the rollout exists. */
 export type TimeRules = Pick<RolloutFacts, 'startAt' | 'windows'> & {
   readonly policies: Pick<RolloutSnapshot, 'windows' | 'freezes'>;
 };
 
-/** Looks from opening to opening: a month of daily windows, a year of weekly ones. Those that are never open together are given up. */
+/** How many openings are tried before giving up: a month of daily windows, or a year of weekly ones. */
 const MOST_LOOKS = 60;
 
-/** Everything about the time that keeps a node from a first start. */
+/** The time rules that block a node's first start. */
 export function timeHolds(node: ScopedNode, { startAt, windows, policies }: TimeRules, now: number): Hold[] {
   return [
     ...freezeHolds(node, policies.freezes, now),
@@ -24,8 +24,8 @@ export function timeHolds(node: ScopedNode, { startAt, windows, policies }: Time
 }
 
 /**
- * The first moment at or after `now` at which nothing about the time keeps a node from starting, in epoch milliseconds; null:
- * never, since its windows are not open together.
+ * The first moment at or after `now` when no time rule blocks the node, in epoch milliseconds. Null means never,
+ * because its windows are not open at the same time.
  */
 export function firstStart(node: ScopedNode, rules: TimeRules, now: number): number | null {
   let at = now;

@@ -8,12 +8,12 @@ import {
 } from './rollout-group-control.ts';
 import { isEndedRollout } from './rollout-status.ts';
 
-/** A component whose turn has come. */
+/** A component whose rollout has been created. */
 export interface BegunComponent extends GroupComponentFacts {
   readonly rollout: ComponentRolloutFacts;
 }
 
-/** A snapshot with what every rule asks of it, computed once a question. */
+/** A snapshot plus the derived values that every rule needs, computed once per decision. */
 export interface GroupContext {
   readonly snapshot: GroupSnapshot;
   /** Epoch milliseconds. */
@@ -23,7 +23,6 @@ export interface GroupContext {
   readonly active: BegunComponent | null;
 }
 
-/** Builds the context of one question. */
 export function groupContext(snapshot: GroupSnapshot, now: number): GroupContext {
   const active = snapshot.components.find(
     (component): component is BegunComponent => component.rollout !== null && !isEndedRollout(component.rollout.status),
@@ -31,12 +30,12 @@ export function groupContext(snapshot: GroupSnapshot, now: number): GroupContext
   return { snapshot, now, controls: effectiveGroupControls(snapshot.controls), active: active ?? null };
 }
 
-/** Reason of a person's control. */
+/** The reason for an operator's control. */
 export function groupControlReason(code: ReasonCode, control: RolloutGroupControl | null): Reason {
   return reason(code, { actor: control?.actor ?? 'an operator', why: control?.reason ?? 'no reason given' });
 }
 
-/** Status of a group that waits: paused stays paused, everything else runs. */
+/** The status of a waiting group: paused stays paused, and anything else is running. */
 function standing({ snapshot }: GroupContext): 'running' | 'paused' {
   return snapshot.group.status === 'paused' ? 'paused' : 'running';
 }
@@ -50,7 +49,7 @@ export function waitFor(
   return { kind: 'wait', status, until: null, reasons: [why] };
 }
 
-/** Orders something of a component's rollout. */
+/** Sends a control to a component's rollout. */
 export function steer(
   context: GroupContext,
   order: ComponentOrder,
@@ -60,7 +59,7 @@ export function steer(
   return { kind: 'steer', status, order, reasons: [why] };
 }
 
-/** The order that passes a person's control on to a component. */
+/** Forwards an operator's control to a component. */
 export function passOn(
   component: GroupComponentFacts,
   control: ComponentOrder['control'],

@@ -9,14 +9,14 @@ function refuse(code: string, message: string): ControlVerdict {
   return { legal: false, code, message };
 }
 
-/** The component that a skip without an index means: the one the group stands at; null when none is left. */
+/** The component that a skip without an index refers to: the group's current one; null when none is left. */
 export function skippableComponent(snapshot: GroupSnapshot): number | null {
   const { active, controls } = groupContext(snapshot, 0);
   if (active) return controls.skips.has(active.index) ? null : active.index;
   const { components } = snapshot;
   const open = components.find(({ index, rollout }) => rollout?.status !== 'completed' && !controls.skips.has(index));
   if (open === undefined) return null;
-  // Before a component that has not begun the group stands at the gate of the one before it.
+  // Until a component starts, the group is at the health gate of the previous one.
   const before = components.filter(({ index, rollout }) => index < open.index && rollout !== null).at(-1);
   const atItsGate = open.rollout === null && before !== undefined && !controls.skips.has(before.index);
   return atItsGate ? before.index : open.index;
@@ -80,9 +80,9 @@ const DETAILS: Readonly<Record<RolloutGroupControlKind, Details>> = {
 };
 
 /**
- * Whether a person may order the control of the group now; when not, a stable code and the sentence the operator reads
- * (409). One table of control and status (`GROUP_CONTROL_LEGAL_IN`) and what the components add to it.
- * @param componentIndex the component that a `skip` names; null: the one the group stands at
+ * Whether the group control is allowed now. A refusal has a stable code and a message for the operator (409). The
+ * group's status is checked first (`GROUP_CONTROL_LEGAL_IN`), then its components.
+ * @param componentIndex the component that a `skip` names; null for the current one
  */
 export function groupControlVerdict(
   kind: RolloutGroupControlKind,

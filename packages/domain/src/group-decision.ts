@@ -1,11 +1,11 @@
 import type { Reason } from './reasons.ts';
 import type { RolloutGroupStatus } from './rollout-group-status.ts';
 
-/** A control that the group orders of one of its rollouts. */
+/** A control that the group sends to one of its rollouts. */
 export interface ComponentOrder {
   readonly componentIndex: number;
   readonly control: 'pause' | 'resume' | 'cancel' | 'rollback';
-  /** Who wanted it: the person who ordered it of the group, or the group itself. */
+  /** The operator who sent the control to the group, or the group itself. */
   readonly actor: string;
   readonly why: string;
 }
@@ -32,9 +32,9 @@ export type GroupDecision =
       readonly reasons: readonly Reason[];
     }
   | { readonly kind: 'pause'; readonly status: 'paused'; readonly reason: Reason; readonly reasons: readonly Reason[] }
-  /** Turn the group round; from then on components go back in reverse order. */
+  /** Start the group's rollback. Components are rolled back in reverse order. */
   | { readonly kind: 'roll_back'; readonly reason: Reason }
   | { readonly kind: 'finish'; readonly status: RolloutGroupStatus; readonly reason: Reason };
 
-/** Who orders what no person ordered. */
+/** The actor of controls that the group issues by itself. */
 export const GROUP_ACTOR = 'system:group';

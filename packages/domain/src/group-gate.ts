@@ -4,10 +4,10 @@ import { isoTime } from './iso-time.ts';
 import { MAX_NAMED_NODES, type Reason, reason } from './reasons.ts';
 import { isReconnecting, OFFLINE_AFTER_MS } from './silence.ts';
 
-/** The gate is looked at again after this time: a node that gets well wakes nobody. */
+/** The gate's poll interval. It polls because a node that becomes healthy does not wake the group. */
 export const GATE_LOOK_MS = 2_000;
 
-/** A sentence names so many nodes; the reason carries more. */
+/** The most nodes that a message names. The reason itself carries more. */
 const NAMED_IN_SENTENCE = 5;
 
 export type GateVerdict =
@@ -15,7 +15,7 @@ export type GateVerdict =
   | { readonly kind: 'wait'; readonly until: number; readonly reason: Reason }
   | { readonly kind: 'fail'; readonly reason: Reason };
 
-/** Why a node keeps the gate shut; null when it doesn't. Unknown never counts as healthy; fresh means after. */
+/** Why a node blocks the gate, or null. Unknown is never healthy, and only a heartbeat after `endedAt` counts. */
 function holdsShut(node: GateNodeFacts, endedAt: number): string | null {
   if (node.leftStopped) return null;
   if (node.quarantined) return 'quarantined';
@@ -26,9 +26,9 @@ function holdsShut(node: GateNodeFacts, endedAt: number): string | null {
 }
 
 /**
- * The health gate after a component (spec "RolloutGroupWorkflow"): the next one begins when every node that this one
- * upgraded is proved healthy by a heartbeat that came after its rollout ended. Its time counts from that end, or from the
- * last resume: waiting for a person uses up no deadline, and neither does an outage of the control plane.
+ * The health gate after a component (spec "RolloutGroupWorkflow"). The next component starts when every upgraded node
+ * has sent a healthy heartbeat since this rollout finished. The timeout counts from that finish or from the last
+ * resume, so neither waiting for an operator nor a control plane outage uses it up.
  */
 export function judgeGate(context: GroupContext, { rollout, binaryName, gateNodes }: BegunComponent): GateVerdict {
   const { snapshot, now, controls } = context;

@@ -10,7 +10,7 @@ import {
 import type { GroupDecision } from './group-decision.ts';
 import { reason } from './reasons.ts';
 
-/** What a person's pause makes of the group, its active component first; null when no pause is in force. */
+/** Applies an operator's pause, first to the active component and then to the group; null when there is no pause. */
 export function obeyPause(context: GroupContext): GroupDecision | null {
   const { active, controls } = context;
   if (controls.pause === null) return null;
@@ -23,8 +23,8 @@ export function obeyPause(context: GroupContext): GroupDecision | null {
 }
 
 /**
- * A component that is paused, or about to be: a resume of the group that is newer lifts it, whoever ordered the pause;
- * without one the group is paused with it. Null when the component goes on.
+ * Handles a component that is paused or pausing. A newer resume of the group lifts the pause, whoever requested it.
+ * Otherwise the group pauses too. Null when the component is not paused.
  */
 export function obeyResume(context: GroupContext, active: BegunComponent): GroupDecision | null {
   const { rollout, binaryName } = active;
@@ -33,7 +33,7 @@ export function obeyResume(context: GroupContext, active: BegunComponent): Group
   if (since === null) return null;
   const resuming = reason('component_resuming', { binary: binaryName });
   if (rollout.resumeOrdered) return waitFor(context, resuming);
-  // A resume of the same millisecond counts: what caused the pause is judged again anyway.
+  // A resume in the same millisecond counts, since the cause of the pause is evaluated again anyway.
   if (resume !== null && resume.createdAt >= since) return steer(context, passOn(active, 'resume', resume), resuming);
   if (rollout.status !== 'paused') return null;
   return pauseGroup(reason('component_paused', { binary: binaryName, why: rollout.why }));

@@ -7,11 +7,11 @@ import type { RolloutDirection, RolloutStatus } from './rollout-status.ts';
 /** Everything `decideGroup` may know. Times are epoch milliseconds, durations milliseconds. */
 export interface GroupSnapshot {
   readonly group: GroupFacts;
-  /** In their order. */
+  /** In upgrade order. */
   readonly components: readonly GroupComponentFacts[];
   /** All controls of the group, oldest first. */
   readonly controls: readonly RolloutGroupControl[];
-  /** Silence before this moment is explained by an outage of the control plane; left out: no outage is known. */
+  /** Missing heartbeats before this time are due to a control plane outage. Omitted when no outage is known. */
   readonly silenceCountsFrom?: number;
 }
 
@@ -21,7 +21,7 @@ export interface GroupFacts {
   readonly statusReason: Reason | null;
   readonly statusChangedAt: number;
   readonly direction: RolloutDirection;
-  /** When the group last turned round; null when it never did. */
+  /** When the group's latest rollback started; null if there was none. */
   readonly rollbackBeganAt: number | null;
   readonly failurePolicy: FailurePolicy;
   /** How long the gate after a component waits for its nodes before the component counts as failed. */
@@ -31,31 +31,31 @@ export interface GroupFacts {
 export interface GroupComponentFacts {
   readonly index: number;
   readonly binaryName: string;
-  /** Null until its turn comes. */
+  /** Null until the component starts. */
   readonly rollout: ComponentRolloutFacts | null;
-  /** Nodes that its rollout upgraded; what the gate looks at. Empty while nobody asks. */
+  /** The nodes that its rollout upgraded, which the gate checks. Empty when they are not needed. */
   readonly gateNodes: readonly GateNodeFacts[];
 }
 
 export interface ComponentRolloutFacts {
   readonly id: string;
   readonly status: RolloutStatus;
-  /** The sentence of its status, for people. */
+  /** The message of its status reason. */
   readonly why: string;
   readonly statusChangedAt: number;
   readonly direction: RolloutDirection;
   readonly succeededNodes: number;
-  /** Which skipped nodes still need its upgrade, as a message; left out: none. */
+  /** Which skipped nodes still need its upgrade, as a message; omitted if none do. */
   readonly notUpgraded?: string;
-  /** Its rollback left nodes behind only because they were silent or skipped; none of them failed to go back. */
+  /** Its rollback missed nodes only because they were unreachable or skipped. No node's rollback failed. */
   readonly leftOnlySilentNodes?: boolean;
-  /** When a pause was ordered that is not in its status yet; null when none was. */
+  /** When a pause was requested that the status does not show yet; null if there is none. */
   readonly pauseOrderedAt: number | null;
-  /** It is paused and a resume was ordered since. */
+  /** It is paused and a resume has been requested since. */
   readonly resumeOrdered: boolean;
-  /** A cancel was ordered and it has not ended yet. */
+  /** A cancel was requested and the rollout has not finished yet. */
   readonly cancelOrdered: boolean;
-  /** A rollback was ordered that has not begun. */
+  /** A rollback was requested and has not started. */
   readonly rollbackOrdered: boolean;
   /** A newer rollout that has changed its nodes; null when none has. */
   readonly newerRolloutId: string | null;

@@ -3,7 +3,7 @@ import { bareSha256 } from './checksum.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
 import { type Reason, reason } from './reasons.ts';
 
-/** What one reading must show; unknown fails where the chain says how to know. */
+/** What one reading must show. An unknown value fails if the chain defines an expression for it. */
 const HEALTH_CRITERIA = [
   'main_process',
   'expected_version',
@@ -36,8 +36,8 @@ export function runsExpectedVersion({ runningSha256 }: HealthReading, expected: 
 }
 
 /**
- * A halted chain makes every node stand still and none ready, and no node is failed for that. Only a node that the rollout
- * has not changed can show it: the upgraded ones may all have the same fault.
+ * On a halted chain no node advances or is ready, and none is failed for that. Only a node that the rollout has not
+ * changed is evidence of a halt, since the upgraded ones may all have the same fault.
  */
 function chainHalted({ chain, peers, now }: HealthInput): boolean {
   return peers?.untouchedGrewAt != null && isHalted(chain, now);
@@ -79,7 +79,7 @@ export const CRITERIA: Readonly<Record<HealthCriterionName, HealthCriterion>> = 
     reasonOf: () => reason('application_unknown'),
   },
   sync: {
-    // A height that grew before is followed from the node's start instead: the time that it was stopped is no stall.
+    // A height that was growing is tracked from the node's start instead, so that its downtime is not a stall.
     fails: ({ syncStatus }, input) => syncStatus === 'stalled' && !input.baseline?.heightGrowing && !chainHalted(input),
     reasonOf: ({ height }) => reason('sync_stalled', { height: height ?? 'unknown' }),
   },

@@ -3,7 +3,7 @@ import type { UpgradeKind } from './health/startup.ts';
 import type { ApplicationHealth, NodeState, SyncStatus } from './node-state.ts';
 import type { ChainFacts } from './rollout-snapshot.ts';
 
-/** One raw heartbeat of a component as the control plane judged it. Times are epoch milliseconds. */
+/** One raw heartbeat of a component, as the control plane evaluated it. Times are epoch milliseconds. */
 export interface HealthReading {
   /** Server receive time: the agent's clock is shown, never trusted. */
   readonly receivedAt: number;
@@ -27,7 +27,7 @@ export interface HealthReading {
   readonly activating?: boolean;
   /** The node's process has exited by itself, though a wrapper may live on. */
   readonly crashed?: boolean;
-  /** The result of the runtime's own health check; null or left out: it has none. */
+  /** The result of the runtime's own health check; null or omitted if it has none. */
   readonly runtimeHealth?: 'starting' | 'healthy' | 'unhealthy' | null;
   /** The start period of that check, in milliseconds. */
   readonly startPeriodMs?: number;
@@ -48,23 +48,23 @@ export interface PeerHeights {
 
 /** How strict a validation is; a chain's files may give other numbers. Durations in milliseconds. */
 export interface HealthPolicy {
-  /** `health_wait_duration`: nothing is called healthy before it has passed. */
+  /** `health_wait_duration`: no node passes before it has elapsed. */
   readonly waitMs: number;
-  /** How long after it evidence that is missing or doubtful may still come, before the node counts as failed. */
+  /** Extra time after the wait for missing or inconclusive evidence, before the node fails. */
   readonly graceMs: number;
-  /** Life signs of one and the same process over at least this time. */
+  /** The same process must stay up for at least this long. */
   readonly minStableMs: number;
   /** More new restarts than this are a crash loop. */
   readonly maxRestarts: number;
   /** No main process for this long is a crash. */
   readonly noMainProcessMs: number;
-  /** So many readings in a row must fail a criterion. */
+  /** This many consecutive readings must fail a criterion. */
   readonly consecutive: number;
-  /** And over at least this time: agents report oftener after a change, which must not fail a node sooner. */
+  /** They must also span this long: agents report more often after a change, which must not fail a node sooner. */
   readonly failingMs: number;
-  /** A last reading older than this proves nothing about now. */
+  /** A last reading older than this is stale. */
   readonly maxReadingAgeMs: number;
-  /** The chain has a `healthy_expression`, so that unknown is no answer. */
+  /** The chain has a `healthy_expression`, so an unknown value does not pass. */
   readonly judgesApplication: boolean;
   /** The chain has a `synced_expression`. */
   readonly judgesSync: boolean;
@@ -72,7 +72,7 @@ export interface HealthPolicy {
   readonly judgesReady: boolean;
   /** The chain has a `height_metric`. */
   readonly judgesHeight: boolean;
-  /** A node whose `healthy_expression` held before and is false now passes as degraded. */
+  /** A node whose `healthy_expression` was true before and is false now passes as degraded. */
   readonly toleratesDegraded: boolean;
   readonly kind: UpgradeKind;
   /** How long a node may take until its first answer; null: the default for its kind of upgrade. */
@@ -111,9 +111,9 @@ export interface HealthInput {
   readonly restartsAtStart?: number | null;
   /** Raw heartbeats of the component, in any order. */
   readonly readings: readonly HealthReading[];
-  /** Left out: nothing is known of the node before its upgrade. */
+  /** Omitted when nothing is known about the node before its upgrade. */
   readonly baseline?: Baseline;
-  /** Null or left out: no other node reports a height. */
+  /** Null or omitted when no other node reports a height. */
   readonly peers?: PeerHeights | null;
   /** Missing heartbeats fail no node before this time, because the control plane was unreachable. */
   readonly silenceCountsFrom?: number;

@@ -14,7 +14,7 @@ export type HealthVerdict =
   /** `catchingUp`: it was synced before and is not yet again, so the next batch waits for it. */
   | { readonly kind: 'healthy'; readonly reason: Reason; readonly catchingUp: boolean }
   | { readonly kind: 'failed'; readonly reasons: readonly Reason[] }
-  /** Neither passed nor failed, and past its time: a person is asked, and the check goes on. */
+  /** Past its timeout without passing or failing. An operator must decide, and the check continues meanwhile. */
   | { readonly kind: 'stalled'; readonly reasons: readonly Reason[] }
   | { readonly kind: 'wait'; readonly reasons: readonly Reason[]; readonly until: number };
 
@@ -22,8 +22,9 @@ export type HealthVerdict =
 const RUNTIME_CHECK_MS = 300_000;
 
 /**
- * Whether an upgraded node is as well as it was before (spec "WaitForHealthValidation"). A crash fails it at once. It
- * passes only after one whole health wait of one process, which begins at its first answer. Unknown is never healthy.
+ * Whether an upgraded node is as healthy as it was before (spec "WaitForHealthValidation"). A crash fails it at once.
+ * It passes only after one process has lasted a whole health wait, counted from its first response. Unknown is never
+ * healthy.
  */
 export function judgeHealth(input: HealthInput): HealthVerdict {
   const readings = input.readings
@@ -127,7 +128,7 @@ function mustGrow({ baseline, policy }: HealthInput): boolean {
   return policy.judgesHeight && (baseline?.heightGrowing === true || policy.kind === 'fork');
 }
 
-/** Everything else is good: the height decides. */
+/** Every other criterion passes, so the height decides. */
 function byHeight(answered: readonly HealthReading[], last: HealthReading, input: HealthInput): HealthVerdict {
   const { policy, now } = input;
   if (last.otherInstances?.length) {
@@ -151,7 +152,7 @@ function byHeight(answered: readonly HealthReading[], last: HealthReading, input
   return gated ? passed(answered, last, input, progress) : { kind: 'stalled', reasons: waiting };
 }
 
-/** Only a node that is well in every respect is reported as healthy. */
+/** Only a node that passes every criterion is reported as healthy. */
 function passed(
   answered: readonly HealthReading[],
   last: HealthReading,

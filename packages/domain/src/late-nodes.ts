@@ -4,22 +4,22 @@ import type { ReasonCode } from './reasons.ts';
 import type { RolloutDecision } from './rollout-decision.ts';
 import type { RolloutFacts, RolloutNodeFacts } from './rollout-snapshot.ts';
 
-/** What becomes of nodes that join, or are heard of again, while a rollout runs (field case 109). */
+/** What happens to nodes that join or reconnect while a rollout runs. */
 export const LATE_NODE_POLICIES = ['ignore', 'include'] as const;
 export type LateNodePolicy = (typeof LATE_NODE_POLICIES)[number];
 
 const AWAY: readonly ReasonCode[] = ['agent_offline', 'never_joined'];
-/** Ends of a rollout that had its way; one that failed, was cancelled or goes back takes nobody any more. */
+/** The normal ways to finish. A rollout that failed, was canceled or is rolling back takes no more nodes. */
 const ENDS: readonly ReasonCode[] = ['all_nodes_ended', 'no_eligible_targets'];
 
-/** Whether a node that was left out for this reason may be there later. */
+/** Whether a node that was skipped for this reason may become available later. */
 export function mayComeLate(code: string | null | undefined): boolean {
   return AWAY.some((away) => away === code);
 }
 
 /**
- * Whether the rollout looks for late nodes now: when it would end otherwise, so that they come after all others. One that
- * has ended is never opened again.
+ * Whether to look for late nodes now. A rollout does so just before it would finish, so that they come after all
+ * others. A finished rollout is never reopened.
  */
 export function looksForLateNodes(
   { lateNodes, status, direction }: Pick<RolloutFacts, 'lateNodes' | 'status' | 'direction'>,
@@ -29,14 +29,14 @@ export function looksForLateNodes(
   return decision.kind === 'finish' && ENDS.includes(decision.reason.code);
 }
 
-/** A node that the rollout is about, as it is now. */
+/** The current state of a node in the rollout's scope. */
 export interface LateCandidate {
   readonly online: boolean;
-  /** Null: it came after the rollout's nodes were chosen. `late`: it was picked up before, which happens once. */
+  /** Null: it appeared after the nodes were selected. `late`: it was already picked up, which happens only once. */
   readonly row: (Pick<RolloutNodeFacts, 'status' | 'statusReason'> & { readonly late: boolean }) | null;
 }
 
-/** Whether the node is picked up now; whether it may be changed at all is judged at its turn, as for all others. */
+/** Whether the node is picked up now. Its eligibility is evaluated just before it starts, as for any node. */
 export function isLate({ online, row }: LateCandidate): boolean {
   if (!online) return false;
   if (row === null) return true;
@@ -44,9 +44,9 @@ export function isLate({ online, row }: LateCandidate): boolean {
 }
 
 /**
- * The batches of late nodes: after the last one there was, as large as the rollout's own without its names and ramp. Where there was none, every
- * node was away, and all are planned as at the start, canaries first.
- * @param lastBatch null: the rollout had no batch
+ * The batches of late nodes. They follow the last batch and use the rollout's batch size, without named batches or a
+ * ramp. If there was no batch because every node was offline, all are planned as at the start, canaries first.
+ * @param lastBatch null if the rollout had no batch
  */
 export function lateBatches(plan: BatchPlanInput, lastBatch: number | null): Map<string, number> {
   if (lastBatch === null) return planBatches(plan);

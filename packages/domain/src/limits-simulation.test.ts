@@ -62,7 +62,7 @@ function happen(fleet: SharedFleet, now: number, what: Step): void {
   } else if (what.do === 'begin') {
     if (world.children.length > 0) fleet.begin(world, what.at % world.children.length, what.lost);
   } else if (what.do === 'restart') {
-    // workers die and are started again: every child takes its first step anew
+    // workers die and restart, so every child workflow takes its first step again
     for (let index = world.children.length - 1; index >= 0; index -= 1) fleet.begin(world, index, false);
   } else if (what.do === 'order') world.order(what.kind, pick(world.rows, what.at)?.nodeId ?? null);
   else {
@@ -86,7 +86,7 @@ test('no schedule of rollouts, completions, failures and restarts ever exceeds a
     { numRuns: 400, seed: 7 },
   );
   console.log(`limits: ${JSON.stringify(figures)}`);
-  // the limits were really met, and offers were really given up at their begin
+  // the limits were really reached, and offers were really refused at their first step
   expect(figures.budgetReached).toBeGreaterThan(100);
   expect(figures.quorumReached).toBeGreaterThan(20);
   expect(figures.givenUp).toBeGreaterThan(20);

@@ -1,13 +1,13 @@
 import { renderDuration } from './duration-text.ts';
 
-/** Nothing tells when a node is free next: then it is asked again this often, in milliseconds. */
+/** The poll interval when it is unknown when a node will be free, in milliseconds. */
 const ASK_AGAIN_MS = 10_000;
-/** A forecast is looked at again before it is over: slots move. */
+/** An estimate is rechecked at least this often, because duty slots can move. */
 const LONGEST_WAIT_MS = 60_000;
 
 /**
- * How long until a node on duty is asked again, in milliseconds.
- * @param waitSeconds until it is free, as somebody foresees it; null: nobody does
+ * How long until a node on duty is checked again, in milliseconds.
+ * @param waitSeconds the estimated time until it is free; null if there is no estimate
  */
 export function askAgainInMs(waitSeconds: number | null): number {
   return waitSeconds === null ? ASK_AGAIN_MS : Math.min(Math.max(waitSeconds * 1000, 1_000), LONGEST_WAIT_MS);
@@ -19,16 +19,16 @@ export function freeInSeconds(output: string): number | null {
   return said === undefined ? null : Number(said);
 }
 
-/** `its next free window starts in about 5 m` */
+/** For example `its next free window starts in about 5 min`. */
 export function nextWindowText(waitSeconds: number | null): string {
   if (waitSeconds === null) return 'its next free window is unknown';
   return `its next free window starts in about ${renderDuration(waitSeconds * 1000)}`;
 }
 
-/** What a chain's expression said of one duty of a node, by the node's latest heartbeat. */
+/** One duty of a node, evaluated with the chain's expression on the node's latest heartbeat. */
 export interface NodeDuty {
   readonly name: string;
-  /** Whether the node may be stopped now as far as this duty goes; null: it can't be told. */
+  /** Whether this duty allows stopping the node now; null if unknown. */
   readonly free: boolean | null;
   /** Seconds until it is free, where the chain has an expression for it; null: not known. */
   readonly waitSeconds: number | null;

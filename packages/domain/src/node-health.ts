@@ -15,12 +15,15 @@ export interface NodeHealthFacts {
   readonly crashLooping?: boolean;
   readonly applicationHealth: ApplicationHealth;
   readonly syncStatus: SyncStatus;
-  /** The chain has a `healthy_expression` / a `synced_expression`; without one unknown is all there can be. */
+  /** The chain has a `healthy_expression` / a `synced_expression`. Without one, the value is always unknown. */
   readonly judgesApplication: boolean;
   readonly judgesSync: boolean;
 }
 
-/** States that the evaluator leaves alone: an upgrade holds the node, or it is being given up (spec "Maintenance State Exemption"). */
+/**
+ * States that the evaluator does not change: the node is being upgraded or decommissioned (spec "Maintenance State
+ * Exemption").
+ */
 const NOT_EVALUATED: readonly NodeState[] = ['maintenance', 'terminating', 'terminated', 'failed'];
 
 /** Whether heartbeats, or their absence, may change the node's state. */
@@ -33,7 +36,7 @@ function observedState(facts: NodeHealthFacts): NodeState {
   if (facts.running === false || facts.crashLooping) return 'down';
   if (applicationHealth === 'critical' || applicationHealth === 'degraded' || syncStatus === 'stalled')
     return 'degraded';
-  // Alive but not proven well: unknown never counts as healthy where the chain says how to know.
+  // Alive but not known to be healthy. Unknown is never healthy if the chain defines an expression.
   const unknown =
     facts.running === null ||
     (facts.judgesApplication && applicationHealth === 'unknown') ||
@@ -42,8 +45,8 @@ function observedState(facts: NodeHealthFacts): NodeState {
 }
 
 /**
- * State the node should have by its heartbeats; the same state when nothing changes. A silent agent makes a node `down`,
- * unless it never joined (`provisioning`): there is nothing to miss yet.
+ * The state that the node's heartbeats call for, which may be its current state. An offline agent makes a node `down`,
+ * unless it never joined (`provisioning`) and so no heartbeat is expected yet.
  */
 export function judgeNodeState(facts: NodeHealthFacts): NodeState {
   const { state, now, lastHeartbeatAt, offlineAfterMs } = facts;
@@ -53,7 +56,7 @@ export function judgeNodeState(facts: NodeHealthFacts): NodeState {
   return canTransition(NODE_STATE_TRANSITIONS, state, next) ? next : state;
 }
 
-/** One word for a node, and which of its three healths it comes from. */
+/** A one-word summary of a node, and which of its three health fields it comes from. */
 export interface DisplayState {
   readonly text: NodeState | ApplicationHealth | SyncStatus;
   readonly from: 'state' | 'application_health' | 'sync_status';

@@ -1,7 +1,7 @@
 import { isoTime } from './iso-time.ts';
 import { type Reason, reason } from './reasons.ts';
 
-/** A person's word that nobody changes a node for a while: its turn waits until then. */
+/** An operator's request that no rollout changes a node for a while. Rollouts wait for it to expire. */
 export interface NodeHold {
   readonly actor: string;
   readonly reason: string;
@@ -9,7 +9,7 @@ export interface NodeHold {
   readonly until: number;
 }
 
-/** A person's word that a component stays at its version: rollouts to another one leave the node out. */
+/** An operator's request that a component stays at its version. Rollouts to another version skip the node. */
 export interface NodePin {
   readonly version: string;
   readonly actor: string;
@@ -24,7 +24,7 @@ export function heldReason(node: string, hold: NodeHold | null | undefined, now:
   return reason('node_held', { node, actor: hold.actor, until: isoTime(hold.until), why: hold.reason });
 }
 
-/** Why the node is left out of a rollout to this version; null when no pin that stands says so. */
+/** Why a rollout to this version skips the node; null when no active pin prevents it. */
 export function pinnedReason(pin: NodePin | null | undefined, targetVersion: string, now: number): Reason | null {
   if (!pin || pin.version === targetVersion || (pin.until !== null && now >= pin.until)) return null;
   const until = pin.until === null ? 'somebody releases it' : isoTime(pin.until);

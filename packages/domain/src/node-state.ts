@@ -26,7 +26,7 @@ export const NODE_STATE_TRANSITIONS: TransitionTable<NodeState> = {
   failed: [],
 };
 
-/** How well the application says it is, judged in the control plane from metrics. */
+/** The application's health, which the control plane evaluates from metrics. */
 export const APPLICATION_HEALTHS = ['ok', 'degraded', 'critical', 'unknown'] as const;
 export type ApplicationHealth = (typeof APPLICATION_HEALTHS)[number];
 

@@ -12,8 +12,11 @@ export const NODE_UPGRADE_STATUSES = [
 ] as const;
 export type NodeUpgradeStatus = (typeof NODE_UPGRADE_STATUSES)[number];
 
-/** Edges of the spec's diagram and of C10a (a rollback attempt, its success, a retry of what was rolled back).
- * An attempt whose agent is silent can be suspended as `skipped`; it leaves that status when it resumes, as a retry does. */
+/**
+ * The edges of the specification's diagram, plus a rollback attempt, its success, and a retry of a rolled-back node. An
+ * attempt whose agent is unreachable can be suspended as `skipped`. It leaves that status when it resumes, as a retry
+ * does.
+ */
 export const NODE_UPGRADE_TRANSITIONS: TransitionTable<NodeUpgradeStatus> = {
   pending: ['in_progress', 'skipped'],
   in_progress: ['validating', 'failed', 'rolled_back', 'skipped'],
@@ -24,15 +27,14 @@ export const NODE_UPGRADE_TRANSITIONS: TransitionTable<NodeUpgradeStatus> = {
   skipped: ['in_progress'],
 };
 
-/** An attempt is under way on the node; at most one such row per node, whatever the rollout. */
+/** An attempt is in progress on the node. A node has at most one such row across all rollouts. */
 export const IN_FLIGHT_NODE_STATUSES = ['in_progress', 'validating'] as const satisfies readonly NodeUpgradeStatus[];
 
-/** Whether an attempt is under way. */
 export function isInFlight(status: NodeUpgradeStatus): boolean {
   return (IN_FLIGHT_NODE_STATUSES as readonly NodeUpgradeStatus[]).includes(status);
 }
 
-/** Whether the node's attempt has ended, one way or the other. */
+/** Whether the node's attempt has finished, with any result. */
 export function isEndedNode(status: NodeUpgradeStatus): boolean {
   return status !== 'pending' && !isInFlight(status);
 }

@@ -1,17 +1,17 @@
 /** One node as a plan saw it. */
 export interface PlanNodeFacts {
   readonly name: string;
-  /** Null: nobody has named what runs on it. */
+  /** Null if no version is recorded. */
   readonly version: string | null;
-  /** What the agent saw running; null: nothing, or nobody has told. */
+  /** What the agent saw running; null if nothing runs or it was never reported. */
   readonly running: string | null;
-  /** Null: it is upgraded; else why not. */
+  /** Why the node is skipped; null if it is upgraded. */
   readonly leftOut: { readonly code: string; readonly sentence: string } | null;
-  /** By path: the hash of what would be written, and of what the agent saw there (null: never told). */
+  /** By path: the hash of what would be written, and of what the agent saw there (null if never reported). */
   readonly configs: Readonly<Record<string, { readonly planned: string; readonly now: string | null }>>;
 }
 
-/** Everything a plan rests on. Names are those of the API's fields. */
+/** Everything a plan depends on. Names match the API's fields. */
 export interface PlanFacts {
   readonly upgrade: Readonly<Record<string, string | number | boolean | null>>;
   /** By node id. */
@@ -22,11 +22,10 @@ export interface PlanDifference {
   /** The field of the upgrade, or the node's name. */
   readonly field: string;
   readonly code: 'upgrade_changed' | 'node_added' | 'node_gone' | 'node_changed' | 'config_changed';
-  /** A sentence. */
   readonly message: string;
 }
 
-/** Everything that is not as it was when a plan was saved, each in a sentence; empty: the plan still holds. */
+/** Everything that has changed since a plan was saved; empty when the plan is still valid. */
 export function planDifferences(saved: PlanFacts, now: PlanFacts): PlanDifference[] {
   return [...upgradeDifferences(saved.upgrade, now.upgrade), ...nodeDifferences(saved.nodes, now.nodes)];
 }

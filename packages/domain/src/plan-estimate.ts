@@ -1,10 +1,10 @@
 import { OBSERVATION_FACTOR } from './rollout-strategy/canary.ts';
 import type { RolloutStrategyName } from './rollout-strategy-name.ts';
 
-/** What succeeded upgrades of the same binary on the same chain took, in milliseconds. */
+/** How long successful upgrades of the same binary on the same chain took, in milliseconds. */
 export interface PastUpgrades {
   readonly upgrades: number;
-  /** Median from the start to the proof of health, without the time that a node was watched. */
+  /** The median time from the start to the passed health check, excluding the health wait. */
   readonly workMs: number;
   /** Median between the stop of the old and the start of the new version; null when none was measured. */
   readonly downtimeMs: number | null;
@@ -21,13 +21,13 @@ export interface EstimateInput {
 }
 
 export interface Estimate {
-  /** One node, its health proof included. */
+  /** One node, including its health check. */
   readonly nodeMs: number;
-  /** The whole rollout while nobody pauses it and nothing fails; what people take to approve is not in it. */
+  /** The whole rollout without pauses or failures. Time spent waiting for approval is not included. */
   readonly rolloutMs: number;
 }
 
-/** How long a rollout takes when its nodes take as long as earlier ones did: a median, no promise. */
+/** Estimates a rollout's duration from the median of earlier upgrades. */
 export function estimateRollout(input: EstimateInput): Estimate {
   const { batchSizes, maxInFlight, healthWaitMs, skipValidation, strategy, past } = input;
   const nodeMs = past.workMs + (skipValidation ? 0 : healthWaitMs);

@@ -1,31 +1,31 @@
-/** Label of a node that names where it stands: what fails together. */
+/** The node label that names its failure domain. */
 export const ZONE_LABEL = 'zone';
 
-/** Over this share of a BFT chain's validators down at once, the chain makes no block. */
+/** A BFT chain makes no blocks when more than this share of its validators is down. */
 export const QUORUM_SHARE = 1 / 3;
 
 export interface ShareInput {
   /** The zone of each node of each batch, in order; null: the node has no zone. */
   readonly batches: readonly (readonly (string | null)[])[];
   readonly maxInFlight: number | null;
-  /** Nodes of the chain and the type, those that are left out included. */
+  /** Nodes of the chain and type, including skipped ones. */
   readonly nodes: number;
   readonly nodesByZone: ReadonlyMap<string, number>;
 }
 
 /** The most nodes of a fleet or of one of its zones that are down at the same time. */
 export interface NodeShare {
-  /** Null: of the whole fleet. */
+  /** Null for the whole fleet. */
   readonly zone: string | null;
-  /** The first batch that takes so many. */
+  /** The first batch that stops this many nodes. */
   readonly batchIndex: number;
   readonly down: number;
   readonly of: number;
 }
 
 /**
- * The share of the fleet, and of each zone that the plan touches, that one batch takes down at once: every node of a batch
- * is stopped for a while, at most `maxInFlight` of them together. Nodes are counted; what each may sign with is not known.
+ * The largest share of the fleet, and of each zone in the plan, that one batch stops at once. Every node of a batch is
+ * stopped for a while, at most `maxInFlight` together. It counts nodes, since voting power is not known here.
  */
 export function largestShares(input: ShareInput): NodeShare[] {
   const { batches, maxInFlight, nodes, nodesByZone } = input;
@@ -43,7 +43,7 @@ export function largestShares(input: ShareInput): NodeShare[] {
   return [...largest.values()].sort((one, other) => (one.zone ?? '').localeCompare(other.zone ?? ''));
 }
 
-/** Whether so much is gone at once that a quorum may be: a fleet of one node has none to lose. */
+/** Whether enough nodes are down at once to risk a quorum. A fleet of one node has no quorum to lose. */
 export function endangersQuorum({ down, of }: Pick<NodeShare, 'down' | 'of'>): boolean {
   return of > 1 && down / of > QUORUM_SHARE;
 }

@@ -1,4 +1,4 @@
-/** Which nodes a policy is for; what is left out narrows nothing, so an empty scope is the whole fleet. */
+/** The nodes that a policy applies to. An omitted field matches all nodes, so an empty scope is the whole fleet. */
 export interface PolicyScope {
   /** Chains, by `chain_profile_id`. */
   readonly chains?: readonly string[] | undefined;
@@ -7,14 +7,14 @@ export interface PolicyScope {
   readonly labels?: Readonly<Record<string, string | readonly string[]>> | undefined;
 }
 
-/** What a scope asks of a node. */
+/** The node fields that a scope matches on. */
 export interface ScopedNode {
   readonly chainProfileId: string;
   readonly nodeType: string;
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** Whether a policy is for a node. */
+/** Whether a policy applies to a node. */
 export function covers(scope: PolicyScope, node: ScopedNode): boolean {
   if (scope.chains !== undefined && !scope.chains.includes(node.chainProfileId)) return false;
   if (scope.node_types !== undefined && !scope.node_types.includes(node.nodeType)) return false;

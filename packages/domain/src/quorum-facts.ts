@@ -4,39 +4,39 @@ export interface ExactShare {
   readonly denominator: bigint;
 }
 
-/** What a chain's profile says of its quorum. */
+/** The quorum settings of a chain's profile. */
 export interface QuorumRule {
   /** The share of the voting power that is down must stay below this. */
   readonly limit: ExactShare;
-  /** Node types whose nodes vote: one of them without a known power is dangerous, another one is not. */
+  /** The node types that vote. Unknown voting power is a risk only for these. */
   readonly nodeTypes: readonly string[];
 }
 
-/** The voting power of a chain at the moment of the question. */
+/** The voting power of a chain at the time of the decision. */
 export interface QuorumFacts extends QuorumRule {
   readonly chain: string;
-  /** Of the whole chain, other people's validators included; null: nobody has told any power. */
+  /** The total of the whole chain, including other operators' validators; null if none was reported. */
   readonly total: bigint | null;
   /** What this fleet's unavailable nodes hold of it, this rollout's nodes in flight included. */
   readonly down: bigint;
   /** Names of the nodes that hold it. */
   readonly names: readonly string[];
-  /** Names of unavailable voting nodes whose power nobody knows. */
+  /** Names of unavailable voting nodes whose power is unknown. */
   readonly unknown: readonly string[];
 }
 
-/** Whether so much down leaves the chain its quorum: the share must stay below the limit, and not reach it. */
+/** Whether the chain keeps its quorum with this much power down. The share must be strictly below the limit. */
 export function staysBelow(down: bigint, total: bigint, { numerator, denominator }: ExactShare): boolean {
   return down * denominator < numerator * total;
 }
 
-/** A share for people, rounded up to a hundredth so that it never looks smaller than it is, such as `0.34`. */
+/** A share for display, such as `0.34`. It is rounded up to a hundredth so that it never looks too small. */
 export function shareText(part: bigint, total: bigint): string {
   const hundredths = total === 0n ? 0n : (part * 100n + total - 1n) / total;
   return `${hundredths / 100n}.${String(hundredths % 100n).padStart(2, '0')}`;
 }
 
-/** `1/3`; null when the text is no share between 0 and 1. */
+/** Parses a fraction such as `1/3`; null unless it is between 0 and 1. */
 export function parseShare(text: string): ExactShare | null {
   const [, numerator = '', denominator = ''] = /^(\d{1,6})\/(\d{1,6})$/.exec(text) ?? [];
   if (denominator === '') return null;

@@ -3,6 +3,6 @@ export type ReasonSeverity = 'info' | 'warning' | 'critical';
 
 export interface ReasonDefinition {
   readonly severity: ReasonSeverity;
-  /** One sentence for people; `{name}` is filled from the reason's parameters. */
+  /** The message template. `{name}` is filled from the reason's parameters. */
   readonly sentence: string;
 }

@@ -7,7 +7,7 @@ export type { ReasonSeverity } from './reason-definition.ts';
 
 /** The closed list of reasons: why something waits, stops, is skipped, fails or changed its status. */
 export const REASONS = {
-  // a person ordered it
+  // operator controls
   started_by_operator: { severity: 'info', sentence: 'Started by {actor}.' },
   paused_by_operator: { severity: 'info', sentence: 'Paused by {actor}: {why}' },
   resumed_by_operator: { severity: 'info', sentence: 'Resumed by {actor}.' },
@@ -136,7 +136,7 @@ export const REASONS = {
     severity: 'critical',
     sentence: 'The chain has been halted at height {height} since {since}. No more nodes will be stopped.',
   },
-  // a node's turn
+  // a node that has not started
   batch_waits: {
     severity: 'info',
     sentence: 'Batch {batch} waits for {before}: {count nodes} in flight, {open} not started.',
@@ -176,7 +176,7 @@ export const REASONS = {
     sentence: 'The agent has finished the {operation} command; its result is being processed.',
   },
   proof_begins: { severity: 'info', sentence: 'The new version is running; the health check is starting.' },
-  // pauses and ends
+  // pauses and final results
   failure_threshold_exceeded: {
     severity: 'warning',
     sentence: '{failed} of {attempted nodes} failed, more than the threshold of {threshold}.',
@@ -237,14 +237,14 @@ export const REASONS = {
 
 export type ReasonCode = keyof typeof REASONS;
 
-/** A reason names at most so many nodes: it is stored with every answer, and 10,000 may be in flight. */
+/** The most nodes that a reason names. It is stored with every decision, and 10,000 nodes may be in flight. */
 export const MAX_NAMED_NODES = 50;
 
-/** A reason with what fills its sentence. */
+/** A reason code and the parameters of its message. */
 export interface Reason {
   readonly code: ReasonCode;
   readonly params: Readonly<Record<string, string | number>>;
-  /** Node ids the reason is about, when it is about some of many; the first `MAX_NAMED_NODES` of them. */
+  /** The first `MAX_NAMED_NODES` ids of the nodes that the reason is about, if it is about specific nodes. */
   readonly nodeIds?: readonly string[];
 }
 
@@ -253,15 +253,15 @@ export function reason(code: ReasonCode, params: Reason['params'] = {}, nodeIds?
   return nodeIds ? { code, params, nodeIds: nodeIds.slice(0, MAX_NAMED_NODES) } : { code, params };
 }
 
-/** An end that leaves nodes behind is a warning, even where its code alone is good news. */
+/** A result that leaves nodes behind is a warning, even if its code alone is `info`. */
 export function severityOf({ code, params }: Pick<Reason, 'code' | 'params'>): ReasonDefinition['severity'] {
   const { severity, sentence } = REASONS[code];
   return severity === 'info' && params.detail !== undefined && sentence.endsWith('{detail?}') ? 'warning' : severity;
 }
 
 /**
- * The sentence that people read. `{name}` is a parameter, `{name nodes}` a count with its noun ("1 node", "2 nodes"); one
- * that is missing shows as `?`. `{name?}` is further text that may be missing.
+ * Renders the reason's message. `{name}` is a parameter and `{name nodes}` is a count with its noun ("1 node", "2
+ * nodes"); a missing one shows as `?`. `{name?}` is optional text.
  */
 export function sentenceOf({ code, params }: Pick<Reason, 'code' | 'params'>): string {
   return REASONS[code].sentence.replace(

@@ -1,40 +1,40 @@
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 
-/** How long things are kept, each from its own end; what is not named here is kept for good (decision 0050). */
+/** Retention periods, each counted from when the record finished. Anything not listed here is kept forever. */
 export interface Keep {
   /** Raw heartbeats, hours. */
   readonly heartbeatsHours: number;
-  /** Ended sessions of agents, days. */
+  /** Closed agent sessions, days. */
   readonly sessionsDays: number;
-  /** Settled commands, ended proofs of health and step logs, days from the end of their rollout. */
+  /** Finished commands, health checks and step logs, days from the end of their rollout. */
   readonly rolloutDetailsDays: number;
-  /** What the control plane did by itself, days. */
+  /** Events of the control plane's own actions, days. */
   readonly eventsDays: number;
-  /** What people did, days. */
+  /** Audit events of operators' actions, days. */
   readonly auditDays: number;
 }
 
-/** What is older than its moment may go, unless something needs it still. */
+/** Records older than their cutoff may be deleted, unless something still needs them. */
 export interface Cutoffs {
   readonly heartbeats: Date;
   readonly sessions: Date;
   readonly rolloutDetails: Date;
   readonly events: Date;
   readonly audit: Date;
-  /** Answers of requests that created something: a request is sent again within minutes. */
+  /** Stored responses of create requests. Clients retry within minutes. */
   readonly idempotencyKeys: Date;
-  /** By when a plan that nobody started must have expired. */
+  /** Plans that were never started and expired before this time. */
   readonly unstartedPlans: Date;
   readonly deliveredMessages: Date;
-  /** Dead letters, which people may order once more. */
+  /** Dead letters, which operators can replay. */
   readonly deadLetters: Date;
 }
 
 /**
- * The moments before which things may go.
- * @param oldestUnread when the first event happened that a subscriber has not had; null: all have had all. Who reads of an
- * attempt late finds its commands and its proof of health
+ * The times before which records may be deleted.
+ * @param oldestUnread the time of the oldest event that a subscriber has not received; null if there is none. A
+ * subscriber that reads about an attempt late must still find its commands and its health check.
  */
 export function retentionCutoffs(now: Date, keep: Keep, oldestUnread: Date | null = null): Cutoffs {
   const before = (ms: number) => new Date(now.getTime() - ms);

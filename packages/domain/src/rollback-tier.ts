@@ -1,10 +1,10 @@
 import type { MigrationType } from './rollout-strategy-name.ts';
 
-/** How far a rollback can be promised (spec "Rollback Guarantee Tiers"). */
+/** What a rollback can guarantee (spec "Rollback Guarantee Tiers"). */
 export interface RollbackTier {
   readonly tier: 1 | 2 | 3;
   readonly guarantee: string;
-  /** How a node gets well when the rollback is not enough. */
+  /** How a node recovers when the rollback is not enough. */
   readonly recovery: 'automatic' | 'reprovisioning';
 }
 

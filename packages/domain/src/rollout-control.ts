@@ -1,6 +1,9 @@
 import type { RolloutStatus } from './rollout-status.ts';
 
-/** What a person can order for a rollout: rows of `rollout_controls`. The signal names of the spec and the endpoints of C1. */
+/**
+ * The controls that an operator can send to a rollout (rows of `rollout_controls`): the specification's signals and the
+ * API's control endpoints.
+ */
 export const ROLLOUT_CONTROLS = [
   'start',
   'pause',
@@ -23,11 +26,11 @@ export interface RolloutControl {
   readonly createdAt: number;
   /** `retry` and `skip` name a node; null for the others. */
   readonly nodeId: string | null;
-  /** `resume` acknowledges the failures seen so far: the count when it was ordered. */
+  /** `resume` acknowledges the failures so far. This is their count when it was requested. */
   readonly failuresAcknowledged: number | null;
 }
 
-/** Statuses in which each control is legal; what a row's details add is in `control-verdict.ts`. */
+/** The statuses in which each control is allowed. Further conditions are in `control-verdict.ts`. */
 export const CONTROL_LEGAL_IN: Readonly<Record<RolloutControlKind, readonly RolloutStatus[]>> = {
   start: ['pending'],
   pause: ['running'],

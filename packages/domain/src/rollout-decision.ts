@@ -1,10 +1,10 @@
 import type { Reason } from './reasons.ts';
 import type { RolloutStatus } from './rollout-status.ts';
 
-/** The workflow starts at most so many children per answer, then continues as new. */
+/** The workflow starts at most this many child workflows per decision, then continues as new. */
 export const MAX_NODES_PER_ANSWER = 500;
 
-/** An offer that nobody took is made again after this time. */
+/** An offer that no worker took is repeated after this time. */
 export const OFFER_AGAIN_AFTER_MS = 30_000;
 
 export interface NodeToRun {

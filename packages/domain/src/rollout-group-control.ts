@@ -1,6 +1,6 @@
 import type { RolloutGroupStatus } from './rollout-group-status.ts';
 
-/** What a person can order for a group: the signals of spec "RolloutGroupWorkflow", and its start. */
+/** The controls that an operator can send to a group: the signals of spec "RolloutGroupWorkflow", and start. */
 export const ROLLOUT_GROUP_CONTROLS = ['start', 'pause', 'resume', 'cancel', 'rollback', 'skip'] as const;
 export type RolloutGroupControlKind = (typeof ROLLOUT_GROUP_CONTROLS)[number];
 
@@ -15,7 +15,7 @@ export interface RolloutGroupControl {
   readonly componentIndex: number | null;
 }
 
-/** Statuses in which each control is legal; what the components add is in `group-control-verdict.ts`. */
+/** The statuses in which each control is allowed. Further conditions are in `group-control-verdict.ts`. */
 export const GROUP_CONTROL_LEGAL_IN: Readonly<Record<RolloutGroupControlKind, readonly RolloutGroupStatus[]>> = {
   start: ['pending'],
   pause: ['running'],
@@ -25,13 +25,13 @@ export const GROUP_CONTROL_LEGAL_IN: Readonly<Record<RolloutGroupControlKind, re
   skip: ['running', 'paused'],
 };
 
-/** What a group's controls amount to; null where none is in force. */
+/** The net effect of a group's controls. Each field is the control in force, or null. */
 export interface EffectiveGroupControls {
   readonly start: RolloutGroupControl | null;
   /** A pause that no later resume has lifted. */
   readonly pause: RolloutGroupControl | null;
   readonly resume: RolloutGroupControl | null;
-  /** Sticky: only a later rollback takes its place. */
+  /** Sticky: only a later rollback replaces it. */
   readonly cancel: RolloutGroupControl | null;
   readonly rollback: RolloutGroupControl | null;
   /** By component index. */
@@ -51,7 +51,7 @@ type Step = (before: EffectiveGroupControls, control: RolloutGroupControl) => Ef
 
 const STEPS: Readonly<Record<RolloutGroupControlKind, Step>> = {
   start: (before, start) => ({ ...before, start }),
-  // Nothing but a rollback follows a cancel.
+  // Only a rollback can follow a cancel.
   pause: (before, pause) => (before.cancel ? before : { ...before, pause }),
   resume: (before, resume) => (before.cancel ? before : { ...before, resume, pause: null }),
   cancel: (before, cancel) => ({ ...before, cancel, pause: null, rollback: null }),

@@ -1,6 +1,6 @@
 import type { TransitionTable } from './transition.ts';
 
-/** Life of a rollout group: a rollout's statuses and `partial` (spec "Status Enums"). */
+/** The statuses of a rollout group: those of a rollout, and `partial` (spec "Status Enums"). */
 export const ROLLOUT_GROUP_STATUSES = [
   'pending',
   'running',

@@ -4,10 +4,10 @@ import type { RolloutNodeFacts } from './rollout-snapshot.ts';
 
 type Rows = readonly RolloutNodeFacts[];
 
-/** A sentence names so many nodes; the rest are counted. */
+/** The most nodes that a message names. The rest are counted. */
 const NAMED_IN_SENTENCE = 10;
 
-/** A node that was skipped for one of these reasons has no use for the upgrade. */
+/** A node that was skipped for one of these reasons does not need the upgrade. */
 const NOT_NEEDED: readonly string[] = [
   'already_at_target',
   'node_type_mismatch',
@@ -89,7 +89,7 @@ export function withUnknownOutcomes({ code, params }: Reason, rows: Rows): Reaso
   });
 }
 
-/** Nodes that a rollback has not brought back: they run the new version, or nobody knows what they run. */
+/** Nodes that are not rolled back: they run the new version, or their version is unknown. */
 export function notRolledBack(rows: Rows): Rows {
   return rows.filter(
     (row) =>
@@ -106,7 +106,7 @@ function unanswered(rows: Rows): Rows {
   );
 }
 
-/** Of a node that is not rolled back: whether no rollback command ever reached it. */
+/** For a node that is not rolled back: whether no rollback command ever reached it. */
 function isUntouched(row: RolloutNodeFacts): boolean {
   return row.status === 'succeeded' || row.statusReason === 'agent_offline';
 }
@@ -134,7 +134,7 @@ export function rollbackCompleted(rows: Rows): Reason {
   return reason('rollback_completed', { count, ...detail(listed('May be on the new version', unanswered(rows))) });
 }
 
-/** Reasons of an end that sum up the rows. They are computed again when a retry or a late report changes a row. */
+/** Final reasons that summarize the rows. They are recomputed when a retry or a late report changes a row. */
 export const SUMMARIES: Readonly<Partial<Record<ReasonCode, (rows: Rows) => Reason>>> = {
   all_nodes_ended: allNodesEnded,
   no_eligible_targets: noEligibleTargets,

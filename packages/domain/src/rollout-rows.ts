@@ -2,7 +2,7 @@ import { isEndedNode, isInFlight } from './node-upgrade-status.ts';
 import { OFFER_AGAIN_AFTER_MS } from './rollout-decision.ts';
 import type { RolloutNodeFacts } from './rollout-snapshot.ts';
 
-/** Whether a child workflow should be started for the row: its wanted attempt has not begun. */
+/** Whether a child workflow should be started for the row: its requested attempt has not started. */
 export function wantsAttempt(row: RolloutNodeFacts): boolean {
   if (isInFlight(row.status)) return false;
   // Every row starts out wanting its first attempt, so the counters cannot show the retry of a skipped one.
@@ -10,7 +10,7 @@ export function wantsAttempt(row: RolloutNodeFacts): boolean {
   return row.status === 'pending' || row.requestedAttempt > row.attemptCount;
 }
 
-/** Whether the row's attempt is suspended: its agent went silent, and what is on the host is not known. */
+/** Whether the row's attempt is suspended: its agent stopped reporting, and the state of the host is unknown. */
 export function hasUnknownOutcome({
   status,
   statusReason,
@@ -23,22 +23,24 @@ export function nextAttempt(row: RolloutNodeFacts): number {
   return Math.max(row.requestedAttempt, row.attemptCount + 1);
 }
 
-/** Whether an offer is out that a child may still take; it counts as about to be in flight. */
+/** Whether the row has an offer that a child workflow may still take. It counts as about to be in flight. */
 export function isOffered(row: RolloutNodeFacts, now: number): boolean {
   return wantsAttempt(row) && row.offeredAt !== null && now - row.offeredAt < OFFER_AGAIN_AFTER_MS;
 }
 
-/** Whether the row counts as failed: a node that the agent undid does, one that a person rolled back does not. */
+/**
+ * Whether the row counts as failed. An automatic rollback by the agent does; one that an operator requested does not.
+ */
 export function isFailure({ status, attemptDirection }: RolloutNodeFacts): boolean {
   return status === 'failed' || (status === 'rolled_back' && attemptDirection === 'upgrade');
 }
 
-/** Whether nothing is going on with the row any more: it ended and nobody is about to start it. */
+/** Whether the row has finished and is not about to start again. */
 export function isSettled(row: RolloutNodeFacts, now: number): boolean {
   return isEndedNode(row.status) && !isOffered(row, now);
 }
 
-/** When an outstanding offer lapses, the earliest of them; null when there is none. */
+/** When the earliest outstanding offer expires; null when there is none. */
 export function earliestOfferLapse(rows: readonly RolloutNodeFacts[], now: number): number | null {
   let earliest: number | null = null;
   for (const row of rows) {

@@ -11,7 +11,7 @@ import { aPendingWorld } from './testing/small-world.ts';
 
 /** A bound against a hang, not an expectation: the default takes seconds. */
 const TIMEOUT_MS = 600_000;
-/** More by hand: `HOODCLOUD_SIMULATION_RUNS=20000`. A failure prints the seed and path that repeat it. */
+/** For more runs, set `HOODCLOUD_SIMULATION_RUNS=20000`. A failure prints the seed and path that repeat it. */
 const RUNS = Number(process.env.HOODCLOUD_SIMULATION_RUNS ?? 400);
 
 const aWorld = fc.record({
@@ -82,7 +82,7 @@ test(
     const { coverage, rollouts, nodes, steps } = simulateFleets({ seed: 7, steps: 600 });
     expect(steps).toBeGreaterThanOrEqual(600);
     expect(nodes / rollouts).toBeGreaterThan(1_000);
-    // every rule is reached by rollout-walk.test.ts; here those that only numbers strain
+    // rollout-walk.test.ts reaches every rule; these are the ones that only large fleets stress
     for (const name of ['max_in_flight', 'batch_size', 'one_batch', 'stands_still'] as const) {
       expect(coverage.invariants.get(name) ?? 0, name).toBeGreaterThan(10);
     }

@@ -28,23 +28,23 @@ export interface RolloutSnapshot {
   readonly chain: ChainFacts;
   /** By node id; a node that is missing here is unknown to the fleet and counts as offline. */
   readonly fleet: ReadonlyMap<string, FleetNodeFacts>;
-  /** Rules that people set aside for this rollout, those that have expired included. */
+  /** The rule overrides for this rollout, including expired ones. */
   readonly overrides: readonly RuleOverride[];
-  /** What is installed and what its chain demands of it; null or left out: its chain demands nothing. */
+  /** The release and its chain's trust rules; null or omitted when the chain has none. */
   readonly trust?: TrustFacts | null;
-  /** Every maintenance window that stands; each says which nodes it is for. */
+  /** Every maintenance window in force. Each has a scope of nodes. */
   readonly windows: readonly NamedRule<MaintenanceWindowSpec>[];
-  /** Every freeze that stands, those that are over or not begun included. */
+  /** Every defined freeze, including past and future ones. */
   readonly freezes: readonly NamedRule<FreezeSpec>[];
-  /** Disruption budgets that are for some node of the chain. */
+  /** The disruption budgets that cover any node of the chain. */
   readonly budgets: readonly BudgetFacts[];
-  /** Null: the chain's profile says nothing of a quorum. */
+  /** Null when the chain's profile defines no quorum. */
   readonly quorum: QuorumFacts | null;
-  /** Health checks that wait for a person, oldest first; left out: none. */
+  /** Health checks that wait for an operator, oldest first; omitted if there are none. */
   readonly stalledChecks?: readonly StalledCheck[];
-  /** Upgraded nodes that the next batch waits for; left out: none. */
+  /** Upgraded nodes that the next batch waits for; omitted if there are none. */
   readonly catchingUp?: readonly CatchingUp[];
-  /** Silence before this moment is explained by an outage of the control plane; left out: no outage is known. */
+  /** Missing heartbeats before this time are due to a control plane outage. Omitted when no outage is known. */
   readonly silenceCountsFrom?: number;
 }
 
@@ -59,12 +59,12 @@ export interface MaintenanceWindowSpec extends WeeklyWindow {
   readonly scope: PolicyScope;
 }
 
-/** No node of the scope starts from a time to another, both RFC 3339; `to` is outside. */
+/** No node in the scope starts between `from` and `to` (exclusive), both RFC 3339. */
 export interface FreezeSpec {
   readonly scope: PolicyScope;
   readonly from: string;
   readonly to: string;
-  /** Why, as those who wait read it. */
+  /** The explanation that blocked rollouts show. */
   readonly reason: string;
 }
 
@@ -83,32 +83,32 @@ export interface RolloutFacts {
   readonly maxFailures: number | null;
   readonly minAttempted: number;
   readonly maxInFlight: number | null;
-  /** How many failures of each class it bears; null or left out: they are not told apart. */
+  /** How many failures of each class are tolerated; null or omitted when failure classes are not used. */
   readonly failureClasses?: FailureClassLimits | null;
   readonly healthWaitMs: number;
   readonly forceContinue: boolean;
   readonly migrationType: MigrationType;
-  /** The creator, when somebody else must approve the canaries; null or left out: anybody may. */
+  /** The creator, when someone else must approve the canaries; null or omitted when anyone may. */
   readonly approvalBarredFor?: string | null;
-  /** What to do with a node that is offline at its turn: leave it out (default) or wait for it. */
+  /** What to do with a node that is offline when it should start: skip it (default) or wait for it. */
   readonly offlinePolicy: 'skip' | 'wait';
-  /** What becomes of nodes that come while it runs; left out: they are ignored. */
+  /** What happens to nodes that join or reconnect during the rollout. They are ignored by default. */
   readonly lateNodes?: LateNodePolicy | undefined;
-  /** No node starts before its chain is at this height; null or left out: none was given. */
+  /** No node starts before its chain reaches this height; null or omitted for no such limit. */
   readonly startAtHeight?: number | null;
-  /** The name of the plan that activates it; null or left out: no plan does. */
+  /** The name of the upgrade plan that activates it; null or omitted if there is none. */
   readonly forkPlan?: string | null;
-  /** No node starts before this time; null or left out: none was given. */
+  /** No node starts before this time; null or omitted for no such limit. */
   readonly startAt?: number | null;
-  /** The rollout's own windows, one of which must be open; null or left out: it has none. */
+  /** The rollout's own windows, one of which must be open; null or omitted if it has none. */
   readonly windows?: readonly WeeklyWindow[] | null;
-  /** Who swaps at the height: the rollout's order, or each agent by itself; left out: the rollout. */
+  /** What triggers the swap at the height: the rollout's command (default), or each agent on its own. */
   readonly activation?: ActivationMode;
-  /** Nodes make ready ahead what needs no stop, all at once; left out: they do it at their turn. */
+  /** All nodes first do the steps that need no stop. By default each node does them when it starts. */
   readonly stage?: boolean;
   /** False until `ResolveRolloutTargets` has written the nodes' batches. */
   readonly targetsResolved: boolean;
-  /** Policy of the group the rollout is part of; null or left out: it stands alone. */
+  /** The failure policy of the rollout's group; null or omitted if it is not in a group. */
   readonly groupFailurePolicy?: FailurePolicy | null;
 }
 
@@ -116,22 +116,22 @@ export interface RolloutNodeFacts {
   readonly nodeId: string;
   readonly batchIndex: number;
   readonly status: NodeUpgradeStatus;
-  /** Code of the reason of the status; tells `already_at_target` from other skips. Unknown when left out. */
+  /** The status reason code, which distinguishes `already_at_target` from other skips. Omitted if unknown. */
   readonly statusReason?: string | null;
-  /** Of a failure; null or left out: unknown. */
+  /** The class of its failure; null or omitted if unknown. */
   readonly failureClass?: FailureClass | null;
   readonly phase: UpgradePhase | null;
-  /** Attempts begun so far. */
+  /** Attempts started so far. */
   readonly attemptCount: number;
-  /** Number of the attempt that is wanted; greater than `attemptCount` while a child should be started for it. */
+  /** The number of the requested attempt. It exceeds `attemptCount` while a child workflow should be started. */
   readonly requestedAttempt: number;
-  /** Which way its latest, or its wanted, attempt goes. */
+  /** The direction of its latest or requested attempt. */
   readonly attemptDirection: RolloutDirection;
-  /** When this attempt was last offered to the workflow and by nobody taken; null when it never was. */
+  /** When this attempt was last offered to the workflow without being taken; null if it never was. */
   readonly offeredAt: number | null;
   readonly startedAt: number | null;
   readonly endedAt: number | null;
-  /** What its agent said last of being ready ahead; null or left out: it was told nothing. */
+  /** The staging state that its agent last reported; null or omitted if it was never asked to stage. */
   readonly stageState?: StageState | null;
   /** How long the last successful upgrade attempt took; orders a rollback, fastest first. */
   readonly durationMs: number | null;
@@ -150,13 +150,13 @@ export interface FleetNodeFacts extends ScopedNode {
   readonly quarantined: boolean;
   /** Another rollout's attempt is in flight on the node. */
   readonly busyWithRolloutId: string | null;
-  /** What a person holds it with, expired or not; null or left out: nobody ever did, or it was released. */
+  /** An operator's hold, expired or not; null or omitted if there never was one or it was released. */
   readonly hold?: NodeHold | null;
-  /** Of its chain, by its latest heartbeat; left out: the chain has none. */
+  /** Its duties according to its latest heartbeat; omitted when the chain defines none. */
   readonly duties?: readonly NodeDuty[];
-  /** What it votes with in its chain; null or left out: nobody knows, or it does not vote. */
+  /** Null or omitted if its voting power is unknown or it does not vote. */
   readonly votingPower?: bigint | null;
-  /** Left out when the rollout has no height and no fork is near. */
+  /** Omitted when the rollout has no height and no fork is near. */
   readonly fork?: ForkPosition;
 }
 
@@ -168,8 +168,8 @@ export interface ChainFacts {
   readonly heightGrewAt: number | null;
   /** The chain's longest normal pause between blocks; null: the chain has no such check. */
   readonly maxBlockIntervalMs: number | null;
-  /** Average time between blocks as the fleet saw it, in milliseconds; null or left out: not known yet. */
+  /** The average block interval that the fleet has seen, in milliseconds; null or omitted if not known yet. */
   readonly blockIntervalMs?: number | null;
-  /** Height of the fork at which a node of the chain has announced that it stops; null or left out: none has. */
+  /** The fork height at which a node of the chain has announced a halt; null or omitted if none has. */
   readonly haltNoticeHeight?: number | null;
 }

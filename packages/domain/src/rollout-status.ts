@@ -1,6 +1,6 @@
 import type { TransitionTable } from './transition.ts';
 
-/** Life of a rollout (spec "Status Enums"). */
+/** The statuses of a rollout (spec "Status Enums"). */
 export const ROLLOUT_STATUSES = [
   'pending',
   'running',
@@ -12,16 +12,17 @@ export const ROLLOUT_STATUSES = [
 ] as const;
 export type RolloutStatus = (typeof ROLLOUT_STATUSES)[number];
 
-/** Statuses that keep the chain taken: the partial unique index of the spec. */
+/** Statuses that block other rollouts on the chain, as in the specification's partial unique index. */
 export const ACTIVE_ROLLOUT_STATUSES = ['pending', 'running', 'paused'] as const satisfies readonly RolloutStatus[];
 
-/** Which way the nodes go; a rollback is the same rollout with direction `rollback`. */
+/** A rollback is the same rollout with direction `rollback`. */
 export const ROLLOUT_DIRECTIONS = ['upgrade', 'rollback'] as const;
 export type RolloutDirection = (typeof ROLLOUT_DIRECTIONS)[number];
 
 /**
- * Edges of the spec's diagram and of C10a. `completed | failed | canceled -> running` and `-> rolled_back`
- * happen for a rollback only; `rolloutEdgeDirection` says which.
+ * The edges of the specification's diagram, plus those that a rollback needs.
+ * `completed | failed | canceled -> running` and `-> rolled_back` happen only for a rollback; see
+ * `rolloutEdgeDirection`.
  */
 export const ROLLOUT_TRANSITIONS: TransitionTable<RolloutStatus> = {
   pending: ['running', 'canceled'],

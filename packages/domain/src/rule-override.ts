@@ -1,12 +1,12 @@
-/** A rule that people may set aside for one rollout, as its gate names it. */
+/** A rule that operators may override for one rollout. */
 export interface OverridableRule {
   /** Kind and name, such as `freeze/payout`; what an override names. */
   readonly name: string;
-  /** How many different people must set it aside. */
+  /** How many different people must override it. */
   readonly persons: 1 | 2;
 }
 
-/** One person's word that a rule does not hold for a rollout, until it expires. */
+/** One person's override of a rule for one rollout, valid until it expires. */
 export interface RuleOverride {
   /** `OverridableRule.name`. */
   readonly rule: string;
@@ -17,7 +17,7 @@ export interface RuleOverride {
   readonly expiresAt: number;
 }
 
-/** Whether enough different people have set the rule aside, by overrides that have not expired. */
+/** Whether enough different people have an unexpired override for the rule. */
 export function isOverridden(rule: OverridableRule, overrides: readonly RuleOverride[], now: number): boolean {
   const standing = overrides.filter((one) => one.rule === rule.name && now < one.expiresAt);
   return new Set(standing.map(({ actor }) => actor)).size >= rule.persons;

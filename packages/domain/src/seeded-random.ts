@@ -1,4 +1,4 @@
-/** FNV-1a over UTF-16 code units: a 32-bit number that a text always gives. */
+/** A deterministic 32-bit hash: FNV-1a over UTF-16 code units. */
 function hashText(text: string): number {
   let hash = 0x811c9dc5;
   for (let index = 0; index < text.length; index += 1) {

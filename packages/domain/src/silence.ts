@@ -1,4 +1,4 @@
-/** A node without a heartbeat for so long is offline; the server's receive time decides, not the host's clock. */
+/** A node is offline after this long without a heartbeat, by the server's receive time and not the host's clock. */
 export const OFFLINE_AFTER_MS = 30_000;
 
 /** A heartbeat wakes no rollout, so one that waits for agents to reconnect polls at this interval. */

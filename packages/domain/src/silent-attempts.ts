@@ -5,14 +5,14 @@ import type { RolloutFacts, RolloutNodeFacts } from './rollout-snapshot.ts';
 import { isEndedRollout } from './rollout-status.ts';
 import { isReconnecting } from './silence.ts';
 
-/** Whether a rollback was ordered that has not begun; one that ended is begun again by a newer order only. */
+/** Whether a requested rollback has not started yet. Only a newer request restarts a finished rollback. */
 export function rollbackIsDue(rollout: RolloutFacts, controls: EffectiveControls): boolean {
   if (controls.rollback === null) return false;
   if (rollout.direction === 'upgrade') return true;
   return isEndedRollout(rollout.status) && controls.rollback.createdAt > rollout.statusChangedAt;
 }
 
-/** Whether a cancel or a rollback waits for the attempts in flight, so that a silent host would block it. */
+/** Whether a cancel or a rollback waits for the attempts in flight, so that an unreachable host would block it. */
 export function waitsForAttempts(
   { rollout, nodes }: { readonly rollout: RolloutFacts; readonly nodes: readonly RolloutNodeFacts[] },
   controls: EffectiveControls,
@@ -21,7 +21,7 @@ export function waitsForAttempts(
   if (isEndedRollout(rollout.status)) return false;
   if (controls.cancel !== null) return true;
   if (rollout.direction !== 'rollback') return false;
-  // A rollout that waits for offline nodes does so on the way back too, once no other node is behind them.
+  // A rollout that waits for offline nodes also does so in a rollback, once no other node is queued behind them.
   const isWaiting = (row: RolloutNodeFacts) => row.attemptDirection === 'rollback' && wantsAttempt(row);
   return rollout.offlinePolicy === 'skip' || nodes.some(isWaiting);
 }

@@ -7,7 +7,7 @@ import { canaryPauseReason } from './rollout-strategy/canary.ts';
 import { catchUpTimedOut } from './start-gates/catching-up.ts';
 import { chainHaltedReason } from './start-gates/chain-halted.ts';
 
-/** Pauses that `force` lifts, since it overrides what caused them; it lifts no other. */
+/** The pauses that `force` lifts, because it overrides their cause. */
 const LIFTED_BY_FORCE: readonly string[] = [
   'failure_threshold_exceeded',
   'max_failures_exceeded',
@@ -20,7 +20,7 @@ export function isReasonCode(code: string | null): code is ReasonCode {
   return code !== null && Object.hasOwn(REASONS, code);
 }
 
-/** Reason of a control, as the sentences of `reasons.ts` want it. */
+/** The reason for a control, with the parameters that its message in `reasons.ts` needs. */
 export function controlReason(code: ReasonCode, control: RolloutControl | null): Reason {
   return reason(code, { actor: control?.actor ?? 'an operator', why: control?.reason ?? 'no reason given' });
 }
@@ -32,7 +32,7 @@ export function controlReason(code: ReasonCode, control: RolloutControl | null):
 function isLifted({ snapshot, controls }: DecisionContext): boolean {
   const { statusChangedAt, statusReason } = snapshot.rollout;
   if (statusReason === 'health_check_stalled') return stalledReason(snapshot) === null;
-  // A resume of the same millisecond counts: what caused the pause is judged again anyway.
+  // A resume in the same millisecond counts, since the cause of the pause is evaluated again anyway.
   const resumed = controls.resume !== null && controls.resume.createdAt >= statusChangedAt;
   const forced = controls.force !== null && controls.force.createdAt >= statusChangedAt;
   return resumed || (forced && LIFTED_BY_FORCE.includes(statusReason ?? ''));
@@ -54,8 +54,8 @@ function reasonAgain(context: DecisionContext): Reason {
 }
 
 /**
- * Why the rollout is, or must become, paused whatever its nodes say: a person's pause, or an earlier pause of any cause
- * that nobody has lifted. Its reason stays the same however often it is asked.
+ * Why the rollout is or must be paused regardless of its nodes: an operator's pause, or any earlier pause that has not
+ * been lifted. The reason stays the same on every call.
  */
 export function standingPause(context: DecisionContext): Reason | null {
   if (context.controls.pause) return controlReason('paused_by_operator', context.controls.pause);

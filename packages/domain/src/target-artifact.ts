@@ -1,4 +1,4 @@
-/** What a node downloads: an address, what its content hashes to, and which member of it is installed. */
+/** What a node downloads: a URL, its checksum, and the archive member to install. */
 export interface TargetArtifact {
   readonly url: string;
   /** `sha256:<hex>` of the downloaded file, or the image's digest. */

@@ -1,4 +1,4 @@
-/** Whether it is the IANA name of a time zone; an offset is none, since it knows no daylight saving. */
+/** Whether it is an IANA time zone name. An offset is rejected, since it has no daylight saving rules. */
 export function isTimeZone(name: string): boolean {
   if (!/^[A-Za-z]/.test(name)) return false;
   try {

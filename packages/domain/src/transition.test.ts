@@ -7,7 +7,9 @@ import { ACTIVE_ROLLOUT_STATUSES, isEndedRollout, ROLLOUT_TRANSITIONS } from './
 import { assertTransition, canTransition, finalStates, type TransitionTable } from './transition.ts';
 import { PHASE_OF_ACTION, UPGRADE_ACTION_NAMES, UPGRADE_PHASE_TRANSITIONS } from './upgrade-phase.ts';
 
-/** Every edge that may exist, written out by hand from the spec's diagrams and C10a; the tables must have just these. */
+/**
+ * Every allowed edge, copied from the specification's diagrams, plus those of rollbacks. The tables must match exactly.
+ */
 const EDGES: Record<string, { table: TransitionTable<string>; edges: string[]; final: string[] }> = {
   rollout: {
     table: ROLLOUT_TRANSITIONS,
@@ -63,7 +65,7 @@ const EDGES: Record<string, { table: TransitionTable<string>; edges: string[]; f
       'succeeded in_progress',
       'failed in_progress',
       'rolled_back in_progress',
-      // a retry of a skipped node, and an attempt that is suspended while its agent is silent
+      // a retry of a skipped node, and an attempt that is suspended while its agent is unreachable
       'skipped in_progress',
       'in_progress skipped',
       'validating skipped',

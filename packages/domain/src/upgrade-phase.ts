@@ -52,7 +52,7 @@ export const PHASE_OF_ACTION: Readonly<Record<UpgradeActionName, UpgradePhase>> 
   start_node: 'STARTING',
 };
 
-/** One step of an attempt: an action primitive, or a step of the vendor between them. */
+/** One step of an attempt: an action primitive or a hook. */
 export type UpgradeStepName = UpgradeActionName | HookStepName;
 
 const PHASE_OF_HOOK: Readonly<Record<HookPoint, UpgradePhase>> = {
@@ -63,7 +63,7 @@ const PHASE_OF_HOOK: Readonly<Record<HookPoint, UpgradePhase>> = {
   on_error: 'ROLLBACKING',
 };
 
-/** Phase shown while a step runs; null for a name that is none. */
+/** Phase shown while a step runs; null for an unknown name. */
 export function phaseOfStep(name: UpgradeStepName): UpgradePhase;
 export function phaseOfStep(name: string): UpgradePhase | null;
 export function phaseOfStep(name: string): UpgradePhase | null {

@@ -4,7 +4,7 @@ import { aRow, aSnapshot, inFlight } from './testing/snapshot-builder.ts';
 
 const now = 100_000;
 
-/** The answer for two thousand nodes that all want to start, beside these. */
+/** The decision for two thousand pending nodes, in addition to these. */
 function decide({ offered = 0, begunLately = 0, begunLongAgo = 0 }) {
   const ids = (length: number, prefix: string) => Array.from({ length }, (_, index) => `${prefix}${index}`);
   const nodes = [

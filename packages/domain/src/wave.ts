@@ -2,19 +2,19 @@ import { MAX_NODES_PER_ANSWER, OFFER_AGAIN_AFTER_MS } from './rollout-decision.t
 import { isOffered } from './rollout-rows.ts';
 import type { RolloutNodeFacts } from './rollout-snapshot.ts';
 
-/** Offers that may be out before the engine has shown its pace: at four nodes a second it takes them all in time. */
+/** Outstanding offers allowed until Temporal's pace is known. At four nodes a second it takes them all in time. */
 const FIRST_WAVE = 100;
-/** What the engine began in this time it can begin again, even at half that pace, before an offer lapses. */
+/** Temporal can repeat the starts of this period before an offer expires, even at half the pace. */
 const PACE_MS = OFFER_AGAIN_AFTER_MS / 2;
 
-/** A node that begins wakes nobody, so a rollout whose wave is out looks again after so many milliseconds. */
+/** A node that starts does not wake the rollout, so it polls at this interval in milliseconds during a wave. */
 export const NEXT_WAVE_MS = 1_000;
 
 /**
- * How many more nodes of a batch may be offered now. A large batch goes out in waves of the size that the engine
- * bears: an offer that waits in its queue until it lapses costs a workflow and begins nothing. Nodes in flight are not limited.
+ * How many more nodes of a batch may be offered now. A large batch is offered in waves that Temporal can handle, since
+ * an offer that expires in its queue costs a workflow and starts nothing. Nodes in flight are not limited.
  * @param now epoch milliseconds
- * @returns 0 until half of the wave is taken, since each answer has its price however few it starts
+ * @returns 0 until half of the wave is taken, since each decision has a fixed cost however few nodes it starts
  */
 export function roomInWave(rows: readonly RolloutNodeFacts[], now: number): number {
   const begun = rows.filter(({ startedAt }) => startedAt !== null && now - startedAt < PACE_MS).length;

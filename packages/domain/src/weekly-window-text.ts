@@ -4,7 +4,7 @@ const FORM = /^(?<days>[a-z,-]+) (?<from>([01]\d|2[0-3]):[0-5]\d)-(?<to>([01]\d|
 const DAILY = 'daily';
 const NAMES: readonly string[] = WEEKDAYS;
 
-/** A window as people write it: `mon-fri 22:00-04:00 Europe/Berlin`; several times of one zone are joined by "and". */
+/** Formats a window as `mon-fri 22:00-04:00 Europe/Berlin`. Several ranges in one zone are joined by "and". */
 export function weeklyWindowText({ time_zone, weekly, min_left_minutes = 0 }: WeeklyWindow): string {
   const times = weekly.map(({ days, from, to }) => `${daysText(days)} ${from}-${to}`);
   const left = min_left_minutes > 0 ? `, except the last ${min_left_minutes} min` : '';
@@ -12,8 +12,8 @@ export function weeklyWindowText({ time_zone, weekly, min_left_minutes = 0 }: We
 }
 
 /**
- * The window that `mon-fri 22:00-04:00 Europe/Berlin` says; days are `daily`, or names and ranges with commas. The name of the
- * zone is taken as it is. Null: it is not written so.
+ * Parses a window such as `mon-fri 22:00-04:00 Europe/Berlin`. Days are `daily`, or comma-separated names and ranges.
+ * The zone name is not validated. Null if the text has another form.
  */
 export function parseWeeklyWindow(text: string): WeeklyWindow | null {
   const { days: named = '', from = '', to = '', zone = '' } = FORM.exec(text.trim().replace(/\s+/g, ' '))?.groups ?? {};
@@ -23,7 +23,7 @@ export function parseWeeklyWindow(text: string): WeeklyWindow | null {
   return { time_zone: zone, weekly: [{ days: chosen, from, to }] };
 }
 
-/** `fri-mon` goes over the end of the week; null: no such days. */
+/** `fri-mon` wraps around the end of the week. Null for an unknown day. */
 function daysOfRange(range: string): readonly Weekday[] | null {
   const [first = '', last = first, ...more] = range.split('-');
   const from = NAMES.indexOf(first);

@@ -110,7 +110,7 @@ describe('how a window stands', () => {
   });
 });
 
-/** Calendar and clock of a zone as the platform shows them, minute by minute: knows nothing of offsets and changes. */
+/** A zone's local date and time as the platform formats them, without any offset or transition logic. */
 function clockOf(timeZone: string): (ms: number) => string {
   const format = new Intl.DateTimeFormat('sv-SE', {
     timeZone,
@@ -152,7 +152,10 @@ const aWindow = fc.record({
 const midnight = (date: string) => Date.parse(`${date}T00:00:00Z`);
 const dateAfter = (date: string, days: number) => new Date(midnight(date) + days * DAY).toISOString().slice(0, 10);
 
-/** The same question by looking at every quarter of an hour of three days: opens and closes when the clock first shows it. */
+/**
+ * A brute-force oracle: it samples every quarter of an hour of three days for the first time the clock shows each
+ * bound.
+ */
 function openByLooking({ time_zone, weekly }: WeeklyWindow, from: number, to: number): (ms: number) => boolean {
   const clock = clockOf(time_zone);
   const seen: { ms: number; shows: string }[] = [];

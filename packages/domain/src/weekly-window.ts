@@ -1,6 +1,6 @@
 import { Temporal } from 'temporal-polyfill';
 
-/** As the days of the week are written, the first of ISO 8601 first. */
+/** Weekday names in ISO 8601 order. */
 export const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const;
 export type Weekday = (typeof WEEKDAYS)[number];
 
@@ -12,40 +12,40 @@ export interface WeeklyWindow {
     readonly days: readonly Weekday[];
     /** Time of day, `22:00`. */
     readonly from: string;
-    /** Time of day; not after `from`: on the next day. */
+    /** Time of day. If it is not after `from`, it is on the next day. */
     readonly to: string;
   }[];
-  /** Nothing starts when less than so much is left of the window; 0 or left out: up to its last moment. */
+  /** Nothing starts when fewer minutes than this are left of the window. The default is 0. */
   readonly min_left_minutes?: number | undefined;
 }
 
-/** A time in which something may start, in epoch milliseconds; `to` is outside. */
+/** A period in which nodes may start, in epoch milliseconds. `to` is exclusive. */
 export interface Opening {
   readonly from: number;
   readonly to: number;
 }
 
-/** How a window stands at a moment. Times are epoch milliseconds. */
+/** The state of a window at one moment. Times are epoch milliseconds. */
 export interface WindowState {
   /** Whether something may start. */
   readonly open: boolean;
-  /** When nothing starts any more; null: closed now, or it never closes. */
+  /** When it closes; null if it is closed now or never closes. */
   readonly closesAt: number | null;
-  /** When it opens next, of an open one after it has closed; null: never. */
+  /** When it next opens (after closing, if it is open now); null if never. */
   readonly opensAt: number | null;
 }
 
-/** Every weekly time opens within so many days: one of them may be jumped over by the clock. */
+/** Every weekly range opens within this many days, even if a clock change skips one opening. */
 const DAYS_AHEAD = 15;
-/** The longest opening begins on the day before; a day more for zones that are far from each other. */
+/** The longest opening starts on the previous day. One more day covers differences between zones. */
 const DAYS_BACK = 2;
 const MINUTE_MS = 60_000;
-/** An opening that lasts longer than what is looked at is one without end. */
+/** An opening that lasts longer than the search range counts as endless. */
 const NEVER_CLOSES_MS = (DAYS_AHEAD - 2) * 24 * 60 * MINUTE_MS;
 
 /**
- * The first moment at which calendar and clock of a zone show a time, or a later one. So a time that the clock jumps over
- * in spring is the moment of the jump, and of a time that comes twice in autumn the first one counts.
+ * The first moment at which a zone's local time is at or after the given time. A time that is skipped in spring maps to
+ * the moment of the jump, and a time that occurs twice in autumn maps to its first occurrence.
  */
 export function firstMoment(clock: Temporal.PlainDateTime, timeZone: string): number {
   const shown = clock.toZonedDateTime(timeZone, { disambiguation: 'earlier' });
@@ -54,7 +54,7 @@ export function firstMoment(clock: Temporal.PlainDateTime, timeZone: string): nu
   return (jump ?? shown).epochMilliseconds;
 }
 
-/** Openings in the order in which they begin, those that touch put together. */
+/** The openings sorted by start, with those that touch merged. */
 function merged(openings: readonly Opening[]): Opening[] {
   const whole: Opening[] = [];
   for (const next of openings.toSorted((a, b) => a.from - b.from)) {
@@ -79,7 +79,7 @@ function openingsOn(date: Temporal.PlainDate, { time_zone, weekly }: WeeklyWindo
     .filter(isSome);
 }
 
-/** When something may start around a moment: from two days before to two weeks after it. */
+/** The openings from two days before `now` to two weeks after it. */
 export function openingsAround(window: WeeklyWindow, now: number): Opening[] {
   const today = Temporal.Instant.fromEpochMilliseconds(now).toZonedDateTimeISO(window.time_zone).toPlainDate();
   const days = Array.from({ length: DAYS_BACK + DAYS_AHEAD + 1 }, (_, day) => today.add({ days: day - DAYS_BACK }));
@@ -89,7 +89,7 @@ export function openingsAround(window: WeeklyWindow, now: number): Opening[] {
 }
 
 /**
- * How some windows stand at a moment; one of them open is enough.
+ * The combined state of several windows, which is open if any of them is.
  * @param now epoch milliseconds
  */
 export function windowState(windows: readonly WeeklyWindow[], now: number): WindowState {

@@ -5,7 +5,7 @@ import { firstMoment } from './weekly-window.ts';
 const DAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'];
 
 /**
- * A moment as the people of a zone say it, and in UTC: `Tue 2026-12-01 22:00 Europe/Berlin (2026-12-01T21:00:00.000Z)`.
+ * A moment in a zone's local time and in UTC: `Tue 2026-12-01 22:00 Europe/Berlin (2026-12-01T21:00:00.000Z)`.
  * @param ms epoch milliseconds
  */
 export function zoneTime(ms: number, timeZone: string): string {
@@ -15,7 +15,7 @@ export function zoneTime(ms: number, timeZone: string): string {
 }
 
 /**
- * As `firstMoment`, of a clock time that is written `2026-12-24T08:00:00`; a date alone is its midnight.
+ * Like `firstMoment`, for a local time written as `2026-12-24T08:00:00`. A date alone means midnight.
  * @returns epoch milliseconds
  */
 export function momentOf(clock: string, timeZone: string): number {

@@ -1,6 +1,6 @@
 import { type AgentErrorCode, failureClassOf } from '../failure-class.ts';
 
-/** Outside the class `artifact`: how a host or a unit is set up, which only a person changes. */
+/** Errors outside the class `artifact` that come from how a host or unit is set up, which only an operator changes. */
 const SETUP_ERRORS: ReadonlySet<string> = new Set<AgentErrorCode>([
   'attributes_unsupported',
   'auto_remove',

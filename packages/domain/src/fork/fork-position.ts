@@ -12,7 +12,9 @@ export interface ForkPosition {
   readonly notice: Fork | null;
   /** An earlier rollout for the same height has already tried to swap it. */
   readonly swappedBefore: boolean;
-  /** It runs another binary than when the rollout started: its agent or Cosmovisor has swapped it, and the result is on its way. */
+  /**
+   * Its binary has changed since the rollout started: its agent or Cosmovisor swapped it, and the result is pending.
+   */
   readonly binaryChanged?: boolean;
 }
 

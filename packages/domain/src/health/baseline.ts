@@ -1,6 +1,6 @@
 import type { HealthReading } from '../health-input.ts';
 
-/** How a node was before its upgrade. Null: the readings did not say. */
+/** A node's health before its upgrade. Null fields were not in the readings. */
 export interface Baseline {
   readonly healthy: boolean | null;
   readonly synced: boolean | null;
@@ -15,11 +15,11 @@ export interface Baseline {
   readonly othersDown: readonly string[];
 }
 
-/** So many of the last readings vote, so that one odd reading does not set the baseline. */
+/** This many of the last readings vote, so that one outlier does not set the baseline. */
 const VOTES = 3;
-/** How long a node may stay at one height before that means something, unless its blocks are rarer. */
+/** How long a node may stay at one height before it counts as stalled, unless its blocks are slower than that. */
 export const STALL_TOLERANCE_MS = 30_000;
-/** So many missed blocks are a stall. */
+/** This many missed blocks are a stall. */
 export const MISSED_BLOCKS = 3;
 
 /**
@@ -41,7 +41,7 @@ export function baselineOf(readings: readonly HealthReading[], maxBlockIntervalM
   };
 }
 
-/** A tie counts as held: the stricter baseline is the safe one. */
+/** A tie counts as true, because the stricter baseline is the safe one. */
 function majority(values: readonly (boolean | null)[]): boolean | null {
   const known = values.filter((value) => value !== null).slice(-VOTES);
   return known.length === 0 ? null : known.filter(Boolean).length * 2 >= known.length;

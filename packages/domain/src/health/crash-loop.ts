@@ -4,7 +4,7 @@ const WITHIN_MS = 30 * 60_000;
 const RECOVERED_AFTER_MS = 60_000;
 
 /**
- * Whether a component keeps crashing, however well it looks between two crashes.
+ * Whether a component keeps crashing, however healthy it looks between crashes.
  * @param restartTimes epoch milliseconds of its latest unplanned restarts, newest first
  */
 export function isCrashLooping(restartTimes: readonly number[], now: number): boolean {

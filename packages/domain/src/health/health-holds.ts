@@ -27,8 +27,8 @@ export function stalledReason({ stalledChecks = [] }: Pick<RolloutSnapshot, 'sta
 }
 
 /**
- * A rollout that waits for nothing but stalled health checks is paused, although their nodes are still in flight. Not so
- * while nodes wait for a fork's height: a pause would disarm them.
+ * A rollout that waits only for stalled health checks is paused, although their nodes are still in flight. This does
+ * not apply while nodes wait for a fork's height, because a pause would disarm them.
  */
 export function pauseIfStalled(context: DecisionContext, decision: RolloutDecision): RolloutDecision {
   const { snapshot, inFlight, offered } = context;

@@ -1,12 +1,12 @@
 import type { HealthInput, HealthReading } from '../health-input.ts';
 import { growthTimes, MISSED_BLOCKS, STALL_TOLERANCE_MS } from './baseline.ts';
 
-/** What the node's height says since it started. */
+/** How the node's height has changed since it started. */
 export type HeightProgress =
   | { readonly kind: 'growing' }
   /** It has not grown lately, but not for long enough to tell. */
   | { readonly kind: 'undecided'; readonly until: number }
-  /** It stays where it is while other nodes go on, or behind them. */
+  /** It is not growing while other nodes advance or are ahead of it. */
   | { readonly kind: 'stalled' }
   /** Nodes that this rollout has not touched have stopped at the same height. */
   | { readonly kind: 'chain_halted' }

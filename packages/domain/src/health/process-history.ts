@@ -29,7 +29,7 @@ export function restartsSinceStart(readings: readonly HealthReading[], input: He
   return Math.max(newRestarts(readings, input.restartsAtStart ?? null), replaced);
 }
 
-/** The readings at the end that show one and the same process of the new release. */
+/** The trailing readings that all show the same process of the new release. */
 export function currentProcess(readings: readonly HealthReading[], input: HealthInput): readonly HealthReading[] {
   const last = readings.at(-1);
   if (last === undefined) return [];
@@ -37,7 +37,7 @@ export function currentProcess(readings: readonly HealthReading[], input: Health
   return readings.slice(other + 1);
 }
 
-/** What fails a node at once, before its time is over: a crash loop, or no process for too long. */
+/** What fails a node immediately: a crash loop, or no main process for too long. */
 export function crashOf(readings: readonly HealthReading[], input: HealthInput): Reason | null {
   const restarts = restartsSinceStart(readings, input);
   if (restarts > input.policy.maxRestarts) return reason('crash_loop', { restarts });

@@ -5,16 +5,16 @@ import type { RolloutControl } from '../rollout-control.ts';
 import { isEndedRollout, type RolloutDirection, type RolloutStatus } from '../rollout-status.ts';
 
 export interface StalledFacts {
-  /** Epoch milliseconds since which the check waits for a person. */
+  /** When the check started waiting for an operator, in epoch milliseconds. */
   readonly stalledAt: number;
   readonly direction: RolloutDirection;
   readonly rolloutStatus: RolloutStatus;
 }
 
 /**
- * What a person's controls make of a stalled health check: `force` accepts the node, `rollback` undoes it, and `cancel`
- * leaves it as it is. Only a control that came after the stall may accept or stop the node, since whoever gave an earlier
- * one did not know of it. A rollout that has ended has nobody left to ask.
+ * How an operator's controls resolve a stalled health check: `force` accepts the node, `rollback` rolls it back, and
+ * `cancel` leaves it as it is. Only a control sent after the stall may accept or stop the node, since whoever sent an
+ * earlier one did not know about the stall. A finished rollout no longer waits for an operator.
  */
 export function answerToStall(
   verdict: Extract<HealthVerdict, { kind: 'stalled' }>,

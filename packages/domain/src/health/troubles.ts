@@ -3,7 +3,7 @@ import type { HealthInput, HealthReading } from '../health-input.ts';
 import { type Reason, reason } from '../reasons.ts';
 import { currentProcess } from './process-history.ts';
 
-/** The last readings, at least as many and over as much time as a criterion must fail in; empty when there are too few. */
+/** The last readings, enough in number and time span to fail a criterion; empty when there are too few. */
 function decidingReadings(readings: readonly HealthReading[], { policy }: HealthInput): readonly HealthReading[] {
   const latest = readings.at(-1);
   if (latest === undefined || readings.length < policy.consecutive) return [];
@@ -30,7 +30,7 @@ function recentFailures(readings: readonly HealthReading[], input: HealthInput):
   return [...found.values()];
 }
 
-/** Why the readings say nothing about now; empty when the last one is recent and of the agent's current session. */
+/** Why the readings are stale; empty when the last one is recent and from the agent's current session. */
 export function silence(readings: readonly HealthReading[], { now, policy, sessionId }: HealthInput): Reason[] {
   const last = readings.at(-1);
   if (last === undefined || last.sessionId !== sessionId) return [reason('no_fresh_heartbeat')];
@@ -42,7 +42,7 @@ function isDown({ nodeState }: HealthInput): boolean {
   return nodeState === 'down' || nodeState === 'failed';
 }
 
-/** What is not good, or not known well enough, at the end of the readings. */
+/** What is failing or still uncertain in the latest readings. */
 export function doubts(readings: readonly HealthReading[], input: HealthInput): Reason[] {
   const { policy, nodeState } = input;
   const down = isDown(input) ? [reason('node_down', { state: nodeState })] : [];

@@ -1,7 +1,7 @@
 import { bareSha256 } from '../checksum.ts';
 
 export const DRIFT_KINDS = ['other_version', 'file_differs'] as const;
-/** `other_version`: not what the last rollout left. `file_differs`: the next restart would change what runs. */
+/** `other_version`: not what the last rollout installed. `file_differs`: the next restart would change what runs. */
 export type DriftKind = (typeof DRIFT_KINDS)[number];
 
 /** Checksums of one component; null where there is none. */

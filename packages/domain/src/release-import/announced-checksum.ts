@@ -3,19 +3,19 @@ import type { ImportDefectCode } from './import-defects.ts';
 
 /** What an announced checksum is: a SHA-256, or what is wrong with it. */
 export interface ChecksumReading {
-  /** `sha256:<64 hex>`; null: it can't be used. Of an unnamed hash it is what the file must be proved to have. */
+  /** `sha256:<64 hex>`; null if unusable. A hash without an algorithm must still be verified against the file. */
   readonly checksum: string | null;
   readonly defect: ImportDefectCode | null;
   readonly params: Readonly<Record<string, string>>;
 }
 
-/** Hex digits to the hash that has so many. */
+/** Hash algorithms by their length in hex digits. */
 const LENGTHS: Readonly<Record<number, string>> = { 32: 'MD5', 40: 'SHA-1', 96: 'SHA-384', 128: 'SHA-512' };
 
 /**
- * Reads `sha256:<hex>`, or a hash alone where the file it stands in says that it is SHA-256. Nothing is cut, padded or taken
- * for granted: 65 digits are no SHA-256 with a typing error, and 64 digits alone may be another hash.
- * @param says the algorithm by the place it was read from; null: only the text can say so
+ * Reads `sha256:<hex>`, or a bare hash if its source says that it is SHA-256. Nothing is trimmed, padded or assumed: 65
+ * digits are not a mistyped SHA-256, and 64 bare digits may be another algorithm.
+ * @param says the algorithm that the source implies; null if only the text can name it
  */
 export function readAnnouncedChecksum(text: string, says: 'sha256' | null = null): ChecksumReading {
   const bad = (defect: ImportDefectCode, more: Record<string, string> = {}) => ({
@@ -41,7 +41,7 @@ export function readAnnouncedChecksum(text: string, says: 'sha256' | null = null
   return { checksum, defect: null, params: {} };
 }
 
-/** A text that is the same for two notations of one hash; what is no SHA-256 is alike only to the letter. */
+/** A comparison key that is equal for two notations of one SHA-256. Any other text must match exactly. */
 export function sameHash({ text, says }: AnnouncedChecksum): string {
   return readAnnouncedChecksum(text, says).checksum ?? text;
 }

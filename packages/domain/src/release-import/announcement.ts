@@ -4,10 +4,10 @@ import type { AnnouncedPlace, ImportDefect } from './import-defects.ts';
 /** A file that an announcement names for a platform; texts as they were announced. */
 export interface AnnouncedFile extends AnnouncedPlace {
   readonly platform: string;
-  /** Without the `checksum` that may have stood in it. */
+  /** Without its `checksum` query parameter. */
   readonly url: string;
   readonly checksum: AnnouncedChecksum | null;
-  /** Another checksum that was given for it and differs: neither is taken. */
+  /** A conflicting checksum for the same file. Neither one is used. */
   readonly disputedBy?: AnnouncedChecksum;
   /** A detached signature that is announced beside it. */
   readonly signature?: ArtifactSignature;
@@ -16,29 +16,29 @@ export interface AnnouncedFile extends AnnouncedPlace {
 /** A checksum as announced, and where. */
 export interface AnnouncedChecksum extends AnnouncedPlace {
   readonly text: string;
-  /** Whether the place itself says that it is SHA-256, as the name `SHA256SUMS` does. */
+  /** Set if the source implies SHA-256, as the name `SHA256SUMS` does. */
   readonly says: 'sha256' | null;
 }
 
-/** What was read of a version, whoever announced it. */
+/** One announced version, in a form that is independent of its source. */
 export interface Announcement {
   readonly place: AnnouncedPlace;
-  /** What the upgrade is called; null: not said. */
+  /** The name of the upgrade; null if not given. */
   readonly name: string | null;
-  /** Null: not said, or disputed. */
+  /** Null if not given, or if the source contradicts itself. */
   readonly version: string | null;
   readonly prerelease: boolean;
-  /** Block height of the chain; null: not said. */
+  /** The block height of the upgrade; null if not given. */
   readonly height: number | null;
-  /** ISO 8601; null: not said. */
+  /** ISO 8601; null if not given. */
   readonly releasedAt: string | null;
   readonly files: readonly AnnouncedFile[];
-  /** Platforms that have files, and none could be chosen; a defect says why. */
+  /** Platforms that have files, none of which could be chosen. A defect says why. */
   readonly withheld: readonly string[];
   readonly defects: readonly ImportDefect[];
 }
 
-/** Takes `?checksum=…` out of an address: go-getter's parameter, which is not for the server. */
+/** Removes `?checksum=…` from a URL. It is go-getter's parameter and is not meant for the server. */
 export function splitAddress(address: string): { readonly url: string; readonly checksum: string | null } {
   const [, before = address, query] = /^([^?#]*)\?([^#]*)/.exec(address) ?? [];
   if (query === undefined) return { url: address, checksum: null };
@@ -50,23 +50,23 @@ export function splitAddress(address: string): { readonly url: string; readonly 
   return { url, checksum: decoded(given.slice('checksum='.length)) };
 }
 
-/** The text itself where its percent signs mean nothing: it is told as it stands. */
+/** Decodes percent escapes. Text with a malformed escape is returned unchanged. */
 function decoded(text: string): string {
   return /%(?![0-9a-f]{2})/i.test(text) ? text : decodeURIComponent(text);
 }
 
-/** Last part of an address, without its query: the file's name. */
+/** The file name: the last path segment of a URL, without its query. */
 export function fileNameOf(url: string): string {
   const path = url.split(/[?#]/)[0] ?? url;
   return path.slice(path.lastIndexOf('/') + 1);
 }
 
-/** A value as an object; null when it is none. */
+/** The value if it is an object, otherwise null. */
 export function asRecord(value: unknown): Readonly<Record<string, unknown>> | null {
   return typeof value === 'object' && value !== null && !Array.isArray(value) ? { ...value } : null;
 }
 
-/** A value as text that says something; null when it is none. */
+/** The trimmed value if it is a string that is not blank, otherwise null. */
 export function asText(value: unknown): string | null {
   return typeof value === 'string' && value.trim() !== '' ? value.trim() : null;
 }

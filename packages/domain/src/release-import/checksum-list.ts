@@ -4,11 +4,11 @@ import { type ImportDefect, importDefect } from './import-defects.ts';
 
 /** One line of a list of checksums. */
 interface ListedChecksum extends AnnouncedChecksum {
-  /** Name of the file it is of, without folders. */
+  /** The name of the hashed file, without directories. */
   readonly name: string;
 }
 
-/** A list as it was read. */
+/** A parsed checksum list. */
 export interface ChecksumList {
   readonly sums: readonly ListedChecksum[];
   readonly defects: readonly ImportDefect[];
@@ -21,9 +21,9 @@ const GNU = /^\\?([0-9a-fA-F]{16,})[ \t]+\*?(\S.*)$/;
 const ALONE = /^([0-9a-fA-F]{16,})$/;
 
 /**
- * Reads what a project publishes beside its files: SHA256SUMS, checksums.txt of goreleaser, `NAME.sha256` of one file. A list
- * given for checksums is of SHA-256, unless its own name or line says otherwise.
- * @param file name of the list, or its address
+ * Reads a published checksum list: SHA256SUMS, goreleaser's checksums.txt, or `NAME.sha256` for one file. Hashes are
+ * taken to be SHA-256 unless the list's name or the line says otherwise.
+ * @param file the name or URL of the list
  */
 export function readChecksumList(text: string, file: string): ChecksumList {
   const sums: ListedChecksum[] = [];
@@ -54,7 +54,7 @@ function readLine(line: string, file: string): { hash: string; name: string; alg
   return alone && own !== fileNameOf(file) ? { hash: alone, name: own, algorithm: null } : null;
 }
 
-/** The algorithm that a list's name says, where it is not SHA-256. */
+/** The algorithm in a list's file name, if it is not SHA-256. */
 function otherAlgorithm(name: string): string | null {
   return (
     /(?:^|[^a-z0-9])(md5|sha-?1|sha-?384|sha-?512|sha3-?256|blake2[bs]?|blake3|b2)(?:sums?)?(?![0-9])/i.exec(
@@ -63,7 +63,7 @@ function otherAlgorithm(name: string): string | null {
   );
 }
 
-/** Lines that say something: without comments, and of a signed list without the signature around it. */
+/** The lines with content, without comments and without the PGP armor of a signed list. */
 function contentLines(text: string): { line: string; number: number }[] {
   const signature = text.indexOf('-----BEGIN PGP SIGNATURE-----');
   const body = signature < 0 ? text : text.slice(0, signature);
@@ -73,7 +73,7 @@ function contentLines(text: string): { line: string; number: number }[] {
     .filter(({ line }) => line !== '' && !/^(#|-----BEGIN PGP SIGNED MESSAGE|Hash: )/.test(line));
 }
 
-/** The announcement with the checksums that lists give for its files; of two that differ neither counts. */
+/** Adds the checksums from the lists to the announcement's files. If two conflict, neither is used. */
 export function withChecksums(announcement: Announcement, lists: readonly ChecksumList[]): Announcement {
   const sums = lists.flatMap((list) => list.sums);
   const defects = [...announcement.defects, ...lists.flatMap((list) => list.defects)];

@@ -3,13 +3,13 @@ import { type AnnouncedPlace, type ImportDefect, importDefect } from './import-d
 import { readBinaries } from './upgrade-plan.ts';
 import { bareVersion, isPrerelease } from './version-text.ts';
 
-/** What is asked of a registry file. */
+/** What to read from a registry file. */
 export interface RegistryQuestion {
   /** Name of the file for messages. */
   readonly file: string;
   /** `name`, `tag` or `recommended_version` of the entry. */
   readonly version: string;
-  /** What the operator says the version is; null: the file's own word. */
+  /** The version that the operator gave; null to use the file's. */
   readonly targetVersion: string | null;
 }
 
@@ -19,8 +19,8 @@ interface Entry {
 }
 
 /**
- * Reads one version of the Cosmos chain registry: `versions.json` with its list, or `chain.json`, whose `codebase` is the
- * version of now.
+ * Reads one version from the Cosmos chain registry: from the list in `versions.json`, or from `chain.json`, whose
+ * `codebase` is the current version.
  */
 export function readCosmosRegistry(document: unknown, question: RegistryQuestion): Announcement {
   const { file, version } = question;
@@ -44,7 +44,7 @@ export function readCosmosRegistry(document: unknown, question: RegistryQuestion
   return announced(entry, question);
 }
 
-/** What the entries of a registry file are called, in its order; each once. */
+/** The distinct entry names of a registry file, in file order. */
 export function entryNames(document: unknown): readonly string[] {
   const entries = entriesOf(document) ?? [];
   return [...new Set(entries.flatMap(({ value }) => [asText(value.name) ?? spellings(value)[0] ?? []].flat()))];
@@ -84,7 +84,7 @@ function announced({ value, field }: Entry, { file, targetVersion }: RegistryQue
   };
 }
 
-/** The version that the binaries are; a person's word settles what the file leaves open. */
+/** The version of the binaries. A version that the operator gave overrides the file. */
 function versionOf(
   value: Entry['value'],
   at: (name: string) => AnnouncedPlace,

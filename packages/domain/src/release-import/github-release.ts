@@ -3,13 +3,13 @@ import { type AnnouncedPlace, type ImportDefect, importDefect } from './import-d
 import { isKnownPlatform, platformInName } from './platform-name.ts';
 import { isPrerelease } from './version-text.ts';
 
-/** What is asked of a release. */
+/** What to read from a release. */
 export interface ReleaseQuestion {
   /** Name of the file for messages. */
   readonly file: string;
-  /** What the operator says the version is; null: the release's tag. */
+  /** The version that the operator gave; null to use the release's tag. */
   readonly targetVersion: string | null;
-  /** Names of assets by platform, where the operator said so. */
+  /** Asset names by platform, as the operator chose them. */
   readonly assets: Readonly<Record<string, string>>;
   /** Platforms that are imported; empty: every Linux one. */
   readonly platforms: readonly string[];
@@ -21,11 +21,11 @@ interface Asset extends AnnouncedPlace {
   readonly digest: string | null;
 }
 
-/** What stands beside programs in a release and is none. */
+/** Release assets that are not binaries. */
 const BESIDE =
   /\.(asc|sig|minisig|pem|crt|json|jsonl|txt|md|sbom|spdx|bundle|sigstore|sha\d+|sha\d+sum|md5|deb|rpm|apk|dmg|msi|pkg|whl|jar)$/i;
 
-/** Reads one release as GitHub's API answers it, or `gh release view --json`. */
+/** Reads one release as returned by GitHub's API or by `gh release view --json`. */
 export function readGithubRelease(document: unknown, question: ReleaseQuestion): Announcement {
   const { file, targetVersion } = question;
   const place = { file, field: '' };
@@ -95,7 +95,7 @@ function readAssets(values: readonly unknown[], file: string): { assets: Asset[]
   return { assets, defects };
 }
 
-/** One asset for each platform: by the operator's word, or the only one whose name says so. */
+/** One asset per platform: the one that the operator chose, or the only one named for that platform. */
 function chooseAssets(assets: readonly Asset[], { file, assets: named, platforms }: ReleaseQuestion) {
   const files: AnnouncedFile[] = [];
   const defects: ImportDefect[] = [];

@@ -14,7 +14,7 @@ const at = (name: string, sum = `sha256:${SUM}`, tag = 'v2') =>
   `https://github.com/org/demo/releases/download/${tag}/${name}${sum === '' ? '' : `?checksum=${sum}`}`;
 const GOOD = { 'linux/amd64': at('demod-linux-amd64') };
 
-/** An entry of versions.json, asked for by its name. */
+/** An entry of versions.json, selected by its name. */
 function entry(more: Record<string, unknown>, wishes: Partial<ImportWishes> = {}): ImportDefect[] {
   return judged(registry([{ name: 'v2', tag: 'v2', height: 5, binaries: GOOD, ...more }]), wishes);
 }
@@ -52,7 +52,7 @@ function plan(text: string): ImportDefect[] {
   return read.kind === 'unusable' ? [read.defect] : [];
 }
 
-/** What only a look at the files themselves, or at another address, can tell: tested with the command. */
+/** Defects that need a download to detect. They are tested with the command. */
 type Downloaded =
   | 'download_failed'
   | 'checksum_differs'

@@ -1,6 +1,6 @@
 /** What a defect does to an import. */
 interface DefectDefinition {
-  /** Whether no manifest is made while it is there; of a platform that isn't imported it is told and stops nothing. */
+  /** Whether the defect blocks the import. For a platform that is not imported, it is only reported. */
   readonly stops: boolean;
   /** What is wrong, for the operator; `{name}` is a parameter. */
   readonly sentence: string;
@@ -8,7 +8,7 @@ interface DefectDefinition {
   readonly advice: string;
 }
 
-/** The closed list of what may be wrong with an announcement. Codes are stable: pipelines may tell them apart. */
+/** Every defect that an announcement can have. The codes are stable, because pipelines may match on them. */
 export const IMPORT_DEFECTS = {
   // the file itself
   file_malformed: {
@@ -205,9 +205,9 @@ export const IMPORT_DEFECTS = {
 
 export type ImportDefectCode = keyof typeof IMPORT_DEFECTS;
 
-/** Where in the announcement something stands. */
+/** A location in the announcement. */
 export interface AnnouncedPlace {
-  /** The file or address that was read. */
+  /** The file or URL that was read. */
   readonly file: string;
   /** Path of the field in it, `versions[3].binaries.linux/amd64`, or `line 7`; empty: the file as a whole. */
   readonly field: string;
@@ -217,14 +217,14 @@ export interface AnnouncedPlace {
 export interface ImportDefect extends AnnouncedPlace {
   readonly code: ImportDefectCode;
   readonly stops: boolean;
-  /** Sentence for the operator. */
+  /** The message for the operator. */
   readonly message: string;
   readonly advice: string;
 }
 
 /**
  * Makes a defect.
- * @param relevant false: of a platform that isn't imported, so it is told and stops nothing
+ * @param relevant false for a platform that is not imported, so the defect is reported but does not block
  */
 export function importDefect(
   code: ImportDefectCode,
@@ -237,7 +237,7 @@ export function importDefect(
   return { code, stops: stops && relevant, file, field, message: filled(sentence), advice: filled(advice) };
 }
 
-/** One line a person reads: where, what, and the code. */
+/** The defect as one line: location, message and code. */
 export function defectLine({ file, field, message, code }: ImportDefect): string {
   return `${field === '' ? file : `${file}: ${field}`}: ${message} (${code})`;
 }

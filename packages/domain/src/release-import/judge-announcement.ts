@@ -4,18 +4,18 @@ import { type ImportDefect, importDefect } from './import-defects.ts';
 import { contradiction, isKnownPlatform } from './platform-name.ts';
 import { bareVersion } from './version-text.ts';
 
-/** What the operator wants of an announcement. */
+/** The operator's import options. */
 export interface ImportWishes {
   /** `linux/amd64`, …; empty: every Linux platform that is announced. */
   readonly platforms: readonly string[];
-  /** File of an archive by platform; `*` is for those that aren't named. */
+  /** The archive member by platform. `*` is the default for platforms that are not listed. */
   readonly members: Readonly<Record<string, string>>;
   readonly allowPrerelease: boolean;
-  /** Whether files are downloaded and hashed, so that a hash of unsaid kind is found out. */
+  /** Whether files are downloaded and hashed, which identifies a hash that has no algorithm prefix. */
   readonly verify: boolean;
 }
 
-/** An artifact that goes into the manifest, and the places its values came from. */
+/** An artifact for the manifest, and where its values came from. */
 export interface ImportedArtifact {
   readonly platform: string;
   readonly url: string;
@@ -25,13 +25,13 @@ export interface ImportedArtifact {
   readonly announced: AnnouncedFile;
 }
 
-/** What an announcement is good for. `artifacts` are those without a defect that stops. */
+/** The result of evaluating an announcement. `artifacts` are those without a blocking defect. */
 export interface Judgement {
   readonly artifacts: readonly ImportedArtifact[];
   readonly defects: readonly ImportDefect[];
 }
 
-/** Compares everything that was announced with itself and with what is wanted; all that is wrong is told at once. */
+/** Checks the announcement for consistency and against the import options. All defects are reported at once. */
 export function judgeAnnouncement(announcement: Announcement, wishes: ImportWishes): Judgement {
   const { version, prerelease, place, files } = announcement;
   const wanted = wantedPlatforms(announcement, wishes);
@@ -109,7 +109,7 @@ function checksumOf(
     return null;
   }
   const { checksum, defect, params } = readAnnouncedChecksum(text, says);
-  // the download will tell what the hash is
+  // The download will show which algorithm the hash uses.
   const proved = defect === 'checksum_without_algorithm' && verify;
   if (defect !== null) defects.push(importDefect(defect, file.checksum, params, relevant && !proved));
   return checksum;
@@ -128,7 +128,7 @@ function addressDefects(
   return [{ code: protocol === 'http:' ? 'url_not_https' : 'url_malformed', params: {} }];
 }
 
-/** Tag of a release that GitHub and its like have in the address of a file. */
+/** The release tag in a download URL of GitHub or a similar host. */
 function releaseInAddress(url: string): string | null {
   const tag = /\/releases\/download\/([^/?#]+)\//.exec(url)?.[1];
   if (tag === undefined) return null;
@@ -141,7 +141,7 @@ function archiveKind(url: string): 'archive' | 'unsupported' | null {
   return /\.(tar|gz|xz|bz2|tbz|zst|lz4|7z|rar|deb|rpm|dmg|pkg)$/.test(name) ? 'unsupported' : null;
 }
 
-/** Platforms that share a file or a checksum: told once for each pair, at the second. */
+/** Platforms that share a file or a checksum. Each pair is reported once, at its second entry. */
 function twins(files: readonly AnnouncedFile[], wanted: readonly string[], { members }: ImportWishes): ImportDefect[] {
   return files.flatMap((file, index) => {
     const before = files.slice(0, index);

@@ -9,7 +9,7 @@ const OPERATING_SYSTEMS: Readonly<Record<string, string>> = {
   freebsd: 'freebsd',
 };
 
-/** Longest names first: `arm64` is no `arm`. */
+/** Longest names first, so that `arm64` does not match as `arm`. */
 const ARCHITECTURES: Readonly<Record<string, string>> = {
   x86_64: 'amd64',
   'x86-64': 'amd64',
@@ -28,7 +28,7 @@ const ARCHITECTURES: Readonly<Record<string, string>> = {
   arm: 'arm',
 };
 
-/** What a file's name says of what it runs on; null: nothing. */
+/** The platform that a file name indicates. A field is null if the name does not include it. */
 export interface NamedPlatform {
   readonly os: string | null;
   readonly arch: string | null;
@@ -39,7 +39,7 @@ export function platformInName(name: string): NamedPlatform {
   return { os: found(name, OPERATING_SYSTEMS), arch: found(name, ARCHITECTURES) };
 }
 
-/** As a word of the name: between anything that is neither letter nor digit. */
+/** Matches whole words only, delimited by anything other than a letter or digit. */
 function found(name: string, known: Readonly<Record<string, string>>): string | null {
   const words = Object.keys(known).sort((a, b) => b.length - a.length);
   const pattern = new RegExp(`(?:^|[^a-z0-9])(${words.join('|')})(?:v\\d+)?(?![a-z0-9])`, 'i');
@@ -51,13 +51,13 @@ const PLATFORM = /^([a-z0-9]{1,20})\/([a-z0-9]{1,20})$/;
 const KNOWN_OS = new Set(Object.values(OPERATING_SYSTEMS));
 const KNOWN_ARCH = new Set(Object.values(ARCHITECTURES));
 
-/** Whether it is a platform as Go names them, of those that nodes are built for. */
+/** Whether this is the Go name of a platform that nodes are built for. */
 export function isKnownPlatform(platform: string): boolean {
   const [, os = '', arch = ''] = PLATFORM.exec(platform) ?? [];
   return KNOWN_OS.has(os) && KNOWN_ARCH.has(arch);
 }
 
-/** What the name says that can't be of the platform, in words; null: it may be its file. */
+/** The platform that the file name indicates, if it contradicts `platform`; otherwise null. */
 export function contradiction(name: string, platform: string): string | null {
   const [os, arch] = platform.split('/');
   const named = platformInName(name);

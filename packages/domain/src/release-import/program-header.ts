@@ -9,12 +9,12 @@ const MACHINES: Readonly<Record<number, string>> = {
   21: 'ppc64le',
 };
 
-/** How many bytes of a program say what it is built for. */
+/** How many leading bytes of a binary identify its platform. */
 export const HEADER_BYTES = 20;
 
 /**
- * What a program is built for, by its first bytes: `linux/amd64`, `darwin`, `windows`; null: it is no program that
- * anybody knows, a page with an error say. ELF does not say Linux: others that use it aren't told apart.
+ * The platform of a binary, from its first bytes: `linux/amd64`, `darwin` or `windows`. Null for an unknown format,
+ * such as an error page. Every ELF file is reported as Linux, although other systems use ELF too.
  */
 export function programPlatform(start: Uint8Array): string | null {
   const begins = (...bytes: readonly number[]) => bytes.every((byte, index) => start[index] === byte);

@@ -2,11 +2,11 @@ import { type AnnouncedFile, type Announcement, asRecord, asText, splitAddress }
 import { type AnnouncedPlace, type ImportDefect, importDefect } from './import-defects.ts';
 import { isPrerelease } from './version-text.ts';
 
-/** What a chain says of its next upgrade. */
+/** A chain's plan for its next upgrade. */
 export interface UpgradePlan {
   readonly name: string | null;
   readonly height: number | null;
-  /** The text of `info`: JSON, an address, or anything else that somebody proposed. */
+  /** The text of `info`: JSON, a URL, or any other text from the proposal. */
   readonly info: string;
   readonly place: AnnouncedPlace;
 }
@@ -24,8 +24,8 @@ export type PlanInfo =
   | { readonly kind: 'unusable'; readonly defect: ImportDefect };
 
 /**
- * Finds the plan in what chains and tools answer: a plan alone, Cosmovisor's `upgrade-info.json`, the answer of
- * `query upgrade plan`, a proposal; or the text of `info` itself.
+ * Finds the plan in any of these: a bare plan, Cosmovisor's `upgrade-info.json`, the output of `query upgrade plan`, a
+ * proposal, or the text of `info` itself.
  */
 export function findUpgradePlan(text: string, file: string): UpgradePlan {
   const alone = { name: null, height: null, info: text.trim(), place: { file, field: '' } };
@@ -54,7 +54,7 @@ function candidates(whole: Readonly<Record<string, unknown>>): (readonly [field:
   ];
 }
 
-/** Chains write whole numbers of 64 bits as text. */
+/** Chains encode 64-bit integers as strings. */
 function heightOf(value: unknown): number | null {
   const height = typeof value === 'string' && /^\d{1,15}$/.test(value) ? Number(value) : value;
   return typeof height === 'number' && Number.isInteger(height) && height > 0 ? height : null;
@@ -64,7 +64,7 @@ function parsed(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    return null; // `info` may be an address, or any text: the caller says what is wrong with it
+    return null; // `info` may be a URL or any text; the caller reports what is wrong with it
   }
 }
 
@@ -80,7 +80,7 @@ export function readPlanInfo(info: string, place: AnnouncedPlace): PlanInfo {
   return { kind: 'binaries', ...readBinaries(binaries, { ...place, field: joined(place.field, 'binaries') }) };
 }
 
-/** Files of a map from platform to address, the checksum in the address. */
+/** Reads the files from a map of platform to URL, with the checksum in the URL. */
 export function readBinaries(
   binaries: Readonly<Record<string, unknown>>,
   { file, field }: AnnouncedPlace,
@@ -109,7 +109,7 @@ function joined(field: string, name: string): string {
   return field === '' ? name : `${field}.${name}`;
 }
 
-/** The announcement of a plan and what its info led to; which version the binaries are only a person can say. */
+/** Builds the announcement from a plan and its binaries. Only the operator can supply their version. */
 export function planAnnouncement(
   { name, height, place }: UpgradePlan,
   read: PlanBinaries,

@@ -5,7 +5,7 @@ export function isPrerelease(version: string): boolean {
   return PRERELEASE.test(version);
 }
 
-/** A version without what is only habit: folders of a monorepo's tag, the "v", upper case. */
+/** A version in lower case, without the "v" prefix or the directories of a monorepo tag. */
 export function bareVersion(version: string): string {
   return version
     .slice(version.lastIndexOf('/') + 1)

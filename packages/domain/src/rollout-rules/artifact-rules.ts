@@ -5,7 +5,7 @@ import { type Violation, violation } from './violation.ts';
 const checksumField = ({ field }: RuledArtifact) => (field === null ? 'target_binary_checksum' : `${field}.checksum`);
 const urlField = ({ field }: RuledArtifact) => (field === null ? 'target_binary_url' : `${field}.url`);
 
-/** Rule 1: a checksum is given, and is one. */
+/** Rule 1: a valid checksum is given. */
 export function checksumGiven({ artifacts, artifactKind }: RolloutRuleInput): Violation[] {
   return artifacts.flatMap((artifact) => {
     const { checksum } = artifact;
@@ -13,7 +13,7 @@ export function checksumGiven({ artifacts, artifactKind }: RolloutRuleInput): Vi
     if (checksum.trim() === '') {
       return [violation(1, 'checksum_missing', field, 'The checksum is empty: give the SHA-256 of the artifact.')];
     }
-    // An image's checksum is judged by rule 2 alone, so that one mistake is reported once.
+    // Only rule 2 checks an image's checksum, so that one mistake is reported once.
     if (artifactKind === 'image' || isSha256(checksum)) return [];
     const message = `"${checksum}" is not a SHA-256 checksum: give 64 hex digits, with or without the prefix "sha256:".`;
     return [violation(1, 'checksum_malformed', field, message)];
@@ -31,7 +31,7 @@ export function imageChecksumPrefixed({ artifacts, artifactKind }: RolloutRuleIn
     });
 }
 
-/** Rule 3: an image is named by its digest, the one the checksum says; a tag can move. */
+/** Rule 3: an image is pinned by a digest that matches the checksum, because a tag can move. */
 export function imagePinned({ artifacts, artifactKind }: RolloutRuleInput): Violation[] {
   if (artifactKind !== 'image') return [];
   return artifacts.flatMap((artifact) => {

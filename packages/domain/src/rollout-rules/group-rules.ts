@@ -3,7 +3,7 @@ import { type Violation, violation } from './violation.ts';
 
 /** A rollout group that someone wants to create. */
 export interface GroupRuleInput {
-  /** In their order. */
+  /** In upgrade order. */
   readonly componentOrder: readonly { readonly binaryName: string; readonly componentIndex: number }[];
   /** `binary_name` to version. */
   readonly desiredVersions: Readonly<Record<string, string>>;

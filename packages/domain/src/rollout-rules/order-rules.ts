@@ -70,7 +70,7 @@ function ramp({ strategy, batchSize, order: { ramp } }: RolloutRuleInput): Viola
   return rampField(ramp);
 }
 
-/** Parts of an order that can't go together, each by the field that is to blame. */
+/** Conflicting ordering options, each reported on the field at fault. */
 export function orderMakesSense(input: RolloutRuleInput): Violation[] {
   return [...canaries(input), ...batches(input), ...ramp(input)];
 }

@@ -7,7 +7,7 @@ function wholeNumber(field: string, value: number | null, least: number): Violat
   return [violation('range', `${field}_out_of_range`, field, message)];
 }
 
-/** Each number alone. */
+/** Checks each number on its own. */
 function single(input: RolloutRuleInput): Violation[] {
   const { failureThreshold: threshold, healthWaitMs } = input;
   const found = [
@@ -47,10 +47,7 @@ function minAttempted({ minAttempted: least, eligibleNodes }: RolloutRuleInput):
   return [violation('range', 'min_attempted_never_reached', 'min_attempted', message)];
 }
 
-/**
- * Numbers that make no sense, alone or together: refused at creation, so that no rollout stands still without an error
- *.
- */
+/** Rejects numbers that are invalid alone or in combination, so that no rollout gets stuck later without an error. */
 export function numbersMakeSense(input: RolloutRuleInput): Violation[] {
   return [...single(input), ...canarySize(input), ...minAttempted(input)];
 }

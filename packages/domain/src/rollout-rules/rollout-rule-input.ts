@@ -1,10 +1,10 @@
 import type { BatchOrder } from '../batch-order.ts';
 import type { MigrationType, RolloutStrategyName } from '../rollout-strategy-name.ts';
 
-/** What a node takes; rules ask this and never which runtime it has. */
+/** The kind of artifact that a node takes. Rules depend on this, never on the runtime. */
 export type ArtifactKind = 'file' | 'image';
 
-/** One artifact and the field that names it: `artifacts.linux/amd64`; null: the specification's own fields do. */
+/** One artifact and its request field, such as `artifacts.linux/amd64`; null for the specification's own fields. */
 export interface RuledArtifact {
   readonly field: string | null;
   readonly url: string;
@@ -27,7 +27,7 @@ export interface RolloutRuleInput {
   readonly isFork?: boolean;
   readonly recoveryPlan: string | null;
   readonly acknowledgeStateRisk: boolean;
-  /** The chain's active rollout or group, null when it has none; the database's index has the last word. */
+  /** The chain's active rollout or group, or null. The database's unique index is the final check. */
   readonly activeRolloutId: string | null;
   readonly strategy: RolloutStrategyName;
   readonly order: BatchOrder;

@@ -2,14 +2,14 @@ import { isPrefixedSha256 } from '../checksum.ts';
 import type { RolloutRuleInput } from './rollout-rule-input.ts';
 import { type Violation, violation } from './violation.ts';
 
-/** Rule 4 as E6 settles it: the version changes, or at least a config file does. */
+/** Rule 4: the version changes, or at least one config file does, so that config-only rollouts are allowed. */
 export function versionChanges({ sourceVersion, targetVersion, configChangeCount }: RolloutRuleInput): Violation[] {
   if (sourceVersion !== targetVersion || configChangeCount > 0) return [];
   const message = `The target version ${targetVersion} is the source version and there are no config changes: nothing to do.`;
   return [violation(4, 'same_version', 'target_version', message)];
 }
 
-/** Rule 5: one active rollout or group a chain. The database's index decides when two come at once. */
+/** Rule 5: one active rollout or group per chain. The database's unique index settles concurrent requests. */
 export function chainIsFree({ activeRolloutId }: RolloutRuleInput): Violation[] {
   if (activeRolloutId === null) return [];
   const message = `Rollout ${activeRolloutId} is active on this chain: wait for it to finish, or cancel it.`;
@@ -28,7 +28,7 @@ export function manifestHashed({ manifestContentHash }: RolloutRuleInput): Viola
   return [violation(6, 'manifest_hash_malformed', field, message)];
 }
 
-/** Rule 7: what a breaking migration must bring along, each piece named. A fork cannot have a canary. */
+/** Rule 7: what a breaking migration requires, with one violation per missing item. A fork cannot have a canary. */
 export function breakingIsGuarded(input: RolloutRuleInput): Violation[] {
   if (input.migrationType !== 'breaking') return [];
   const found: Violation[] = [];

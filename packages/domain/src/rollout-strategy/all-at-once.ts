@@ -1,6 +1,6 @@
 import { GO, type RolloutStrategy } from './rollout-strategy.ts';
 
-/** Every node in one batch, for forks with a deadline; a halted chain may be waiting for just that. */
+/** Every node in one batch, for forks with a deadline. A halted chain may need exactly that. */
 export const allAtOnce: RolloutStrategy = {
   hasCanaries: false,
   inOneBatch: true,

@@ -9,10 +9,10 @@ import type { RolloutNodeFacts, RolloutSnapshot } from '../rollout-snapshot.ts';
 import { isReconnecting, isRecovering, RECONNECT_POLL_MS } from '../silence.ts';
 import { type BatchVerdict, GO, type RolloutStrategy } from './rollout-strategy.ts';
 
-/** The canaries are watched for so many times `health_wait_duration` (spec "Canary"). */
+/** The canaries are observed for this multiple of `health_wait_duration` (spec "Canary"). */
 export const OBSERVATION_FACTOR = 2;
 
-/** What proves a canary: anything else, unknown included, never counts as healthy. */
+/** The states in which a canary passes. Any other state fails, including unknown. */
 const PROVEN_STATES: readonly NodeState[] = ['healthy', 'syncing'];
 
 /** The rows of the canary batch that were attempted; null when that batch has not ended. */
@@ -27,8 +27,8 @@ function lastEnd(rows: readonly RolloutNodeFacts[]): number {
 }
 
 /**
- * Whether an approval counts: the canary batch has ended, and no canary ended after it was given, since a retried canary
- * is another one than the operator has seen.
+ * Whether an approval is valid: the canary batch has finished, and no canary finished after the approval, since the
+ * operator has not seen the result of a later retry.
  */
 function approvalCounts(snapshot: RolloutSnapshot, approval: RolloutControl | null): boolean {
   const canaries = endedCanaries(snapshot);
@@ -68,18 +68,18 @@ function unobserved(canaries: readonly RolloutNodeFacts[], snapshot: RolloutSnap
     });
 }
 
-/** Whether a later batch has begun since the canaries ended: then they had their verdict. */
+/** Whether a later batch has started since the canaries finished, which means that they were already evaluated. */
 function isPast(canaries: readonly RolloutNodeFacts[], { nodes }: RolloutSnapshot): boolean {
   const ended = lastEnd(canaries);
   return nodes.some((row) => row.batchIndex > 0 && row.attemptCount > 0 && (row.startedAt ?? 0) >= ended);
 }
 
-/** Judges canaries that have ended and whose verdict is still due. */
+/** Evaluates canaries that have finished and have no verdict yet. */
 function judge(canaries: readonly RolloutNodeFacts[], { snapshot, controls, now }: DecisionContext): BatchVerdict {
   const acknowledgedAt = controls.resume?.createdAt ?? Number.NEGATIVE_INFINITY;
   const failures = canaries.filter((row) => isFailure(row));
   const unseen = failures.filter((row) => (row.endedAt ?? 0) > acknowledgedAt);
-  // Nothing more can be learned by watching on, so a failure stops at once.
+  // Further observation cannot change a failure, so the rollout stops at once.
   if (unseen.length > 0) return { kind: 'stop', reason: failedReason(unseen) };
   const proven = canaries.filter((row) => row.status === 'succeeded');
   if (proven.length === 0) {
@@ -99,7 +99,7 @@ function judge(canaries: readonly RolloutNodeFacts[], { snapshot, controls, now 
   return unhealthy ? { kind: 'stop', reason: unhealthy } : GO;
 }
 
-/** The reason of a pause that stands, with the facts of now; null when the code is not one of the canaries'. */
+/** The reason for an ongoing pause, with current data; null when the code is not a canary reason. */
 export function canaryPauseReason(code: string, { snapshot }: Pick<DecisionContext, 'snapshot'>): Reason | null {
   const canaries = snapshot.nodes.filter((row) => row.batchIndex === 0);
   if (code === 'canary_failed') return failedReason(canaries.filter(isFailure));
@@ -108,13 +108,15 @@ export function canaryPauseReason(code: string, { snapshot }: Pick<DecisionConte
   return null;
 }
 
-/** Who has to do what before the second batch. */
+/** The approval that the second batch is waiting for. */
 function approvalMissing({ approvalBarredFor }: RolloutSnapshot['rollout']): Reason[] {
   const waiting = reason('waiting_for_approval');
   return approvalBarredFor ? [waiting, reason('second_person_needed', { creator: approvalBarredFor })] : [waiting];
 }
 
-/** `canary_size` random nodes first, watched; then the rest as `rolling`. A breaking migration needs a person's approval. */
+/**
+ * Upgrades and observes `canary_size` random nodes, then the rest as `rolling`. A breaking migration needs approval.
+ */
 export const canary: RolloutStrategy = {
   hasCanaries: true,
   inOneBatch: false,
@@ -124,7 +126,7 @@ export const canary: RolloutStrategy = {
     if (batchIndex === 0) return GO;
     const { snapshot, controls } = context;
     const canaries = endedCanaries(snapshot);
-    // A canary whose retry is wanted is not proven yet; the gates say why it has not started.
+    // A canary with a pending retry has not passed yet. The gates say why it has not started.
     if (canaries === null) return { kind: 'wait', reasons: [], until: null };
     const verdict = isPast(canaries, snapshot) ? GO : judge(canaries, context);
     if (verdict.kind !== 'go' || snapshot.rollout.migrationType !== 'breaking') return verdict;

@@ -1,7 +1,7 @@
 import type { DecisionContext } from '../decision-context.ts';
 import type { Reason } from '../reasons.ts';
 
-/** Whether the batch may begin: `go`, `wait` (by itself or for a person), or `stop` (the rollout pauses). */
+/** Whether the batch may start: `go`, `wait` (for a time or an operator), or `stop` (the rollout pauses). */
 export type BatchVerdict =
   | { readonly kind: 'go' }
   | { readonly kind: 'wait'; readonly reasons: readonly Reason[]; readonly until: number | null }
@@ -11,13 +11,13 @@ export const GO: BatchVerdict = { kind: 'go' };
 
 /** What distinguishes a strategy from the others (spec "Rollout Strategies"). */
 export interface RolloutStrategy {
-  /** Whether the first batch is one of canaries. */
+  /** Whether the first batch is the canary batch. */
   readonly hasCanaries: boolean;
-  /** Whether every node goes in the one batch there is. */
+  /** Whether all nodes are in a single batch. */
   readonly inOneBatch: boolean;
-  /** Whether the order is drawn by the rollout's seed (canaries are random) or is simply that of the ids. */
+  /** Whether nodes are shuffled with the rollout's seed, which makes canaries random, or sorted by id. */
   readonly shuffled: boolean;
-  /** Whether rows of `batchIndex` may start; asked when every row of the batches before has ended. */
+  /** Whether rows of `batchIndex` may start. Called once all earlier batches have finished. */
   readonly beforeBatch: (context: DecisionContext, batchIndex: number) => BatchVerdict;
   /** Whether a halted chain keeps further nodes from being stopped. */
   readonly stopsOnHaltedChain: boolean;

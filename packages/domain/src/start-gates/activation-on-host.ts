@@ -5,7 +5,7 @@ import type { RolloutNodeFacts, RolloutSnapshot } from '../rollout-snapshot.ts';
 import { onceAQuestion } from './once-a-question.ts';
 import { type GateContext, OPEN, type StartGate, wait } from './start-gate.ts';
 
-/** The result of a swap wakes the rollout; a chain that passed the height without one is seen after so long, in milliseconds. */
+/** The poll interval, in milliseconds. A swap's result wakes the rollout, but a chain passing the height does not. */
 const LOOK_AGAIN_MS = 5_000;
 /** An armed agent swaps its halted node by itself. The rollout steps in only when that has not happened for this long. */
 const LEFT_TO_THE_AGENT_MS = 60_000;
@@ -16,8 +16,8 @@ const armedOfPending = onceAQuestion(({ nodes }: RolloutSnapshot) => ({
 }));
 
 /**
- * Where the agents swap by themselves at the height, the control plane starts nobody before: what a node did arrives as its
- * result. A node that is online and was not swapped although its moment has come is upgraded like any other, late.
+ * When agents swap on their own at the height, the control plane starts no node earlier and collects their results. An
+ * online node that has missed its swap is upgraded late, in the normal way.
  */
 export const activationOnHost: StartGate = ({ row, purpose }, context) => {
   const { snapshot, now } = context;

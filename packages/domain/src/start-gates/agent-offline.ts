@@ -18,9 +18,9 @@ export function waitingOutAnOutage(gate: StartGate): StartGate {
 }
 
 /**
- * Waits for the agent of a node when the rollout's policy says so. Under policy `skip` the gate is
- * open: the node's own pre-check then leaves it out with the same reason (first start) or fails it (rollback), or its
- * command runs into its deadline as `agent_unreachable` (retry), so that an offline node never hides and never holds the others.
+ * Waits for a node's agent if the rollout's offline policy says so. With policy `skip` the gate is open. The node's
+ * pre-check then skips it with the same reason (first start) or fails it (rollback), or its command times out as
+ * `agent_unreachable` (retry). So an offline node is always reported and never blocks the others.
  */
 export const agentOffline: StartGate = ({ row }, { snapshot, now }) => {
   const node = snapshot.fleet.get(row.nodeId);

@@ -5,7 +5,7 @@ import { type Reason, reason } from '../reasons.ts';
 import { STRATEGIES } from '../rollout-strategy/strategies.ts';
 import { OPEN, type StartGate } from './start-gate.ts';
 
-/** Reason with the chain's height of now. */
+/** The reason, with the chain's current height. */
 export function chainHaltedReason({ snapshot }: Pick<DecisionContext, 'snapshot'>): Reason {
   const { bestHeight, heightGrewAt } = snapshot.chain;
   return reason('chain_halted', {
@@ -15,8 +15,8 @@ export function chainHaltedReason({ snapshot }: Pick<DecisionContext, 'snapshot'
 }
 
 /**
- * No further node is stopped while the chain stands. Retries, rollbacks, forced rollouts and `all_at_once` pass:
- * they may be the cure.
+ * No more nodes are stopped while the chain is halted. Retries, rollbacks, forced rollouts and `all_at_once` pass,
+ * because they may be the fix.
  */
 export const chainHalted: StartGate = ({ purpose }, context) => {
   const { rollout, chain } = context.snapshot;

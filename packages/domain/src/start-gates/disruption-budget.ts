@@ -4,15 +4,15 @@ import { reason } from '../reasons.ts';
 import type { FleetNodeFacts } from '../rollout-snapshot.ts';
 import { type GateContext, type Hold, OPEN, type StartGate, wait } from './start-gate.ts';
 
-/** Other rollouts' nodes give places back without waking this one, so it looks again by itself. */
+/** Other rollouts free slots without waking this one, so it polls. */
 const ASK_AGAIN_MS = 10_000;
-/** So many nodes are named; people read no more. */
+/** The most nodes that a message names. */
 const MOST_NAMES = 5;
 
 /**
- * Never more unavailable nodes than a budget allows, across all rollouts and chains, on the way back and for retries too
- *. A node that is down counts already, so it may start. What this answers is an offer: the place is
- * taken when the attempt begins, where the gate is asked once more under the budget's lock.
+ * Keeps the unavailable nodes within each disruption budget, across all rollouts and chains, including rollbacks and
+ * retries. A node that is down already counts, so it may start. Passing only leads to an offer: the slot is taken when
+ * the attempt starts, and the gate is evaluated again then, under the budget's lock.
  */
 export const disruptionBudget: StartGate = ({ row }, context) => {
   const { snapshot } = context;
@@ -60,7 +60,7 @@ function startingIn(budget: BudgetFacts, value: string, context: GateContext, ca
   return names;
 }
 
-/** Some of them by name, and how many more there are. */
+/** The first few names, and how many more there are. */
 function named(names: readonly string[], count: number): string {
   const shown = names.slice(0, MOST_NAMES);
   const more = count - shown.length;

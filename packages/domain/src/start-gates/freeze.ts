@@ -24,8 +24,8 @@ export function freezeHolds(node: ScopedNode | undefined, freezes: RolloutSnapsh
 }
 
 /**
- * No covered node starts in a freeze, and each freeze is told. An emergency crosses it with the word of two people. What
- * runs goes on to its end, and the way back is the cure and passes.
+ * No covered node starts during a freeze, and every freeze is reported. In an emergency two people can override it.
+ * Running attempts finish, and a rollback passes because it may be the fix.
  */
 export const freeze: StartGate = ({ row, purpose }, { snapshot, now }) => {
   if (purpose === 'rollback') return OPEN;

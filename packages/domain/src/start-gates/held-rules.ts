@@ -8,17 +8,17 @@ import type { OverridableRule } from '../rule-override.ts';
 import { purposeOf } from './start-gate.ts';
 import { askGates } from './start-gates.ts';
 
-/** A rule that holds nodes of a rollout back, and that people may set aside. */
+/** An overridable rule that blocks nodes of a rollout. */
 export interface HeldRule {
   readonly rule: OverridableRule;
-  /** In the words of the first node that it holds. */
+  /** The reason of the first node that it blocks. */
   readonly reason: Reason;
   readonly nodeIds: readonly string[];
 }
 
 /**
- * Every rule that holds a node back now which has its start before it, whatever its batch, in the order of the gates.
- * An ended rollout starts nothing, so that no rule holds it, though a canceled one still has nodes whose turn never came.
+ * Every rule that now blocks a node that has yet to start, in any batch, in gate order. A finished rollout starts
+ * nothing, so no rule blocks it, even if it was canceled before some nodes started.
  */
 export function heldRules(snapshot: RolloutSnapshot, now: number): HeldRule[] {
   if (isEndedRollout(snapshot.rollout.status)) return [];

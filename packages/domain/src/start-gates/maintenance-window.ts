@@ -24,7 +24,7 @@ const holdOfRollout = onceAQuestion((windows: readonly WeeklyWindow[], now) =>
   holdOutside({ name: 'rollout_windows', persons: 1 }, windows, now),
 );
 
-/** What holds a node outside the windows that cover it. A node that the fleet does not know is covered by all. */
+/** The closed windows that cover a node. A node that the fleet does not know is covered by all of them. */
 export function policyWindowHolds(
   node: ScopedNode | undefined,
   windows: RolloutSnapshot['windows'],
@@ -35,15 +35,15 @@ export function policyWindowHolds(
     .flatMap((window) => holdOfPolicy(window, now));
 }
 
-/** What holds a rollout outside its own windows, of which one is enough. */
+/** Blocks a rollout unless at least one of its own windows is open. */
 export function ownWindowHolds(windows: readonly WeeklyWindow[] | null | undefined, now: number): readonly Hold[] {
   return windows ? holdOfRollout(windows, now) : [];
 }
 
 /**
- * A node starts only while every window that covers it is open: each is a promise of its own, and a node that none covers
- * is always free. Of the rollout's own windows one is enough. A retry waits as a first start does, since it stops the node
- * just so; the way back is the cure and passes.
+ * A node starts only while every window that covers it is open, since each is a separate commitment. A node that no
+ * window covers can always start. Of the rollout's own windows, one must be open. A retry waits too, because it also
+ * stops the node. A rollback passes because it may be the fix.
  */
 export const maintenanceWindow: StartGate = ({ row, purpose }, { snapshot, now }) => {
   if (purpose === 'rollback') return OPEN;

@@ -1,7 +1,7 @@
 import { reason } from '../reasons.ts';
 import { OPEN, type StartGate, wait } from './start-gate.ts';
 
-/** Two attempts never meet on a node, whatever the rollout. */
+/** A node never has two attempts at once, even from different rollouts. */
 export const nodeBusy: StartGate = ({ row }, { snapshot }) => {
   const other = snapshot.fleet.get(row.nodeId)?.busyWithRolloutId ?? null;
   if (other === null) return OPEN;

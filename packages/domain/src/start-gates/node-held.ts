@@ -2,8 +2,8 @@ import { heldReason } from '../node-hold.ts';
 import { OPEN, type StartGate, wait } from './start-gate.ts';
 
 /**
- * A node that a person holds waits for its turn until the hold expires or is released, on the way back too: whoever holds
- * it is at work on it. One person may set the hold aside for a rollout.
+ * A held node waits until the hold expires or is released, also in a rollback, because someone is working on it. One
+ * person can override the hold for a rollout.
  */
 export const nodeHeld: StartGate = ({ row }, { snapshot, now }) => {
   const node = snapshot.fleet.get(row.nodeId);

@@ -11,15 +11,15 @@ function dutyReason(node: FleetNodeFacts, { name, free, waitSeconds, missing }: 
   return reason('on_duty', { node: node.nodeId, duty: name, next: nextWindowText(waitSeconds) });
 }
 
-/** Heartbeats come every few seconds and wake nobody, so a node on duty is asked about. */
+/** Heartbeats arrive every few seconds but do not wake the rollout, so it polls a node that is on duty. */
 function askAgainAt({ free, waitSeconds }: NodeDuty, now: number): number {
   return now + askAgainInMs(free === false ? waitSeconds : null);
 }
 
 /**
- * A node is not stopped while it has a duty: its turn to propose, a window of attestations. What is not known is not free.
- * The way back passes, since the release may be what keeps the node from its duties; so does a node that is down, which
- * has none to miss, and an offline one, which its own pre-check leaves out or `agent_offline` waits for.
+ * A node is not stopped during a duty, such as its turn to propose or an attestation window. Unknown counts as on duty.
+ * A rollback passes, since the release may be what keeps the node from its duties. So does a node that is down, which
+ * has no duty to miss, and an offline node, which its pre-check skips or `agent_offline` waits for.
  */
 export const onDuty: StartGate = ({ row, purpose }, { snapshot, now }) => {
   const node = snapshot.fleet.get(row.nodeId);

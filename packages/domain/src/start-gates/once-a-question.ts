@@ -1,6 +1,6 @@
 /**
- * Works out something of a key once for a moment: thousands of nodes ask the same of one window or of all freezes. Keys are
- * parts of a snapshot, so the answers go with it.
+ * Memoizes a result per key and time, because thousands of nodes evaluate the same window or freezes. Keys are parts of
+ * a snapshot, so the results are released with it.
  */
 export function onceAQuestion<Key extends object, Answer>(
   work: (key: Key, now: number) => Answer,

@@ -4,15 +4,15 @@ import { type Reason, reason } from '../reasons.ts';
 import type { FleetNodeFacts } from '../rollout-snapshot.ts';
 import { type GateContext, OPEN, type StartGate, wait } from './start-gate.ts';
 
-/** Other rollouts' nodes come back without waking this one, so it looks again by itself. */
+/** Nodes of other rollouts recover without waking this one, so it polls. */
 const ASK_AGAIN_MS = 10_000;
-/** So many nodes are named; people read no more. */
+/** The most nodes that a message names. */
 const MOST_NAMES = 5;
 
 /**
- * No node starts when the share of its chain's voting power that is down would reach the chain's limit; retries and the way
- * back obey too. Power that nobody knows never opens it. A node that is down takes nothing away when it starts, and one that
- * has no power neither. What this answers is an offer; the begin asks once more under the chain's lock.
+ * No node starts if its chain's offline voting power would reach the limit, including retries and rollbacks. Unknown
+ * voting power keeps the gate closed. Stopping a node that is already down or has no power costs nothing. Passing only
+ * leads to an offer: the gate is evaluated again when the attempt starts, under the chain's lock.
  */
 export const quorumGuard: StartGate = ({ row }, context) => {
   const { fleet, quorum } = context.snapshot;
@@ -25,7 +25,7 @@ export const quorumGuard: StartGate = ({ row }, context) => {
   return why === null ? OPEN : wait({ reason: why, until: context.now + ASK_AGAIN_MS, rule });
 };
 
-/** The node's power; null when it votes and nobody knows with how much. */
+/** The node's voting power; null when it votes and its power is unknown. */
 export function powerOf(node: FleetNodeFacts, { nodeTypes }: Pick<QuorumFacts, 'nodeTypes'>): bigint | null {
   return node.votingPower ?? (nodeTypes.includes(node.nodeType) ? null : 0n);
 }

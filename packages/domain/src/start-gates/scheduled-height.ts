@@ -6,7 +6,7 @@ import { reason } from '../reasons.ts';
 import type { RolloutSnapshot } from '../rollout-snapshot.ts';
 import { type GateContext, type GateVerdict, OPEN, type StartGate, wait } from './start-gate.ts';
 
-/** How long the rollout may sleep before the height is looked at again, in milliseconds. */
+/** How long the rollout may sleep before it checks the height again, in milliseconds. */
 const SHORTEST_SLEEP_MS = 1_000;
 const LONGEST_SLEEP_MS = 600_000;
 const SLEEP_WITHOUT_RATE_MS = 15_000;
@@ -16,8 +16,8 @@ const CATCHING_UP_WITHIN_MS = 120_000;
 const RULE = { name: 'start_at_height', persons: 1 } as const;
 
 /**
- * No node starts before it is at the height that the rollout was made for, or has halted for a fork at that height. An
- * unknown height waits and says so. A retry is a person's order of now, and a rollback may be the cure: both pass.
+ * No node starts before it reaches the rollout's height, or has halted for a fork at that height. An unknown height
+ * waits and is reported. A retry is an operator's request to act now, and a rollback may be the fix, so both pass.
  */
 export const scheduledHeight: StartGate = ({ row, purpose }, context) => {
   const { snapshot, now } = context;

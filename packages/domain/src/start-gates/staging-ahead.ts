@@ -5,13 +5,13 @@ import { awaitsStage } from '../staging.ts';
 import { onceAQuestion } from './once-a-question.ts';
 import { OPEN, type StartGate, wait } from './start-gate.ts';
 
-/** An answer that nobody told the rollout of is seen after so long, in milliseconds. */
+/** The poll interval for staging responses that did not wake the rollout, in milliseconds. */
 const LOOK_AGAIN_MS = 15_000;
 
 /**
- * With staging no node starts before every node that is reached has said whether it is ready: a phase before the first
- * batch, read from the rows. One that is not ready holds nobody and tries again at its turn. At the scheduled height or
- * time it holds nobody either: then what is not ready yet is done late rather than not at all.
+ * With staging, no node starts until every reachable node has reported whether it is ready. A node that is not ready
+ * blocks no others, and tries again when it starts. At the scheduled height or time the gate opens regardless, since
+ * upgrading late is better than not upgrading.
  */
 export const stagingAhead: StartGate = ({ row, purpose }, { snapshot, now }) => {
   const { rollout, chain } = snapshot;
@@ -34,7 +34,7 @@ const untilAllHaveSaid = onceAQuestion(({ nodes, fleet }: RolloutSnapshot, now) 
   });
 });
 
-/** Whether the moment has come that the rollout was made for. */
+/** Whether the rollout's scheduled height or time has been reached. */
 function isDue({ startAtHeight, startAt }: RolloutFacts, { bestHeight }: ChainFacts, now: number): boolean {
   const height = startAtHeight ?? null;
   if (height !== null) return bestHeight !== null && bestHeight >= height;

@@ -3,10 +3,10 @@ import type { Reason } from '../reasons.ts';
 import type { RolloutNodeFacts } from '../rollout-snapshot.ts';
 import type { OverridableRule } from '../rule-override.ts';
 
-/** Why a node is about to start: its first turn (also after it was skipped), a retry after a failure, or the way back. */
+/** Why a node is about to start: its first attempt (also after a skip), a retry after a failure, or a rollback. */
 export type StartPurpose = 'first' | 'retry' | 'rollback';
 
-/** Why the row's wanted attempt is about to start. */
+/** Why the row's requested attempt is about to start. */
 export function purposeOf({ attemptDirection, status }: RolloutNodeFacts): StartPurpose {
   if (attemptDirection === 'rollback') return 'rollback';
   return status === 'pending' || status === 'skipped' ? 'first' : 'retry';
@@ -21,16 +21,16 @@ export interface StartCandidate {
 /** One thing that keeps a node from starting now. */
 export interface Hold {
   readonly reason: Reason;
-  /** Epoch milliseconds when it is worth asking again; left out: something else wakes the rollout. */
+  /** When to evaluate again, in epoch milliseconds; omitted when something else wakes the rollout. */
   readonly until?: number;
-  /** The rule that a person may set aside for this rollout; left out: nobody may. */
+  /** The rule that an operator may override for this rollout; omitted when it cannot be overridden. */
   readonly rule?: OverridableRule;
-  /** Which part of the rule, such as one zone of a budget per zone: nodes held by different parts are told apart. */
+  /** The part of the rule, such as one zone of a per-zone budget. Each part is reported separately. */
   readonly part?: string;
 }
 
 /**
- * `open`: may start as far as this gate goes; `wait`: this node not now; `stop`: no node of the rollout, which pauses
+ * `open`: this gate allows the start. `wait`: this node must wait. `stop`: no node may start, and the rollout pauses
  * with the reason once nothing is in flight.
  */
 export type GateVerdict =
@@ -45,13 +45,13 @@ export function wait(...holds: readonly Hold[]): GateVerdict {
   return holds.length === 0 ? OPEN : { kind: 'wait', holds };
 }
 
-/** What a gate may look at: the question's context and what is, or is about to be, in flight. */
+/** A gate's input: the decision context, and what is or is about to be in flight. */
 export interface GateContext extends DecisionContext {
-  /** How many nodes of the rollout are under way, those that this answer starts included. */
+  /** How many nodes of the rollout are in progress, including those that this decision starts. */
   readonly underway: number;
-  /** Ids of the nodes that this answer starts already. */
+  /** Ids of the nodes that this decision has already selected. */
   readonly chosen: readonly string[];
 }
 
-/** A condition before a node starts. Pure; asked for each candidate, in the order of the map. */
+/** A precondition for starting a node. Pure, and evaluated for each candidate in the order of the map. */
 export type StartGate = (candidate: StartCandidate, context: GateContext) => GateVerdict;

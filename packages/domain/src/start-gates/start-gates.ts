@@ -23,7 +23,7 @@ import { stagingAhead } from './staging-ahead.ts';
 import type { GateContext, Hold, StartCandidate, StartGate } from './start-gate.ts';
 import { trust } from './trust.ts';
 
-/** Names of the gates, in the order in which their reasons are told. */
+/** The gate names, in the order in which their reasons are reported. */
 export const START_GATE_NAMES = [
   'chain_halted',
   'catching_up',
@@ -44,7 +44,7 @@ export const START_GATE_NAMES = [
   'max_in_flight',
 ] as const;
 export type StartGateName = (typeof START_GATE_NAMES)[number];
-/** A node that swapped by itself at its height is not stopped any more: only its result is taken, and its health proved. */
+/** A node that swapped on its own is not stopped again. Only its result is collected and its health checked. */
 const GATES_AFTER_A_SWAP: readonly StartGateName[] = ['node_quarantined', 'node_busy'];
 
 /** A skipped node that is retried was neither staged nor armed, and its upgrade may be what a halted chain needs. */
@@ -59,7 +59,7 @@ const GATES_OF_AVAILABILITY: readonly StartGateName[] = [
 ];
 const GATES_AT_A_FORK = START_GATE_NAMES.filter((name) => !GATES_OF_AVAILABILITY.includes(name));
 
-/** What must be open for an agent to be told that it may swap by itself: afterwards nobody can be asked any more. */
+/** The gates that must be open before an agent is armed, because no gate can stop its swap afterwards. */
 const GATES_OF_ARMING: readonly StartGateName[] = [
   'trust',
   'freeze',
@@ -89,24 +89,24 @@ const START_GATES: Readonly<Record<StartGateName, StartGate>> = {
   max_in_flight: maxInFlight,
 };
 
-/** What the gates made of some candidates. */
+/** The result of evaluating the gates for a set of candidates. */
 export interface GateSelection {
   readonly chosen: readonly NodeToRun[];
-  /** One reason a code and rule; `nodeIds` lists the nodes it holds back. */
+  /** One reason per code and rule. `nodeIds` lists the nodes that it blocks. */
   readonly waiting: readonly Reason[];
   /** Set when a gate stops the whole rollout. */
   readonly stop: Reason | null;
-  /** Epoch milliseconds when a gate may open by itself; null: none says so. */
+  /** When a gate may open on its own, in epoch milliseconds; null if no gate gives a time. */
   readonly until: number | null;
 }
 
-/** Every gate's answer for one candidate: nothing that holds it is left out, in the order in which gates are asked. */
+/** Everything that blocks one candidate, in gate order. */
 export interface GateAnswer {
   readonly holds: readonly Hold[];
   readonly stop: Reason | null;
 }
 
-/** Whether the candidate may start now, and everything that says no. A rule that people set aside does not hold it. */
+/** Whether the candidate may start now, and everything that blocks it. Overridden rules do not block. */
 export function askGates(candidate: StartCandidate, context: GateContext): GateAnswer {
   const { nodeId, stageState, status } = candidate.row;
   if (stageState === 'activated') return ask(GATES_AFTER_A_SWAP, candidate, context);
@@ -118,7 +118,7 @@ export function askGates(candidate: StartCandidate, context: GateContext): GateA
   );
 }
 
-/** Whether the candidate's agent may be armed to swap by itself at the height: no rule of people or calendar holds the node. */
+/** Whether the candidate's agent may be armed to swap at the height: no hold or time rule blocks the node. */
 export function mayArm(candidate: StartCandidate, context: DecisionContext): boolean {
   const { holds, stop } = ask(GATES_OF_ARMING, candidate, { ...context, underway: 0, chosen: [] });
   return holds.length === 0 && stop === null;
@@ -139,7 +139,7 @@ function isSetAside({ rule }: Hold, { snapshot, now }: GateContext): boolean {
   return rule !== undefined && isOverridden(rule, snapshot.overrides, now);
 }
 
-/** Gathers holds of many candidates: the first one's words, and every node that is held alike. */
+/** Groups the holds of many candidates, keeping the first one's reason and the id of every node blocked by it. */
 class HeldNodes {
   readonly #byKind = new Map<string, { reason: Reason; nodeIds: string[] }>();
   until: number | null = null;
@@ -157,9 +157,7 @@ class HeldNodes {
   }
 }
 
-/**
- * Picks, in the given order, the candidates that may start now, at `most` so many with those that were chosen `before`.
- */
+/** Picks the candidates that may start now, in the given order: at `most` this many, counting those chosen `before`. */
 export function selectStarts(
   candidates: readonly StartCandidate[],
   context: DecisionContext,

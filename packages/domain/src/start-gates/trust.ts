@@ -9,8 +9,8 @@ import { type Hold, OPEN, type StartGate, wait } from './start-gate.ts';
 const HOUR_MS = 3_600_000;
 
 /**
- * The chain's trust rules, asked again before the first node of a rollout: they may be stricter than when it was created,
- * and a release grows old enough meanwhile. Once a node has begun they are not asked, nor on the way back.
+ * Checks the chain's trust rules again before a rollout's first node, since they may have become stricter and the
+ * release may have become old enough. They are not checked once a node has started, or in a rollback.
  */
 export const trust: StartGate = ({ purpose }, { snapshot, now }) =>
   purpose === 'rollback' ? OPEN : beforeTheFirst(snapshot, now);
@@ -20,7 +20,7 @@ const beforeTheFirst = onceAQuestion((snapshot: RolloutSnapshot, now) => {
   return facts === null || hasBegun(snapshot) ? OPEN : wait(...trustHolds(facts, now));
 });
 
-/** Whether the rollout stands before its first node and still misses the word of a second person. */
+/** Whether the rollout has started no node and still needs a second person's approval. */
 export function startApprovalDue(snapshot: RolloutSnapshot): boolean {
   const { direction } = snapshot.rollout;
   return direction === 'upgrade' && approvalHold(snapshot.trust ?? null) !== null && !hasBegun(snapshot);
@@ -30,14 +30,14 @@ function hasBegun({ nodes }: RolloutSnapshot): boolean {
   return nodes.some(({ attemptCount }) => attemptCount > 0);
 }
 
-/** Whether nothing that the chain's rules have against the release is left, once what people set aside is left out. */
+/** Whether the release satisfies every trust rule of the chain that is not overridden. */
 export function trustStands(facts: TrustFacts, overrides: readonly RuleOverride[], now: number): boolean {
   return trustHolds(facts, now).every(({ rule }) => rule !== undefined && isOverridden(rule, overrides, now));
 }
 
 /**
- * Everything that the chain's rules have against the release now. A signature can't be set aside: hosts demand it too. An approval
- * neither: whoever may set it aside may give it.
+ * Every trust rule that the release currently fails. A missing signature cannot be overridden, because hosts require it
+ * too. Neither can an approval, because anyone who could override it can give it.
  */
 function trustHolds(facts: TrustFacts, now: number): Hold[] {
   const { rules, artifacts } = facts;
@@ -67,7 +67,7 @@ function approvalHold(facts: TrustFacts | null): Hold | null {
   return { reason: reason('start_approval_needed', { creator: approval.creator }) };
 }
 
-/** Why a release is too young, and until when; null: it is old enough. */
+/** Why a release is too new, and until when; null if it is old enough. */
 export function cooldownReason(facts: TrustFacts, now: number): { reason: Reason; until: number } | null {
   const until = cooldownEnd(facts, now);
   if (until === null) return null;

@@ -5,25 +5,25 @@ import type { RolloutWorld } from './rollout-world.ts';
 
 /** The time of every canonical world. */
 const NOW = 1_000_000;
-/** How far back what is old lies: further than any wait. */
+/** The age given to old events: longer than any wait. */
 const LONG_AGO = 500_000;
 
 /**
- * Rewrites the world's times so that worlds which differ only in clock readings become equal: what counts is which came
- * first, and whether an offer has lapsed or the canaries were watched long enough. So the walk's worlds are finitely many.
+ * Normalizes the world's times so that worlds that differ only in clock readings are equal. Only the order of events
+ * matters, and whether an offer has expired or the canary observation is over. This keeps the walk finite.
  */
 export function makeCanonical(world: RolloutWorld): void {
   const at = timeMap(world);
   const { rollout } = world;
   world.rollout = { ...rollout, statusChangedAt: at(rollout.statusChangedAt) };
   world.controls = world.controls
-    .filter(({ kind }) => kind !== 'retry' && kind !== 'skip') // they have acted on their rows and count no more
+    .filter(({ kind }) => kind !== 'retry' && kind !== 'skip') // they have already changed their rows and no longer matter
     .map((control) => ({ ...control, createdAt: at(control.createdAt) }));
   for (const [index, row] of world.rows.entries()) world.rows[index] = canonicalRow(row, world, at);
   world.now = NOW;
 }
 
-/** One text for equal canonical worlds. */
+/** A key that is equal for equal canonical worlds. */
 export function worldKey({ rollout, rows, controls, chain, fleet, children }: RolloutWorld): string {
   const parts = [rollout.status, rollout.statusReason, rollout.direction, rollout.statusChangedAt];
   const ofRows = rows.map((row) => Object.values(row).join(','));
@@ -44,7 +44,7 @@ function canonicalRow(row: RolloutNodeFacts, world: RolloutWorld, at: (time: num
     ...row,
     statusReason: row.statusReason ?? null,
     offeredAt: offered ? sinceOffer(row.offeredAt, world.now) : null,
-    // only whether a later batch began after the canaries ended is ever asked
+    // all that matters is whether a later batch started after the canaries finished
     startedAt: row.startedAt === null ? null : ofCanaries && row.batchIndex > 0 ? at(row.startedAt) : 0,
     endedAt: row.endedAt === null ? null : at(row.endedAt),
     durationMs: row.durationMs === null ? null : 1,

@@ -2,7 +2,7 @@ import { NODE_UPGRADE_TRANSITIONS } from '../node-upgrade-status.ts';
 import { ROLLOUT_TRANSITIONS } from '../rollout-status.ts';
 import { INVARIANTS, type InvariantName } from './invariant-names.ts';
 
-/** An invariant that does not hold; the message has its sentence and what was seen. */
+/** A violated invariant. The message has its description and what was observed. */
 export class InvariantViolation extends Error {
   override readonly name = 'InvariantViolation';
   readonly invariant: InvariantName;
@@ -14,8 +14,8 @@ export class InvariantViolation extends Error {
 }
 
 /**
- * For tests: what a walk or a simulation has reached, so that its silence means something. Counts how often the
- * precondition of each invariant held, each edge of the two state machines was taken and each answer was given.
+ * For tests: what a walk or a simulation has reached, so that a pass is meaningful. Counts how often each invariant's
+ * precondition held, each edge of the two state machines was taken and each decision was made.
  */
 export class Coverage {
   readonly invariants = new Map<InvariantName, number>();
@@ -37,7 +37,7 @@ export class Coverage {
     this.answers.set(key, (this.answers.get(key) ?? 0) + 1);
   }
 
-  /** Invariants and edges that were never reached: nothing was proved about them. */
+  /** Invariants and edges that were never reached, and so never tested. */
   unreached(): string[] {
     const names = (Object.keys(INVARIANTS) as InvariantName[]).filter((name) => !this.invariants.has(name));
     return [...names, ...ALL_EDGES.filter((edge) => !this.edges.has(edge))];
@@ -49,7 +49,7 @@ export class Coverage {
     return all.sort(([, a], [, b]) => a - b);
   }
 
-  /** The same for people. */
+  /** The counters as readable lines. */
   lines(): string[] {
     return this.counters().map(([name, count]) => `${String(count).padStart(10)}  ${name}`);
   }

@@ -11,7 +11,7 @@ import { assertTransition } from '../transition.ts';
 /** What a component's rollout does next by itself in the small world. */
 export type RolloutStep = 'node' | 'complete' | 'fail' | 'obey' | 'heal';
 
-/** One thing that happened, for the invariants: what was started, ordered or changed, in order. */
+/** One event for the invariants to check: something was started, requested or changed. */
 export type GroupEvent =
   | { readonly kind: 'started'; readonly index: number; readonly wellBefore: boolean }
   | { readonly kind: 'turned_back'; readonly index: number };
@@ -48,7 +48,7 @@ export class GroupWorld {
     }));
   }
 
-  /** The same world, to be moved on its own. */
+  /** An independent copy of the world. */
   copy(): GroupWorld {
     const copy = new GroupWorld(this.group.failurePolicy, 0);
     copy.now = this.now;
@@ -67,7 +67,7 @@ export class GroupWorld {
     return decideGroup(this.snapshot(), this.now);
   }
 
-  /** A person orders something; false when the control plane refuses it. */
+  /** An operator sends a control; false when the control plane refuses it. */
   order(kind: RolloutGroupControlKind): boolean {
     if (!groupControlVerdict(kind, this.snapshot()).legal) return false;
     const componentIndex = kind === 'skip' ? skippableComponent(this.snapshot()) : null;
@@ -78,7 +78,7 @@ export class GroupWorld {
     return true;
   }
 
-  /** Asks until the answer changes nothing any more, and obeys each. */
+  /** Decides and applies decisions until nothing changes. */
   settle(): GroupDecision {
     for (let asked = 0; asked < 20; asked += 1) {
       const decision = this.ask();
@@ -87,7 +87,7 @@ export class GroupWorld {
     throw new Error('the group keeps changing by itself: it would never sleep');
   }
 
-  /** The component under way, or the ended one with a rollback ordered. */
+  /** The active component, or a finished one with a pending rollback. */
   moving(): { readonly index: number; readonly rollout: ComponentRolloutFacts } | null {
     const found = this.components.find(
       ({ rollout }) => rollout && (!isEndedRollout(rollout.status) || rollout.rollbackOrdered),
@@ -102,7 +102,7 @@ export class GroupWorld {
     if (!moving) return false;
     const { index, rollout } = moving;
     if (step === 'obey') return this.#obeyOrders(index, rollout);
-    // What was ordered comes before anything new; a paused rollout does nothing by itself.
+    // Pending controls come before new work, and a paused rollout does nothing on its own.
     if (rollout.status !== 'running' || rollout.cancelOrdered || rollout.rollbackOrdered) return false;
     if (rollout.pauseOrderedAt !== null) return false;
     if (step === 'node') {
@@ -113,7 +113,7 @@ export class GroupWorld {
       if (rollout.direction === 'rollback') return this.#move(index, 'rolled_back', { succeededNodes: 0 });
       return rollout.succeededNodes > 0 && this.#move(index, 'completed');
     }
-    // C4: what a manual group would be asked about has failed under the other policies.
+    // Where a manual group would pause for an operator, the rollout fails under the other policies.
     const asks = this.group.failurePolicy === 'manual' && rollout.direction === 'upgrade';
     return this.#move(index, asks ? 'paused' : 'failed');
   }

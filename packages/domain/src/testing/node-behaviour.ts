@@ -7,7 +7,7 @@ import { aChain } from './snapshot-builder.ts';
 export interface Behaviour {
   /** No probe is answered before this time, in each of its lives. */
   readonly startsIn?: number;
-  /** It crashes and is restarted after so long, again and again. */
+  /** It crashes and is restarted repeatedly, at this interval. */
   readonly crashesEvery?: number;
   /** It crashes and is restarted once. */
   readonly crashesAt?: number;
@@ -27,19 +27,19 @@ export interface Behaviour {
 export interface Scenario {
   readonly before?: Behaviour;
   readonly after: Behaviour;
-  /** Left out: the chain has other nodes, which the rollout has not touched. */
+  /** Omitted: the chain has other nodes, which the rollout has not changed. */
   readonly others?: 'none' | 'upgraded';
-  /** The chain makes no block from this time on, and `chainResumesAt` again. */
+  /** The chain halts at this time and resumes at `chainResumesAt`. */
   readonly chainHaltsAt?: number;
   readonly chainResumesAt?: number;
   readonly blockSeconds?: number;
   readonly heartbeatSeconds?: number;
-  /** Left out: one minute. Null: the profile has none. */
+  /** The default is one minute. Null if the profile has none. */
   readonly maxBlockSeconds?: number | null;
   readonly policy?: Partial<HealthPolicy>;
 }
 
-/** How a check ended, or stood when the time was over, and since when it had been stalled. Seconds since the start. */
+/** The check's result, or its state when time ran out, and when it stalled. Times are seconds since the start. */
 export interface Checked {
   readonly verdict: HealthVerdict;
   readonly at: number;
@@ -91,7 +91,7 @@ function peersAt(scenario: Scenario, at: number, own: number): PeerHeights {
   return { bestHeight: height, untouchedHeight: height, untouchedGrewAt: START + grewAt * 1000 };
 }
 
-/** Plays an upgrade heartbeat by heartbeat until its check passes or fails, or for so many seconds. */
+/** Simulates an upgrade heartbeat by heartbeat until its check passes or fails, or until `seconds` have passed. */
 export function check(scenario: Scenario, seconds = 900): Checked {
   const { before = {}, after, heartbeatSeconds: step = 5, maxBlockSeconds = 60 } = scenario;
   const maxBlockIntervalMs = maxBlockSeconds === null ? null : maxBlockSeconds * 1000;

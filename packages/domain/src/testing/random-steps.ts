@@ -8,7 +8,7 @@ import { aChain, aNode } from './snapshot-builder.ts';
 const at = fc.nat({ max: 100_000 });
 const well = fc.integer({ min: 0, max: 3 }).map((die) => die > 0);
 const step = <Name extends string>(name: Name) => fc.constant(name);
-/** A cancel ends all, so it is rarer than the rest. */
+/** A cancel ends the rollout, so it is rarer than the other controls. */
 const kind = fc.oneof(
   { weight: 1, arbitrary: step('cancel') },
   { weight: 24, arbitrary: fc.constantFrom(...ROLLOUT_CONTROLS.filter((name) => name !== 'cancel')) },
@@ -17,8 +17,8 @@ const hostState = fc.constantFrom('healthy', 'degraded', 'syncing');
 const milliseconds = fc.constantFrom(1, 1_000, 31_000, 130_000);
 
 /**
- * For tests: one thing that happens to a rollout, drawn at random.
- * @param most how many neighbours one fault, first step or outcome reaches at most: 1 in small worlds, a rack in fleets
+ * For tests: one random event in a rollout.
+ * @param most the most neighbours that one fault, first step or outcome affects: 1 in small worlds, a rack in fleets
  */
 export function randomStep(most: number) {
   const count = fc.integer({ min: 1, max: most });
@@ -36,10 +36,10 @@ export function randomStep(most: number) {
 }
 export type Step = ReturnType<typeof randomStep> extends fc.Arbitrary<infer Value> ? Value : never;
 
-/** The first thing that happens: without it there is nothing to see. */
+/** The first step of every run, since nothing happens before a start. */
 export const START: Step = { do: 'order', kind: 'start', at: 0, count: 1, byHand: false };
 
-/** The items from a place on, as many as asked for, beginning again at the front. */
+/** The requested number of items from a position, wrapping around at the end. */
 function some<Item>(
   items: readonly Item[],
   { at: from, count }: { readonly at: number; readonly count: number },

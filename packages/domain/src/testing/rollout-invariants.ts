@@ -14,7 +14,7 @@ function lastOf({ controls }: RolloutWorld, kind: RolloutControlKind): number {
   return controls.findLastIndex((control) => control.kind === kind);
 }
 
-/** Whether a cancel was ordered and no rollback after it. */
+/** Whether a cancel was requested with no rollback after it. */
 function isCanceled(world: RolloutWorld): boolean {
   return lastOf(world, 'cancel') > lastOf(world, 'rollback');
 }
@@ -56,11 +56,11 @@ function checkBatch({ rollout, coverage }: RolloutWorld, flying: readonly Rollou
   coverage.hold('batch_size', first.length <= size, () => `${first.length} of ${size}`);
 }
 
-/** When a person last resumed; 0 when nobody did. */
+/** When an operator last resumed; 0 if never. */
 const lastResumeOf = ({ controls }: RolloutWorld) =>
   controls.reduce((latest, { kind, createdAt }) => (kind === 'resume' ? Math.max(latest, createdAt) : latest), 0);
 
-/** First attempts above batch 0 of a canary rollout start only on proof, and on approval when it breaks. */
+/** Batches after the canaries start only if the canaries passed and, for a breaking migration, were approved. */
 function checkCanaries(world: RolloutWorld): void {
   const { rollout, rows, controls, coverage } = world;
   const canaries = rows.filter((row) => row.batchIndex === 0 && row.status !== 'skipped');
@@ -167,7 +167,7 @@ function checkSummary({ rollout, rows, coverage }: RolloutWorld, { code, params,
   coverage.hold('skips_are_reported', params.not_upgraded === skipped.length && !skipped.some(wantsAttempt), seen);
 }
 
-/** What must hold for every answer, before it is obeyed. */
+/** What must hold for every decision, before it is applied. */
 export function checkDecision(world: RolloutWorld, decision: RolloutDecision): void {
   const { coverage, rows } = world;
   const again = world.ask();

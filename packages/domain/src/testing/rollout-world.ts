@@ -24,12 +24,12 @@ import { aChain, aControl, aNode } from './snapshot-builder.ts';
 /** Controls that name a node. */
 const OF_A_NODE: readonly RolloutControlKind[] = ['retry', 'skip'];
 
-/** Controls that a signal sent by hand can bring, past the rules of the API. */
+/** Controls that can be sent as a manual signal, bypassing the API's checks. */
 const BY_HAND: readonly RolloutControlKind[] = ['pause', 'resume', 'cancel', 'force', 'approve_canary'];
 
 /**
- * For tests: a small world that obeys `decideNext` as the control plane does, with rows, controls, children and hosts,
- * but without engine and database. Every status change goes through the transition tables.
+ * For tests: a small world that applies `decideNext` as the control plane does, with rows, controls, child workflows
+ * and hosts, but without Temporal or a database. Every status change goes through the transition tables.
  */
 export class RolloutWorld {
   now = 1_000;
@@ -43,10 +43,10 @@ export class RolloutWorld {
   quorum: RolloutSnapshot['quorum'] = null;
   /** Child workflows that were started for an attempt and have not taken their first step yet. */
   children: NodeToRun[] = [];
-  /** Position of each node's row; shared by copies, since rows keep their places. */
+  /** The position of each node's row. Copies share it, since rows never move. */
   readonly #at: ReadonlyMap<string, number>;
 
-  /** @param original what the copy shares with it: the places of the rows */
+  /** @param original the world being copied, whose row positions are shared */
   constructor(
     rollout: RolloutFacts,
     rows: readonly RolloutNodeFacts[],
@@ -60,7 +60,7 @@ export class RolloutWorld {
     this.#at = original ? original.#at : new Map(rows.map((row, index) => [row.nodeId, index]));
   }
 
-  /** A copy that goes its own way; what it reaches is counted together. */
+  /** An independent copy that shares the coverage counters. */
   copy(): RolloutWorld {
     const copy = new RolloutWorld(this.rollout, this.rows, this.coverage, this);
     copy.now = this.now;
@@ -96,12 +96,12 @@ export class RolloutWorld {
     return this.rows.filter((row) => isInFlight(row.status));
   }
 
-  /** Asks what is next; nothing is changed. */
+  /** The next decision, without applying it. */
   ask(): RolloutDecision {
     return decideNext(this.snapshot(), this.now);
   }
 
-  /** The same question with a fleet of those alone that it may ask about. */
+  /** The same decision, with the fleet limited to `askedNodes`. */
   askKnowingOnlyTheAsked(): RolloutDecision {
     const snapshot = this.snapshot();
     const asked = askedNodes(snapshot, this.now);
@@ -109,7 +109,7 @@ export class RolloutWorld {
     return decideNext({ ...snapshot, fleet }, this.now);
   }
 
-  /** Does what a decision says. */
+  /** Applies a decision. */
   obey(decision: RolloutDecision): void {
     if (decision.kind === 'roll_back') {
       this.#beginRollback();
@@ -128,12 +128,12 @@ export class RolloutWorld {
   }
 
   /**
-   * A person orders something; false when the control plane refuses it.
-   * @param byHand by a signal, which is stored whatever the rules say
+   * An operator sends a control; false when the control plane refuses it.
+   * @param byHand sent as a signal, which is stored without being checked
    */
   order(kind: RolloutControlKind, nodeId: string | null = null, byHand = false): boolean {
     const named = OF_A_NODE.includes(kind) ? nodeId : null;
-    // a component's group orders what people may not order of it
+    // a group may send its component the controls that operators may not
     const facts = { ...controlFacts(this.snapshot(), { rollout: null, node: null }, named), inGroup: false };
     if (!controlVerdict(kind, facts).legal && !(byHand && BY_HAND.includes(kind))) return false;
     const failuresAcknowledged = kind === 'resume' ? this.rows.filter(isFailure).length : null;
@@ -144,7 +144,10 @@ export class RolloutWorld {
     return true;
   }
 
-  /** What the control plane does before each question: suspends silent attempts, and turns late successes round. */
+  /**
+   * What the control plane does before each decision: it suspends the attempts of offline agents, and requests the
+   * rollback of late successes.
+   */
   prepare(): void {
     if (this.rollout.direction === 'rollback' && !isEndedRollout(this.rollout.status)) this.#requestRollbacks(false);
     for (const row of silentAttempts(decisionContext(this.snapshot(), this.now))) this.#suspend(row);
@@ -160,8 +163,8 @@ export class RolloutWorld {
   }
 
   /**
-   * The child takes its first step, or is lost.
-   * @param mayBegin the reservation of its places; when it says no the offer is given up
+   * The child workflow takes its first step, or is lost.
+   * @param mayBegin reserves its slots; the offer is dropped if that fails
    */
   takeFirstStep(
     index: number,
@@ -189,7 +192,7 @@ export class RolloutWorld {
     return 'nothing';
   }
 
-  /** The attempt of a row goes on: installed and being validated, or ended well or badly. */
+  /** Advances a row's attempt: to validating, or to success or failure. */
   advance(row: RolloutNodeFacts, well: boolean, undone: boolean): void {
     const back = row.attemptDirection === 'rollback';
     if (row.status === 'in_progress' && well) {
@@ -202,7 +205,7 @@ export class RolloutWorld {
     this.#setNode(row, well ? good : bad, { endedAt: this.now, durationMs });
   }
 
-  /** Whoever had no turn has none any more: every node of an ended rollout is terminal. */
+  /** Skips the nodes that never started, because every node of a finished rollout is in a terminal status. */
   #leaveOutPending(statusReason: string | null): void {
     if (isEndedRollout(this.rollout.status)) return;
     for (const row of this.rows) {
@@ -237,7 +240,7 @@ export class RolloutWorld {
     this.#requestRollbacks(true);
   }
 
-  /** @param again also of nodes whose rollback was requested before */
+  /** @param again include nodes whose rollback was requested before */
   #requestRollbacks(again: boolean): void {
     for (const { nodeId, status, attemptCount, attemptDirection: before } of this.rows) {
       if (status !== 'succeeded' || (before === 'rollback' && !again)) continue;

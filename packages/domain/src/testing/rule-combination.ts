@@ -9,19 +9,19 @@ import { aControl, aNode, aRow, aSnapshot, ended, type SnapshotParts } from './s
 import { type HoldingFacts, WHAT_HOLDS } from './what-holds.ts';
 import { answerOf, ofNode } from './why-case.ts';
 
-/** The moment at which every combination is asked. */
+/** The time at which every combination is evaluated. */
 export const ASKED_AT = Date.parse('2026-01-01T12:00:00Z');
 
-/** What is answered of node `a` while some gates hold it. Codes of reasons, in the order in which they are told. */
+/** The reason codes of node `a` while some gates block it, in reported order. */
 export interface CombinationAnswer {
-  /** By `decideNext`: of the reasons about this node, and about all of them. */
+  /** From `decideNext`: the reasons about this node and about all nodes. */
   readonly decided: readonly ReasonCode[];
-  /** By "why does it wait?". */
+  /** From the waiting reasons that operators see. */
   readonly told: readonly ReasonCode[];
   readonly starts: boolean;
 }
 
-/** The row of node `a` for a start of this kind. The way back begins with an offer that lapsed: its batch is under way. */
+/** The row of node `a` for this kind of start. A rollback gets an expired offer, so that its batch is in progress. */
 function rowFor(purpose: StartPurpose): RolloutNodeFacts {
   if (purpose === 'first') return aRow('a');
   if (purpose === 'retry') return ended('a', 'failed', { requestedAttempt: 2 });
@@ -48,13 +48,13 @@ function partsOf(gates: readonly StartGateName[], purpose: StartPurpose): Snapsh
   );
 }
 
-/** How a gate is set aside for one rollout; null: nobody may. */
+/** How a gate can be overridden for one rollout; null if it cannot. */
 export function waysAround(gate: StartGateName): 'force' | OverridableRule | null {
   if (gate === 'chain_halted') return 'force';
   return heldRules(aSnapshot(partsOf([gate], 'first')), ASKED_AT)[0]?.rule ?? null;
 }
 
-/** What people did so that the gate does not hold, by overrides that end at a time. */
+/** The overrides or controls that open the gate. Overrides expire at `expiresAt`. */
 function setAside(gate: StartGateName, expiresAt: number): Pick<SnapshotParts, 'controls' | 'overrides'> {
   const way = waysAround(gate);
   if (way === 'force') return { controls: [aControl('force', ASKED_AT - 1)] };
@@ -66,13 +66,13 @@ function setAside(gate: StartGateName, expiresAt: number): Pick<SnapshotParts, '
 export interface Combination {
   readonly gates: readonly StartGateName[];
   readonly purpose: StartPurpose;
-  /** Those of the gates that people have set aside. */
+  /** The gates that are overridden. */
   readonly aside?: readonly StartGateName[];
-  /** When what they said expires, in epoch milliseconds; left out: after the question. */
+  /** When the overrides expire, in epoch milliseconds. By default they are still valid. */
   readonly expiresAt?: number;
 }
 
-/** Asks for node `a` while these gates have what they need to hold it. */
+/** Evaluates node `a` while the conditions of these gates are met. */
 export function answerFor({ gates, purpose, aside = [], expiresAt = ASKED_AT + 1 }: Combination): CombinationAnswer {
   const said = aside.map((gate) => setAside(gate, expiresAt));
   const parts: SnapshotParts = {
@@ -95,7 +95,7 @@ function gateCodes(reasons: readonly { readonly code: ReasonCode }[]): ReasonCod
   return reasons.map(({ code }) => code).filter((code) => OF_GATES.includes(code));
 }
 
-/** Every two gates, each pair once, in the order in which gates are asked. */
+/** Every pair of gates, once, in gate order. */
 export function everyPair(): [StartGateName, StartGateName][] {
   return START_GATE_NAMES.flatMap((first, at) =>
     START_GATE_NAMES.slice(at + 1).map((second): [StartGateName, StartGateName] => [first, second]),

@@ -3,12 +3,12 @@ import { checkDecision, checkFirstStep, checkWorld } from './rollout-invariants.
 import type { RolloutWorld } from './rollout-world.ts';
 import { aChain, aNode } from './snapshot-builder.ts';
 
-/** More answers than any end needs, unless a rollout goes in circles. */
+/** More decisions than a rollout needs to finish, unless it loops. */
 const MOST_ANSWERS_PER_NODE = 40;
-/** More turns in a row than ever leave every node as it is, unless a rollout stands still for ever. */
+/** More consecutive turns without a node changing than can occur, unless the rollout is stuck. */
 const MOST_IDLE_TURNS = 50;
 
-/** Asks, checks the answer and obeys it. */
+/** Makes a decision, checks it and applies it. */
 export function askAndObey(world: RolloutWorld): RolloutDecision {
   world.prepare();
   const decision = world.ask();
@@ -18,16 +18,16 @@ export function askAndObey(world: RolloutWorld): RolloutDecision {
   return decision;
 }
 
-/** Children take their first step and what runs ends. */
+/** Child workflows take their first step, and running attempts finish. */
 export function runAll(world: RolloutWorld, well: boolean): void {
   while (world.children.length > 0) checkFirstStep(world, world.takeFirstStep(world.children.length - 1, false));
   for (const row of world.inFlight()) world.advance(row, well, false);
 }
 
 /**
- * One turn in which everything goes well and a person answers whatever the rollout waits for.
- * @returns whether the rollout came to its end
- * @throws when what it waits for can't be given
+ * One turn in which everything succeeds and an operator provides whatever the rollout waits for.
+ * @returns whether the rollout has finished
+ * @throws when what it waits for cannot be provided
  */
 function settleOnce(world: RolloutWorld): boolean {
   world.now += 1;
@@ -45,7 +45,7 @@ function settleOnce(world: RolloutWorld): boolean {
   return false;
 }
 
-/** From here on hosts and chain are well, and a person starts what was not started. */
+/** Makes the hosts and the chain healthy, and starts the rollout if it has not started. */
 export function allIsWell(world: RolloutWorld): void {
   world.chain = aChain();
   for (const { nodeId } of world.rows) world.fleet.set(nodeId, aNode(nodeId));
@@ -53,9 +53,9 @@ export function allIsWell(world: RolloutWorld): void {
 }
 
 /**
- * Brings the world to the rollout's end.
- * @param known told of each world on the way; true when that one is known to come to an end
- * @throws when it comes to none: it is stuck, or goes in circles
+ * Runs the rollout until it finishes.
+ * @param known called with each world on the way; true when that world is known to finish
+ * @throws when the rollout is stuck or loops
  */
 export function settle(world: RolloutWorld, known: (world: RolloutWorld) => boolean = () => false): void {
   allIsWell(world);

@@ -10,7 +10,7 @@ import { aNode, aRollout, aRow } from './snapshot-builder.ts';
 
 type BudgetSpec = Omit<BudgetFacts, 'groups'>;
 
-/** How often a start took the last that a limit had left, and how often one was held back at its begin. */
+/** How often a start took a limit's last slot, and how often one was refused at its first step. */
 export interface LimitFigures {
   starts: number;
   budgetReached: number;
@@ -21,8 +21,8 @@ export interface LimitFigures {
 const THIRD = { numerator: 1n, denominator: 3n };
 
 /**
- * For tests: rollouts of several chains over one fleet, as the database shows it to each of them: who is in flight anywhere or
- * down counts for all. A begin asks the gates anew, one after the other, as the locks make it.
+ * For tests: rollouts of several chains over one fleet, as the database shows it to each of them. A node that is down
+ * or in flight in any rollout counts for all. Starts evaluate the gates again one at a time, as under the locks.
  */
 export class SharedFleet {
   readonly worlds: readonly RolloutWorld[];
@@ -61,7 +61,7 @@ export class SharedFleet {
     return [...this.#nodes.keys()];
   }
 
-  /** A host dies, falls ill or comes back. */
+  /** A host dies, becomes unhealthy or recovers. */
   set(nodeId: string, over: Pick<FleetNodeFacts, 'state' | 'online'>): void {
     const node = this.#nodes.get(nodeId);
     if (node) this.#nodes.set(nodeId, { ...node, ...over });
@@ -77,7 +77,10 @@ export class SharedFleet {
     world.quorum = this.#quorum(world.snapshot().nodes[0]?.nodeId ?? '');
   }
 
-  /** Begins a child under its reservation. @throws when a start takes more than a limit has */
+  /**
+   * Starts a child workflow under its reservation.
+   * @throws when a start exceeds a limit
+   */
   begin(world: RolloutWorld, index: number, lost: boolean): void {
     this.look(world);
     const before = this.#unavailable();

@@ -9,11 +9,11 @@ import { aPendingWorld } from './small-world.ts';
 export interface SimulationOrder {
   /** The same seed and steps give the same run. */
   readonly seed: number;
-  /** Ends after so many steps, with the rollout that is under way. */
+  /** Stops after this many steps, once the current rollout has finished. */
   readonly steps: number;
   /** Nodes of the largest fleet. */
   readonly mostNodes?: number;
-  /** Told after each rollout. */
+  /** Called after each rollout. */
   readonly onRollout?: (figures: SimulationFigures) => void;
 }
 
@@ -25,7 +25,7 @@ export interface SimulationFigures {
   readonly nodes: number;
 }
 
-/** How many steps a rollout is disturbed for at most before it is let come to its end. */
+/** The most random steps in a rollout before it is allowed to finish. */
 const MOST_STEPS = 160;
 /** How many hosts one fault reaches at most. */
 const RACK = 120;
@@ -49,7 +49,7 @@ const aFleet = (mostNodes: number) =>
     disturbed: fc.Arbitrary<number>;
   });
 
-/** A rollout failed a rule; the message has the rule, and what repeats it. */
+/** The error for a violated rule, with the command that reproduces it. */
 function failed(error: unknown, order: SimulationOrder, rollout: number, steps: readonly Step[]): Error {
   const last = steps.slice(-8).map((step) => `  ${JSON.stringify(step)}`);
   const again = `npm run sim -- --seed ${order.seed} --steps ${order.steps}`;
@@ -59,9 +59,10 @@ function failed(error: unknown, order: SimulationOrder, rollout: number, steps: 
 }
 
 /**
- * Rollouts over fleets of thousands of nodes, one after the other: whatever hosts, chain, children and people do, drawn by
- * one seed, the invariants hold after every step, and each rollout comes to its end when all is well again.
- * @throws with the command that repeats the run when an invariant doesn't hold or a rollout comes to no end
+ * Runs rollouts over fleets of thousands of nodes, one after the other. One seed determines what hosts, chain, child
+ * workflows and operators do. The invariants must hold after every step, and each rollout must finish once all is
+ * healthy.
+ * @throws with the command that repeats the run when an invariant is violated or a rollout does not finish
  */
 export function simulateFleets(order: SimulationOrder): SimulationFigures {
   const coverage = new Coverage();

@@ -6,7 +6,7 @@ import type { RolloutWorld } from './rollout-world.ts';
 import { askAndObey } from './settle.ts';
 import { aChain, aNode } from './snapshot-builder.ts';
 
-/** What can still happen beyond what the rollout itself does: people's orders, and faults of hosts, chain and children. */
+/** How many more external events may happen: operator controls, and faults of hosts, chain and child workflows. */
 export interface Budget {
   readonly orders: number;
   readonly faults: number;
@@ -15,11 +15,11 @@ export interface Budget {
 export interface Move {
   readonly name: string;
   readonly budget: Budget;
-  /** Changes the world; false when nothing came of it. */
+  /** Changes the world; false when it had no effect. */
   readonly make: (world: RolloutWorld) => boolean;
 }
 
-/** Longer than an offer holds and than the walk's canaries are watched. */
+/** Longer than an offer's lifetime and than the walk's canary observation. */
 const LONG_MS = 31_000;
 
 /** Every thing that can happen next in this world. */
@@ -84,7 +84,7 @@ function reportMoves({ rows }: RolloutWorld, budget: Budget): Move[] {
 
 function orderMoves(world: RolloutWorld, budget: Budget): Move[] {
   const started = world.controls.some(({ kind }) => kind === 'start');
-  // the start is free: without it there is nothing to look at
+  // the start does not use up a control, since nothing happens without it
   const left = started ? { ...budget, orders: budget.orders - 1 } : budget;
   return ROLLOUT_CONTROLS.filter((kind) => kind === 'start' || budget.orders > 0).flatMap((kind) => {
     const spent = kind === 'start' ? left : { ...budget, orders: budget.orders - 1 };

@@ -5,7 +5,7 @@ import type { RolloutWorld } from './rollout-world.ts';
 import { settle } from './settle.ts';
 import { type Budget, movesOf } from './small-world-moves.ts';
 
-/** How a world was reached: the last move and the way before it. */
+/** How a world was reached: the last move and the path before it. */
 interface Way {
   readonly move: string;
   readonly before: Way | null;
@@ -24,7 +24,7 @@ export interface WalkFigures {
   moves: number;
   /** Of the states, those whose rollout is over. */
   ended: number;
-  /** The longest of the shortest ways to a state. */
+  /** The longest of the shortest paths to a state. */
   depth: number;
 }
 
@@ -41,9 +41,9 @@ function told(way: Way | null): string {
 }
 
 /**
- * Goes everywhere that a rollout can get: from each world every move is made, each result is checked, and each is shown to
- * come to an end when all goes well from there on. Nearest worlds first, so that a violation is told by a shortest way.
- * @throws with the way to it when an invariant doesn't hold or a world comes to no end
+ * Explores every reachable state of a rollout. It makes every move from each world, checks each result, and shows that
+ * each can finish if nothing else fails. The search is breadth-first, so a violation comes with a shortest path.
+ * @throws with that path when an invariant is violated or a world cannot finish
  */
 export function walkEverywhere(start: RolloutWorld, budget: Budget): WalkFigures {
   const figures: WalkFigures = { states: 0, moves: 0, ended: 0, depth: 0 };
@@ -85,7 +85,7 @@ export function walkEverywhere(start: RolloutWorld, budget: Budget): WalkFigures
   return figures;
 }
 
-/** Settles a copy until it ends or is where an earlier one was. */
+/** Runs a copy until it finishes or reaches a world that is known to finish. */
 function proveEnd(world: RolloutWorld, ending: Set<string>): void {
   const onTheWay: string[] = [];
   settle(world.copy(), (there) => {

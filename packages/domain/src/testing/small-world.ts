@@ -4,7 +4,7 @@ import type { Coverage } from './coverage.ts';
 import { RolloutWorld } from './rollout-world.ts';
 import { aRollout, aRow } from './snapshot-builder.ts';
 
-/** A pending rollout of so many nodes, their batches planned as the product plans them. */
+/** A pending rollout of this many nodes, with batches planned as in production. */
 export function aPendingWorld(nodes: number, rollout: Partial<RolloutFacts>, coverage?: Coverage): RolloutWorld {
   const facts = aRollout({ ...rollout, status: 'pending', statusChangedAt: 1_000 });
   const ids = Array.from({ length: nodes }, (_, number) => `n${number}`);

@@ -8,22 +8,22 @@ export interface SmallWorld {
   readonly budget: Budget;
 }
 
-/** One order, or one fault, at every step of every way. */
+/** One control or one fault, at every step of every path. */
 const ORDER: Budget = { orders: 1, faults: 0 };
 const FAULT: Budget = { orders: 0, faults: 1 };
-/** Two orders in every order of every kind. */
+/** Any two controls, in any order. */
 const ORDERS: Budget = { orders: 2, faults: 0 };
-/** A silent host, and an order that must not wait for it. */
+/** An unreachable host, and a control that must not wait for it. */
 const BOTH: Budget = { orders: 1, faults: 1 };
 
 const rolling = { strategy: 'rolling', batchSize: 2 } as const;
 const canary = { strategy: 'canary', batchSize: 2, canarySize: 1, healthWaitMs: 15_000 } as const;
 const breaking = { ...canary, migrationType: 'breaking' } as const;
-/** It fails where another would pause, and its group takes back what was upgraded. */
+/** It fails where a standalone rollout would pause, and its group rolls back what was upgraded. */
 const component = { batchSize: 1, maxFailures: 0, groupFailurePolicy: 'rollback_all' } as const;
 const tolerant = { ...rolling, failureThreshold: 0.5, maxFailures: 1, offlinePolicy: 'wait' } as const;
 
-/** The worlds that are walked in every run: three nodes in two batches, and fewer where more meets. */
+/** The worlds that every run explores: three nodes in two batches, or fewer nodes where more events interact. */
 export const SMALL_WORLDS: readonly SmallWorld[] = [
   { name: 'rolling, one order', nodes: 3, rollout: rolling, budget: ORDER },
   { name: 'rolling, one fault', nodes: 3, rollout: rolling, budget: FAULT },

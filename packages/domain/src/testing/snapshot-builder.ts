@@ -50,7 +50,7 @@ export const aRow = (nodeId: string, over: Partial<RolloutNodeFacts> = {}): Roll
   ...over,
 });
 
-/** A row whose attempt is under way. */
+/** A row whose attempt is in progress. */
 export const inFlight = (nodeId: string, over: Partial<RolloutNodeFacts> = {}): RolloutNodeFacts =>
   aRow(nodeId, { status: 'in_progress', attemptCount: 1, startedAt: 500, ...over });
 
@@ -71,7 +71,7 @@ export const ended = (
 
 let controlNumber = 0;
 
-/** A control of a person called "ann". */
+/** A control sent by the operator "ann". */
 export const aControl = (
   kind: RolloutControlKind,
   createdAt: number,
@@ -119,7 +119,7 @@ export const aBudget = ({
   groups: new Map([['', { members, unavailable: names.length, names }]]),
 });
 
-/** A release without signature and date, and what its chain demands of it. */
+/** A release without a signature or a date, and its chain's trust rules. */
 export const aRelease = (rules: Partial<TrustRules>, over: Partial<TrustFacts> = {}): TrustFacts => ({
   rules: { ...NO_TRUST_RULES, ...rules },
   artifactKind: 'file',

@@ -9,7 +9,7 @@ import { aBudget, aRelease, aRow, type SnapshotParts } from './snapshot-builder.
 const SECOND = 1_000;
 const HOUR = 3_600 * SECOND;
 
-/** What a gate needs to hold node `a`; several of them are put into one snapshot, so none sets what another one sets. */
+/** What makes a gate block node `a`. Several are merged into one snapshot, so no two may set the same field. */
 export interface HoldingFacts {
   readonly rollout?: Partial<RolloutFacts>;
   /** Of node `a`. */
@@ -20,9 +20,9 @@ export interface HoldingFacts {
   readonly snapshot?: Pick<SnapshotParts, 'windows' | 'freezes' | 'budgets' | 'quorum' | 'trust' | 'catchingUp'>;
 }
 
-/** For tests and for the page of rule combinations: how a gate is brought to hold a node. */
+/** For tests and the page of rule combinations: how to make a gate block a node. */
 export interface WhatHolds {
-  /** When it holds, for people; goes on after "holds while". */
+  /** The condition, for the docs. It completes "holds while". */
   readonly when: string;
   readonly code: ReasonCode;
   /** The starts that it holds; the others pass. */
@@ -37,7 +37,7 @@ const FORWARD: readonly StartPurpose[] = ['first', 'retry'];
 const FIRST: readonly StartPurpose[] = ['first'];
 const TAKES_NOTHING_AWAY = 'a node that is down already counts already, and starting it takes nothing away';
 
-/** A row that is about to start, so that it counts as under way. */
+/** A row that is about to start, so that it counts as in progress. */
 function offered(now: number, purpose: StartPurpose): RolloutNodeFacts {
   const offer = { offeredAt: now - SECOND };
   if (purpose !== 'rollback') return aRow('z', offer);
@@ -45,7 +45,7 @@ function offered(now: number, purpose: StartPurpose): RolloutNodeFacts {
   return aRow('z', { ...offer, ...back });
 }
 
-/** Every start gate: the compiler asks for a new one's entry, and with it come all its pairs. */
+/** Every start gate. The compiler requires an entry for each new gate, which adds all of its pairs to the tests. */
 export const WHAT_HOLDS: Readonly<Record<StartGateName, WhatHolds>> = {
   chain_halted: {
     when: 'the chain stands',

@@ -8,13 +8,13 @@ import { whyNodeWaits } from '../why/node-why.ts';
 import { whyRolloutWaits } from '../why/rollout-why.ts';
 import { aSnapshot, type SnapshotParts } from './snapshot-builder.ts';
 
-/** For tests: a rollout, and what is asked: the rollout itself or one of its nodes. */
+/** For tests: a rollout, and whether the case is about the rollout itself or one of its nodes. */
 export interface RolloutWhyCase {
   readonly kind: 'rollout';
   readonly snapshot: RolloutSnapshot;
-  /** The reason of the rollout's status as it was told. */
+  /** The stored reason of the rollout's status. */
   readonly told: Reason | null;
-  /** The node that is asked; null: the rollout. */
+  /** The node that the case is about; null for the rollout. */
   readonly node: string | null;
   readonly attempt: AttemptFacts;
   /** How long earlier runs took for a step, in milliseconds. */
@@ -35,7 +35,7 @@ export interface GroupWhyCase {
 
 export type WhyCase = RolloutWhyCase | IdleWhyCase | GroupWhyCase;
 
-/** A case that asks for a rollout. */
+/** A case about a rollout. */
 export function ofRollout(parts: SnapshotParts, told: Reason | null = null): RolloutWhyCase {
   const attempt = { nodeId: '', command: null, health: [], statusReason: null };
   const statusReason = told === null ? {} : { statusReason: told.code };
@@ -43,7 +43,7 @@ export function ofRollout(parts: SnapshotParts, told: Reason | null = null): Rol
   return { kind: 'rollout', snapshot, told, node: null, attempt, earlier: {} };
 }
 
-/** A case that asks for a node of a rollout. */
+/** A case about a node of a rollout. */
 export function ofNode(
   node: string,
   parts: SnapshotParts,
@@ -54,7 +54,7 @@ export function ofNode(
   return { ...whole, node, attempt: { ...whole.attempt, nodeId: node, ...attempt }, earlier };
 }
 
-/** What the domain answers to a case; nodes have their ids in it. */
+/** The reasons that the domain gives for a case. Nodes appear by id. */
 export function answerOf(it: WhyCase, now: number): readonly Reason[] {
   if (it.kind === 'idle') return whyIdleNodeWaits(it.node, now);
   if (it.kind === 'group') return whyGroupWaits(it.snapshot, now);

@@ -22,7 +22,7 @@ function aCommand(now: number, over: Partial<CommandFacts>): CommandFacts {
   };
 }
 
-/** A node at work whose command is at this point. */
+/** A node in flight whose command is at this point. */
 const commanded =
   (over: Partial<CommandFacts>, online = true) =>
   (now: number) =>
@@ -35,7 +35,7 @@ const commanded =
       { command: aCommand(now, over) },
     );
 
-/** A node whose proof of health misses these. */
+/** A node whose health check is still missing these. */
 const proving =
   (...health: Reason[]) =>
   () =>
@@ -81,7 +81,7 @@ export const NODE_CASES = {
   no_main_process: proving(reason('no_main_process', { seconds: 10 })),
   not_ready: proving(reason('not_ready', { ready: 'false' })),
   health_passed: done(reason('health_passed')),
-  // left out
+  // skipped
   skipped_by_operator: leftOut(reason('skipped_by_operator', { actor: 'ann', why: 'because' })),
   already_at_target: leftOut(reason('already_at_target')),
   node_ineligible: leftOut(reason('node_ineligible', { state: 'terminating' })),
@@ -104,7 +104,7 @@ export const NODE_CASES = {
   failed_this_version: leftOut(
     reason('failed_this_version', { version: 'v2.0.0', rollout: 'r0', at: '2026-01-01T00:00:00.000Z' }),
   ),
-  // ended
+  // finished
   attempt_ended: done(null),
   left_stopped: done(reason('left_stopped')),
   validation_skipped: done(reason('validation_skipped')),

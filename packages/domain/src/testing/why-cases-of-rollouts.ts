@@ -21,7 +21,7 @@ function afterCanary(now: number, ago: number, rollout: Partial<RolloutFacts> = 
 const over = (status: RolloutFacts['status'], told: Parameters<typeof ofRollout>[1]) => () =>
   ofRollout({ rollout: { status }, nodes: [ended('a', status === 'failed' ? 'failed' : 'succeeded')] }, told);
 
-/** For tests: cases of what a person ordered, and of the rollout as a whole. */
+/** For tests: cases of operator controls, and of the rollout as a whole. */
 export const ROLLOUT_CASES = {
   not_started: () => ofRollout({ rollout: { status: 'pending', targetsResolved: false } }),
   started_by_operator: (now) =>

@@ -6,8 +6,8 @@ import { NODE_CASES } from './why-cases-of-nodes.ts';
 import { ROLLOUT_CASES } from './why-cases-of-rollouts.ts';
 
 /**
- * For tests: a state for every answer to "why does it wait?", by its reason. The compiler refuses a new reason without
- * one; the same states are judged here, put into a database, and read through API, hoodctl and dashboard.
+ * For tests: a state that produces each waiting reason. The compiler rejects a new reason without one. The same states
+ * are evaluated here, stored in a database, and read through the API, hoodctl and the dashboard.
  * @param now epoch milliseconds
  */
 export const WHY_CASES: Readonly<Record<WaitingReasonCode, (now: number) => WhyCase>> = {

@@ -1,8 +1,8 @@
-/** Where artifacts may come from: a server, and the folder on it below which they must be. */
+/** Where artifacts may come from: a server, and the directory on it that they must be under. */
 interface AllowedOrigin {
   /** `https://github.com`, or the registry of images as `image://ghcr.io`; with the port when it is not the usual one. */
   readonly server: string;
-  /** Parts of the path that come first, compared whole: `cosmos` is not `cosmos-evil`. */
+  /** The leading path segments, each compared whole: `cosmos` is not `cosmos-evil`. */
   readonly folder: readonly string[];
 }
 
@@ -26,9 +26,9 @@ export function parseAllowedOrigin(text: string): readonly AllowedOrigin[] | nul
 }
 
 /**
- * Whether an artifact comes from one of the origins. Servers and whole parts of the path are compared, never the beginnings
- * of texts: `https://github.com.evil.test` is not `https://github.com`. An address that can't be read, or that steps out of
- * its folder, comes from nowhere.
+ * Whether an artifact comes from one of the origins. Servers and whole path segments are compared, never string
+ * prefixes: `https://github.com.evil.test` is not `https://github.com`. An address that cannot be parsed, or that
+ * escapes its directory, is not allowed.
  */
 export function isAllowedOrigin(address: string, kind: 'file' | 'image', origins: readonly string[]): boolean {
   const named = kind === 'image' ? imageAddress(address) : fileAddress(address);
@@ -47,7 +47,7 @@ function fileAddress(text: string): Address | null {
   return folder.some(climbs) ? null : { server: `${protocol}//${host}`, folder };
 }
 
-/** Whether a server that decodes more often than it should would leave the folder at this part. */
+/** Whether this segment would escape the directory on a server that decodes it more than once. */
 function climbs(part: string): boolean {
   let text = part;
   for (let times = 0; times < 3; times++) {
@@ -58,7 +58,7 @@ function climbs(part: string): boolean {
   return /%[0-9a-f]{2}/i.test(text);
 }
 
-/** `sigp/lighthouse@sha256:…` is Docker Hub's, as Docker reads it: a registry has a dot, a port, or is localhost. */
+/** As in Docker, a registry has a dot or a port or is localhost, so `sigp/lighthouse@sha256:…` is on Docker Hub. */
 function imageAddress(text: string): Address | null {
   const [name = ''] = text.split('@');
   const parts = name.split('/');

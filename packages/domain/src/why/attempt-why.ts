@@ -12,7 +12,7 @@ export interface CommandFacts {
   readonly createdAt: number;
   readonly deliveredAt: number | null;
   readonly acknowledgedAt: number | null;
-  /** When it is given up. */
+  /** When it times out. */
   readonly deadlineAt: number;
   /** The step that the agent is at; null before the first. */
   readonly step: {
@@ -26,13 +26,13 @@ export interface CommandFacts {
 /** What the fleet knows of the node's agent. */
 export type AgentFacts = Pick<FleetNodeFacts, 'online' | 'lastHeartbeatAt'>;
 
-/** What is known of a node's attempt beside its row. */
+/** What is known about a node's attempt in addition to its row. */
 export interface AttemptFacts {
   readonly nodeId: string;
   readonly command: CommandFacts | null;
-  /** What the open proof of health misses, or how the last one ended. */
+  /** What the running health check is still missing, or the result of the last one. */
   readonly health: readonly Reason[];
-  /** The reason of the row's status, as it was told. */
+  /** The stored reason of the row's status. */
   readonly statusReason: Reason | null;
 }
 
@@ -76,14 +76,14 @@ function commandReasons(attempt: AttemptFacts, usual: UsualDuration): Reason[] {
   return [reason('command_begins', { operation, since })];
 }
 
-/** A silent agent is no failed command: it has until the deadline. */
+/** An offline agent does not fail its command before the deadline. */
 function silence({ command, nodeId: node }: AttemptFacts, fleet: AgentFacts | undefined): Reason[] {
   if (fleet === undefined || fleet.online || command === null) return [];
   const since = fleet.lastHeartbeatAt === null ? 'ever' : isoTime(fleet.lastHeartbeatAt);
   return [reason('agent_silent', { node, since, until: isoTime(command.deadlineAt) })];
 }
 
-/** Why a node whose attempt is under way has not ended; never empty, the most important first. */
+/** Why a node's attempt is still in progress; never empty, most important first. */
 export function whyAttemptGoesOn(
   row: RolloutNodeFacts,
   attempt: AttemptFacts,
@@ -93,7 +93,7 @@ export function whyAttemptGoesOn(
   const ofCommand = commandReasons(attempt, usual);
   if (ofCommand.length > 0) return [...silence(attempt, fleet), ...ofCommand];
   if (row.status === 'validating') {
-    // What is missing says more than how long it is still looked at.
+    // What is missing is more useful than the remaining time, so it comes first.
     const window = attempt.health.filter(({ code }) => code === 'health_window');
     const missing = attempt.health.filter(({ code }) => code !== 'health_window');
     const proof = [...missing, ...window];

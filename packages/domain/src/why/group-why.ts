@@ -4,7 +4,7 @@ import type { GroupSnapshot } from '../group-snapshot.ts';
 import type { Reason } from '../reasons.ts';
 
 /**
- * Why a group stands where it stands, by the rules by which it is led; never empty, the most important first.
+ * Why a group is in its current state, by the same rules that drive it; never empty, most important first.
  * @param now epoch milliseconds
  */
 export function whyGroupWaits(snapshot: GroupSnapshot, now: number): readonly Reason[] {

@@ -12,7 +12,7 @@ export interface IdleNodeFacts {
   readonly hold?: NodeHold | null;
 }
 
-/** What would keep the node from being changed, whatever rollout comes. */
+/** What would keep any rollout from changing the node. */
 export function whyNodeIsUnfit(
   { nodeId: node, joined, online, quarantined, lastHeartbeatAt, hold }: IdleNodeFacts,
   now: number,
@@ -26,7 +26,7 @@ export function whyNodeIsUnfit(
   return [...reasons, reason('agent_offline', { node, since })];
 }
 
-/** Why nothing happens on a node that no rollout under way has; never empty. */
+/** The reasons of a node that is in no active rollout; never empty. */
 export function whyIdleNodeWaits(node: IdleNodeFacts, now: number): Reason[] {
   return [reason('not_in_rollout', { node: node.nodeId }), ...whyNodeIsUnfit(node, now)];
 }

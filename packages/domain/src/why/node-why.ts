@@ -10,7 +10,7 @@ import { type AgentFacts, type AttemptFacts, type UsualDuration, whyAttemptGoesO
 import type { RolloutWhy } from './rollout-why.ts';
 import { holdsSomeNodes, stopsAllNodes } from './waiting-reasons.ts';
 
-/** Reasons of the batch whose turn it is that those behind it wait for too. */
+/** Reasons of the current batch that also block later batches. */
 const AHEAD: readonly ReasonCode[] = ['canary_observation', 'waiting_for_approval', 'second_person_needed'];
 
 function ahead({ reasons }: RolloutWhy): Reason[] {
@@ -42,7 +42,7 @@ function whyNotStarted(why: RolloutWhy, row: RolloutNodeFacts): Reason[] {
   return holds.length > 0 ? [...holds, ...whyElse(why, row)] : whyPending(why, row);
 }
 
-/** The gates that hold a node beside the one that stops the whole rollout: they are there still when that one opens. */
+/** The gates that block this node in addition to the one that stops the whole rollout, and remain when it opens. */
 function whyElse(why: RolloutWhy, row: RolloutNodeFacts): Reason[] {
   const isItsTurn = why.turn !== null && row.batchIndex <= why.turn.batch;
   if (!isItsTurn || !why.holds.some(({ code }) => stopsAllNodes(code))) return [];
@@ -70,14 +70,14 @@ function whyPending(why: RolloutWhy, row: RolloutNodeFacts): Reason[] {
   return ofStrategy.length > 0 ? ofStrategy : [reason('batch_started', { batch: row.batchIndex })];
 }
 
-/** Who wanted the attempt that has not begun, when a person did. */
+/** The operator who requested the pending attempt, if one did. */
 function orderedRetry({ context }: RolloutWhy, row: RolloutNodeFacts): Reason[] {
   if (row.status === 'pending' || row.attemptDirection === 'rollback') return [];
   const retry = context.snapshot.controls.findLast(({ kind, nodeId }) => kind === 'retry' && nodeId === row.nodeId);
   return [reason('retry_by_operator', { attempt: nextAttempt(row), actor: retry?.actor ?? 'an operator' })];
 }
 
-/** Why a node is where it is whose attempt is under way or over; only its own rows tell. */
+/** The reasons of a node whose attempt is running or finished. They depend only on its own rows. */
 function whyBegunNodeWaits(
   row: RolloutNodeFacts,
   attempt: AttemptFacts,
@@ -88,7 +88,7 @@ function whyBegunNodeWaits(
   return [attempt.statusReason ?? reason('attempt_ended', { status: row.status })];
 }
 
-/** What is known of a node beside its row. */
+/** What is known about a node in addition to its row. */
 export interface NodeWhyFacts {
   readonly attempt: AttemptFacts;
   /** Undefined: the fleet does not know the node. */
@@ -97,8 +97,8 @@ export interface NodeWhyFacts {
 }
 
 /**
- * Why a node is where it is in a rollout, in the reasons' own sentences: never empty, the most important first.
- * @param rollout the rollout's own answer, asked once for all its nodes, and only when one of them has not begun
+ * Why a node is in its current state in a rollout; never empty, most important first.
+ * @param rollout the rollout's own reasons, computed once for all its nodes and only if one of them has not started
  */
 export function whyNodeWaits(
   row: RolloutNodeFacts,

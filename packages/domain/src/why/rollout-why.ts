@@ -11,21 +11,21 @@ import { isEndedRollout } from '../rollout-status.ts';
 import { controlReason } from '../standing-pause.ts';
 import { holdsSomeNodes } from './waiting-reasons.ts';
 
-/** What is known once for a rollout when "why does it wait?" is asked of it, or of many of its nodes. */
+/** What is computed once per rollout to explain why it, or any of its nodes, is waiting. */
 export interface RolloutWhy {
   readonly context: DecisionContext;
   readonly decision: RolloutDecision;
-  /** The answer for the rollout as a whole; never empty, the most important first. */
+  /** The reasons of the rollout as a whole; never empty, most important first. */
   readonly reasons: readonly Reason[];
-  /** What keeps every node that has not begun from beginning; empty when only its turn, or a gate, does. */
+  /** What blocks every node that has not started; empty when only batch order or a gate does. */
   readonly holds: readonly Reason[];
   /** Ids of the nodes that start now. */
   readonly starting: ReadonlySet<string>;
-  /** The batch whose turn it is; null when every node has ended. */
+  /** The current batch; null when every node has finished. */
   readonly turn: BatchTurn | null;
 }
 
-/** How far a batch is. */
+/** The progress of a batch. */
 export interface BatchTurn {
   readonly batch: number;
   readonly inFlight: number;
@@ -40,7 +40,7 @@ function turnOf(context: DecisionContext): BatchTurn | null {
   return { batch, inFlight, notBegun: rows.filter(wantsAttempt).length };
 }
 
-/** Reasons about some of the nodes, or about what comes next: they hold nobody else. */
+/** Reasons about specific nodes or about the next step, which block no other node. */
 const NO_HOLD: readonly ReasonCode[] = [
   'nodes_in_flight',
   'nodes_offered',
@@ -49,7 +49,7 @@ const NO_HOLD: readonly ReasonCode[] = [
   'second_person_needed',
 ];
 
-/** Who ordered what is being carried out, and why: the decision itself only says that it is. */
+/** Who requested the control in progress, and why. The decision itself does not include that. */
 function ordererOf({ controls }: DecisionContext, reasons: readonly Reason[]): Reason[] {
   const says = (code: ReasonCode) => reasons.some((one) => one.code === code);
   if (says('canceling')) return [controlReason('canceled_by_operator', controls.cancel)];
@@ -61,7 +61,7 @@ function reasonsOf(context: DecisionContext, decision: RolloutDecision, stored: 
   const { status } = context.snapshot.rollout;
   switch (decision.kind) {
     case 'finish':
-      // An end that stands was told with its figures when it came.
+      // The reason of a finished rollout was stored, with its counts, when it finished.
       return [isEndedRollout(status) && stored !== null ? stored : decision.reason];
     case 'roll_back':
       return [decision.reason];
@@ -79,9 +79,9 @@ function reasonsOf(context: DecisionContext, decision: RolloutDecision, stored: 
 }
 
 /**
- * Why a rollout stands where it stands, from its rows of this moment. Pure, and the same rules by which it is
- * led: `decideNext` is asked, so the answer can't be another one than the reason for which nothing happens.
- * @param stored the reason of its status with its figures, as it was told
+ * Why a rollout is in its current state, from its current rows. Pure. It calls `decideNext`, so the reported reason is
+ * always the one that actually blocks the rollout.
+ * @param stored the stored reason of its status, with its parameters
  * @param now epoch milliseconds
  */
 export function whyRolloutWaits(snapshot: RolloutSnapshot, stored: Reason | null, now: number): RolloutWhy {

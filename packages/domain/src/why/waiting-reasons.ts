@@ -1,6 +1,6 @@
 import { REASONS, type ReasonCode } from '../reasons.ts';
 
-/** Where an answer to "why does it wait?" is decided. */
+/** The sources of waiting reasons. */
 export const WAITING_SOURCES = {
   control: 'an operator',
   rollout: 'the rollout as a whole',
@@ -17,7 +17,7 @@ export type WaitingSource = keyof typeof WAITING_SOURCES;
 
 interface WaitingReason {
   readonly from: WaitingSource;
-  /** What the one who reads it does about it; one short sentence. */
+  /** What the operator should do. It starts with "Nothing" when no action is needed, and clients rely on that. */
   readonly next: string;
 }
 
@@ -32,12 +32,11 @@ const CANARY = 'Check the canary, then resume to continue anyway, or roll back.'
 const COMPONENT = "Check that component's rollout.";
 
 /**
- * Every reason that can be the answer to "why does it wait?", of a rollout, a node or a group, with what to do about it.
- * A reason is either here or in `HISTORY_ONLY`: the compiler asks for the decision, and `why-cases.ts` for a state that
- * produces it.
+ * Every reason that can explain why a rollout, a node or a group is waiting, with the next step. The compiler requires
+ * each reason to be either here or in `HISTORY_ONLY`, and `why-cases.ts` must have a state that produces each one here.
  */
 export const WAITING_REASONS = {
-  // ordered
+  // operator controls
   not_started: { from: 'control', next: 'Start it (hoodctl rollout start, group start).' },
   started_by_operator: { from: 'control', next: NOTHING },
   resumed_by_operator: { from: 'control', next: NOTHING },
@@ -174,7 +173,7 @@ export const WAITING_REASONS = {
     from: 'command',
     next: 'Nothing; if this persists, check that a worker and a reconciler are running.',
   },
-  // the proof of health
+  // the health check
   proof_begins: { from: 'proof', next: 'Nothing; if this persists, check that a reconciler is running.' },
   health_window: { from: 'proof', next: NOTHING },
   not_stable_yet: { from: 'proof', next: NOTHING },
@@ -211,7 +210,7 @@ export const WAITING_REASONS = {
     from: 'end',
     next: 'Check the node yourself, and roll out a fixed release if it needs one.',
   },
-  // left out
+  // skipped
   already_at_target: { from: 'targets', next: 'Nothing: it is up to date.' },
   node_ineligible: { from: 'targets', next: RETRY_SKIPPED },
   node_type_mismatch: { from: 'targets', next: RETRY_SKIPPED },
@@ -228,7 +227,7 @@ export const WAITING_REASONS = {
     from: 'targets',
     next: 'See why it failed in that rollout, fix the cause, then create a rollout with retry_failed (--retry-failed).',
   },
-  // ended
+  // finished
   attempt_ended: { from: 'end', next: 'Nothing: it has finished.' },
   left_stopped: { from: 'end', next: 'Start the node yourself when it should run.' },
   validation_skipped: { from: 'end', next: 'Check the health of the node yourself.' },
@@ -264,7 +263,7 @@ export const WAITING_REASONS = {
 
 export type WaitingReasonCode = keyof typeof WAITING_REASONS;
 
-/** Reasons that are told in the history alone: what stands afterwards has another one. */
+/** Reasons that appear only in the history, because the state that follows has a different reason. */
 export const HISTORY_ONLY: Readonly<Record<Exclude<ReasonCode, WaitingReasonCode>, string>> = {
   started_by_group: 'the component starts at once',
   agent_completed: 'its health check starts at once',
@@ -278,22 +277,22 @@ export const HISTORY_ONLY: Readonly<Record<Exclude<ReasonCode, WaitingReasonCode
   version_drift: 'describes an incident',
 };
 
-/** What to do about a reason; null when the code is of a newer server, or only ever history. */
+/** The next step for a reason; null when the code comes from a newer server or appears only in the history. */
 export function nextStepOf(code: string): string | null {
   return Object.hasOwn(WAITING_REASONS, code) ? WAITING_REASONS[code as WaitingReasonCode].next : null;
 }
 
-/** Whether the reason can be an answer. */
+/** Whether the reason can explain a wait. */
 export function isWaitingReason(code: string): code is WaitingReasonCode {
   return Object.hasOwn(REASONS, code) && Object.hasOwn(WAITING_REASONS, code);
 }
 
-/** Whether the reason is of a start gate that stops the whole rollout. */
+/** Whether the reason comes from a start gate that stops the whole rollout. */
 export function stopsAllNodes(code: ReasonCode): boolean {
   return code === 'chain_halted' || code === 'catch_up_timed_out';
 }
 
-/** Whether the reason is of a start gate that holds single nodes back, and lets the others go. */
+/** Whether the reason comes from a start gate that blocks individual nodes and lets the others start. */
 export function holdsSomeNodes(code: ReasonCode): boolean {
   const waiting: Partial<Record<ReasonCode, WaitingReason>> = WAITING_REASONS;
   return waiting[code]?.from === 'gate' && !stopsAllNodes(code);
