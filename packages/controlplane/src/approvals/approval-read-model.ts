@@ -23,14 +23,15 @@ interface WaitingRow {
   readonly two_person_approval: boolean;
 }
 
-/** What stands still until a person acts, what waits longest first; and whether this caller may act. */
+/** Lists what is waiting for an operator, longest wait first, and whether this caller may act on it. */
 export async function listApprovals(db: Db, caller: Identity): Promise<ApprovalView[]> {
   return Promise.all((await waitingRows(db)).map((row) => approvalView(db, row, caller)));
 }
 
 /**
- * A running rollout waits for an approval when its last answer says so: since its canaries ended, or since it was started,
- * before its first node. A component's pause is decided in its group, where the group is paused too.
+ * A running rollout awaits approval if its last decision says so. It has been waiting since its canaries finished or,
+ * before its first node, since it started. A paused component is omitted if its group is paused too, because the
+ * operator acts on the group.
  */
 async function waitingRows(db: Db): Promise<readonly WaitingRow[]> {
   const { rows } = await sql<WaitingRow>`
@@ -80,8 +81,8 @@ async function approvalView(db: Db, row: WaitingRow, caller: Identity): Promise<
 const NEEDS = { running: 'approve', paused: 'decide', pending: 'start' } as const;
 
 async function refusalOf(db: Db, row: WaitingRow, { actor, scopes }: Identity): Promise<string | null> {
-  if (!includesScope(scopes, 'operate')) return `${actor} may only look: it takes the scope operate.`;
+  if (!includesScope(scopes, 'operate')) return `${actor} cannot do this: it requires the operate scope.`;
   if (row.status !== 'running' || !row.two_person_approval) return null;
   if (!(await isSamePerson(db, row.created_by, actor))) return null;
-  return `Two persons are needed: ${row.created_by} created the rollout, and ${actor} is no second person.`;
+  return `A second person is required: ${row.created_by} created the rollout, and ${actor} counts as the same person.`;
 }

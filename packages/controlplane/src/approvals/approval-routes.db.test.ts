@@ -42,7 +42,7 @@ const waiting = async (key = api.key) =>
   (await api.call<{ items: ApprovalView[] }>('GET', '/approvals', undefined, { authorization: `Bearer ${key}` })).body
     .items;
 
-it('what waits for a person is listed with why and since when, what goes on by itself is not', async () => {
+it('lists what is waiting for an operator with reason and start time, but not what continues automatically', async () => {
   const items = await waiting();
   expect(items.map(({ chain_profile_id, needs }) => [chain_profile_id, needs])).toEqual([
     ['approve-me', 'approve'],
@@ -55,20 +55,20 @@ it('what waits for a person is listed with why and since when, what goes on by i
   expect(items[2]?.brings).toBe('companion v2.0.0, execution v2.0.0');
 });
 
-it('says to who created a rollout that a second person is needed, and to who may only look that it may not', async () => {
-  expect((await waiting())[0]?.refusal).toContain('key:test is no second person');
+it('reports to the creator that a second person is required, and to a read-only caller that it lacks the scope', async () => {
+  expect((await waiting())[0]?.refusal).toContain('key:test counts as the same person');
   expect((await waiting())[1]?.refusal).toBeNull();
   expect((await waiting(onlooker)).map(({ refusal }) => refusal)).toEqual(
     Array(4).fill(expect.stringContaining('operate')),
   );
 });
 
-it('the etag of an approval is the one the control is asked with', async () => {
+it('the ETag of an approval is the one that the control accepts', async () => {
   const { headers } = await api.call('GET', `/rollouts/${rolloutId}`);
   expect((await waiting())[0]?.etag).toBe(headers.etag);
 });
 
-it('a caller is told who it is and what it may do', async () => {
+it('a caller can read its identity and scopes', async () => {
   const who = async (key: string) =>
     (await api.call<IdentityView>('GET', '/identity', undefined, { authorization: `Bearer ${key}` })).body;
   expect(await who(onlooker)).toEqual({ actor: 'key:looks', scopes: ['read'] });

@@ -6,14 +6,23 @@ import type { Database } from '../db/database.ts';
 import { typedRoutes } from '../http/typed-routes.ts';
 import { listApprovals } from './approval-read-model.ts';
 
-/** `GET /approvals`: what waits for a person, whatever it is; acting upon it are the rollout's and the group's own controls. */
+/** `GET /approvals`: everything that is waiting for an operator. Actions use the rollout and group endpoints. */
 export function approvalRoutes(db: Database): (api: FastifyInstance) => void {
   return (api) => {
     typedRoutes(api).get(
       '/approvals',
       {
         ...needs('read'),
-        schema: { operationId: 'listApprovals', tags: ['approvals'], response: { 200: approvalListSchema } },
+        schema: {
+          operationId: 'listApprovals',
+          summary: 'List what is waiting for an operator',
+          description:
+            'Returns the rollouts and groups that need an approval, are paused or have not been started. Those ' +
+            'that have not been started come last; otherwise the longest wait comes first. `refusal` explains why ' +
+            'the caller cannot act on an item. To act, use the endpoints of the rollout or group.',
+          tags: ['approvals'],
+          response: { 200: approvalListSchema },
+        },
       },
       async (request) => ({ items: await listApprovals(db, identityOf(request)) }),
     );

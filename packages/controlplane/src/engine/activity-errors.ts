@@ -6,8 +6,8 @@ import { ApplicationFailure } from '@temporalio/common';
 type Activity = (input: never) => Promise<unknown>;
 
 /**
- * Wraps activities so that what another try can't cure is told as such, once for all of them: a broken rule and a wrong
- * file are not retryable and keep code and sentence; everything else (a database that is away) is tried again.
+ * Wraps activities to mark permanent errors as non-retryable. Domain and file format errors keep their code and
+ * message; everything else, such as a database outage, is retried.
  */
 export function retryableOnly<Activities>(activities: Activities): Activities {
   const wrapped = Object.entries(activities as Record<string, Activity>).map(([name, run]) => [
@@ -23,7 +23,7 @@ export function retryableOnly<Activities>(activities: Activities): Activities {
   return Object.fromEntries(wrapped) as Activities;
 }
 
-/** The error as the engine should see it. */
+/** Converts an error to the form that Temporal should see. */
 export function activityError(error: unknown): unknown {
   if (error instanceof CompleteAsyncError) return error;
   if (error instanceof DomainError) return ApplicationFailure.nonRetryable(error.message, 'DomainError', error.code);

@@ -5,14 +5,14 @@ import type { Reconciler } from '../feature.ts';
 import { BEATS_PER_TIMEOUT, HEARTBEATS_PER_SECOND } from './heartbeat-timeout.ts';
 
 const EVERY_MS = 2_000;
-/** Of commands, and of proofs: twice what falls due, so that a backlog drains without flooding the engine. */
+/** Per run, for commands and health checks each: twice the due rate, to drain a backlog without flooding Temporal. */
 const MOST_PER_RUN = (2 * HEARTBEATS_PER_SECOND * EVERY_MS) / 1000;
 const AT_ONCE = 25;
 const DUE_AT = sql<Date>`coalesce(heartbeat_forwarded_at, created_at)
   + heartbeat_timeout_ms / ${sql.lit(BEATS_PER_TIMEOUT)} * interval '1 millisecond'`;
 const NOW = sql<Date>`now()`;
 
-/** What the engine's UI shows of a waiting activity (spec "Monitoring Progress"). */
+/** What the Temporal UI shows for a waiting activity (spec "Monitoring Progress"). */
 interface HeartbeatDetails {
   readonly action_index: number | null;
   readonly action_name: string | null;
@@ -26,8 +26,7 @@ interface OpenActivity {
 }
 
 /**
- * Heartbeats the activities that wait, from their rows: also on behalf of agents that are silent, until the
- * command's own deadline has passed.
+ * Sends heartbeats for waiting activities based on their rows, even for silent agents, until the command's deadline.
  */
 export function activityHeartbeats(db: Database, client: Client): Reconciler {
   return {
@@ -40,12 +39,12 @@ export function activityHeartbeats(db: Database, client: Client): Reconciler {
       for (let start = 0; start < open.length; start += AT_ONCE) {
         await Promise.all(open.slice(start, start + AT_ONCE).map((activity) => heartbeat(client, activity)));
       }
-      return 0; // never more work at once: the pause is what limits the rate
+      return 0; // never rerun immediately: the interval limits the rate
     },
   };
 }
 
-/** Waiting activities of whose own timeout a third has passed since their last heartbeat, longest due first; noted as beaten. */
+/** Claims the waiting activities whose last heartbeat is a third of their timeout ago, most overdue first. */
 export async function takeDueHeartbeats(db: Database): Promise<OpenActivity[]> {
   return [...(await dueCommands(db)), ...(await dueValidations(db))];
 }
@@ -55,7 +54,7 @@ async function dueCommands(db: Database): Promise<OpenActivity[]> {
     .selectFrom('agent_commands')
     .select('id')
     .where('status', 'in', ['pending', 'delivered', 'acknowledged'])
-    // a confirmation that is waited for is of an attempt that has not ended
+    // A confirmation is awaited only while its attempt is still validating.
     .where((eb) =>
       eb.or([
         eb('operation', 'in', ['UPGRADE', 'COMPENSATE']),

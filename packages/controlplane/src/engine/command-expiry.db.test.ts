@@ -48,14 +48,14 @@ const statusOf = async (id: string) =>
 const messagesTo = (id: string) =>
   database.db.selectFrom('engine_messages').select('workflow_type').where('activity_id', '=', id).execute();
 
-it('an overdue command of a silent agent expires, once, and its workflow is told', async () => {
+it('an overdue command of a silent agent expires once, and its workflow is notified', async () => {
   const id = await overdue({ progressSecondsAgo: 120 });
   await Promise.all([expireSilent(database.db), expireSilent(database.db)]);
   expect(await statusOf(id)).toBe('expired');
   expect(await messagesTo(id)).toHaveLength(1);
 });
 
-it('an agent that still tells of progress gets more time: a slow stop is never cut short', async () => {
+it('an agent that still reports progress gets more time, so a slow stop is never interrupted', async () => {
   const id = await overdue({ progressSecondsAgo: 5 });
   await extendBusy(database.db);
   await expireSilent(database.db);
@@ -68,7 +68,7 @@ it('an agent that still tells of progress gets more time: a slow stop is never c
   expect(deadline_at.getTime()).toBeGreaterThan(Date.now());
 });
 
-it('a confirmation that runs steps of the vendor is waited for, so that its expiry is told', async () => {
+it('a confirmation that runs hooks is awaited, so its expiry is delivered', async () => {
   const id = await overdue({ operation: 'CONFIRM' });
   await expireSilent(database.db);
   expect(await statusOf(id)).toBe('expired');

@@ -7,14 +7,14 @@ import { silenceCountsFrom } from '../nodes/liveness.ts';
 import { databaseNow } from '../rollouts/database-clock.ts';
 import { completeActivity } from './engine-outbox.ts';
 
-/** An agent that told something within this time works on the command still: a stop that takes longer than planned. */
+/** An agent that reported progress within this time is still working on the command, for example on a slow stop. */
 const AT_WORK_WITHIN_MS = 60_000;
 const EXTENSION_MS = 120_000;
 const BATCH = 500;
 
 /**
- * Ends commands whose deadline has passed: `expired`, and the waiting workflow is told. An agent that still reports
- * progress is not silent; its deadline moves on, since nothing may cut a node that flushes its database short.
+ * Marks overdue commands `expired` and notifies the waiting workflow. If the agent still reports progress, the deadline
+ * is extended instead, because a node that is flushing its database must not be interrupted.
  */
 export function commandExpiry(db: Database): Reconciler {
   return {

@@ -11,10 +11,10 @@ import { parseGroupWorkflowId, parseNodeWorkflowId, parseRolloutWorkflowId } fro
 import type { RolloutGroupInput, RolloutInput, SignalMark, UpgradeNodeInput } from '../workflows/workflow-input.ts';
 import type { EngineMessage } from './engine-messages.ts';
 
-/** What the relay signals has its row; a signal without this mark was sent by hand. */
+/** Marks a signal whose control is already stored. A signal without it was sent directly to the workflow. */
 const MARK: SignalMark = { stored: true };
 
-/** Brings one address to the engine. A message holds no content: what is told is read from the rows now. */
+/** Delivers one outbox message to Temporal. A message holds only an address; the content is read at delivery. */
 export class EngineDelivery {
   readonly #db: Database;
   readonly #client: Client;
@@ -26,7 +26,7 @@ export class EngineDelivery {
     this.#taskQueue = taskQueue;
   }
 
-  /** @throws when the engine can't be reached; then the row is kept and tried again */
+  /** @throws when Temporal is unreachable; the message is then kept and retried */
   async deliver(message: EngineMessage): Promise<void> {
     if (message.activity_id !== null) return this.#complete(message.workflow_id, message.activity_id);
     if (message.signal === null) return;
@@ -58,7 +58,7 @@ export class EngineDelivery {
     });
   }
 
-  /** A vanished workflow starts anew and finds its rows. */
+  /** Uses signal-with-start, so a workflow that no longer exists restarts from its rows. */
   async #signalRollout(workflowId: string, signal: string): Promise<void> {
     const rolloutId = parseRolloutWorkflowId(workflowId);
     const rollout =
@@ -69,7 +69,7 @@ export class EngineDelivery {
             .select(['id', 'chain_profile_id', 'strategy', 'group_id'])
             .where('id', '=', rolloutId)
             .executeTakeFirst();
-    if (!rollout) return; // deleted since: nobody is left to be told
+    if (!rollout) return; // deleted in the meantime
     const input: RolloutInput = { version: 1, rolloutId: rollout.id };
     await this.#client.workflow.signalWithStart('RolloutWorkflow', {
       workflowId,
@@ -115,7 +115,7 @@ export class EngineDelivery {
     try {
       await this.#client.activity.complete({ workflowId, activityId }, end);
     } catch (error) {
-      // Not created yet, or completed before: whoever starts it looks at the row first.
+      // The activity is already complete, or does not exist yet and will read the row when it starts.
       if (!(error instanceof ActivityNotFoundError)) throw error;
     }
   }

@@ -5,12 +5,12 @@ import { groupWorkflowId, nodeWorkflowId, rolloutWorkflowId } from '../workflows
 
 const FEW_IN_FLIGHT = 10;
 
-/** Signals of `RolloutWorkflow`: the specification's names, and `wake` for what no person ordered. */
+/** Signals of `RolloutWorkflow`: the specification's controls, and `wake` for everything else. */
 export type RolloutSignal = 'pause' | 'resume' | 'cancel' | 'force' | 'approve_canary' | 'wake';
 
 /**
- * Writes "this rollout must ask again"; the relay delivers it by signal-with-start, so a vanished workflow starts anew.
- * @param afterMs delivered no sooner than in so many milliseconds
+ * Queues a signal that makes the rollout re-evaluate. The relay uses signal-with-start, so a lost workflow restarts.
+ * @param afterMs the minimum delay before delivery, in milliseconds
  */
 export async function wakeRollout(
   db: Db,
@@ -22,8 +22,8 @@ export async function wakeRollout(
 }
 
 /**
- * For news that can wait a second. While many nodes of the rollout are in flight it falls due at the next full second, where
- * the relay makes one signal of all; the last nodes of a batch wake the rollout at once.
+ * Queues a wake-up that may be delayed. While many nodes are in flight it is due at the next full second, so that the
+ * relay merges them into one signal. The last nodes of a batch wake the rollout immediately.
  */
 export async function wakeRolloutWithOthers(db: Db, rolloutId: string): Promise<void> {
   const many = sql`exists (select from rollout_nodes
@@ -46,10 +46,10 @@ async function wakeRolloutAt(db: Db, rolloutId: string, signal: RolloutSignal, a
     .execute();
 }
 
-/** Signals of `RolloutGroupWorkflow`: the specification's names, and `wake` for what no person ordered. */
+/** Signals of `RolloutGroupWorkflow`: the specification's controls, and `wake` for everything else. */
 export type GroupSignal = GroupControlSignal | 'wake';
 
-/** Writes "this group must ask again"; delivered like a rollout's. */
+/** Queues a signal that makes the group re-evaluate; it is delivered like a rollout's. */
 export async function wakeGroup(db: Db, groupId: string, signal: GroupSignal = 'wake'): Promise<void> {
   await db
     .insertInto('engine_messages')
@@ -63,7 +63,7 @@ export async function wakeGroup(db: Db, groupId: string, signal: GroupSignal = '
     .execute();
 }
 
-/** Writes "this node's workflow should run": used by retry, which a finished rollout's workflow can't do. */
+/** Queues the start of a node's workflow. Retries need this, since the rollout's workflow may have finished. */
 export async function startNodeUpgrade(db: Db, rolloutId: string, nodeId: string): Promise<void> {
   await db
     .insertInto('engine_messages')
@@ -77,7 +77,7 @@ export async function startNodeUpgrade(db: Db, rolloutId: string, nodeId: string
     .execute();
 }
 
-/** Writes "the row that this waiting activity is about has ended"; the relay reads the row and completes it by id. */
+/** Queues the completion of a waiting activity. The relay reads the result from the row and completes it by id. */
 export async function completeActivity(db: Db, workflowId: string, activityId: string): Promise<void> {
   await db
     .insertInto('engine_messages')

@@ -6,7 +6,7 @@ import { engineMessageOutbox } from './engine-messages.ts';
 
 const BATCH = 100;
 
-/** The one way into the engine: any number of instances share the messages by SKIP LOCKED. */
+/** Delivers the outbox to Temporal. Any number of instances share the messages through SKIP LOCKED. */
 export function engineRelay({ db, log }: Services, client: Client, taskQueue: string): Reconciler {
   const delivery = new EngineDelivery(db, client, taskQueue);
   const outbox = engineMessageOutbox(async (message) => {
@@ -14,7 +14,10 @@ export function engineRelay({ db, log }: Services, client: Client, taskQueue: st
       await delivery.deliver(message);
     } catch (error) {
       const { workflow_id, signal, activity_id, attempts } = message;
-      log.warn({ err: error, workflow_id, signal, activity_id, attempts }, 'the engine could not be told; tried again');
+      log.warn(
+        { err: error, workflow_id, signal, activity_id, attempts },
+        'could not deliver a message to Temporal; retrying',
+      );
       throw error;
     }
   });

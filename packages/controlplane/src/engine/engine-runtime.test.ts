@@ -2,7 +2,7 @@ import { Runtime } from '@temporalio/worker';
 import { expect, it } from 'vitest';
 import { installEngineRuntime } from './engine-runtime.ts';
 
-it('no signal stops the worker behind the back of its process', async () => {
+it('the SDK does not stop the worker on any signal', async () => {
   const listeners = () => ['SIGINT', 'SIGTERM', 'SIGQUIT', 'SIGUSR2'].map((signal) => process.listenerCount(signal));
   const before = listeners();
   installEngineRuntime({ info: () => undefined, warn: () => undefined, error: () => undefined });

@@ -2,21 +2,20 @@ import { sql } from 'kysely';
 import type { Database } from '../db/database.ts';
 import type { Reconciler } from '../feature.ts';
 
-/** A result that the workflow has not read after this time is told again. */
+/** A result that the workflow has not read within this time is delivered again. */
 const RESULT_UNTAKEN_MS = 60_000;
 
 export interface SweepTimes {
   readonly intervalMs: number;
-  /** An attempt that shows no sign of life for so long gets its workflow started again. */
+  /** The workflow of an attempt with no activity for this long is started again. */
   readonly silentMs: number;
 }
 
 export const SWEEP_TIMES: SweepTimes = { intervalMs: 60_000, silentMs: 600_000 };
 
 /**
- * Writes again what the engine may have forgotten: addresses of open rollouts, of results not taken, of attempts
- * that are silent, and of retries that nobody began. So an engine that was lost or restored is told again. An address
- * that waits already is not written twice.
+ * Requeues the messages that Temporal may have lost, for example after a restore: for open rollouts and groups, unread
+ * results, inactive attempts and retries that never started. Messages already queued are not duplicated.
  */
 export function engineSweep(db: Database, times: SweepTimes = SWEEP_TIMES): Reconciler {
   return {
@@ -26,12 +25,12 @@ export function engineSweep(db: Database, times: SweepTimes = SWEEP_TIMES): Reco
     runs: 'leader',
     run: async () => {
       await sweep(db, times.silentMs);
-      return 0; // what it wrote is delivered by the relay; it sweeps again in its own time
+      return 0; // the relay delivers the messages, so there is no need to rerun early
     },
   };
 }
 
-/** @returns how many addresses were written */
+/** @returns how many messages were queued */
 export async function sweep(db: Database, silentMs: number): Promise<number> {
   const { numAffectedRows = 0n } = await sql`
     insert into engine_messages (workflow_type, workflow_id, signal, activity_id)
@@ -45,7 +44,7 @@ export async function sweep(db: Database, silentMs: number): Promise<number> {
   return Number(numAffectedRows);
 }
 
-/** Rollouts that run or are paused, and ended ones with a rollback ordered since or a skipped node to retry. */
+/** Running or paused rollouts, and others with an unprocessed start, cancel, rollback or retry of a skipped node. */
 function openRollouts() {
   return sql`
     select 'RolloutWorkflow' as workflow_type, 'rollout-' || r.id as workflow_id, 'wake' as signal, null as activity_id
@@ -59,7 +58,7 @@ function openRollouts() {
                          where c.rollout_id = r.id and c.kind in ('start', 'cancel')))`;
 }
 
-/** Groups that run or are paused; a pending one is told of its cancel by its control. */
+/** Running or paused groups, and pending ones with a start or cancel. */
 function openGroups() {
   return sql`
     select 'RolloutGroupWorkflow', 'rollout-group-' || g.id, 'wake', null from rollout_groups g
@@ -68,7 +67,7 @@ function openGroups() {
                          where c.group_id = g.id and c.kind in ('start', 'cancel')))`;
 }
 
-/** The result of a confirmation is read where it runs steps of the vendor; otherwise its attempt has ended by then. */
+/** A confirmation's result is read only if it runs hooks; otherwise its attempt has already finished. */
 function untakenResults() {
   const since = sql`clock_timestamp() - make_interval(secs => ${RESULT_UNTAKEN_MS / 1000})`;
   const inFlight = sql`exists (select 1 from rollout_nodes n where n.id = t.rollout_node_id and n.status in ('in_progress', 'validating'))`;
@@ -80,7 +79,7 @@ function untakenResults() {
      where t.ended_at < ${since} and t.result_taken_at is null and ${inFlight}`;
 }
 
-/** Attempts under way whose rows, command and proof have not moved for so long. */
+/** Attempts in progress whose row and commands have not changed for `silentMs`. */
 function silentAttempts(silentMs: number) {
   const since = sql`clock_timestamp() - make_interval(secs => ${silentMs / 1000})`;
   return sql`
@@ -91,7 +90,7 @@ function silentAttempts(silentMs: number) {
                           and greatest(c.created_at, c.delivered_at, c.progress_at, c.ended_at) > ${since})`;
 }
 
-/** The workflow of an ended rollout offers nothing; a retry of one of its nodes stands alone. */
+/** A finished or paused rollout starts no nodes, so the workflow of a retry is started directly. */
 function requestedRetries() {
   return sql`
     select 'UpgradeNodeWorkflow', 'upgrade-' || n.rollout_id || '-' || n.node_id, 'wake', null

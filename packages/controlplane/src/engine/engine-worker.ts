@@ -4,21 +4,21 @@ import type { WorkflowBundle } from './workflow-bundle.ts';
 
 export interface EngineWorkerOptions extends EngineAddress {
   readonly bundle: WorkflowBundle;
-  /** By their names in the specification. */
+  /** Keyed by their names in the specification. */
   readonly activities: Readonly<Record<string, (...args: never[]) => Promise<unknown>>>;
   /**
-   * Names this release of the worker: node workflows stay on the build that began them, rollout workflows go on on the
-   * current one. Left out or null: the worker is unversioned, as in development.
+   * Identifies this build of the worker. Node workflows stay on the build that started them; rollout workflows move to
+   * the current one. Absent or null means an unversioned worker, as in development.
    */
   readonly buildId?: string | null;
-  /** How long activities under way may take to end at a shutdown. */
+  /** How long running activities may take to finish at shutdown. */
   readonly graceMs?: number;
 }
 
 export interface EngineWorker {
   /** Settles when the worker has stopped; rejects when it failed. */
   readonly stopped: Promise<void>;
-  /** Takes no new work, lets what runs end, then closes the connection. */
+  /** Stops accepting work, waits for running work to finish, then closes the connection. */
   shutdown(): Promise<void>;
 }
 
@@ -28,7 +28,7 @@ export const WORKER_DEPLOYMENT = 'hoodcloud-worker';
 function versioned(buildId: string | null) {
   if (buildId === null) return {};
   const version = { deploymentName: WORKER_DEPLOYMENT, buildId };
-  // every workflow says itself what it wants, so the default never decides
+  // Every workflow sets its own versioning behavior, so this default never applies.
   return {
     workerDeploymentOptions: {
       version,
@@ -39,8 +39,8 @@ function versioned(buildId: string | null) {
 }
 
 /**
- * Starts a Temporal worker with all workflows and the activities given.
- * @throws when the engine can't be reached
+ * Starts a Temporal worker with all workflows and the given activities.
+ * @throws when Temporal is unreachable
  */
 export async function startEngineWorker(options: EngineWorkerOptions): Promise<EngineWorker> {
   const connection = await NativeConnection.connect({ address: options.address });

@@ -2,15 +2,15 @@ import { type RawBuilder, sql } from 'kysely';
 
 /** Spec `ProfileUpgradeDefault`. */
 const SHORTEST_MS = 30_000;
-/** Of all waiting activities together: each heartbeat is a write in the engine. */
+/** The total for all waiting activities, since each heartbeat is a write in Temporal. */
 export const HEARTBEATS_PER_SECOND = 50;
 /** An activity is heartbeated every third of its timeout. */
 export const BEATS_PER_TIMEOUT = 3;
 
 /**
- * Heartbeat timeout in milliseconds of an activity that begins to wait now: 30 s, longer when thousands are in flight.
- * By what running rollouts may have in flight, not by what they have: the first node of ten thousand keeps its timeout
- * while the others join it.
+ * The heartbeat timeout in milliseconds for an activity that starts waiting now: 30 s, or more with thousands of nodes.
+ * It is based on how many nodes running rollouts may have in flight, not on the current number, because the first node
+ * of a large batch keeps its timeout while the others start.
  */
 export function heartbeatTimeoutMs(): RawBuilder<number> {
   const batch = sql`case when strategy <> 'all_at_once' and batch_order is null then greatest(batch_size, canary_size) end`;

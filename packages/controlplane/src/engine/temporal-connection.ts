@@ -7,7 +7,7 @@ export interface EngineAddress {
   readonly taskQueue: string;
 }
 
-/** A client that connects when it is first used and again after a loss, so that a role starts while the engine is away. */
+/** A client that connects lazily and reconnects, so that a role can start while Temporal is down. */
 export function openEngineClient({ address, namespace }: EngineAddress): { client: Client; close(): Promise<void> } {
   const connection = Connection.lazy({ address });
   return { client: new Client({ connection, namespace }), close: () => connection.close() };

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { bundleWorkflowCode } from '@temporalio/worker';
 
 const FOLDER = fileURLToPath(new URL('../workflows/', import.meta.url));
-/** Where `npm run build:controlplane` puts what it bundled, beside the program; in the source tree there is none. */
+/** The bundle that `npm run build:controlplane` writes next to the built code. It is absent from the source tree. */
 const BUILT = fileURLToPath(new URL('./workflow-bundle.cjs', import.meta.url));
 
 export interface WorkflowBundle {
@@ -13,9 +13,9 @@ export interface WorkflowBundle {
 }
 
 /**
- * The bundle of all workflow code: the one that a production build made. In the source tree it is bundled, which takes
- * seconds, so what was bundled from exactly these sources is kept.
- * @param cacheFolder left out: nothing is kept
+ * Loads the prebuilt workflow bundle. In the source tree it builds one, which takes seconds, so the result is cached by
+ * a hash of the sources.
+ * @param cacheFolder omit to disable the cache
  */
 export async function loadWorkflowBundle(cacheFolder?: string): Promise<WorkflowBundle> {
   const built = await readIfThere(BUILT);

@@ -1,11 +1,11 @@
 import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
 
-/** The `health` part of a chain's profile, its duties, and which metrics tell the nodes' voting power. */
+/** The `health` section of a chain profile, its duties, and the metrics that report voting power. */
 export type ChainHealth = ChainProfile['health'] & {
   readonly duties?: ChainProfile['duties'];
   readonly binaries?: readonly Pick<ChainProfile['binaries'][number], 'name' | 'health'>[];
   readonly quorum?: ChainProfile['quorum'];
 };
 
-/** Where the chains' health rules come from; null for a chain without a readable profile: then nothing is judged. */
+/** Loads a chain's health rules. Null when the chain has no readable profile; nothing is evaluated then. */
 export type ChainHealthSource = (chainProfileId: string) => Promise<ChainHealth | null>;

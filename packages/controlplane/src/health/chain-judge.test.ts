@@ -29,7 +29,7 @@ it.each([
   [{}, 'unknown', 'unknown', null, null],
   [{ peers: Number.NaN, height: Number.NaN }, 'degraded', 'unknown', null, null],
   [{ height: -1 }, 'unknown', 'unknown', null, null],
-])('judges %o', (metrics, application_health, sync_status, height, ready) => {
+])('evaluates %o', (metrics, application_health, sync_status, height, ready) => {
   expect(judge.judge([component(metrics)])).toMatchObject({ application_health, sync_status, height, ready });
 });
 
@@ -40,12 +40,12 @@ describe('a component that does not run is critical, whatever its last metrics s
   });
 });
 
-it('reads the metrics of all components of a node together, and its greatest height: the node itself says it', () => {
+it('reads the metrics of all components of a node together, and reports their greatest height', () => {
   const components = [component({ peers: 3, height: 5 }), component({ catching_up: 0, height: 9 })];
   expect(judge.judge(components)).toMatchObject({ application_health: 'ok', sync_status: 'synced', height: 9 });
 });
 
-it('takes no harm from a metric with an odd name', () => {
+it('tolerates a metric with an unusual name', () => {
   const odd = { name: '__proto__', labels: {}, value: 1 };
   expect(judge.judge([component({ peers: 1 }, { metrics: [odd] })]).application_health).toBe('unknown');
 });
@@ -62,7 +62,7 @@ describe('duties of a node', () => {
   const withDuties = compileChainJudge({ ...rules, duties });
   const judged = (metrics: Record<string, number>) => withDuties.judge([component(metrics)]).duties;
 
-  it('are judged by its own metrics, which the agent is asked to send', () => {
+  it('are evaluated from its own metrics, which the agent is asked to send', () => {
     expect(withDuties.metricNames).toEqual(expect.arrayContaining(['in_committee', 'slots_to_next']));
     expect(judged({ slots_to_next: 2, in_committee: 0 })).toEqual([
       { name: 'proposer', free: false, waitSeconds: 24, missing: [] },
@@ -70,7 +70,7 @@ describe('duties of a node', () => {
     ]);
   });
 
-  it('are not known without the metric, which is named; and not in a chain without duties', () => {
+  it('are unknown without the metric, which is named, and absent for a chain without duties', () => {
     expect(judged({ in_committee: 1 })).toEqual([
       { name: 'proposer', free: null, waitSeconds: null, missing: ['slots_to_next'] },
       { name: 'committee', free: false, waitSeconds: null, missing: [] },
@@ -79,11 +79,11 @@ describe('duties of a node', () => {
   });
 });
 
-describe('each component is judged by its own metrics', () => {
+describe('each component is evaluated by its own metrics', () => {
   const WELL = { peers: 3, catching_up: 0, signed: 1, height: 9 };
   const each = (components, by = judge) => by.judge(components).components.map((one) => one.application_health);
 
-  it('when two export the same names, and the node is as well as the worse one', () => {
+  it('when two export the same names, and the node gets the worse result', () => {
     const components = [component(WELL), component({ ...WELL, peers: 0, height: 5 }, { binaryName: 'b' })];
     expect(each(components)).toEqual(['ok', 'degraded']);
     expect(judge.judge(components)).toMatchObject({
@@ -92,13 +92,13 @@ describe('each component is judged by its own metrics', () => {
     });
   });
 
-  it('so a page that fails is not made up for by another one, and its password is not kept', () => {
+  it('so a failing metrics page is not masked by another one, and its password is not stored', () => {
     const components = [component(WELL), component({}, { metricsError: 'http://u:secret@h/m answered 503' })];
     expect(each(components)).toEqual(['ok', 'unknown']);
     expect(judge.judge(components).error).toBe('http://***@h/m answered 503');
   });
 
-  it('and one without a probe is as well as the node', () => {
+  it('and one without a probe inherits the health of the node', () => {
     expect(each([component(WELL), component({}, { metricsError: NO_PROBE })])).toEqual(['ok', 'ok']);
   });
 

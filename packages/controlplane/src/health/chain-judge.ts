@@ -13,7 +13,7 @@ import {
 import type { ChainHealth } from './chain-health.ts';
 import { type ComponentJudgement, compileComponentJudge } from './component-judge.ts';
 
-/** What the judge needs of a component's report. */
+/** The fields of a component's report that evaluation needs. */
 export interface JudgedComponent {
   readonly binaryName: string;
   readonly active: boolean;
@@ -27,11 +27,11 @@ export interface JudgedComponent {
   }[];
 }
 
-/** A heartbeat as the chain's expressions see it. `stalled` needs the fleet and is decided later. */
+/** A heartbeat evaluated with the chain's expressions. `stalled` depends on the fleet and is decided later. */
 export interface Judgement extends ComponentJudgement {
-  /** Each component by its own metrics; left out for a node with one component. */
+  /** The result for each component; absent for a node with one component. */
   readonly components?: readonly (ComponentJudgement & { readonly binary_name: string })[];
-  /** Left out: the chain has none. */
+  /** Absent when the chain has no duties. */
   readonly duties?: readonly NodeDuty[];
 }
 
@@ -51,13 +51,13 @@ export interface ChainJudge {
   /** Metrics that heartbeats must carry. */
   readonly metricNames: readonly string[];
   readonly judge: (components: readonly JudgedComponent[]) => Judgement;
-  /** What the metrics tell of voting power; null where they tell nothing, or the chain guards no quorum. */
+  /** Reads voting power from the metrics; null where they have none or the chain has no quorum guard. */
   readonly power: (components: readonly JudgedComponent[]) => ToldPower;
 }
 
 /**
  * Compiles a chain's health rules.
- * @throws HealthExpressionError; a profile that was loaded has none
+ * @throws HealthExpressionError, though never for a profile that loaded successfully
  */
 export function compileChainJudge(health: ChainHealth): ChainJudge {
   const ofChain = compileComponentJudge(health);
@@ -69,7 +69,10 @@ export function compileChainJudge(health: ChainHealth): ChainJudge {
   const { quorum } = health;
   if (quorum) names.add(metricNameOf(quorum.power_metric)).add(metricNameOf(quorum.total_power_metric));
 
-  /** By its own page. The chain's expressions may span components, so they also see the metrics that only others have. */
+  /**
+   * Evaluates a component's own metrics. The chain's expressions may span components, so they also see metrics that
+   * only other components export.
+   */
   const byProbe = (component: JudgedComponent, all: MetricValues): ComponentJudgement => {
     if (component.metricsError) return { ...UNKNOWN, error: maskUrls(component.metricsError).slice(0, 500) };
     const own = metricsByName([component]);
@@ -83,7 +86,7 @@ export function compileChainJudge(health: ChainHealth): ChainJudge {
       const judged = new Map(probed.map((component) => [component, byProbe(component, all)]));
       const heights = probed.map((one) => heightOf(selectSeries(metricsByName([one]), health.height_metric ?? '')));
       const node = { ...worstOf([...judged.values()]), height: greatest(heights) };
-      // A component without a probe of its own is as well as the node.
+      // A component without its own probe inherits the node's health.
       const each = components.map((one) => ({
         binary_name: one.binaryName,
         ...(judged.get(one) ?? node),
@@ -107,7 +110,7 @@ export function compileChainJudge(health: ChainHealth): ChainJudge {
   };
 }
 
-/** One duty's expressions, compiled; none of a duty that a command on the host tells. */
+/** Compiles one duty's expressions. Empty for a duty that is checked by a command on the host. */
 function compileDuty({ name, free_expression, wait_seconds_expression }: NonNullable<ChainHealth['duties']>[number]) {
   if (free_expression === undefined) return [];
   const free = compileHealthExpression(free_expression);
@@ -122,7 +125,7 @@ function compileDuty({ name, free_expression, wait_seconds_expression }: NonNull
   return [{ metricNames, judge }];
 }
 
-/** All components' samples by metric. A null prototype: names come from the host. */
+/** All components' samples by metric name. The object has a null prototype because the names come from the host. */
 function metricsByName(components: readonly JudgedComponent[]): MetricValues {
   const byName: Record<string, { labels: Readonly<Record<string, string>>; value: number }[]> = Object.create(null);
   for (const { name, labels, value } of components.flatMap((component) => component.metrics)) {
@@ -141,7 +144,7 @@ function down({ active, mainPid, activating }: JudgedComponent): Pick<Judgement,
 const WORST_HEALTH: readonly ApplicationHealth[] = ['degraded', 'unknown', 'ok'];
 const WORST_SYNC: readonly SyncStatus[] = ['unknown', 'syncing', 'synced'];
 
-/** A node is as well as the worst of its components that have a probe. */
+/** A node's health is that of its worst component with a probe. */
 function worstOf(all: readonly ComponentJudgement[]): Omit<ComponentJudgement, 'height'> {
   if (all.length === 0) return { ...UNKNOWN, error: NO_PROBE };
   const readiness = all.flatMap(({ ready }) => ready ?? []);

@@ -2,7 +2,7 @@ import type { Logger } from '../feature.ts';
 import type { ChainHealth, ChainHealthSource } from './chain-health.ts';
 import { type ChainJudge, compileChainJudge } from './chain-judge.ts';
 
-/** How long a profile is taken as unchanged; a changed expression is in force that soon. */
+/** How long a profile is cached; a changed expression takes effect within this time. */
 const FRESH_MS = 10_000;
 
 export interface KnownChain {
@@ -16,7 +16,7 @@ interface Entry {
   readonly readAt: number;
 }
 
-/** Compiled judges by chain; a profile is read again now and then and compiled anew only when it changed. */
+/** Caches compiled health rules by chain. Profiles are reread periodically and recompiled only when they change. */
 export class ChainJudges {
   readonly #source: ChainHealthSource;
   readonly #log: Logger;
@@ -27,7 +27,7 @@ export class ChainJudges {
     this.#log = log;
   }
 
-  /** The chain's rules; null when its profile is missing or broken (said in the log; nothing is called healthy then). */
+  /** The chain's rules; null when its profile is missing or invalid, in which case no node counts as healthy. */
   async of(chainProfileId: string): Promise<KnownChain | null> {
     const before = this.#entries.get(chainProfileId);
     if (before && Date.now() - before.readAt < FRESH_MS) return before.known;
@@ -46,8 +46,8 @@ export class ChainJudges {
       if (latest?.text === text) return { ...latest, readAt };
       return { known: health && { health, judge: compileChainJudge(health) }, text, readAt };
     } catch (error) {
-      this.#log.error({ err: error, chain_profile_id: chainProfileId }, 'the chain profile can not be used');
-      // A profile that is being edited must not blind the fleet: the last good one stays in force.
+      this.#log.error({ err: error, chain_profile_id: chainProfileId }, 'could not load the chain profile');
+      // Keep the last valid profile, so that one being edited does not disable health evaluation.
       return before ? { ...before, readAt } : { known: null, text: '', readAt };
     }
   }

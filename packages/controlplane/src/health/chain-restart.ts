@@ -2,16 +2,16 @@ import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { Logger } from '../feature.ts';
 
-/** A chain whose best height has stood for so long, while its whole fleet is below it, has begun anew. */
+/** A chain counts as restarted when its best height has not grown for this long and every node is below it. */
 const STANDS_MS = 60_000;
-/** Nodes heard of within this time are the fleet. */
+/** Only nodes seen within this time are considered. */
 const HEARD_WITHIN_MS = 30_000;
 
 /**
- * A chain that people started anew (a test network) is below its old best height for ever and would count as halted. When
- * every node that is heard of has been below the best height for a while, the best of them is where growth is counted
- * from. On a chain that merely lost its furthest node this postpones the judgement "halted" once, by one interval.
- * @returns how many chains were set back
+ * A restarted chain, such as a testnet, stays below its old best height and would count as halted forever. When every
+ * live node has been below the best height for a while, this resets it to the highest node's. If the chain merely lost
+ * its highest node, halt detection is delayed once, by one interval.
+ * @returns how many chains were reset
  */
 export async function rewindRestartedChains(db: Db, log: Logger, now: Date): Promise<number> {
   const { rows } = await sql<{ chain: string; height: number }>`
@@ -23,7 +23,7 @@ export async function rewindRestartedChains(db: Db, log: Logger, now: Date): Pro
        and c.grew_at < ${new Date(now.getTime() - STANDS_MS)}
     returning c.chain_profile_id as chain, c.best_height as height`.execute(db);
   for (const { chain, height } of rows) {
-    log.warn({ chain_profile_id: chain, height }, 'the whole fleet is below the best height: counted from here again');
+    log.warn({ chain_profile_id: chain, height }, 'every node is below the best known height; resetting it');
   }
   return rows.length;
 }

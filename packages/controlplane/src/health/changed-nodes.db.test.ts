@@ -29,21 +29,21 @@ async function seen(changed: ChangedNodes, at: number): Promise<string[]> {
   return (await changed.next(fixture.at(at))).map(({ id }) => id).sort();
 }
 
-it('sees every node at first, then those that were heard of or changed', async () => {
+it('returns every node at first, then those with a new heartbeat or update', async () => {
   const nodes = await threeNodes();
   const changed = new ChangedNodes(fixture.db);
   expect(await seen(changed, 1)).toEqual([...nodes].sort());
   await write(nodes[0] as string, { last_heartbeat_at: fixture.at(10), updated_at: fixture.at(10) });
   expect(await seen(changed, 11)).toContain(nodes[0]);
   await write(nodes[1] as string, { updated_at: fixture.at(20) });
-  // the first was heard of within the overlap of what was seen last
+  // The first node's heartbeat falls within the overlap with the previous poll.
   expect(await seen(changed, 21)).toEqual([nodes[0], nodes[1]].sort());
   await write(nodes[2] as string, { last_heartbeat_at: fixture.at(25), updated_at: fixture.at(25) });
   expect(await seen(changed, 26)).toContain(nodes[2]);
   expect(await seen(changed, 27)).toEqual([nodes[2]]);
 });
 
-it('sees a node that is silent until it is down and its session has ended', async () => {
+it('returns a silent node until it is down and its session has ended', async () => {
   const [silent = '', heard = ''] = await threeNodes();
   const changed = new ChangedNodes(fixture.db);
   await seen(changed, 1);
@@ -61,7 +61,7 @@ it('sees a node that is silent until it is down and its session has ended', asyn
   expect(await seen(changed, 54)).not.toContain(silent);
 });
 
-it('sees every node once a minute, whatever its rows say: a clock may have been set back', async () => {
+it('returns every node once a minute, in case a clock was set back', async () => {
   const nodes = await threeNodes();
   const changed = new ChangedNodes(fixture.db);
   await seen(changed, 0);

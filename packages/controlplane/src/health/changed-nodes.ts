@@ -3,9 +3,9 @@ import { sql } from 'kysely';
 import type { Database } from '../db/database.ts';
 import { OFFLINE_AFTER_MS } from '../nodes/liveness.ts';
 
-/** A row becomes visible a little later than the time it carries; so much is looked at twice. */
+/** A row becomes visible slightly after its timestamp, so consecutive polls overlap by this much. */
 const OVERLAP_MS = 2_000;
-/** As often every node is looked at, whatever it carries: a clock that was set back must not blind the evaluator for long. */
+/** Every node is evaluated at least this often, so that a clock that was set back cannot hide changes for long. */
 const EVERY_NODE_MS = 60_000;
 
 /** A node as the heartbeat evaluator sees it. Times are epoch milliseconds of the server's clock. */
@@ -20,7 +20,7 @@ export interface EvaluatedNode {
   readonly running: boolean | null;
   /** For each component that has restarted, when it did, newest first. */
   readonly restartTimes: readonly (readonly number[])[];
-  /** Its open session when that itself was silent for too long: a new one doesn't answer for the silence before it. */
+  /** The open session, if it has itself been silent for too long. Silence before a session opened does not count. */
   readonly silentSessionId: string | null;
 }
 
@@ -29,9 +29,9 @@ interface Row extends EvaluatedNode {
 }
 
 /**
- * The nodes whose judgement may have changed since the last look: heard of or changed since, or silent for too long and not
- * yet told to be. A fleet of ten thousand that is well costs a look only the nodes that sent a heartbeat meanwhile.
- * Remembers how far it has seen; one that starts anew sees every node.
+ * Finds the nodes whose state may have changed since the last poll: those with a new heartbeat or update, and those
+ * that are silent but not yet marked down. In a healthy fleet of 10,000, a poll reads only the nodes that sent a
+ * heartbeat since the last one. A new instance starts with every node.
  */
 export class ChangedNodes {
   readonly #db: Database;
@@ -43,7 +43,7 @@ export class ChangedNodes {
     this.#db = db;
   }
 
-  /** @param now by which silence is judged */
+  /** @param now the time against which silence is measured */
   async next(now: Date): Promise<EvaluatedNode[]> {
     const isAll = now.getTime() - this.#everyNodeAt >= EVERY_NODE_MS;
     if (isAll) {

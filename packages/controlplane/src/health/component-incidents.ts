@@ -7,7 +7,7 @@ import { resolveIncidentOf } from '../incidents/incident-service.ts';
 import { type NewIncident, openIncident } from '../incidents/open-incident.ts';
 
 const ACTOR = 'system:component-watch';
-/** A deploy by hand replaces the file and then restarts; only what outlasts that is reported. */
+/** A manual deploy replaces the file and then restarts the node, so only drift that lasts longer is reported. */
 const DRIFT_LASTS_MS = 10_000;
 
 interface Suspect {
@@ -51,14 +51,14 @@ export function componentIncidents({ db }: Services): Reconciler {
       await db.transaction().execute(async (tx) => {
         for (const incident of due) await openIncident(tx, incident);
         for (const key of over)
-          await resolveIncidentOf(tx, key, { actor: ACTOR, reason: 'The host no longer shows it.' });
+          await resolveIncidentOf(tx, key, { actor: ACTOR, reason: 'The host no longer reports the problem.' });
       });
       return due.length + over.length;
     },
   };
 }
 
-/** Under Cosmovisor an armed node changes its version before its rollout has taken it. */
+/** Under Cosmovisor, an armed node changes its version before its rollout starts the attempt. */
 async function loadSuspects(db: Db): Promise<Suspect[]> {
   const { rows } = await sql<Suspect>`
     select c.node_id as "nodeId", n.name as node, c.binary_name as binary, c.other_instances as "otherInstances",

@@ -9,14 +9,14 @@ import {
   selectSeries,
 } from '../manifests/health-expression.ts';
 
-/** What one set of metrics says by one set of rules. */
+/** The result of evaluating one set of metrics with one set of rules. */
 export interface ComponentJudgement {
   readonly application_health: ApplicationHealth;
   readonly sync_status: SyncStatus;
   readonly height: number | null;
   /** Null when there is no `ready_expression`, or its metrics are missing. */
   readonly ready: boolean | null;
-  /** Why something of it is unknown; left out when nothing is. */
+  /** Why part of the result is unknown; absent when everything is known. */
   readonly error?: string;
 }
 
@@ -25,7 +25,7 @@ export interface ComponentJudge {
   readonly judge: (metrics: MetricValues) => ComponentJudgement;
 }
 
-/** @throws HealthExpressionError; a profile that was loaded has none */
+/** @throws HealthExpressionError, though never for a profile that loaded successfully */
 export function compileComponentJudge(rules: ComponentHealthRules): ComponentJudge {
   const healthy = compileHealthExpression(rules.healthy_expression);
   const synced = compileHealthExpression(rules.synced_expression);

@@ -5,7 +5,7 @@ import { storableJson, storableText } from '../gateway/storable-json.ts';
 
 const MAX_INT4 = 2_147_483_647;
 
-/** Stored names of runtimes; null is no runtime that a component may have. */
+/** The stored name of each runtime; null marks a value that is not valid for a component. */
 export const RUNTIME_NAMES: Readonly<Record<RuntimeType, 'systemd' | 'docker' | 'process' | null>> = {
   [RuntimeType.UNSPECIFIED]: null,
   [RuntimeType.SYSTEMD]: 'systemd',
@@ -13,7 +13,7 @@ export const RUNTIME_NAMES: Readonly<Record<RuntimeType, 'systemd' | 'docker' | 
   [RuntimeType.PROCESS]: 'process',
 };
 
-/** So many restart times are kept: enough to recognise a crash loop. */
+/** How many restart times are kept; enough to recognize a crash loop. */
 const RESTARTS_KEPT = 5;
 
 /** A node and what its agent says of its components. */
@@ -25,8 +25,8 @@ export interface NodeComponents {
 }
 
 /**
- * Writes what the hosts show now; the last report of a component in the list wins. Restart times begin again with another
- * release, and when the runtime resets its counter, which a manual start does.
+ * Writes the reported state of components; the last report of each in the list wins. Restart times are cleared when the
+ * release changes or the runtime resets its counter, as it does on a manual start.
  */
 export async function upsertComponents(tx: Db, reports: readonly NodeComponents[]): Promise<void> {
   const latest = new Map<string, ReturnType<typeof componentRow>>();
@@ -64,7 +64,7 @@ export async function upsertComponents(tx: Db, reports: readonly NodeComponents[
       updated_at = now()`.execute(tx);
 }
 
-/** A component that the agent's own file no longer has is gone (A17: that file is the truth). */
+/** Deletes the components that an agent no longer reports, since its config file is the source of truth. */
 export async function dropMissingComponents(tx: Db, reports: readonly NodeComponents[]): Promise<void> {
   const kept = reports.flatMap(({ nodeId, components }) =>
     components.map(({ binaryName }) => ({ nodeId, binaryName })),

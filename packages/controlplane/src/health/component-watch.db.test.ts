@@ -50,7 +50,7 @@ async function watchedNode() {
   return { ...node, report, incidents };
 }
 
-it('a node that keeps crashing is down although every heartbeat finds it well, until it is started by hand', async () => {
+it('a node that keeps crashing is down although every heartbeat is healthy, until it is started manually', async () => {
   const { report } = await watchedNode();
   for (const restarts of [0, 1, 2]) expect((await report({ restarts })).state).toBe('healthy');
   await report({ restarts: 3 });

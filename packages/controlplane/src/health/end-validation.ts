@@ -11,11 +11,14 @@ import type { OpenValidation } from './open-validations.ts';
 
 const ACTOR = 'system:health-validation';
 const WHAT_TO_DO =
-  'It keeps running and the check goes on. Read its log, then wait, accept it (force), undo it (rollback) or leave it (cancel).';
+  'The node keeps running and the check continues. Read its log, then wait, accept it (force), roll it back (rollback) or leave it as it is (cancel).';
 
 const incidentKey = ({ attemptId }: OpenValidation): string => `upgrade_stalled:${attemptId}`;
 
-/** Ends the row and tells the engine in one transaction. @returns false when another instance was first */
+/**
+ * Finishes the check and notifies Temporal in one transaction.
+ * @returns false when another instance did it first
+ */
 export async function endValidation(
   db: Database,
   validation: OpenValidation,
@@ -38,7 +41,7 @@ export async function endValidation(
       .executeTakeFirst();
     if (!row) return false;
     if (verdict.kind === 'failed' && showsLife(input)) {
-      await openStalled(tx, validation, reasons, 'runs the new version but did not prove healthy in time');
+      await openStalled(tx, validation, reasons, 'runs the new version but did not pass its health check in time');
     }
     if (verdict.kind === 'healthy' && validation.stalledAt !== null) {
       await resolveIncidentOf(tx, incidentKey(validation), { actor: ACTOR, reason: sentenceOf(verdict.reason) });
@@ -48,7 +51,7 @@ export async function endValidation(
   });
 }
 
-/** Asks a person, once, and has the rollout pause. */
+/** Opens an incident, once, and wakes the rollout so that it pauses. */
 export async function markStalled(db: Database, validation: OpenValidation, reasons: readonly Reason[]): Promise<void> {
   await db.transaction().execute(async (tx) => {
     const row = await tx
@@ -65,7 +68,7 @@ export async function markStalled(db: Database, validation: OpenValidation, reas
   });
 }
 
-/** The time is over, the node is not proved, yet its process lives: nothing crashed, it is stuck (spec "upgrade_stalled"). */
+/** Whether the wait has elapsed and the process is still running: stuck, not crashed (spec "upgrade_stalled"). */
 function showsLife({ readings, commandEndedAt, sessionId, policy, now }: HealthInput): boolean {
   if (now < commandEndedAt + policy.waitMs) return false;
   return readings

@@ -6,7 +6,7 @@ import { componentIncidents } from './component-incidents.ts';
 import { healthValidation } from './health-validation.ts';
 import { heartbeatEvaluator } from './heartbeat-evaluator.ts';
 
-/** What heartbeats mean: node states and proofs of health. */
+/** Derives node states and health check results from heartbeats. */
 export function healthFeature(services: Services, chainHealth: ChainHealthSource): Feature {
   const judges = new ChainJudges(chainHealth, services.log);
   return {

@@ -39,7 +39,7 @@ function incidentsOf(nodeId: string) {
     .execute();
 }
 
-it('passes a node that shows the new version alive for the whole time, and tells the engine', async () => {
+it('passes a node that runs the new version for the whole wait, and notifies Temporal', async () => {
   const { node, id } = await upgradedNode();
   await fixture.beats(node, 5, 30);
   await validator.run(fixture.at(29));
@@ -52,7 +52,7 @@ it('passes a node that shows the new version alive for the whole time, and tells
   expect(await incidentsOf(node.nodeId)).toEqual([]);
 });
 
-it('looks again when the waiting time is over, if that is sooner than its interval', async () => {
+it('runs again when the wait ends, if that is sooner than its interval', async () => {
   const { node } = await upgradedNode();
   await fixture.beats(node, 5, 30);
   await validator.run(fixture.at(10));
@@ -61,10 +61,10 @@ it('looks again when the waiting time is over, if that is sooner than its interv
   expect(validator.intervalMs).toBe(300);
 });
 
-it('ends a validation once when two instances judge at the same moment', async () => {
+it('finishes a validation once when two instances evaluate it at the same moment', async () => {
   const { node, id } = await upgradedNode();
   await fixture.beats(node, 5, 30);
-  // Each asks for the chain's rules after it has read the open rows: all have read them before one goes on.
+  // Each instance loads the chain's rules after reading the open rows, so all have read them before any continues.
   const arrived: (() => void)[] = [];
   const meet = () =>
     new Promise<void>((resolve) => {
@@ -97,7 +97,7 @@ it('counts no more restarts than the chain allows as a crash loop', async () => 
   expect((await fixture.validationRow(id)).status).toBe('open');
 });
 
-it('counts restarts from the number in the result: those that the start tolerated are none of its own', async () => {
+it('counts restarts from the number in the result, excluding those tolerated at the start', async () => {
   const { node, id } = await upgradedNode();
   await fixture.resultOf(id, { restarts: 7 });
   await fixture.beats(node, 5, 10, () => ({ component: { restarts: 7, mainPid: 100 } }));
@@ -132,13 +132,13 @@ it('fails a node on which the old version runs, and says which', async () => {
   });
 });
 
-it('raises upgrade_stalled when the time is over and the node lives but is not proved', async () => {
+it('raises upgrade_stalled when the wait is over and the node is running but has not passed', async () => {
   const { node } = await upgradedNode();
   await fixture.beats(node, 5, 30, () => ({ judged: { application_health: 'unknown' } }));
   await validator.run(fixture.at(31));
   const incidents = await incidentsOf(node.nodeId);
   expect(incidents).toMatchObject([{ category: 'upgrade_stalled', severity: 'warning' }]);
-  expect(incidents[0]?.summary).toMatch(/did not prove healthy in time\. application_health is unknown/);
+  expect(incidents[0]?.summary).toMatch(/did not pass its health check in time\. application_health is unknown/);
 });
 
 it('waits for a heartbeat past the time, then fails with the reason', async () => {
@@ -163,7 +163,7 @@ it('counts no heartbeat that was received before the result, or on an earlier se
   expect((await fixture.validationRow(id)).codes).toEqual(['no_fresh_heartbeat']);
 });
 
-it('fails a node that stands while its chain grows', async () => {
+it('fails a node whose height is stuck while its chain grows', async () => {
   const { node, id } = await upgradedNode();
   await fixture.chainHeight(50, 30);
   await fixture.beats(node, 5, 30, () => ({ judged: { sync_status: 'stalled' } }));
@@ -171,7 +171,7 @@ it('fails a node that stands while its chain grows', async () => {
   expect(await fixture.validationRow(id)).toMatchObject({ status: 'failed', codes: ['sync_stalled'] });
 });
 
-it('never fails a node for a chain that stands', async () => {
+it('never fails a node because its chain has halted', async () => {
   const still = { height: 10, height_grew_at: fixture.at(0), last_heartbeat_at: fixture.at(30) };
   await fixture.node({ ...still, application_health: 'ok' }); // the rollout has not touched it
   const { node, id } = await upgradedNode();
@@ -194,7 +194,7 @@ it.each([
   expect(await fixture.validationRow(id)).toMatchObject({ status, codes });
 });
 
-it('forgives one bad reading', async () => {
+it('tolerates one bad reading', async () => {
   const { node, id } = await upgradedNode();
   await fixture.beats(node, 5, 40, (at) => (at === 20 ? { judged: { application_health: 'critical' } } : {}));
   await validator.run(fixture.at(41));
@@ -230,14 +230,14 @@ it.each([
   },
 );
 
-it('judges 500 open validations in one tick', async () => {
+it('evaluates 500 open validations in one run', async () => {
   const { node, id } = await upgradedNode();
   await fixture.beats(node, 5, 30);
   await addCopies(id, 499);
   expect(await validator.run(fixture.at(31))).toBe(500);
 });
 
-it('thousands that wait hide no later node’s crash loop', async () => {
+it('thousands of waiting checks do not hide the crash loop of a later node', async () => {
   await addCopies((await upgradedNode()).id, 2_100);
   const { node, id } = await upgradedNode();
   await addCopies(id, 49); // their ids are random, so they lie on every page

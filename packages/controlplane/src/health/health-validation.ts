@@ -18,20 +18,20 @@ import { inputOf } from './validation-input.ts';
 
 const DEFAULT_CATCH_UP_SECONDS = 3_600;
 const INTERVAL_MS = 1_000;
-/** However many heartbeats come, all open proofs are judged no oftener, and in no more than a fifth of the time. */
+/** However many heartbeats arrive, runs are at least this far apart and use at most a fifth of the time. */
 const REST_MS = 100;
 const REST_TO_WORK = 4;
 
 /**
- * Judges every open proof of health each tick and completes the waiting activities, so that a killed
- * worker fails no healthy node. While a proof is open its row says what is still missing.
+ * Evaluates every open health check on each run and completes the waiting activities, so that losing a worker does not
+ * fail a healthy node. While a check is open, its row records what is still missing.
  */
 export function healthValidation({ db, log }: Services, judges: ChainJudges): Reconciler {
   let nextMs = INTERVAL_MS;
   let workedMs = 0;
   return {
     name: 'health-validation',
-    /** Until the next waiting time is over, if that is sooner. */
+    /** Shortened when a check's wait ends before the next regular run. */
     get intervalMs() {
       return nextMs;
     },
@@ -76,7 +76,7 @@ export function healthValidation({ db, log }: Services, judges: ChainJudges): Re
   };
 }
 
-/** A check that has once stalled stays so until it passes or fails: its rollout has paused, and a person may answer. */
+/** A stalled check stays stalled until it passes or fails. Its rollout has paused, and an operator may resolve it. */
 async function verdictOf(db: Database, validation: OpenValidation, input: HealthInput): Promise<HealthVerdict> {
   const verdict = judgeHealth(input);
   if (verdict.kind === 'healthy' || verdict.kind === 'failed') return verdict;
@@ -89,7 +89,7 @@ async function verdictOf(db: Database, validation: OpenValidation, input: Health
   return answerToStall(stalled, { ...validation, stalledAt }, await loadControls(db, validation.rolloutId));
 }
 
-/** Notes what is still missing, for "why does it wait"; rows that say so already are not written. */
+/** Records what each check is waiting for, to show to operators. Unchanged rows are not written. */
 async function keepReasons(db: Db, waiting: readonly { id: string; reasons: readonly Reason[] }[]): Promise<void> {
   if (waiting.length === 0) return;
   await sql`

@@ -13,7 +13,7 @@ beforeAll(async () => {
 beforeEach(async () => {
   const { services } = fixture;
   evaluator = heartbeatEvaluator(services, new ChainJudges(() => Promise.resolve(chainHealth()), services.log));
-  // Nodes of earlier tests are given up, which the evaluator leaves alone.
+  // Marks the nodes of earlier tests as gone, so that the evaluator ignores them.
   await fixture.db
     .updateTable('nodes')
     .set({ state: 'terminating', maintenance_owner: null, prior_state: null })
@@ -97,14 +97,14 @@ describe('silence', () => {
     expect(await session.execute()).toEqual([{ end_reason: 'heartbeat_timeout' }]);
   });
 
-  it('is not told by a host clock that is hours off', async () => {
+  it('is not affected by a host clock that is hours off', async () => {
     const { nodeId } = await fixture.node({ clock_skew_ms: -7_200_000 });
     await heard(nodeId, { at: 0 });
     await evaluator.run(fixture.at(10));
     expect(await stateOf(nodeId)).toBe('healthy');
   });
 
-  it('says nothing of a node that never joined', async () => {
+  it('does not apply to a node that never joined', async () => {
     const { nodeId } = await fixture.node({ state: 'provisioning', joined_at: null });
     await evaluator.run(fixture.at(1000));
     expect(await stateOf(nodeId)).toBe('provisioning');
@@ -118,7 +118,7 @@ describe('silence', () => {
   });
 });
 
-describe('trouble must show in consecutive heartbeats', () => {
+describe('a problem must show in consecutive heartbeats', () => {
   it.each([
     ['degraded', { application_health: 'degraded' } as const],
     ['degraded', { sync_status: 'stalled' } as const],
@@ -146,7 +146,7 @@ describe('trouble must show in consecutive heartbeats', () => {
   });
 });
 
-it('leaves nodes in maintenance alone, silent or sick (spec "Maintenance State Exemption")', async () => {
+it('leaves nodes in maintenance alone, silent or unhealthy (spec "Maintenance State Exemption")', async () => {
   const owner = { state: 'maintenance', prior_state: 'healthy', maintenance_owner: crypto.randomUUID() } as const;
   const { nodeId } = await fixture.node(owner);
   for (const at of [0, 5, 10]) {
@@ -164,7 +164,7 @@ describe('the best height of a chain', () => {
     return row?.best_height;
   }
 
-  it('is counted from anew when the whole fleet has been below it for a while: the chain began anew', async () => {
+  it('is reset when the whole fleet has been below it for a while, as after a chain restart', async () => {
     const { nodeId } = await fixture.node();
     await fixture.chainHeight(5000, 0);
     await heard(nodeId, { at: 50, height: 7 });
@@ -175,7 +175,7 @@ describe('the best height of a chain', () => {
     expect(await best()).toBe(8);
   });
 
-  it('stays while one node is at it, so that a halt is a halt', async () => {
+  it('is kept while one node is at it, so that a real halt is detected', async () => {
     const [one, two] = [await fixture.node(), await fixture.node()];
     await fixture.chainHeight(5000, 0);
     await heard(one.nodeId, { at: 100, height: 5000 });

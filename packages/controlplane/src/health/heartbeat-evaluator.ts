@@ -13,18 +13,18 @@ import { rewindRestartedChains } from './chain-restart.ts';
 import { ChangedNodes, type EvaluatedNode } from './changed-nodes.ts';
 
 const ACTOR = 'system:heartbeat-evaluator';
-/** So many heartbeats in a row must show trouble before a node's state says so. */
+/** How many consecutive heartbeats must show a problem before the node's state changes. */
 const CONSECUTIVE = 2;
 
-/** Trouble that was seen but not often enough yet. */
+/** A problem that has not yet been seen in enough heartbeats. */
 interface Suspicion {
   readonly heartbeatAt: number | null;
   readonly times: number;
 }
 
 /**
- * Says what each node's heartbeats, or their absence, make of its state. Nodes in maintenance are left alone (spec
- * "Maintenance State Exemption"): there the rollout decides.
+ * Derives each node's state from its heartbeats or their absence. Nodes in maintenance are exempt because the rollout
+ * controls their state (spec "Maintenance State Exemption").
  */
 export function heartbeatEvaluator({ db, log }: Services, judges: ChainJudges): Reconciler {
   const suspicions = new Map<string, Suspicion>();
@@ -44,7 +44,7 @@ export function heartbeatEvaluator({ db, log }: Services, judges: ChainJudges): 
         const facts = factsOf(node, now, (await judges.of(node.chainProfileId)) !== null);
         const next = judgeNodeState(facts);
         const offline = isOffline(facts);
-        // The node keeps its state until it reports again or has had the time to; `ChangedNodes` offers it until then.
+        // Keep the state until the node reports again or has had time to; `ChangedNodes` keeps returning it.
         if (offline && recovering) continue;
         if (!isCertain(suspicions, node, next, offline)) continue;
         if (await move(db, node, next, offline)) changed += 1;
@@ -74,7 +74,10 @@ function isOffline({ lastHeartbeatAt, now, offlineAfterMs }: NodeHealthFacts): b
   return lastHeartbeatAt !== null && now - lastHeartbeatAt > offlineAfterMs;
 }
 
-/** Whether the change is due. Trouble must be in consecutive heartbeats; silence is long already, and good news is welcome. */
+/**
+ * Whether to apply the change now. Problems must show in consecutive heartbeats. Recovery applies immediately, and so
+ * does going offline, which has its own timeout.
+ */
 function isCertain(
   suspicions: Map<string, Suspicion>,
   node: EvaluatedNode,
@@ -91,7 +94,7 @@ function isCertain(
     return true;
   }
   const before = suspicions.get(node.id);
-  // Trouble of different kinds adds up: a node that keeps crashing is down in one heartbeat and starting in the next.
+  // Different problems add up: a crashing node is down in one heartbeat and starting in the next.
   if (before?.heartbeatAt === node.lastHeartbeatAt) return false; // the same heartbeat seen twice proves nothing
   const times = (before?.times ?? 0) + 1;
   suspicions.set(node.id, { heartbeatAt: node.lastHeartbeatAt, times });

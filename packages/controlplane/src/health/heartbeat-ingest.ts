@@ -23,17 +23,17 @@ export interface ReceivedHeartbeat {
   readonly nodeId: string;
   readonly sessionId: string;
   readonly components: readonly ComponentReport[];
-  /** The agent's clock minus ours when it came, in milliseconds: shown, never trusted. */
+  /** The agent's clock minus the control plane's on receipt, in milliseconds. For display only. */
   readonly clockSkewMs: number | null;
 }
 
-/** Channel that is notified when heartbeats of nodes in maintenance were stored: proofs of health may have become complete. */
+/** Notified when heartbeats of nodes in maintenance are stored, since they may complete a health check. */
 export const PROOF_READINGS = 'proof_readings';
 
 /**
- * Stores heartbeats, judges them by their chains' expressions, and brings nodes and chain heights up to date, in one
- * transaction and a few statements whatever their number. Only the current session of a node counts; the time is the
- * database's, the same for everybody.
+ * Stores heartbeats, evaluates them with their chains' expressions, and updates nodes and chain heights. It uses one
+ * transaction and a fixed number of statements for any batch size. Only a node's current session counts, and all times
+ * come from the database clock.
  * @returns ids of the sessions that are still open
  */
 export async function storeHeartbeats(
@@ -66,7 +66,7 @@ export async function storeHeartbeats(
 
 type JudgedHeartbeat = ReceivedHeartbeat & { readonly judgement: Judgement };
 
-/** Judges one heartbeat and carries its height into the node's and the chain's. */
+/** Evaluates one heartbeat and updates the heights of the node and its chain. */
 function judgeOne(
   heartbeat: ReceivedHeartbeat,
   nodes: ReadonlyMap<string, NodeRow>,
@@ -74,7 +74,7 @@ function judgeOne(
   heights: Map<string, ChainPace>,
 ): JudgedHeartbeat {
   const node = nodes.get(heartbeat.sessionId);
-  if (!node) throw new Error(`session ${heartbeat.sessionId} was locked before`);
+  if (!node) throw new Error(`session ${heartbeat.sessionId} is not among the locked sessions`);
   const chain = chains.get(node.chainProfileId) ?? null;
   const seen = chain?.judge.judge(heartbeat.components) ?? UNJUDGED;
   node.applyHeight(seen.height);
@@ -111,7 +111,7 @@ function errorsOf({ components, judgement }: JudgedHeartbeat): Map<string, strin
   return new Map(each.map(({ binary_name, error = '' }) => [binary_name, error]));
 }
 
-/** Milliseconds of the chain's longest normal pause; null when the profile does not say. */
+/** The longest normal time between blocks in milliseconds; null when the profile does not set it. */
 export function maxBlockIntervalMs(chain: KnownChain | null): number | null {
   const seconds = chain?.health.max_block_interval_seconds;
   return seconds === undefined ? null : seconds * 1000;

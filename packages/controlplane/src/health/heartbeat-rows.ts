@@ -21,7 +21,7 @@ export class NodeRow {
   readonly id: string;
   readonly chainProfileId: string;
   readonly now: number;
-  /** An upgrade holds it: a proof of health may wait for this heartbeat. */
+  /** The node is being upgraded, so a health check may be waiting for this heartbeat. */
   readonly inMaintenance: boolean;
   height: number | null;
   heightGrewAt: number | null;
@@ -38,7 +38,7 @@ export class NodeRow {
     this.inMaintenance = row.inMaintenance;
   }
 
-  /** A height above the last one is growth; one below it (state was reset) is where growth is counted from. */
+  /** A higher height counts as growth. A lower one, after a state reset, becomes the new starting point. */
   applyHeight(height: number | null): void {
     if (height === null) return;
     if (this.height === null || height > this.height) this.heightGrewAt = this.now;
@@ -69,7 +69,7 @@ export interface ChainPace extends ChainHeight {
   readonly blockIntervalMs: number | null;
 }
 
-/** Best heights of these chains, locked in order. A chain that no node has told a height of yet is not in it. */
+/** Locks and returns the best heights of these chains, in id order. Chains without a reported height are absent. */
 export async function lockChainHeights(tx: Db, chainIds: readonly string[]): Promise<Map<string, ChainPace>> {
   const { rows } = await sql<{ id: string; bestHeight: number; grewAt: number; blockIntervalMs: number | null }>`
     select chain_profile_id as id, best_height as "bestHeight", extract(epoch from grew_at)::float8 * 1000 as "grewAt",
@@ -78,7 +78,7 @@ export async function lockChainHeights(tx: Db, chainIds: readonly string[]): Pro
   return new Map(rows.map(({ id, ...row }) => [id, row]));
 }
 
-/** Liveness, and what the last heartbeat of each node was judged to be. */
+/** Writes each node's liveness and the evaluation of its last heartbeat. */
 export async function writeNodes(tx: Db, nodes: readonly NodeRow[]): Promise<void> {
   const rows = nodes.map((node) => ({
     id: node.id,
@@ -95,7 +95,7 @@ export async function writeNodes(tx: Db, nodes: readonly NodeRow[]): Promise<voi
        set last_heartbeat_at = clock_timestamp(), application_health = h.application_health,
            sync_status = h.sync_status, height = h.height, height_grew_at = to_timestamp(h.height_grew_at / 1000),
            clock_skew_ms = coalesce(h.clock_skew_ms, n.clock_skew_ms),
-           -- what is not told any more, as by a node that has just begun, was told before
+           -- keep the last reported power when a heartbeat has none, as just after a restart
            voting_power = coalesce(h.voting_power, n.voting_power), chain_power = coalesce(h.chain_power, n.chain_power),
            voting_power_at = case when coalesce(h.voting_power, h.chain_power) is null then n.voting_power_at
                                   else clock_timestamp() end,
@@ -105,7 +105,7 @@ export async function writeNodes(tx: Db, nodes: readonly NodeRow[]): Promise<voi
      where n.id = h.id`.execute(tx);
 }
 
-/** The best height of each chain; one that another gateway has raised meanwhile stays. */
+/** Writes the best height of each chain, unless another gateway has already written a higher one. */
 export async function writeChainHeights(tx: Db, heights: ReadonlyMap<string, ChainPace>): Promise<void> {
   const rows = [...heights]
     .filter(([, row]) => row.bestHeight !== null && row.grewAt !== null)

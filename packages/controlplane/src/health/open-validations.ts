@@ -8,7 +8,7 @@ import type { Db } from '../db/database.ts';
 import type { StoredBaseline } from './record-baselines.ts';
 import { readingsOf, type StoredReading, toReading } from './stored-readings.ts';
 
-/** An open proof of health and all that judging it takes. Times are epoch milliseconds. */
+/** An open health check with everything needed to evaluate it. Times are epoch milliseconds. */
 export interface OpenValidation {
   readonly id: string;
   readonly nodeId: string;
@@ -27,10 +27,10 @@ export interface OpenValidation {
   readonly bestHeight: number | null;
   readonly heightGrewAt: number | null;
   readonly blockIntervalMs: number | null;
-  /** The runtime's count of restarts in the command's result; null when the agent told none. */
+  /** The runtime's restart count in the command's result; null when the agent reported none. */
   readonly restartsAtStart: number | null;
   readonly baseline: StoredBaseline;
-  /** Since when it waits for a person; null when it does not. */
+  /** When the check stalled and began waiting for an operator; null if it has not. */
   readonly stalledAt: number | null;
   readonly direction: RolloutDirection;
   readonly rolloutStatus: RolloutStatus;
@@ -41,12 +41,12 @@ export interface OpenValidation {
   readonly readings: readonly HealthReading[];
 }
 
-/** So many are in memory at a time, with all their heartbeats. */
+/** How many checks are held in memory at a time, with all their heartbeats. */
 const PAGE = 1_000;
 
 /**
- * Every open validation that has its baseline, with the raw heartbeats of its component since the command's result, a
- * thousand by one query. Of a check that has been open for hours, only the last hours are read.
+ * Yields every open health check that has a baseline, with its component's heartbeats since the command's result, one
+ * page per query. For a check that has been open for hours, only the last few hours are read.
  */
 export async function* openValidations(db: Db, now: Date): AsyncGenerator<OpenValidation> {
   let after: string | undefined;

@@ -4,8 +4,8 @@ import type { Db } from '../db/database.ts';
 import { OFFLINE_AFTER_MS } from '../nodes/liveness.ts';
 
 /**
- * What the running nodes of a rollout's chain report; null when none reports a height. A node under check may count
- * among them: it is not ahead of itself, and it is not untouched.
+ * The heights that the online nodes of a rollout's chain report; null when none does. Including the node being checked
+ * is harmless: it cannot be ahead of itself and does not count as untouched.
  */
 export async function loadPeerHeights(db: Db, rolloutId: string, now: Date): Promise<PeerHeights | null> {
   const { rows } = await sql<PeerHeights>`

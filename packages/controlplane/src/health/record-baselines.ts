@@ -26,8 +26,8 @@ interface Row {
 const PAGE = 200;
 
 /**
- * Gives every open health check its baseline, from the heartbeats before its command. An attempt that follows another
- * within minutes goes back to before that one: a node that has just been restarted would set too low a bar.
+ * Computes a baseline for every open health check from the heartbeats before its command. If another attempt ran
+ * minutes earlier, the heartbeats before that one are used, because a just-restarted node would set too low a bar.
  */
 export async function recordBaselines(db: Db, judges: ChainJudges): Promise<void> {
   for (let rows = await withoutBaseline(db); rows.length > 0; rows = await withoutBaseline(db)) {

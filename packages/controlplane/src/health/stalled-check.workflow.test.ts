@@ -104,7 +104,7 @@ async function stalled() {
   return scene;
 }
 
-it.concurrent('a migration that outlasts its timeout pauses the rollout, which goes on by itself when it passes', async () => {
+it.concurrent('a migration that exceeds its timeout pauses the rollout, which resumes automatically when the check passes', async () => {
   const { until, incidents, undone } = await stalled();
   expect(await incidents()).toMatchObject([
     { category: 'upgrade_stalled', status: 'open', summary: expect.stringContaining('connection refused') },
@@ -120,7 +120,7 @@ it.concurrent('a cancel ends a stalled check and leaves the node running', async
   expect([await first(), undone()]).toMatchObject([{ status: 'failed', status_reason: 'health_check_abandoned' }, 0]);
 });
 
-it.concurrent('a rollback undoes the node of a stalled check', async () => {
+it.concurrent('a rollback also rolls back the node with the stalled check', async () => {
   const { rolloutId, until, first, undone } = await stalled();
   await lab.order(rolloutId, 'rollback');
   await until('migrating', ({ status }) => status === 'rolled_back');

@@ -6,7 +6,7 @@ import type { OpenValidation } from './open-validations.ts';
 
 type PolicyFacts = Pick<OpenValidation, 'healthWaitMs' | 'binaryName'> & { readonly kind: UpgradeKind };
 
-/** What the chain asks of a validation beyond the defaults. */
+/** The default health policy with the chain's settings applied. */
 function policyOf({ healthWaitMs, binaryName, kind }: PolicyFacts, chain: KnownChain | null): HealthPolicy {
   const base = { ...DEFAULT_HEALTH_POLICY, waitMs: healthWaitMs, kind };
   if (!chain) return base;

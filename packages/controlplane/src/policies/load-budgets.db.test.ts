@@ -12,7 +12,7 @@ afterAll(() => database.dispose());
 
 const NORTH = { zone: 'north' };
 
-it('counts a zone over all chains: in flight in any rollout, silent, ill or down; and not who is no member', async () => {
+it('counts a zone over all chains: nodes in flight, offline, unhealthy or down, but only members', async () => {
   const { db } = database;
   const of = (name: string, over: Parameters<typeof insertNode>[1] = {}) =>
     insertNode(db, { name, labels: NORTH, ...over });
@@ -45,7 +45,7 @@ it('counts a zone over all chains: in flight in any rollout, silent, ill or down
   ]);
 });
 
-it('counts 10,000 nodes in the database: a question costs milliseconds', async () => {
+it('counts 10,000 nodes in the database within milliseconds', async () => {
   const { db } = database;
   await sql`insert into nodes (name, chain_profile_id, node_type, state, labels, last_heartbeat_at)
     select 'many-' || i, 'many', 'full', 'healthy', jsonb_build_object('rack', i % 100), now()

@@ -7,13 +7,13 @@ import type { Db } from '../db/database.ts';
 import { loadPolicies } from './load-policies.ts';
 import { FLYING, isUnavailable } from './unavailable-nodes.ts';
 
-/** So many names of unavailable nodes are read for each group; reasons name no more. */
+/** How many names of unavailable nodes are loaded per group; reasons list no more than this. */
 const MOST_NAMES = 6;
 
 /**
- * Every disruption budget that can be for a node of the chain, counted now. Counted in the database, one row a group, so that
- * a fleet of 10,000 nodes costs no more than a look at its table.
- * @param onlyFor the node that asks: only its own groups are counted
+ * Every disruption budget that can apply to a node of the chain, with current counts. Counting happens in the database,
+ * one row per group, so a fleet of 10,000 nodes costs one table scan.
+ * @param onlyFor count only the groups of this node
  */
 export async function loadBudgets(
   db: Db,
@@ -61,7 +61,7 @@ async function countGroups(
   );
 }
 
-/** `covers` of domain/policy-scope.ts, in the database's words. */
+/** The SQL equivalent of the domain's `covers`. */
 function inScope({ chains, node_types, labels }: DisruptionBudget['scope']): RawBuilder<boolean> {
   const parts = [sql<boolean>`true`];
   if (chains !== undefined) parts.push(sql`n.chain_profile_id = any(${chains}::text[])`);

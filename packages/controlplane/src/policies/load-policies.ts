@@ -6,7 +6,7 @@ import {
 } from '@hoodcloud/contracts/policies/policy-document';
 import type { Db } from '../db/database.ts';
 
-/** Every policy of a kind that stands, by name. */
+/** All policies of a kind, sorted by name. */
 export async function loadPolicies<Kind extends PolicyKind>(db: Db, kind: Kind): Promise<NamedPolicy<Kind>[]> {
   const rows = await db
     .selectFrom('policies')

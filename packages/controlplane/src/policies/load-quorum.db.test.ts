@@ -12,7 +12,7 @@ afterAll(() => database.dispose());
 
 const RULE = { limit: { numerator: 1n, denominator: 3n }, nodeTypes: ['validator'] };
 
-it('sums what is down, by hand before metrics, and takes the total that was told last', async () => {
+it('sums the power that is down, prefers manual values to metrics, and uses the last reported total', async () => {
   const { db } = database;
   const now = Date.now();
   const told = (power: number, chain: number, ago: number) => ({
@@ -38,7 +38,7 @@ it('sums what is down, by hand before metrics, and takes the total that was told
   expect(await loadQuorum(db, 'nobody', RULE, new Date())).toMatchObject({ total: null, down: 0n });
 });
 
-it('of four validators that begin at the same moment one does: the chain has one lock', async () => {
+it('only one of four validators that start at the same moment gets through, because the chain has one lock', async () => {
   const { db } = database;
   const rolloutId = await insertRollout(db, {
     chain_profile_id: 'four',

@@ -12,7 +12,7 @@ interface QuorumRow {
   readonly unknown: string[] | null;
 }
 
-/** The voting power of a chain, summed in the database; the total is what a node told last, else what the fleet holds. */
+/** A chain's voting power, summed in the database. The total is the last one reported, or else the fleet's sum. */
 export async function loadQuorum(db: Db, chain: string, rule: QuorumRule, now: Date): Promise<QuorumFacts> {
   const { rows } = await sql<QuorumRow>`
     select coalesce((array_agg(told order by told_at desc) filter (where told > 0))[1], sum(power))::text as total,

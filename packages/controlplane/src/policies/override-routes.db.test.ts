@@ -54,7 +54,7 @@ async function whyOfFirst(): Promise<string[]> {
   return body.items.flatMap(({ why }) => why.map(({ code }) => code));
 }
 
-it('a freeze is crossed by the word of two people, told with who has agreed so far', async () => {
+it('overriding a freeze takes two people, and the response shows who has agreed so far', async () => {
   expect(await whyOfFirst()).toContain('frozen');
   const first = await override('ann', ORDER);
   expect([first.status, first.body.holding[0]]).toMatchObject([
@@ -76,7 +76,7 @@ it('a freeze is crossed by the word of two people, told with who has agreed so f
   expect(events.map(({ actor }) => actor)).toEqual(['key:ann', 'key:bob']);
 });
 
-it('an override that has expired holds no more', async () => {
+it('an expired override no longer applies', async () => {
   await override('ann', ORDER);
   await override('bob', ORDER);
   expect(await whyOfFirst()).not.toContain('frozen');
@@ -91,28 +91,28 @@ it('an override that has expired holds no more', async () => {
   expect(body.holding[0]?.agreed).toEqual(['key:ann']);
 });
 
-it.each(['ann', 'ann-too'])('the same person behind the key %s is no second person', async (who) => {
+it.each(['ann', 'ann-too'])('the same person behind the key %s does not count as a second person', async (who) => {
   await override('ann', ORDER);
   const again = await override(who, ORDER);
   expect([again.status, again.body.code]).toEqual([409, 'second_person_needed']);
 });
 
-it('admin alone may not: overriding is a right of its own', async () => {
+it('admin is not enough: overriding needs its own scope', async () => {
   const { status, body } = await override('root', ORDER);
   expect([status, body.code]).toEqual([403, 'scope_missing']);
 });
 
-it('a rule that holds nothing back is refused, with those that do', async () => {
+it('overriding a rule that blocks nothing is rejected, with a list of the rules that do', async () => {
   const { status, body } = await override('ann', { ...ORDER, rule: 'freeze/easter' });
   expect([status, body.code, body.detail]).toEqual([
     409,
     'rule_holds_nothing',
-    'freeze/easter does not hold this rollout back now. Those that do: freeze/payout.',
+    'freeze/easter is not blocking this rollout. Blocking rules: freeze/payout.',
   ]);
 });
 
 it.each(['canceled', 'failed', 'completed'] as const)(
-  'a %s rollout is held by no rule, though a node of it never had its turn, and none can be set aside',
+  'a %s rollout is blocked by no rule and accepts no override, even if one of its nodes never started',
   async (status) => {
     const overrides = () => api.call<RolloutOverrides>('GET', `/rollouts/${rolloutId}/overrides`);
     expect((await overrides()).body.holding.map(({ rule }) => rule)).toEqual(['freeze/payout']);
@@ -127,7 +127,7 @@ it.each([
   ['no reason', { rule: 'freeze/payout' }, 'body.reason'],
   ['a reason of blanks', { ...ORDER, reason: '   ' }, 'body.reason'],
   ['more than seven days', { ...ORDER, expires_in_seconds: 7 * 86_400 + 1 }, 'body.expires_in_seconds'],
-])('%s is refused by its field', async (_, body, field) => {
+])('%s is rejected with its field', async (_, body, field) => {
   const answer = await override('ann', body);
   expect([answer.status, answer.body.errors?.[0]?.field]).toEqual([400, field]);
 });

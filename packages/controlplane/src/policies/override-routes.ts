@@ -14,7 +14,7 @@ import { overrideRule, overridesOf } from './rule-overrides.ts';
 
 const tags = ['policies'];
 
-/** `GET|POST /rollouts/{id}/overrides`: rules set aside for one rollout, by people who may. */
+/** `GET|POST /rollouts/{id}/overrides`: rule overrides for one rollout. */
 export function overrideRoutes(db: Database, chains: ChainLimits): (api: FastifyInstance) => void {
   return (api) => {
     const routes = typedRoutes(api);
@@ -24,6 +24,10 @@ export function overrideRoutes(db: Database, chains: ChainLimits): (api: Fastify
         ...needs('read'),
         schema: {
           operationId: 'listRolloutOverrides',
+          summary: 'List the rule overrides of a rollout',
+          description:
+            'Returns every override of the rollout, including expired ones. `holding` lists the rules that ' +
+            'currently block the rollout and can be overridden.',
           tags,
           params: idParamsSchema,
           response: { 200: rolloutOverridesSchema },
@@ -40,6 +44,11 @@ export function overrideRoutes(db: Database, chains: ChainLimits): (api: Fastify
         ...needs('override'),
         schema: {
           operationId: 'overrideRule',
+          summary: 'Override a rule for a rollout',
+          description:
+            'Exempts this rollout from one rule until the override expires. The rule must be blocking the rollout ' +
+            'now (`rule_holds_nothing` otherwise). If the rule requires two people, the override takes effect ' +
+            'only when a second person has sent it too.',
           tags,
           params: idParamsSchema,
           ...mutationSchema,

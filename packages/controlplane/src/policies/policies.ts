@@ -15,7 +15,7 @@ export interface PolicyRef {
 
 type PolicyRow = Selectable<PoliciesTable>;
 
-/** The row of a policy, locked; null when there is none. Two people who make the same one wait for each other. */
+/** Locks and returns a policy's row; null when there is none. Concurrent writes to the same policy are serialized. */
 export async function lockPolicy(tx: Db, { kind, name }: PolicyRef): Promise<PolicyRow | null> {
   const row = await tx
     .selectFrom('policies')
@@ -34,7 +34,7 @@ export function isAsSaid(row: PolicyRow, said: PutPolicyInput): boolean {
   );
 }
 
-/** Writes a policy as it is to be, with its event, and has every rollout under way judge its waits anew. */
+/** Creates or replaces a policy, appends the event and wakes every active rollout to re-evaluate. */
 export async function writePolicy(
   tx: Db,
   { kind, name }: PolicyRef,
@@ -71,7 +71,7 @@ export async function writePolicy(
   await wakeActiveRollouts(tx);
 }
 
-/** Takes a policy away, with its event, and has every rollout under way judge its waits anew. */
+/** Deletes a policy, appends the event and wakes every active rollout to re-evaluate. */
 export async function removePolicy(tx: Db, row: PolicyRow, actor: string): Promise<void> {
   await tx.deleteFrom('policies').where('id', '=', row.id).execute();
   const data = { kind: row.kind, name: row.name, before: specOf(row), after: null, managed_by: row.managed_by };

@@ -5,7 +5,7 @@ import type { Db } from '../db/database.ts';
 import type { PoliciesTable } from '../db/generated/tables.ts';
 import { timestamp } from '../http/timestamps.ts';
 
-/** Policies as people read them, each with how many nodes it covers; the fleet is read once for all of them. */
+/** API views of policies, each with the number of nodes it covers. The fleet is read once for all of them. */
 export async function policyViews(db: Db, rows: readonly Selectable<PoliciesTable>[]): Promise<PolicyView[]> {
   const fleet = rows.length === 0 ? [] : await scopedFleet(db);
   return rows.map((row) => {

@@ -30,7 +30,7 @@ async function wakes(): Promise<number> {
 }
 
 describe('PUT /policies/{kind}/{name}', () => {
-  it('makes a policy, tells how many nodes it covers, and wakes the rollouts under way', async () => {
+  it('creates a policy, reports how many nodes it covers, and wakes the active rollouts', async () => {
     const { db } = api.database;
     await insertNode(db, { labels: JSON.stringify({ zone: 'a' }) });
     await insertNode(db, { labels: JSON.stringify({ zone: 'b' }) });
@@ -42,7 +42,7 @@ describe('PUT /policies/{kind}/{name}', () => {
     expect(await wakes()).toBe(1);
   });
 
-  it('said again it changes nothing and wakes nobody; another spec is a new revision, with what it was before', async () => {
+  it('changes and wakes nothing when repeated; a different spec is a new revision that records the previous one', async () => {
     const before = await wakes();
     const again = await put('zone-a', { spec: BUDGET, managed_by: 'fleet-repo' });
     expect(again.body.revision).toBe(1);
@@ -59,7 +59,7 @@ describe('PUT /policies/{kind}/{name}', () => {
     expect(await wakes()).toBe(before + 1);
   });
 
-  it('is refused upon what changed meanwhile, and changes nothing', async () => {
+  it('is rejected if the policy changed in the meantime, and changes nothing', async () => {
     const seen = await api.call<PolicyView>('GET', '/policies/disruption_budget/zone-a');
     await put('zone-a', { spec: { ...BUDGET, max_unavailable: 3 } });
     const late = await put('zone-a', { spec: BUDGET }, { 'if-match': String(seen.headers.etag) });
@@ -73,13 +73,13 @@ describe('PUT /policies/{kind}/{name}', () => {
     ['a share over the whole', { spec: { max_unavailable: '101%' } }, 'body.spec.max_unavailable'],
     ['an unknown field', { spec: { max_unavailable: 1, zone: 'a' } }, 'body.spec'],
     ['no spec', {}, 'body.spec'],
-  ])('%s is refused by its field', async (_, body, field) => {
+  ])('%s is rejected with its field', async (_, body, field) => {
     const answer = await put('bad', body);
     expect([answer.status, answer.body.errors?.[0]?.field]).toEqual([400, field]);
     expect((await api.call('GET', '/policies/disruption_budget/bad')).status).toBe(404);
   });
 
-  it('a dry run judges it and changes nothing', async () => {
+  it('a dry run validates it and changes nothing', async () => {
     const { status } = await api.call('PUT', '/policies/freeze/try?dry_run=true', {
       spec: { from: '2026-01-01T00:00:00Z', to: '2026-01-02T00:00:00Z', reason: 'try' },
     });
@@ -88,7 +88,7 @@ describe('PUT /policies/{kind}/{name}', () => {
   });
 });
 
-it('lists by kind and source, page by page, and DELETE takes one away', async () => {
+it('lists by kind and source, page by page, and DELETE removes one', async () => {
   for (const name of ['p1', 'p2', 'p3']) await put(name, { spec: BUDGET, managed_by: 'other' });
   const names: string[] = [];
   let cursor: string | null = '';
@@ -107,7 +107,7 @@ it('lists by kind and source, page by page, and DELETE takes one away', async ()
   expect((await api.call('DELETE', '/policies/disruption_budget/p2')).status).toBe(404);
 });
 
-it('describes the methods of a path as they are: what Allow tells is what the document lists', async () => {
+it('the Allow header of a path lists the same methods as the OpenAPI document', async () => {
   const { paths } = JSON.parse((await api.app.inject({ url: '/openapi.json' })).body);
   const policies = Object.keys(paths).filter((path) => path.includes('/policies/'));
   expect(policies).toHaveLength(3);

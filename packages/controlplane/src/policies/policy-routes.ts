@@ -22,9 +22,17 @@ import { policyViews } from './policy-read-model.ts';
 
 const tags = ['policies'];
 
+const PURPOSES: Readonly<Record<PolicyKind, string>> = {
+  disruption_budget: 'A disruption budget limits how many nodes in its scope may be unavailable at once.',
+  maintenance_window: 'A maintenance window defines when upgrades of the nodes in its scope may start.',
+  freeze: 'A freeze prevents upgrades of the nodes in its scope from starting while it is in effect.',
+};
+
+const nounOf = (kind: PolicyKind) => kind.replaceAll('_', ' ');
+
 /**
- * `GET /policies`, `GET|PUT|DELETE /policies/{kind}/{name}`: what may never happen, and when. Each kind has its paths by its
- * own name, since each has a spec of its own, and a path's methods stand together in the description.
+ * `GET /policies` and `GET|PUT|DELETE /policies/{kind}/{name}`. Each kind has a literal path, because each has its own
+ * spec schema and OpenAPI groups methods by path.
  */
 export function policyRoutes(db: Database): (api: FastifyInstance) => void {
   return (api) => {
@@ -37,9 +45,9 @@ export function policyRoutes(db: Database): (api: FastifyInstance) => void {
   };
 }
 
-/** What a change is made upon. */
+/** The ETag for conditional changes. */
 const etagOfPolicy = ({ id, revision }: Pick<PolicyView, 'id' | 'revision'>) => etagOf([id, revision]);
-/** Of a policy that is not there, so that "make it, if nobody has meanwhile" can be said. */
+/** The ETag of a policy that does not exist, which lets a client create it only if it is still absent. */
 const NO_POLICY = etagOf(['no policy']);
 
 function addList(api: FastifyInstance, db: Database): void {
@@ -49,6 +57,10 @@ function addList(api: FastifyInstance, db: Database): void {
       ...needs('read'),
       schema: {
         operationId: 'listPolicies',
+        summary: 'List policies',
+        description:
+          'Returns one page of disruption budgets, maintenance windows and freezes, ordered by kind and name, ' +
+          'each with the number of nodes it covers.',
         tags,
         querystring: policyListQuerySchema,
         response: { 200: policyPageSchema },
@@ -92,6 +104,11 @@ function addGet(api: FastifyInstance, db: Database, kind: PolicyKind): void {
       ...needs('read'),
       schema: {
         operationId: operationOf('get', kind),
+        summary: `Get a ${nounOf(kind)}`,
+        description:
+          `${PURPOSES[kind]} ` +
+          'Returns the policy and the number of nodes it covers. Send its ETag as If-Match to make a later ' +
+          'change conditional.',
         tags,
         params: policyNameParamsSchema,
         response: { 200: policySchema },
@@ -112,6 +129,8 @@ function addPut(api: FastifyInstance, db: Database, kind: PolicyKind): void {
       ...needs('admin'),
       schema: {
         operationId: operationOf('put', kind),
+        summary: `Create or replace a ${nounOf(kind)}`,
+        description: `${PURPOSES[kind]} The change applies to active rollouts immediately. Sending the same policy again changes nothing.`,
         tags,
         params: policyNameParamsSchema,
         ...conditionalMutationSchema,
@@ -129,7 +148,7 @@ function addPut(api: FastifyInstance, db: Database, kind: PolicyKind): void {
           const before = await lockPolicy(tx, ref);
           requireMatch(request, before ? etagOfPolicy(before) : NO_POLICY);
           const body = request.body as { spec: unknown; managed_by: string | null; reason?: string };
-          // said again it changes nothing, and no rollout is woken for it
+          // An identical PUT changes nothing and wakes no rollout.
           if (!before || !isAsSaid(before, body)) {
             await writePolicy(tx, ref, before, { ...body, actor: actorOf(request) });
           }
@@ -148,6 +167,11 @@ function addDelete(api: FastifyInstance, db: Database, kind: PolicyKind): void {
       ...needs('admin'),
       schema: {
         operationId: operationOf('delete', kind),
+        summary: `Delete a ${nounOf(kind)}`,
+        description:
+          `${PURPOSES[kind]} ` +
+          'Deletes the policy and returns it as it was. Rollouts that it was blocking are re-evaluated ' +
+          'immediately.',
         tags,
         params: policyNameParamsSchema,
         ...conditionalMutationSchema,

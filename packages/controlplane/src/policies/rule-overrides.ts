@@ -11,21 +11,22 @@ import { databaseNow } from '../rollouts/database-clock.ts';
 import { type ChainLimits, loadRolloutSnapshot } from '../rollouts/load-rollout-snapshot.ts';
 import { nameNodesIn } from '../rollouts/name-nodes.ts';
 
-/** The rule does not hold this rollout back, so there is nothing to set aside. */
+/** The rule is not blocking this rollout, so there is nothing to override. */
 export class RuleHoldsNothingError extends DomainError {
   constructor(rule: string, held: readonly HeldRule[]) {
     const others = held.map((one) => one.rule.name);
-    const what = others.length === 0 ? 'No rule that can be set aside does.' : `Those that do: ${others.join(', ')}.`;
-    super('rule_holds_nothing', `${rule} does not hold this rollout back now. ${what}`, { holding: others.join(', ') });
+    const what =
+      others.length === 0 ? 'No rule that can be overridden is blocking it.' : `Blocking rules: ${others.join(', ')}.`;
+    super('rule_holds_nothing', `${rule} is not blocking this rollout. ${what}`, { holding: others.join(', ') });
   }
 }
 
-/** Two persons are needed, and this is the first one again. */
+/** The override requires two people, and the same person sent it again. */
 export class SecondPersonNeededError extends DomainError {
   constructor(rule: string, first: string, actor: string) {
     super(
       'second_person_needed',
-      `Two persons are needed: ${first} has set ${rule} aside already, and ${actor} is no second person. Somebody else must agree.`,
+      `A second person is required: ${first} has already overridden ${rule}, and ${actor} counts as the same person. Someone else must confirm the override.`,
       { rule },
     );
   }
@@ -40,7 +41,7 @@ export interface OverrideOrder {
 }
 
 /**
- * Notes that a person sets a rule aside for a rollout until it expires, and has the rollout ask again.
+ * Records an override of a rule until it expires, and wakes the rollout.
  * @throws RuleHoldsNothingError, SecondPersonNeededError
  */
 export async function overrideRule(tx: Db, chains: ChainLimits, order: OverrideOrder): Promise<void> {
@@ -74,7 +75,7 @@ export async function overrideRule(tx: Db, chains: ChainLimits, order: OverrideO
   await wakeRollout(tx, rolloutId);
 }
 
-/** One who made the other's key, or is the other, is no second person. */
+/** Two actors count as the same person if they are identical or one created the other's key. */
 async function refuseSamePerson(tx: Db, { rolloutId, rule, actor }: OverrideOrder, now: Date): Promise<void> {
   const standing = await tx
     .selectFrom('rule_overrides')
@@ -93,7 +94,7 @@ async function holding(db: Db, chains: ChainLimits, rolloutId: string, now: numb
   return snapshot === null ? [] : heldRules(snapshot, now);
 }
 
-/** What was set aside for a rollout, and which rules hold it back that can be. */
+/** A rollout's overrides, and the overridable rules that currently block it. */
 export async function overridesOf(db: Db, chains: ChainLimits, rolloutId: string): Promise<RolloutOverrides> {
   const now = await databaseNow(db);
   const rows = await db

@@ -2,7 +2,7 @@ import { ACTIVE_ROLLOUT_STATUSES } from '@hoodcloud/domain/rollout-status';
 import type { Db } from '../db/database.ts';
 import { wakeRollout } from '../engine/engine-outbox.ts';
 
-/** Has every rollout under way ask again what it waits for. */
+/** Wakes every active rollout to re-evaluate what it is waiting for. */
 export async function wakeActiveRollouts(db: Db): Promise<void> {
   const rollouts = await db
     .selectFrom('rollouts')

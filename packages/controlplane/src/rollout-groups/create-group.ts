@@ -12,10 +12,10 @@ import { type PreparedComponent, type PreparedGroup, prepareGroup } from './prep
 import type { StoredComponent } from './stored-component.ts';
 
 /**
- * Creates a pending group: its row with all that its components become, the chain's owner and the event in the caller's
- * transaction. Manifests and templates are read now and never again.
+ * Creates a pending group in the caller's transaction: inserts the row with the drafts of all components, claims the
+ * chain and appends the event. Manifests and templates are read only now.
  * @returns its id
- * @throws GroupRulesError with everything that is wrong at once, RolloutActiveError when only the chain is taken
+ * @throws GroupRulesError with all violations; RolloutActiveError when the only one is that the chain is taken
  */
 export async function createGroup(
   tx: Db,
@@ -64,7 +64,7 @@ export async function planGroup(
   request: CreateRolloutGroupRequest,
 ): Promise<RolloutGroupPlanView> {
   const { components, violations } = await prepareGroup(db, sources, request, randomUUID());
-  // who may ask for it may create groups
+  // Only callers who may create groups can request a group plan.
   const plans = components.map(({ prepared }) => planView(db, sources, prepared, { mayCreate: true }));
   const views = await Promise.all(plans);
   return {

@@ -8,10 +8,10 @@ import { applyAtOnce, storeGroupControl } from './order-group-control.ts';
 const ACTOR = 'signal:temporal';
 
 /**
- * Stores control signals that somebody sent straight to the group's workflow, so that they hold like any other. The
- * id was made when the signal arrived, so a repeated question stores nothing twice. One that is not legal now is left
- * out: there is nobody to answer 409 to.
- * @returns the group as it is then
+ * Stores control signals that were sent directly to the group's workflow, so that they apply like any other control.
+ * The id is assigned when the signal arrives, so a retried activity stores no duplicates. A signal that is not allowed
+ * now is dropped, since there is no caller to return 409 to.
+ * @returns the updated group
  */
 export async function storeGroupControlsByHand(
   db: Db,
@@ -29,7 +29,7 @@ export async function storeGroupControlsByHand(
       kind,
       componentIndex: kind === 'skip' ? skippableComponent(snapshot) : null,
       actor: ACTOR,
-      reason: 'sent to the workflow by hand',
+      reason: 'sent directly to the Temporal workflow',
     };
     if (await storeGroupControl(db, control)) row = await applyAtOnce(db, control, row);
   }

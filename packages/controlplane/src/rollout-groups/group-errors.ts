@@ -2,7 +2,7 @@ import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import { DomainError } from '@hoodcloud/domain/errors';
 import type { RolloutGroupControlKind } from '@hoodcloud/domain/rollout-group-control';
 
-/** Everything that keeps a group from being created, at once. */
+/** All the errors that prevent a group from being created. */
 export class GroupRulesError extends DomainError {
   readonly errors: readonly FieldError[];
 
@@ -13,7 +13,7 @@ export class GroupRulesError extends DomainError {
   }
 }
 
-/** A person may not order this control of the group now. */
+/** The control is not allowed in the group's current state. */
 export class GroupControlRefusedError extends DomainError {
   constructor(control: RolloutGroupControlKind, why: { readonly code: string; readonly message: string }) {
     super('control_refused', why.message, { control, reason: why.code });

@@ -3,8 +3,8 @@ import type { Db } from '../db/database.ts';
 import { etagOf } from '../http/etag.ts';
 
 /**
- * What an operator decides upon: the group's status and direction, and what people ordered so far of it. Progress of its
- * components is not part of it, since it changes by itself while somebody looks.
+ * Covers the group's status, direction and controls. Component progress is excluded, because it changes constantly
+ * while an operator is deciding.
  * @throws when there is no such group
  */
 export async function groupEtag(db: Db, id: string): Promise<string> {

@@ -4,7 +4,7 @@ import type { RolloutSources } from '../rollouts/prepare-rollout.ts';
 import { groupActivities } from './group-activities.ts';
 import { groupRoutes } from './group-routes.ts';
 
-/** Groups of rollouts: their endpoints and their workflow's question. */
+/** The routes of rollout groups and the activity of their workflow. */
 export function groupFeature(db: Database, sources: RolloutSources): Feature {
   return {
     name: 'rollout-groups',

@@ -18,8 +18,8 @@ import { componentRollouts, loadGroupSnapshot } from './load-group-snapshot.ts';
 import { storedComponents } from './stored-component.ts';
 
 /**
- * `UpdateGroupProgress`, the one question of the group's workflow: takes a snapshot, asks `decideGroup` and does in
- * rows what it says, in one transaction. Asked again after a crash it finds its own writes and answers the same.
+ * `UpdateGroupProgress`, the evaluation step of the group's workflow: takes a snapshot, calls `decideGroup` and applies
+ * the decision in one transaction. A retry after a crash sees its own writes and returns the same result.
  */
 export async function updateGroupProgress(
   db: Database,
@@ -39,7 +39,7 @@ export async function updateGroupProgress(
   });
 }
 
-/** Writes the status that the decision names, when the row has another one. */
+/** Writes the decision's status if it differs from the row's. */
 async function applyStatus(
   db: Db,
   group: GroupRow,
@@ -53,7 +53,7 @@ async function applyStatus(
   return transitionGroup(db, group, decision.status, why, actorOf(why));
 }
 
-/** Who made a pending or paused group run: the newest control that can, or its component by itself. */
+/** Attributes a start or resume to the latest control that could have caused it, or else to the group itself. */
 function reasonToRun(group: GroupRow, { controls }: GroupSnapshot): Reason {
   const kinds = group.status === 'pending' ? ['start'] : ['resume', 'skip'];
   const control = controls.findLast(({ kind }) => kinds.includes(kind));
@@ -61,12 +61,12 @@ function reasonToRun(group: GroupRow, { controls }: GroupSnapshot): Reason {
   return reason(code, { actor: control?.actor ?? GROUP_ACTOR });
 }
 
-/** The person that a reason names; the group itself otherwise. */
+/** The operator that a reason names, or the group itself. */
 function actorOf({ code, params }: Reason): string {
   return code.endsWith('_by_operator') && typeof params.actor === 'string' ? params.actor : GROUP_ACTOR;
 }
 
-/** Does the rest of the decision in rows, and says what is left to the workflow. */
+/** Applies the rest of the decision to the database and returns what the workflow must do. */
 async function obey(
   db: Db,
   sources: Pick<TargetSources, 'chains'>,
@@ -92,7 +92,7 @@ async function obey(
       const rollout = (await componentRollouts(db, group.id)).get(componentIndex);
       if (!rollout) throw new Error(`component ${componentIndex} of group ${group.id} has not begun`);
       await orderForGroup(db, sources, { rolloutId: rollout.id, kind: control, actor, reason: why });
-      return { kind: 'wait', forMs: 0 }; // asked again, it says what the order is waiting for
+      return { kind: 'wait', forMs: 0 }; // the next evaluation records what the control is waiting for
     }
     case 'roll_back':
       return { kind: 'wait', forMs: 0 };
@@ -115,7 +115,7 @@ async function rememberDecision(db: Db, groupId: string, decision: GroupDecision
     .execute();
 }
 
-/** Names where the domain knows ids only. */
+/** Replaces node ids with names in the decision's reasons. */
 async function nameNodesOf(db: Db, decision: GroupDecision): Promise<GroupDecision> {
   if (decision.kind === 'roll_back' || decision.kind === 'finish') {
     const [named = decision.reason] = await nameNodesIn(db, [decision.reason]);

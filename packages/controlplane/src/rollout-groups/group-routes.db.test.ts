@@ -73,7 +73,7 @@ const create = (differs: Partial<CreateRolloutGroupInput> = {}, headers: Record<
 const codes = ({ body }: { body: Pick<Problem, 'errors'> }) => (body.errors ?? []).map(({ code }) => code);
 
 describe('creation', () => {
-  it('stores what each component becomes, and begins nothing', async () => {
+  it('stores the draft of each component, and starts nothing', async () => {
     const { status, body } = await create();
     expect(status).toBe(201);
     expect(body).toMatchObject({ status: 'pending', rollouts: [], legal_controls: ['start', 'cancel'] });
@@ -94,7 +94,7 @@ describe('creation', () => {
     expect(codes(answer)).toEqual(['component_order_mismatch', 'component_index_duplicate']);
   });
 
-  it('rule 9: policy, versions and order must be there, all told at once', async () => {
+  it('rule 9: policy, versions and order are required, and all are reported at once', async () => {
     const { failure_policy: _, ...without } = GROUP;
     const answer = await api.call<Problem>('POST', '/rollout-groups', { ...without, desired_versions: {} });
     expect(answer.status).toBe(422);
@@ -103,7 +103,7 @@ describe('creation', () => {
     expect(codes(incomplete)).toEqual(['component_order_incomplete']);
   });
 
-  it('rule 9: a manifest that brings another version than is desired is refused', async () => {
+  it('rule 9: a manifest whose version differs from the desired one is rejected', async () => {
     const answer = await create({ desired_versions: { execution: 'v3.0.0', companion: 'v2.0.0' } });
     expect(answer.body.errors).toMatchObject([
       { code: 'desired_version_mismatch', field: 'component_order.0.upgrade_id', rule: 9 },
@@ -146,7 +146,7 @@ describe('creation', () => {
 });
 
 describe('controls', () => {
-  it('start makes it run and tells the engine; what is not legal now is a 409 with the reason', async () => {
+  it('start runs the group and notifies Temporal; a control that is not allowed gets a 409 with the reason', async () => {
     const { body: group } = await create();
     const order = (control: string, body: object = {}) =>
       api.call<GroupAnswer>('POST', `/rollout-groups/${group.id}/${control}`, body);
@@ -215,7 +215,7 @@ describe('controls', () => {
 });
 
 describe('where two operators may collide', () => {
-  it('the second of two operators is refused when the group changed since they looked (If-Match)', async () => {
+  it('the second of two operators is rejected when the group changed since they read it (If-Match)', async () => {
     const { body: group } = await create();
     const path = `/rollout-groups/${group.id}`;
     const match = { 'if-match': String((await api.call('GET', path)).headers.etag) };

@@ -20,6 +20,7 @@ import { notFound } from '../http/problem-error.ts';
 import { typedRoutes } from '../http/typed-routes.ts';
 import type { RolloutSources } from '../rollouts/prepare-rollout.ts';
 import { createGroup, planGroup } from './create-group.ts';
+import { GROUP_CONTROL_DESCRIPTIONS } from './group-control-descriptions.ts';
 import { groupEtag } from './group-etag.ts';
 import { findGroup, findGroupStatus, groupExists, listGroups } from './group-read-model.ts';
 import { lockGroup } from './group-row.ts';
@@ -32,7 +33,7 @@ export interface GroupRouteParts {
 
 const tags = ['rollout-groups'];
 
-/** Controls of a group by the last part of their path (spec "Rollout Group Endpoints", C1); `skip` has a body of its own. */
+/** Controls of a group by their last path segment (spec "Rollout Group Endpoints"). `skip` has a different body. */
 const CONTROLS = ['start', 'pause', 'resume', 'cancel', 'rollback'] as const;
 
 /** Every endpoint of a group. */
@@ -51,6 +52,11 @@ function addCreation(api: FastifyInstance, { db, sources }: GroupRouteParts): vo
       ...needs('admin'),
       schema: {
         operationId: 'createRolloutGroup',
+        summary: 'Create a rollout group',
+        description:
+          'Creates a pending group that upgrades several binaries of a chain, one after the other. Manifests ' +
+          'and templates are read now, so later changes to them do not affect the group. A chain can have only ' +
+          'one active rollout or group. With `dry_run`, returns the plan (200) and creates nothing.',
         tags,
         ...mutationSchema,
         body: createRolloutGroupSchema,
@@ -77,6 +83,8 @@ function addReads(api: FastifyInstance, { db }: GroupRouteParts): void {
       ...needs('read'),
       schema: {
         operationId: 'listRolloutGroups',
+        summary: 'List rollout groups',
+        description: 'Returns one page of rollout groups, newest first.',
         tags,
         querystring: rolloutGroupListQuerySchema,
         response: { 200: rolloutGroupPageSchema },
@@ -90,6 +98,11 @@ function addReads(api: FastifyInstance, { db }: GroupRouteParts): void {
       ...needs('read'),
       schema: {
         operationId: 'getRolloutGroup',
+        summary: 'Get a rollout group',
+        description:
+          'Returns the group with the rollouts of the components that have started, the reasons it is waiting ' +
+          'and the actions that are currently allowed. Send the ETag as If-Match with an action to have it ' +
+          'rejected if the status changed or someone else acted in the meantime.',
         tags,
         params: idParamsSchema,
         response: { 200: rolloutGroupDetailSchema },
@@ -107,6 +120,10 @@ function addReads(api: FastifyInstance, { db }: GroupRouteParts): void {
       ...needs('read'),
       schema: {
         operationId: 'getRolloutGroupStatus',
+        summary: 'Get the progress of a rollout group',
+        description:
+          'Returns the status of the group and the node counts of every component, including components that ' +
+          'have not started.',
         tags,
         params: idParamsSchema,
         response: { 200: rolloutGroupStatusSchema },
@@ -131,7 +148,15 @@ function addControls(api: FastifyInstance, parts: GroupRouteParts): void {
   for (const kind of CONTROLS) {
     routes.post(
       `/rollout-groups/:id/${kind}`,
-      { ...needs('operate'), schema: { operationId: `${kind}RolloutGroup`, body: controlRequestSchema, ...answers } },
+      {
+        ...needs('operate'),
+        schema: {
+          operationId: `${kind}RolloutGroup`,
+          ...GROUP_CONTROL_DESCRIPTIONS[kind],
+          body: controlRequestSchema,
+          ...answers,
+        },
+      },
       (request, reply) =>
         order(parts, request, reply, { groupId: request.params.id, kind, reason: request.body.reason }),
     );
@@ -140,7 +165,12 @@ function addControls(api: FastifyInstance, parts: GroupRouteParts): void {
     '/rollout-groups/:id/skip',
     {
       ...needs('operate'),
-      schema: { operationId: 'skipRolloutGroupComponent', body: skipComponentSchema, ...answers },
+      schema: {
+        operationId: 'skipRolloutGroupComponent',
+        ...GROUP_CONTROL_DESCRIPTIONS.skip,
+        body: skipComponentSchema,
+        ...answers,
+      },
     },
     (request, reply) =>
       order(parts, request, reply, {
@@ -152,7 +182,7 @@ function addControls(api: FastifyInstance, parts: GroupRouteParts): void {
   );
 }
 
-/** Takes a control and answers with the group as it is then. */
+/** Applies a control and returns the updated group. */
 async function order(
   { db, sources }: GroupRouteParts,
   request: FastifyRequest,

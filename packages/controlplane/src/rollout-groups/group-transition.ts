@@ -20,9 +20,9 @@ const EVENT_OF: Readonly<Record<Exclude<RolloutGroupStatus, 'pending' | 'running
 };
 
 /**
- * The one writer of `rollout_groups.status`: checks the edge, keeps `active_chains` true and appends the event,
- * all in the transaction that holds the row's lock.
- * @returns the row as it is then
+ * The only writer of `rollout_groups.status`: validates the transition, maintains `active_chains` and appends the
+ * event, all in the transaction that holds the row lock.
+ * @returns the updated row
  * @throws IllegalTransitionError; RolloutActiveError when another rollout or group owns the chain
  */
 export async function transitionGroup(
@@ -41,7 +41,7 @@ export async function transitionGroup(
 }
 
 /**
- * Turns a group round: from now on its components go back. A group that has ended opens again and takes its chain.
+ * Switches a group to the rollback direction. A finished group reopens and claims its chain again.
  * @throws RolloutActiveError when another rollout or group owns the chain
  */
 export async function turnGroupRound(db: Db, group: GroupRow, reason: Reason, actor: string): Promise<GroupRow> {
@@ -58,7 +58,7 @@ export async function turnGroupRound(db: Db, group: GroupRow, reason: Reason, ac
   return row;
 }
 
-/** The database's clock: rules compare these times with those of controls, which it stamps. */
+/** Uses the database clock, because rules compare these times with the timestamps of controls. */
 function writeStatus(
   db: Db,
   group: GroupRow,

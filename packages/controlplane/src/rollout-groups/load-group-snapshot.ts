@@ -20,8 +20,8 @@ import type { GroupRow } from './group-row.ts';
 import { storedComponents } from './stored-component.ts';
 
 /**
- * Everything that `decideGroup` and `groupControlVerdict` may know of a group. Load it in a transaction when what is
- * decided is written there.
+ * Loads the input of `decideGroup` and `groupControlVerdict`. If the decision is written in a transaction, load the
+ * snapshot in the same one.
  * @param now epoch milliseconds
  */
 export async function loadGroupSnapshot(db: Db, group: GroupRow, now: number): Promise<GroupSnapshot> {
@@ -42,7 +42,7 @@ export async function loadGroupSnapshot(db: Db, group: GroupRow, now: number): P
   };
 }
 
-/** The rollouts of a group's components that have begun, by component index. */
+/** The rollouts of the components that have started, by component index. */
 export async function componentRollouts(db: Db, groupId: string): Promise<Map<number, RolloutRow>> {
   const rows = await db.selectFrom('rollouts').selectAll().where('group_id', '=', groupId).execute();
   return new Map(rows.map((row) => [row.component_index, row]));
@@ -50,7 +50,7 @@ export async function componentRollouts(db: Db, groupId: string): Promise<Map<nu
 
 async function loadComponents(db: Db, group: GroupRow, now: number): Promise<GroupComponentFacts[]> {
   const rollouts = await componentRollouts(db, group.id);
-  // The gate looks at the component before the one that has not begun.
+  // The gate checks only the most recently started component.
   const last = Math.max(...rollouts.keys());
   const components: GroupComponentFacts[] = [];
   for (const { component_index: index, binary_name: binaryName } of storedComponents(group.component_order)) {

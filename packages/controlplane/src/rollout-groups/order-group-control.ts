@@ -15,13 +15,13 @@ import { refuseGroupWithoutTargets } from './start-group.ts';
 export interface GroupControlOrder {
   readonly groupId: string;
   readonly kind: RolloutGroupControlKind;
-  /** For `skip`; left out: the component the group stands at. */
+  /** For `skip`; defaults to the current component. */
   readonly componentIndex?: number | undefined;
   readonly actor: string;
   readonly reason?: string | undefined;
 }
 
-/** What the workflow is told; `wake` where the specification has no signal of its own. */
+/** The signal for each control; `wake` where the specification defines none. */
 const SIGNALS: Readonly<Record<RolloutGroupControlKind, GroupSignal>> = {
   start: 'wake',
   pause: 'pause',
@@ -32,10 +32,10 @@ const SIGNALS: Readonly<Record<RolloutGroupControlKind, GroupSignal>> = {
 };
 
 /**
- * Takes a person's control of a group: judged against the rows as they are, then stored with what follows at once and the
- * engine's message, all in the caller's transaction.
- * @throws GroupControlRefusedError when it is not legal now, NoEligibleNodesError for a start that could do nothing,
- *   RolloutActiveError for a rollback of an ended group on a chain that belongs to another one
+ * Validates an operator's control against the current rows, stores it, applies its immediate effects and queues the
+ * Temporal signal, all in the caller's transaction.
+ * @throws GroupControlRefusedError when it is not allowed now; NoEligibleNodesError for a start without eligible nodes;
+ * RolloutActiveError for a rollback of a finished group whose chain has another owner
  */
 export async function orderGroupControl(tx: Db, sources: TargetSources, order: GroupControlOrder): Promise<void> {
   const group = await lockGroup(tx, order.groupId);
@@ -50,7 +50,7 @@ export async function orderGroupControl(tx: Db, sources: TargetSources, order: G
   await wakeGroup(tx, group.id, SIGNALS[order.kind]);
 }
 
-/** A control to store; the id is given when a signal by hand brought it. */
+/** A control to store. `id` is set when it came from a signal sent directly to the workflow. */
 export interface StoredGroupControl {
   readonly id?: string;
   readonly groupId: string;
@@ -76,7 +76,7 @@ export async function storeGroupControl(tx: Db, control: StoredGroupControl): Pr
     .returning('id')
     .executeTakeFirst();
   if (!stored) return false;
-  // What it waited for was answered without knowing of this: nobody reads "paused, a person must decide" any more.
+  // The last decision predates this control. Clear it, so that the API stops showing a stale reason to wait.
   await tx.updateTable('rollout_groups').set({ last_decision: null }).where('id', '=', control.groupId).execute();
   await appendEvent(tx, {
     kind: 'group_control_ordered',
@@ -88,7 +88,7 @@ export async function storeGroupControl(tx: Db, control: StoredGroupControl): Pr
   return true;
 }
 
-/** What a control changes in the group's row by itself; the others only make the workflow ask. */
+/** Applies a control's immediate effects. Other controls only make the workflow re-evaluate. */
 export async function applyAtOnce(
   tx: Db,
   order: Pick<StoredGroupControl, 'kind' | 'actor' | 'reason'>,

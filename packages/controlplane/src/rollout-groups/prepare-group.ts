@@ -21,16 +21,16 @@ export interface PreparedComponent {
 export interface PreparedGroup {
   readonly components: readonly PreparedComponent[];
   readonly activeOwner: ChainOwner | null;
-  /** Every rule that is broken, of the group and of each component, and everything else that is wrong. */
+  /** All rule violations and other validation errors, of the group and of each component. */
   readonly violations: readonly FieldError[];
 }
 
 type ComponentRequest = CreateRolloutGroupRequest['component_order'][number];
 
 /**
- * Looks at a wanted group from all sides without changing anything.
+ * Resolves and validates a requested group without changing anything.
  * @param id the id it would have; it seeds the choice of canaries in a plan
- * @throws ConfigFileNotFoundError, FileFormatError, TemplateError when a file is missing or wrong
+ * @throws ConfigFileNotFoundError, FileFormatError, TemplateError when a file is missing or invalid
  */
 export async function prepareGroup(
   db: Db,
@@ -44,7 +44,7 @@ export async function prepareGroup(
     const prepared = await prepareRollout(db, sources, componentRequest(request, component), id);
     components.push({ componentIndex: position, binaryName: component.binary_name, prepared });
     const field = `component_order.${position}`;
-    // Rule 5 is the group's, told once.
+    // Rule 5 (one active rollout per chain) is reported once, for the group.
     const own = prepared.violations.filter(({ rule }) => rule !== 5);
     violations.push(...own.map((found) => ({ ...found, field: `${field}.${found.field}` })));
     violations.push(...versionMismatch(request, component, prepared, field));
@@ -66,7 +66,7 @@ function brokenGroupRules(request: CreateRolloutGroupRequest): FieldError[] {
 }
 
 function chainTaken({ type, id }: ChainOwner): FieldError {
-  const message = `${type === 'rollout' ? 'Rollout' : 'Rollout group'} ${id} is active on this chain: let it end or cancel it first.`;
+  const message = `${type === 'rollout' ? 'Rollout' : 'Rollout group'} ${id} is active on this chain: wait for it to finish or cancel it.`;
   return { rule: 5, code: 'active_rollout', field: 'chain_profile_id', message };
 }
 
@@ -84,7 +84,7 @@ function given<Fields extends object>(fields: Fields): Partial<Fields> {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as Partial<Fields>;
 }
 
-/** Rule 9: a manifest must bring just the version that is desired. */
+/** Rule 9: a manifest's target version must equal the desired version. */
 function versionMismatch(
   group: CreateRolloutGroupRequest,
   component: ComponentRequest,
@@ -94,6 +94,6 @@ function versionMismatch(
   const desired = group.desired_versions[component.binary_name];
   const target = draft.upgrade.target_version;
   if (component.upgrade_id === undefined || desired === undefined || target === null || desired === target) return [];
-  const message = `${component.upgrade_id} brings ${component.binary_name} ${target}, but desired_versions wants ${desired}.`;
+  const message = `${component.upgrade_id} installs ${component.binary_name} ${target}, but desired_versions specifies ${desired}.`;
   return [{ rule: 9, code: 'desired_version_mismatch', field: `${field}.upgrade_id`, message }];
 }

@@ -6,8 +6,8 @@ import type { GroupRow } from './group-row.ts';
 import { storedComponents } from './stored-component.ts';
 
 /**
- * Refuses a start whose first component could do nothing. Later components are judged when their turn comes: what
- * they need may be what the earlier ones bring.
+ * Rejects a start if the first component has no eligible node. Later components are evaluated when their turn comes,
+ * because they may depend on the earlier ones.
  * @throws NoEligibleNodesError with each node's reason
  */
 export async function refuseGroupWithoutTargets(

@@ -1,8 +1,8 @@
 import type { AcceptedDraft } from '../rollouts/create-rollout.ts';
 
 /**
- * One entry of `rollout_groups.component_order`: what the component becomes, as manifest and templates said when the group
- * was created. Its rollout is made from this alone when its turn comes.
+ * One entry of `rollout_groups.component_order`: the component as resolved from the manifest and templates when the
+ * group was created. Its rollout is later built from this entry alone.
  */
 export interface StoredComponent {
   readonly component_index: number;

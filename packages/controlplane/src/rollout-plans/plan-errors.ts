@@ -1,7 +1,7 @@
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import { DomainError } from '@hoodcloud/domain/errors';
 
-/** A saved plan may not be started (any more). */
+/** A saved plan cannot be started. */
 export class PlanRefusedError extends DomainError {
   readonly errors: readonly FieldError[];
 

@@ -5,7 +5,7 @@ import type { Db } from '../db/database.ts';
 import { loadHostConfigs } from '../rollouts/plan/host-configs.ts';
 import type { PreparedRollout } from '../rollouts/prepare-rollout.ts';
 
-/** Everything that a plan rests on: what is installed, on which nodes, over what, with which configs. */
+/** The facts that a plan depends on: the artifact, the nodes, their current versions and the configs. */
 export async function planFacts(db: Db, prepared: PreparedRollout): Promise<PlanFacts> {
   const { draft, nodes, configs } = prepared;
   const { upgrade } = draft;

@@ -45,6 +45,11 @@ function addSaving(api: FastifyInstance, { db, sources }: PlanRouteParts): void 
       ...needs('admin'),
       schema: {
         operationId: 'saveRolloutPlan',
+        summary: 'Save a rollout plan',
+        description:
+          'Plans a rollout and stores the plan so that it can be reviewed and started before it expires. The ' +
+          'request must pass every rule for creating a rollout, except that another rollout may be active on ' +
+          'the chain. Saving a plan does not reserve the chain.',
         tags,
         ...mutationSchema,
         body: saveRolloutPlanSchema,
@@ -71,6 +76,8 @@ function addReads(api: FastifyInstance, { db, sources }: PlanRouteParts): void {
       ...needs('read'),
       schema: {
         operationId: 'listRolloutPlans',
+        summary: 'List saved plans',
+        description: 'Returns one page of saved plans, newest first, including started and expired ones.',
         tags,
         querystring: savedPlanListQuerySchema,
         response: { 200: savedPlanPageSchema },
@@ -82,7 +89,16 @@ function addReads(api: FastifyInstance, { db, sources }: PlanRouteParts): void {
     '/rollout-plans/:id',
     {
       ...needs('read'),
-      schema: { operationId: 'getRolloutPlan', tags, params: idParamsSchema, response: { 200: savedPlanDetailSchema } },
+      schema: {
+        operationId: 'getRolloutPlan',
+        summary: 'Get a saved plan',
+        description:
+          'Returns the plan as it was saved. While its state is `saved`, `differences` lists what has changed ' +
+          'since; any difference prevents it from being started.',
+        tags,
+        params: idParamsSchema,
+        response: { 200: savedPlanDetailSchema },
+      },
     },
     ({ params }) => planById(db, sources, params.id),
   );
@@ -92,10 +108,15 @@ function addStart(api: FastifyInstance, { db, sources, reads }: PlanRouteParts):
   typedRoutes(api).post(
     '/rollout-plans/:id/start',
     {
-      // it creates a rollout
+      // Starting a plan creates a rollout, which requires admin.
       ...needs('admin'),
       schema: {
         operationId: 'startRolloutPlan',
+        summary: 'Start a saved plan',
+        description:
+          'Creates the planned rollout and starts it, for exactly the nodes in the plan. Rejected if the plan ' +
+          'has expired (`plan_expired`), was already started (`plan_started`) or no longer matches the nodes, ' +
+          'manifest or configs (`plan_changed`), or if another rollout or group is active on the chain.',
         tags,
         params: idParamsSchema,
         ...mutationSchema,

@@ -61,7 +61,7 @@ async function rollouts(): Promise<number> {
 }
 
 describe('a saved plan', () => {
-  it('is shown with who saved it, how long it holds and what it says', async () => {
+  it('is shown with who saved it, its expiry and its content', async () => {
     const plan = await save(REQUEST, { reason: 'for the board', valid_for_ms: 3_600_000 });
     expect(plan).toMatchObject({
       state: 'saved',
@@ -102,7 +102,7 @@ describe('a saved plan', () => {
     expect(await rollouts()).toBe(1);
   });
 
-  it('upgrades the very canaries that it showed', async () => {
+  it('upgrades exactly the canaries that it showed', async () => {
     const plan = await save();
     const { body } = await start<RolloutDetail>(plan.id);
     const chains = new ChainFiles(() => api.configDir);
@@ -123,7 +123,7 @@ describe('a saved plan', () => {
     expect(plan.plan.warnings.join()).not.toContain('at random');
   });
 
-  it('is started once by two persons at the same moment', async () => {
+  it('is started only once when two people start it at the same moment', async () => {
     const plan = await save();
     const answers = await Promise.all([start(plan.id), start(plan.id), start(plan.id)]);
     expect(answers.map(({ status }) => status).sort()).toEqual([201, 409, 409]);
@@ -146,7 +146,7 @@ describe('a saved plan', () => {
   });
 });
 
-describe('a plan whose world has changed is not started, and every difference is told', () => {
+describe('a plan whose facts have changed is not started, and every difference is reported', () => {
   const setFirst = (table: 'nodes' | 'node_components' | 'node_config_state', column: string, value: unknown) => {
     const id = table === 'nodes' ? 'id' : 'node_id';
     return api.database.pool.query(`update ${table} set ${column} = $1 where ${id} = $2`, [value, first]);
@@ -241,14 +241,14 @@ describe('a plan whose world has changed is not started, and every difference is
 });
 
 describe('a plan is refused', () => {
-  it('after its time, by a sentence that says when that was', async () => {
+  it('after it expires, with a message that gives the time', async () => {
     const plan = await save();
     await api.database.pool.query(`update rollout_plans set expires_at = now() - interval '1 second'`);
     const { status, body } = await start(plan.id);
     expect({ status, code: body.code }).toEqual({ status: 409, code: 'plan_expired' });
   });
 
-  it('when it breaks a rule, before it is saved; but a chain that is taken now may be free then (rule 5)', async () => {
+  it('at saving when it breaks a rule, except for an active rollout on the chain (rule 5)', async () => {
     const broken = await api.call<Problem>('POST', '/rollout-plans', { request: { ...REQUEST, node_type: 'full' } });
     expect(broken).toMatchObject({ status: 422, body: { code: 'rollout_rules' } });
     const { body: other } = await api.call<RolloutDetail>('POST', '/rollouts', REQUEST);
@@ -260,7 +260,7 @@ describe('a plan is refused', () => {
     });
   });
 
-  it('when there is none', async () => {
+  it('when it does not exist', async () => {
     expect(await start(first)).toMatchObject({ status: 404, body: { code: 'rollout_plan_not_found' } });
   });
 });

@@ -22,8 +22,8 @@ export interface MadePlan {
 }
 
 /**
- * Makes a plan to be saved, outside of any transaction since artifacts are asked for. The chain may be taken at present: a
- * plan is often for what comes afterwards.
+ * Builds a plan to save. Call it outside a transaction, because it probes artifact URLs. An active rollout on the chain
+ * is allowed, since a plan is often for the next one.
  * @throws RolloutRulesError when any other rule is broken
  */
 export async function makePlan(

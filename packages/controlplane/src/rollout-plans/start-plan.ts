@@ -20,8 +20,8 @@ export interface StartOrder {
 }
 
 /**
- * Creates the rollout of a saved plan and starts it, when everything the plan rests on is as it was; all in the caller's
- * transaction. The rollout is for the nodes that the plan names, whoever joins meanwhile.
+ * Creates and starts the rollout of a saved plan in the caller's transaction, provided the plan's facts are unchanged.
+ * The rollout covers only the planned nodes, even if others join later.
  * @returns the rollout's id
  * @throws PlanRefusedError with every difference; RolloutActiveError when the chain is taken; as `orderControl`
  */
@@ -51,12 +51,12 @@ export async function startPlan(tx: Db, sources: RolloutSources, order: StartOrd
 }
 
 export interface Comparison {
-  /** Null: it can't even be planned any more. */
+  /** Null when the request can no longer be planned at all. */
   readonly prepared: PreparedRollout | null;
   readonly differences: readonly FieldError[];
 }
 
-/** What is not as it was when the plan was saved. */
+/** What has changed since the plan was saved. */
 export async function comparePlan(
   db: Db,
   sources: RolloutSources,
@@ -76,7 +76,7 @@ export async function comparePlan(
 
 async function refuseOver(tx: Db, { startedAt, expiresAt, rolloutId }: SavedPlanRow): Promise<void> {
   if (startedAt !== null) {
-    const message = `The plan was started already, as rollout ${rolloutId}: save another one.`;
+    const message = `The plan was already started as rollout ${rolloutId}: save another one.`;
     throw new PlanRefusedError('plan_started', message, { details: { rollout_id: rolloutId } });
   }
   if (expiresAt.getTime() > (await databaseNow(tx))) return;
@@ -84,8 +84,8 @@ async function refuseOver(tx: Db, { startedAt, expiresAt, rolloutId }: SavedPlan
 }
 
 function changed(errors: readonly FieldError[]): PlanRefusedError {
-  const what = errors.length === 1 ? 'One thing is' : `${errors.length} things are`;
-  return new PlanRefusedError('plan_changed', `${what} not as planned; plan again.`, { errors });
+  const what = errors.length === 1 ? 'One thing has' : `${errors.length} things have`;
+  return new PlanRefusedError('plan_changed', `${what} changed since the plan was saved; plan again.`, { errors });
 }
 
 function onlyPlanned(prepared: PreparedRollout, { facts }: SavedPlanRow): PreparedRollout {

@@ -9,40 +9,43 @@ export function planNameOf(
   rollout: Pick<RolloutRow, 'activation' | 'plan_name' | 'release_name' | 'upgrade_id'>,
 ): string | null {
   if (rollout.activation !== 'plan') return null;
-  // Rollouts that were stored before `plan_name` existed are known by their release or upgrade.
+  // Rollouts stored before `plan_name` existed fall back to their release name or upgrade id.
   return rollout.plan_name ?? rollout.release_name ?? rollout.upgrade_id;
 }
 
-/** Whether the chain is certain to halt for this rollout. A height alone may also be one that the chain just passes. */
+/** Whether the chain is certain to halt for this rollout. A height alone does not imply a halt. */
 export function isKnownFork({ request, upgrade }: Pick<RolloutDraft, 'request' | 'upgrade'>): boolean {
   return upgrade.fork !== undefined || request.activation === 'plan';
 }
 
-/** What is wrong with making ready ahead and with swapping at a height, every field at once. */
+/** Validates the staging and activation options, and returns all errors at once. */
 export async function stageProblems(chains: ChainFiles, { request, upgrade }: RolloutDraft): Promise<FieldError[]> {
   const problems: FieldError[] = [];
   const say = (field: string, code: string, message: string) => problems.push({ field, code, message });
   if (request.stage && upgrade.binary_name === AGENT_BINARY_NAME) {
-    // the process that upgrades the agent outlives it, and knows nothing of what the agent made ready
-    say('stage', 'stage_not_for_agent', 'An agent does not make its own upgrade ready ahead: leave stage out.');
+    // The process that upgrades the agent outlives it and cannot see what the agent staged.
+    say('stage', 'stage_not_for_agent', 'An upgrade of the agent itself cannot be staged. Omit stage.');
   }
   if (request.activation === 'rollout') return problems;
   const on = `activation ${request.activation}`;
-  if (!request.stage) say('stage', 'activation_needs_stage', `With ${on} nodes must make ready ahead: set stage.`);
+  if (!request.stage) say('stage', 'activation_needs_stage', `With ${on}, nodes must stage the upgrade. Set stage.`);
   if (request.start_at_height === undefined) {
-    say('start_at_height', 'activation_needs_height', `With ${on} there must be a height: set start_at_height.`);
+    say('start_at_height', 'activation_needs_height', `With ${on}, a height is required. Set start_at_height.`);
   }
   if (request.strategy !== 'all_at_once') {
-    const message = `With ${on} every node swaps at the height, so the strategy must be all_at_once.`;
+    const message = `With ${on}, every node swaps at the height, so the strategy must be all_at_once.`;
     say('strategy', 'activation_needs_all_at_once', message);
   }
   if (request.activation === 'plan' && upgrade.plan_name === undefined) {
-    say('upgrade_id', 'activation_needs_plan_name', 'A plan file is known by the name of the upgrade: use a manifest.');
+    say(
+      'upgrade_id',
+      'activation_needs_plan_name',
+      "A plan file is matched by the upgrade's name, which comes from a manifest. Set upgrade_id.",
+    );
   }
   const metric = await chains.heightMetric(request.chain_profile_id);
   if (request.activation === 'height' && metric === null) {
-    const message =
-      "An agent reads its node's height from health.height_metric of the chain's profile, which has none.";
+    const message = "The chain profile has no health.height_metric, which the agent needs to read its node's height.";
     say('activation', 'activation_needs_height_metric', message);
   }
   return problems;

@@ -18,7 +18,7 @@ beforeAll(async () => {
 });
 afterAll(() => database.dispose());
 
-it('a rollout that comes to wait for its approval tells so once, not at every question', async () => {
+it('a rollout that starts waiting for approval reports it once, not at every evaluation', async () => {
   const { db } = database;
   const rolloutId = await insertRollout(db, {
     status: 'running',

@@ -148,7 +148,7 @@ describe('an upgrade', () => {
     }
   });
 
-  it('says the old version is there again only when the host undid it', () => {
+  it('reports the old version as restored only when the host rolled back', () => {
     const undone = (change: Partial<AttemptEvidence>) => judgeAttemptEnd(evidence(change)).undone;
     expect(undone({ upgrade: rolledBack })).toBe(true);
     expect(undone({ healthFailure: UNHEALTHY, compensate: command() })).toBe(true);
@@ -176,13 +176,13 @@ describe('a rollback', () => {
     expect(end).toMatchObject({ status: 'failed', incident: 'upgrade_rollback_failed' });
   });
 
-  it('that gets unhealthy stays on the old version and is degraded (spec, Tier 3)', () => {
+  it('that becomes unhealthy stays on the old version and is degraded (spec, Tier 3)', () => {
     const end = judgeAttemptEnd(evidence({ direction: 'rollback', healthFailure: UNHEALTHY }));
     expect(end).toMatchObject({ phase: 'FAILED_ROLLBACK', nodeState: 'degraded', reason: { code: 'health_failed' } });
   });
 });
 
-describe("a vendor's step after the proof of health", () => {
+describe('a hook after the health check', () => {
   const step = (change: Partial<CommandEvidence>) =>
     judgeAttemptEnd({
       direction: 'upgrade',

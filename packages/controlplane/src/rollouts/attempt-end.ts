@@ -9,31 +9,31 @@ import { hookPointOf } from '@hoodcloud/domain/vendor-hook';
 export interface CommandEvidence {
   readonly status: CommandStatus;
   readonly outcome: OperationOutcome | null;
-  /** The agent's sentence; empty when nothing went wrong. */
+  /** The agent's error message; empty when nothing went wrong. */
   readonly error: string;
-  /** Actions that the agent began, in their order. */
+  /** Actions that the agent started, in order. */
   readonly begun: readonly string[];
 }
 
-/** All that the rows say of an attempt that did not succeed. */
+/** What the database records about an attempt that did not succeed. */
 export interface AttemptEvidence {
   readonly direction: RolloutDirection;
   readonly upgrade: CommandEvidence | null;
   readonly compensate: CommandEvidence | null;
-  /** Of a confirmation that ran steps of the vendor; null or left out when none was sent. */
+  /** The confirmation that ran hooks; null or absent when none was sent. */
   readonly confirmation?: CommandEvidence | null;
-  /** Sentences of a proof of health that failed; null when none did. */
+  /** Messages of the failed health check; null when none failed. */
   readonly healthFailure: string | null;
   /** The health check was ended without a result, and the node was left as it is. */
   readonly abandoned?: boolean;
-  /** Why the control plane itself could not go on, before anything was sent. */
+  /** The error that stopped the control plane before any command was sent. */
   readonly controlPlaneError: string | null;
 }
 
-/** What becomes of an attempt that did not succeed. */
+/** The outcome to record for an attempt that did not succeed. */
 export interface AttemptEnd {
   readonly status: 'failed' | 'rolled_back';
-  /** Undefined leaves the phase where the attempt stood. */
+  /** Undefined keeps the current phase. */
   readonly phase?: UpgradePhase;
   readonly reason: Reason;
   /** State of the node after its maintenance; `prior` is what it was before. */
@@ -44,10 +44,10 @@ export interface AttemptEnd {
 }
 
 /**
- * The compensation table of the specification with B5a, C9 and C10b, over what the rows say.
- * A rollback that fails in any way raises `upgrade_rollback_failed`, and its row is never `rolled_back`: the node still
- * runs the version that people wanted to leave.
- * @throws Error when the rows show no failure, which would be a bug of the caller
+ * Applies the specification's compensation table to the recorded evidence. A rollback that fails in any way raises
+ * `upgrade_rollback_failed`, and its row is never `rolled_back`, because the node may still run the version that the
+ * operator wanted to remove.
+ * @throws Error when the evidence shows no failure, which is a bug in the caller
  */
 export function judgeAttemptEnd(evidence: AttemptEvidence): AttemptEnd {
   const end = endOf(evidence);
@@ -62,8 +62,8 @@ function untouched(code: 'internal_error' | 'upgrade_refused' | 'upgrade_untouch
 }
 
 /**
- * Everything slow or doubtful comes before the stop: an attempt that ended there was no interruption. A step of the
- * vendor that only followed the failure says nothing of it.
+ * Whether the action can interrupt the node. Slow or risky preparation happens before the stop, so an attempt that
+ * failed there caused no downtime. `on_error` hooks only run after a failure and do not count.
  */
 function touchesNode(action: string): boolean {
   return phaseOfStep(action) !== 'PREPARING' && hookPointOf(action) !== 'on_error';
@@ -100,7 +100,7 @@ function endOf(evidence: AttemptEvidence): AttemptEnd {
   }
 }
 
-/** C10b: the row is `failed`, its phase tells what the undo did. A rollback's undo is not tried (spec, Tier 3). */
+/** The row is `failed`, and its phase records the result of the undo. A rollback is never undone (spec, Tier 3). */
 function afterFailedValidation({ direction, compensate }: AttemptEvidence, healthFailure: string): AttemptEnd {
   const why = reason('health_failed', { error: healthFailure });
   if (direction === 'rollback') {
@@ -118,29 +118,29 @@ function afterFailedValidation({ direction, compensate }: AttemptEvidence, healt
     return { status: 'failed', phase: 'ROLLED_BACK', reason: why, nodeState: 'prior', incident: null, undone: true };
   }
   if (compensate.outcome === null) {
-    // Whether the undo ran is unknown, and the version that failed may be up: a person must look.
+    // The undo may not have run, so the failed version may still be up. An operator must investigate.
     return { ...failedRollback(healthFailure), reason: reason('agent_unreachable') };
   }
   return failedRollback(`${healthFailure} ${compensate.error}`.trim());
 }
 
-/** A vendor's step after the proof of health failed, and the agent undid the attempt, or could not. */
+/** An `after_health` hook failed, and the agent either undid the attempt or failed to. */
 function afterFailedConfirmation({ status, outcome, error }: CommandEvidence): AttemptEnd {
   const why = reason('health_failed', { error });
   if (outcome === 'rolled_back') {
     return { status: 'failed', phase: 'ROLLED_BACK', reason: why, nodeState: 'prior', incident: null, undone: true };
   }
-  // the new version runs, healthy, and whether its last step was done is unknown: a person must look
+  // The new version is healthy, but its last hook may not have run. An operator must investigate.
   if (status === 'expired') return { ...failedRollback(error), reason: reason('agent_unreachable') };
   return failedRollback(error);
 }
 
-/** B5a. Heartbeats tell soon whether the node is up; nothing claims that before. */
+/** The node counts as down until a heartbeat shows otherwise. */
 function unreachable(): AttemptEnd {
   return { status: 'failed', reason: reason('agent_unreachable'), nodeState: 'down', incident: null, undone: false };
 }
 
-/** C9: one critical incident, the node degraded, no further automatic action. */
+/** Raises one critical incident and marks the node degraded; no further automatic action follows. */
 function failedRollback(error: string): AttemptEnd {
   return {
     status: 'failed',

@@ -8,7 +8,7 @@ import type { AttemptRef } from '../workflows/activity-types.ts';
 
 export type AgentCommandRow = Selectable<AgentCommandsTable>;
 
-/** The attempt's name on the wire and in rows. */
+/** The attempt id used in the agent protocol and in the database. */
 export function attemptIdOf({ rolloutId, nodeId, attempt }: AttemptRef): string {
   return attemptId(rolloutId, nodeId, attempt);
 }
@@ -33,13 +33,13 @@ export async function findValidation(db: Db, ref: AttemptRef): Promise<Selectabl
   return row ?? null;
 }
 
-/** The agent's result as the wire has it; null while there is none. */
+/** The agent's result as a protocol message; null until one has arrived. */
 export function resultOf(command: Pick<AgentCommandRow, 'result'> | null): CommandResult | null {
   if (!command?.result) return null;
   return fromJson(CommandResultSchema, command.result as JsonValue, { ignoreUnknownFields: true });
 }
 
-/** Notes that the workflow has read what ended, so that the sweep no longer tells it. */
+/** Records that the workflow has read the attempt's results, so that the sweep stops redelivering them. */
 export async function takeResults(db: Db, ref: AttemptRef): Promise<void> {
   const attempt = attemptIdOf(ref);
   await sql`

@@ -14,7 +14,7 @@ export async function commandEnd(db: Db, commandId: string): Promise<CommandEnd 
   return row.outcome === 'completed' ? 'completed' : 'not_completed';
 }
 
-/** How a proof of health ended; null while it is open. */
+/** How a health check ended; null while it is open. */
 export async function validationEnd(db: Db, validationId: string): Promise<ValidationEnd | null> {
   const row = await db
     .selectFrom('health_validations')
@@ -25,7 +25,7 @@ export async function validationEnd(db: Db, validationId: string): Promise<Valid
   return isAbandoned(row.reasons as readonly Reason[]) ? 'abandoned' : row.status;
 }
 
-/** What a waiting activity's id names, if its row has ended: the result to complete the activity with. */
+/** The result to complete a waiting activity with; null while its command or health check is still open. */
 export async function awaitedEnd(db: Db, activityId: string): Promise<CommandEnd | ValidationEnd | null> {
   return (await commandEnd(db, activityId)) ?? (await validationEnd(db, activityId));
 }

@@ -5,7 +5,7 @@ import type { ScopedNode } from '@hoodcloud/domain/policy-scope';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 
-/** The part of a request that says who goes when. */
+/** The fields of a request that determine the order of the nodes. */
 export function batchOrderOf(request: CreateRolloutRequest): BatchOrder {
   const { canary_node_ids, canary_selector, batches, ramp } = request;
   return { canary_node_ids, canary_selector, batches, ramp };
@@ -16,7 +16,7 @@ export function storedBatchOrder(column: unknown): BatchOrderView | null {
   return column === null ? null : batchOrderSchema.parse(column);
 }
 
-/** What selectors ask of nodes, by id. */
+/** The node attributes that selectors match on, by node id. */
 export async function scopedNodes(db: Db, nodeIds: readonly string[]): Promise<Map<string, ScopedNode>> {
   const rows = await db
     .selectFrom('nodes')

@@ -43,20 +43,22 @@ const shown = ({ batches }: RolloutPlanView) =>
         .join(' ')}`,
   );
 
-it('plans batches as they are named, says what comes last and what takes nobody, and resolves the same', async () => {
+it('plans the named batches, warns about empty ones and remaining nodes, and resolves to the same batches', async () => {
   const request = wanted({
     batches: [{ selector: zone('asia') }, { selector: zone('moon') }, { selector: zone('eu'), percent: 50 }],
     ramp: { start: 1, factor: 2 },
   });
   const plan = (await api.call<RolloutPlanView>('POST', '/rollouts/plan', request)).body;
   expect(plan.violations).toEqual([]);
-  expect(plan.warnings).toContain('batches.1 (zone=moon) takes no node: none that can be upgraded fits and is left.');
-  expect(plan.warnings).toContain('3 nodes that no batch names come last.');
+  expect(plan.warnings).toContain(
+    'batches.1 (zone=moon) is empty: no eligible node matches it that is not already in an earlier batch.',
+  );
+  expect(plan.warnings).toContain('3 nodes match no batch and go last.');
   expect(plan.batches.map(({ of, nodes }) => `${of}: ${nodes.length}`)).toEqual([
     'zone=asia: 1',
     'zone=eu, 50 %: 2',
-    'what no batch names: 1',
-    'what no batch names: 2',
+    'remaining nodes: 1',
+    'remaining nodes: 2',
   ]);
   const created = (await api.call<RolloutDetail>('POST', '/rollouts', request)).body;
   expect(created.batch_order).toEqual({ batches: request.batches, ramp: request.ramp });
@@ -75,7 +77,7 @@ it('plans batches as they are named, says what comes last and what takes nobody,
   }
 });
 
-it('takes exactly the canaries that are named', async () => {
+it('uses exactly the named canaries', async () => {
   const request = wanted({ strategy: 'canary', batch_size: 9, canary_node_ids: [ids['val-3'], ids['val-5']] });
   const plan = (await api.call<RolloutPlanView>('POST', '/rollouts/plan', request)).body;
   expect(plan.warnings.join()).not.toContain('drawn at random');
@@ -88,12 +90,12 @@ it.each([
   ['canary_selector', { canary_selector: zone('eu') }],
   ['ramp', { batch_size: 5, ramp: {} }],
   ['batches.0.percent', { batches: [{ selector: {}, count: 1, percent: 1 }] }],
-])('refuses a part that can not be by its field %s', async (field, differs) => {
+])('rejects an invalid option and names the field %s', async (field, differs) => {
   const { status, body } = await api.call<Problem>('POST', '/rollouts', wanted(differs));
   expect({ status, fields: body.errors?.map((error) => error.field) }).toEqual({ status: 422, fields: [field] });
 });
 
-it('refuses a canary that can not be upgraded, and says why', async () => {
+it('rejects an ineligible canary and gives the reason', async () => {
   const pinned = await insertNode(api.database.db, { name: 'kept' });
   await api.call('POST', `/nodes/${pinned}/pin`, { reason: 'audit' });
   const request = wanted({ strategy: 'canary', canary_node_ids: [pinned] });

@@ -4,12 +4,12 @@ import { wakeRollout } from '../engine/engine-outbox.ts';
 import { type AcceptedDraft, insertRollout, type NewRollout } from './create-rollout.ts';
 import { transitionRollout } from './rollout-transition.ts';
 
-/** The group's workflow has started its component's long before, unless the answer that told it so was lost. */
+/** By this time the group's workflow has started the component's, unless the activity result was lost. */
 const START_LAPSES_MS = 15_000;
 
 /**
- * Inserts the rollout of a group's component, its turn having come, and makes it run. The group starts its workflow;
- * should the worker that hears so be lost before it has, the rollout's own wake-up does.
+ * Inserts the rollout of a group's component and marks it running. The group normally starts its workflow; a delayed
+ * wake-up starts it if the group's worker dies first.
  */
 export async function beginComponent(tx: Db, draft: AcceptedDraft, rollout: NewRollout): Promise<void> {
   await insertRollout(tx, draft, rollout);

@@ -9,8 +9,8 @@ import { lockRollout, type RolloutRow } from './rollout-row.ts';
 import { transitionRollout } from './rollout-transition.ts';
 
 /**
- * Turns a rollout round: status `running`, direction `rollback`, and the next attempt requested of every node
- * that succeeded and that no newer rollout has changed since. A second call changes nothing.
+ * Starts a rollback: sets status `running` and direction `rollback`, and requests an attempt for every node that
+ * succeeded and that no newer rollout has changed since. Idempotent.
  */
 export async function beginRollback(db: Database, rolloutId: string, reason: Reason): Promise<void> {
   await db.transaction().execute(async (tx) => {
@@ -23,7 +23,7 @@ export async function beginRollback(db: Database, rolloutId: string, reason: Rea
   });
 }
 
-/** Spec "Full Rollout Rollback": the rollout is paused first, then runs the other way. */
+/** Spec "Full Rollout Rollback": the rollout is paused first, then runs in the rollback direction. */
 async function turnRound(db: Db, rollout: RolloutRow, reason: Reason): Promise<void> {
   const change = { rolloutId: rollout.id, reason, actor: actorOf(reason) };
   let from = rollout.status;

@@ -2,17 +2,17 @@ import type { ChainRuntime } from '@hoodcloud/contracts/files/chain-profile';
 import type { Db } from '../db/database.ts';
 import type { ChainLimits } from './load-rollout-snapshot.ts';
 
-/** What the engine asks of a chain's files. */
+/** What rollouts read from a chain's files. */
 export interface ChainFiles extends ChainLimits {
   /** Null when the chain has no `runtime.yaml`. */
   runtime(chainProfileId: string): Promise<ChainRuntime | null>;
-  /** Metric that has a node's height (`health.height_metric`); null when the chain's profile names none. */
+  /** The metric that reports a node's height (`health.height_metric`); null when the chain profile names none. */
   heightMetric(chainProfileId: string): Promise<string | null>;
-  /** How long a started process must stay the same, in milliseconds; null when the chain has no profile. */
+  /** How long a started process must run without a restart, in milliseconds; null when the chain has no profile. */
   stableMs(chainProfileId: string): Promise<number | null>;
 }
 
-/** A config file as it is to be on a node. */
+/** A config file rendered for one node. */
 export interface RenderedConfig {
   readonly path: string;
   readonly content: Uint8Array;
@@ -30,8 +30,9 @@ export interface ConfigChangesOf {
 }
 
 /**
- * Renders a rollout's config changes for nodes (spec "Config Rendering Pipeline"); by node id, empty lists without changes.
- * @param db the caller's transaction: as many callers as the pool has connections would wait for a second one for ever
+ * Renders a rollout's config changes (spec "Config Rendering Pipeline"). Returns the files by node id; the lists are
+ * empty when there are no changes.
+ * @param db the caller's transaction; using a second connection would deadlock once callers exhaust the pool
  */
 export type RenderConfigs = (
   db: Db,

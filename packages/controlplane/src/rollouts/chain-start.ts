@@ -3,7 +3,7 @@ import type { TrustRules } from '@hoodcloud/domain/trust/trust-rules';
 
 const HOUR_MS = 3_600_000;
 
-/** How a new binary is tried before the stop; null: as the agent does by itself. */
+/** How to test-run a new binary before the node is stopped; null uses the agent's default. */
 export function dryStartOf(
   runtime: ChainRuntime | null,
   binaryName: string,
@@ -12,7 +12,7 @@ export function dryStartOf(
   return said === undefined ? null : { args: said.args, timeoutMs: Math.round(said.timeout_seconds * 1000) };
 }
 
-/** Whose signatures the chain demands for a binary. */
+/** The chain's signature policy for a binary. */
 export function signaturesOf(
   runtime: ChainRuntime | null,
   binaryName: string,
@@ -21,14 +21,14 @@ export function signaturesOf(
   return { required: said?.policy === 'required', publicKeys: said?.public_keys ?? [] };
 }
 
-/** What a chain's files demand of a release of one of its binaries. */
+/** The chain's trust rules for a release of one of its binaries. */
 export function trustRulesOf(profile: ChainProfile, runtime: ChainRuntime | null, binaryName: string): TrustRules {
   const { minimum_release_age_hours: hours, allowed_origins: origins } = profile.trust;
   return {
     minimumAgeMs: hours === undefined || hours === 0 ? null : hours * HOUR_MS,
     allowedOrigins: origins ?? null,
     signatureRequired: signaturesOf(runtime, binaryName).required,
-    manifestKeys: null, // not of the chain's files: who may write those must not choose whose signatures count
+    manifestKeys: null, // not from the chain's files, whose authors must not choose the trusted keys
     twoPersons: profile.trust.approvals === 'two_persons',
   };
 }

@@ -2,17 +2,17 @@ import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import { MAX_CONFIG_BYTES, MAX_CONFIG_FILES } from '@hoodcloud/contracts/wire/message-limits';
 import type { RenderConfigs, RenderedConfig } from './chain-facts.ts';
 
-/** What a wanted rollout would write on each node, and the largest set of it: what one command must carry. */
+/** Records the configs rendered for each node and tracks the largest set, which must fit in one command. */
 export class LargestConfigs {
   #configs: readonly RenderedConfig[] = [];
   #all: ReadonlyMap<string, readonly RenderedConfig[]> = new Map();
 
-  /** By node id: everything that was rendered last. */
+  /** The most recently rendered configs, by node id. */
   get all(): ReadonlyMap<string, readonly RenderedConfig[]> {
     return this.#all;
   }
 
-  /** Renders as before, and looks at what comes out. */
+  /** Wraps `render` to record its output. */
   watching<Asked extends unknown[]>(render: (...asked: Asked) => ReturnType<RenderConfigs>): typeof render {
     return async (...asked) => {
       const rendered = await render(...asked);
@@ -24,21 +24,21 @@ export class LargestConfigs {
     };
   }
 
-  /** What no command can carry to an agent, found before any node is touched; names the field that is too large. */
+  /** Reports configs that exceed the limits of a command, naming the field, before any node is touched. */
   problems(changeCount: number): FieldError[] {
     if (changeCount > MAX_CONFIG_FILES) {
-      const message = `${changeCount} config files are more than the ${MAX_CONFIG_FILES} that one upgrade may change.`;
+      const message = `The upgrade changes ${changeCount} config files; the limit is ${MAX_CONFIG_FILES}.`;
       return [{ field: 'config_changes', code: 'too_many', message }];
     }
     const total = totalBytes(this.#configs);
     if (total <= MAX_CONFIG_BYTES) return [];
     const tooLarge = this.#configs.flatMap(({ path, content }, index): FieldError[] => {
       if (content.length <= MAX_CONFIG_BYTES) return [];
-      const message = `${path} has ${megabytes(content.length)} MB when it is rendered and a command carries ${megabytes(MAX_CONFIG_BYTES)} MB: make it smaller.`;
+      const message = `${path} is ${megabytes(content.length)} MB when rendered; the limit is ${megabytes(MAX_CONFIG_BYTES)} MB. Make it smaller.`;
       return [{ field: `config_changes.${index}`, code: 'too_large', message }];
     });
     if (tooLarge.length > 0) return tooLarge;
-    const message = `The rendered config files have ${megabytes(total)} MB together and a command carries ${megabytes(MAX_CONFIG_BYTES)} MB: change them in several upgrades.`;
+    const message = `The rendered config files total ${megabytes(total)} MB; the limit is ${megabytes(MAX_CONFIG_BYTES)} MB. Split the changes over several upgrades.`;
     return [{ field: 'config_changes', code: 'too_large', message }];
   }
 }

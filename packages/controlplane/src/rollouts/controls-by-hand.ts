@@ -7,9 +7,9 @@ import type { RolloutRow } from './rollout-row.ts';
 const ACTOR = 'signal:temporal';
 
 /**
- * Stores control signals that somebody sent straight to the workflow, so that they hold like any other control.
- * The id was made when the signal arrived, so a repeated question stores nothing twice. One that the rollout's status
- * doesn't allow is left out: there is nobody to answer 409 to.
+ * Stores control signals that were sent directly to the workflow, so that they apply like any other control. The id is
+ * assigned when the signal arrives, so a retried activity stores no duplicates. A signal that the rollout's status does
+ * not allow is dropped, since there is no caller to return 409 to.
  */
 export async function storeControlsByHand(
   db: Db,
@@ -18,7 +18,7 @@ export async function storeControlsByHand(
 ): Promise<void> {
   for (const { id, kind } of controls) {
     if (!CONTROL_LEGAL_IN[kind].includes(rollout.status)) continue;
-    // nobody knows who sent it, so it can't be the second person
+    // The sender of a signal is unknown, so it cannot count as the second person.
     if (kind === 'approve_canary' && (rollout.two_person_approval || rollout.start_approval)) continue;
     const stored = await db
       .insertInto('rollout_controls')
@@ -28,7 +28,7 @@ export async function storeControlsByHand(
         kind,
         node_id: null,
         actor: ACTOR,
-        reason: 'sent to the workflow by hand',
+        reason: 'sent directly to the Temporal workflow',
         failures_acknowledged: kind === 'resume' ? await countFailures(db, rollout.id) : null,
       })
       .onConflict((conflict) => conflict.column('id').doNothing())

@@ -54,7 +54,7 @@ async function count(): Promise<number> {
 }
 
 describe('auto mode', () => {
-  it('fills what the upgrade is from the manifest, and waits as long as the chain says', async () => {
+  it('takes the upgrade from the manifest and the health wait from the chain', async () => {
     const { status, body } = await create(AUTO);
     expect(status).toBe(201);
     expect(body).toMatchObject({
@@ -188,7 +188,7 @@ describe('the creation-time rules', () => {
     expect(await count()).toBe(0);
   });
 
-  it('see the source in auto mode too, where all nodes have one version', async () => {
+  it('use the common version of all nodes as the source in auto mode', async () => {
     await api.writeConfig(
       'upgrades/testchain/v2.yaml',
       MANIFEST.replace('target_version: v2.0.0', 'target_version: v1.0.0'),
@@ -214,7 +214,7 @@ describe('one active rollout a chain (rule 5)', () => {
     expect(await count()).toBe(1);
   });
 
-  it('is not in the way of the same request sent again with its key', async () => {
+  it('does not block a repeat of the same request with its idempotency key', async () => {
     const key = { 'idempotency-key': 'create-once' };
     const first = await create(MANUAL, key);
     const again = await create(MANUAL, key);
@@ -269,7 +269,7 @@ describe('config changes', () => {
 });
 
 describe('a plan', () => {
-  it('shows who goes when, who is left out and why, and changes nothing', async () => {
+  it('shows the batches and the skipped nodes with reasons, and changes nothing', async () => {
     const offline = await insertNode(api.database.db, { name: 'offline', last_heartbeat_at: new Date(0) });
     const done = await insertNode(api.database.db, { name: 'done', runningChecksum: checksumOf('b') });
     const view = await plan({ ...AUTO, strategy: 'canary', batch_size: 2 });
@@ -286,7 +286,7 @@ describe('a plan', () => {
     expect(await count()).toBe(0);
   });
 
-  it('is what a dry run answers, with every broken rule', async () => {
+  it('is what a dry run returns, with every broken rule', async () => {
     const { status, body } = await api.call<RolloutPlanView>('POST', '/rollouts?dry_run=true', {
       ...MANUAL,
       target_binary_checksum: '',
@@ -306,7 +306,7 @@ describe('a fleet of several platforms', () => {
 `,
   );
 
-  it('is one plan: a node without an artifact for its platform is left out with a sentence', async () => {
+  it('gets one plan, which skips a node without an artifact for its platform and gives the reason', async () => {
     await api.writeConfig('upgrades/testchain/v2.yaml', BY_PLATFORM);
     const odd = await insertNode(api.database.db, { platform: 'linux/riscv64', name: 'odd' });
     const even = await insertNode(api.database.db, { platform: 'linux/arm64', name: 'even' });
@@ -334,10 +334,10 @@ describe('a fleet of several platforms', () => {
   });
 });
 
-describe('signatures that the chain demands', () => {
+describe('signatures that the chain requires', () => {
   const KEY = `RW${'A'.repeat(54)}`;
 
-  it('are missed when the rollout is created, not on a host', async () => {
+  it('are reported missing when the rollout is created, not on a host', async () => {
     await api.writeConfig(
       'testchain/runtime.yaml',
       `runtime: { type: process }\nsignatures: { policy: required, public_keys: [${KEY}] }\n`,

@@ -10,9 +10,9 @@ import type { RolloutDraft } from './rollout-draft.ts';
 import { RolloutActiveError, RolloutRulesError } from './rollout-errors.ts';
 
 /**
- * Creates a pending rollout: its row, the chain's owner and the event in the caller's transaction.
+ * Creates a pending rollout in the caller's transaction: inserts the row, claims the chain and appends the event.
  * @returns its id
- * @throws RolloutRulesError with everything that is wrong at once, RolloutActiveError when only the chain is taken
+ * @throws RolloutRulesError with all violations; RolloutActiveError when the only one is that the chain is taken
  */
 export async function createRollout(
   tx: Db,
@@ -25,7 +25,10 @@ export async function createRollout(
   return id;
 }
 
-/** Creates a pending rollout from what was looked at already, in the same transaction. @throws as `createRollout` */
+/**
+ * Creates a pending rollout that was prepared in the same transaction.
+ * @throws as `createRollout`
+ */
 export async function createPrepared(
   tx: Db,
   prepared: PreparedRollout,
@@ -36,13 +39,13 @@ export async function createPrepared(
   await insertRollout(tx, prepared.draft, { id, actor, group: null });
 }
 
-/** What a rollout's row is made from: a draft that breaks no rule. */
+/** A draft that has passed validation. */
 export type AcceptedDraft = Omit<RolloutDraft, 'problems' | 'trust'>;
 
 export interface NewRollout {
   readonly id: string;
   readonly actor: string;
-  /** The group whose component it is; null: it stands alone. */
+  /** The group that it is a component of; null for a standalone rollout. */
   readonly group: { readonly id: string; readonly componentIndex: number } | null;
 }
 
@@ -53,9 +56,9 @@ function refuseBroken({ violations, activeOwner, draft }: PreparedRollout): void
 }
 
 /**
- * Makes the chain belong to a rollout or a group. The database decides when two come at once; the loser waits here
- * for the winner's commit.
- * @throws RolloutActiveError when it belongs to another one
+ * Claims the chain for a rollout or group. The database resolves concurrent claims: the loser blocks here until the
+ * winner commits.
+ * @throws RolloutActiveError when another rollout or group owns the chain
  */
 export async function takeChain(tx: Db, chainProfileId: string, by: ChainOwner): Promise<void> {
   const taken = await tx
@@ -73,7 +76,7 @@ export async function takeChain(tx: Db, chainProfileId: string, by: ChainOwner):
   throw new RolloutActiveError(chainProfileId, owner ?? null);
 }
 
-/** What the request says of the order; null when nothing. */
+/** The request's batch order; null when it specifies none. */
 function storedOrder(request: CreateRolloutRequest) {
   const order = batchOrderOf(request);
   return Object.values(order).some((part) => part !== undefined) ? json(order) : null;

@@ -21,7 +21,10 @@ afterAll(() => api.dispose());
 
 type Step = NodeUpgradeStatus | 'rollback';
 
-/** An earlier, ended rollout in which val-0 went this way; `rollback` turns it back by hand. @returns its id */
+/**
+ * Creates a finished rollout in which val-0 went through these statuses; `rollback` adds a rollback.
+ * @returns its id
+ */
 async function earlier(way: readonly Step[], rollout: object = {}, row: object = {}): Promise<string> {
   const { db } = api.database;
   const rolloutId = await insertRollout(db, { status: 'completed', ...rollout });
@@ -57,14 +60,14 @@ const request = (differs: object = {}) => ({
   ...differs,
 });
 
-/** Names of the nodes that a plan takes, and why it leaves the others out. */
+/** The names of the nodes that a plan includes, and the reasons it skips the others. */
 async function planned(differs: object = {}): Promise<{ taken: string[]; out: Record<string, string> }> {
   const { body } = await api.call<RolloutPlanView>('POST', '/rollouts/plan', request(differs));
   const taken = body.batches.flatMap(({ nodes }) => nodes.map(({ node_name }) => node_name)).sort();
   return { taken, out: Object.fromEntries(body.ineligible.map((one) => [one.node_name, one.reason.sentence])) };
 }
 
-it('a node that failed the version is left out of a new rollout to it: plan and rollout say since which one', async () => {
+it('a node that failed a version is skipped by a new rollout to it, with the failed rollout in the reason', async () => {
   const before = await earlier(['in_progress', 'rolled_back']);
   const { taken, out } = await planned();
   expect(taken).toEqual(['val-1']);
@@ -86,7 +89,7 @@ it('a node that failed the version is left out of a new rollout to it: plan and 
   });
 });
 
-it('is offered it again by a rollout that was told to, which says so', async () => {
+it('a rollout with retry_failed includes the node again, and shows the option', async () => {
   await earlier(['in_progress', 'validating', 'failed']);
   expect((await planned()).taken).toEqual(['val-1']);
   expect((await planned({ retry_failed: true })).taken).toEqual(['val-0', 'val-1']);
@@ -107,12 +110,15 @@ it.each([
   ['a way back that failed', ['in_progress', 'validating', 'succeeded', 'rollback', 'in_progress', 'failed'], {}, {}],
   ['a failure that a retry mended', ['in_progress', 'failed', 'in_progress', 'validating', 'succeeded'], {}, {}],
   ['a turn that never came', ['skipped'], {}, {}],
-] as [string, Step[], object, object][])('%s is no failure of the version', async (_, way, rollout, row) => {
-  await earlier(way, rollout, row);
-  expect((await planned()).taken).toEqual(['val-0', 'val-1']);
-});
+] as [string, Step[], object, object][])(
+  '%s does not count as a failure of the version',
+  async (_, way, rollout, row) => {
+    await earlier(way, rollout, row);
+    expect((await planned()).taken).toEqual(['val-0', 'val-1']);
+  },
+);
 
-it('a node that was on duty all the time has not failed the version: it was not even stopped', async () => {
+it('a node that stayed on duty has not failed the version, because it was never stopped', async () => {
   const id = await earlier(['in_progress', 'rolled_back']);
   expect((await planned()).taken).toEqual(['val-1']);
   const { db } = api.database;
@@ -120,12 +126,12 @@ it('a node that was on duty all the time has not failed the version: it was not 
   expect((await planned()).taken).toEqual(['val-0', 'val-1']);
 });
 
-it('a failure stays one when a person orders the way back afterwards', async () => {
+it('a failure still counts after an operator requests a rollback', async () => {
   await earlier(['in_progress', 'failed', 'rollback', 'in_progress', 'validating', 'rolled_back']);
   expect((await planned()).taken).toEqual(['val-1']);
 });
 
-it('of several rollouts the latest counts', async () => {
+it('only the latest of several rollouts counts', async () => {
   await earlier(['in_progress', 'failed']);
   await earlier(['in_progress', 'validating', 'succeeded']);
   expect((await planned()).taken).toEqual(['val-0', 'val-1']);

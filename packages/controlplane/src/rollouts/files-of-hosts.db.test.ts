@@ -22,7 +22,7 @@ afterAll(() => database.dispose());
 
 let chains = 0;
 
-/** An attempt whose UPGRADE was sent, and what the agent was told. */
+/** An attempt whose UPGRADE was sent, and the command's payload. */
 async function attempt(given: { readonly direction?: 'upgrade' | 'rollback'; readonly show?: 'lines' | 'diff' }) {
   const { db } = database;
   const chain = `chain-${++chains}`;
@@ -81,12 +81,12 @@ const drift = (overwritten: boolean, diff: string[]) =>
   create(CommandResultSchema, { configDrifts: [{ path: '/etc/node/app.toml', places: '3', diff, overwritten }] })
     .configDrifts;
 
-it('an upgrade that replaces the link tells the agent the name of its release', async () => {
+it('an upgrade that replaces the link sends the agent the name of its release', async () => {
   const { told } = await attempt({});
   expect(told).toMatchObject({ linkPolicy: LinkPolicy.REPLACE, releaseName: 'v19' });
 });
 
-it('a rollback leads to the place that holds the earlier version, whatever its name', async () => {
+it('a rollback links to the directory of the previous version, whatever its name', async () => {
   const { told } = await attempt({ direction: 'rollback' });
   expect(told).toMatchObject({ linkPolicy: LinkPolicy.REPLACE, releaseName: '', targetVersion: 'v18.1.0' });
 });
@@ -100,7 +100,7 @@ it.each([
   expect(told.showDrift).toBe(sends);
 });
 
-it('an edit that stood in the way is shown with the log of the node', async () => {
+it('an edit that blocked the upgrade is shown with the log of the node', async () => {
   const { ref } = await attempt({ show: 'diff' });
   const diff = ['@@ -1,1 +1,1 @@', '-a', '+b'];
   const errorMessage = '/etc/node/app.toml was changed on the host since it was last written, lines 3';

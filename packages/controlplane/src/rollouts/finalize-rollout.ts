@@ -10,9 +10,9 @@ import { lockRollout } from './rollout-row.ts';
 import { transitionRollout } from './rollout-transition.ts';
 
 /**
- * Spec `FinalizeRollout`: writes the terminal status, after nodes that never had their turn are left out with the same
- * reason, so that every node of an ended rollout is terminal. A second call changes nothing.
- * @returns false when the row has moved on to where this end isn't legal: the workflow asks again
+ * Spec `FinalizeRollout`: skips the nodes that never started, so that every node of a finished rollout is terminal,
+ * then writes the terminal status with the same reason. Idempotent.
+ * @returns false when the rollout has changed and this transition is no longer legal; the workflow then re-evaluates
  */
 export async function finalizeRollout(
   db: Database,
@@ -24,10 +24,10 @@ export async function finalizeRollout(
     const rollout = await lockRollout(tx, rolloutId);
     if (rollout.status === status) return true;
     const retried = await skippedWithRetry(tx, rolloutId);
-    // A retry that was ordered since the question is part of the rollout still.
+    // A retry requested since the last evaluation keeps the rollout open.
     if (status === 'completed' && retried.length > 0) return false;
     let from = rollout.status;
-    // A pause that was lifted when nothing was left to do: the resume counts, then the end.
+    // The pause was lifted with nothing left to do: record the resume first, then the terminal status.
     if (from === 'paused' && !canTransition(ROLLOUT_TRANSITIONS, from, status)) {
       const resumed = reasonToRun(rollout, { controls: await loadControls(tx, rolloutId) });
       await transitionRollout(tx, { rolloutId, from, to: 'running', reason: resumed, actor: actorOf(resumed) });
@@ -42,7 +42,7 @@ export async function finalizeRollout(
   });
 }
 
-/** What a rollout's reason says about other nodes does not belong in the reason of a node. */
+/** Removes the summary of other nodes, which does not belong in the reason of a single node. */
 function withoutSummary({ code, params: { detail: _, ...params } }: Reason): Reason {
   return { code, params };
 }

@@ -137,7 +137,7 @@ it('a request without a fork still needs a strategy', async () => {
   });
 });
 
-it('a plan with a height and batches warns that a halted chain would hold the first batch', async () => {
+it('a plan with a height and batches warns that a halted chain would block the first batch', async () => {
   await manifest('');
   const { warnings } = await plan({ strategy: 'rolling', start_at_height: 500 });
   expect(warnings).toContainEqual(expect.stringContaining('If the chain halts at height 500'));
@@ -149,7 +149,7 @@ async function decision(id: string) {
   return snapshot && decideNext(snapshot, now.getTime());
 }
 
-describe('over a fork that failed', () => {
+describe('after a failed fork', () => {
   beforeEach(async () => {
     const { db, pool } = api.database;
     const failed = await insertRollout(db, {

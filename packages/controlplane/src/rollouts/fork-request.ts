@@ -12,7 +12,7 @@ class StrategyMissingError extends DomainError {
     {
       field: 'body.strategy',
       code: 'invalid_value',
-      message: 'Give a strategy (rolling, canary or all_at_once). Only a manifest with a fork implies one.',
+      message: 'Set a strategy (rolling, canary or all_at_once). Only a manifest with a fork implies one.',
     },
   ];
 
@@ -26,7 +26,7 @@ function activationOf({ plan }: Fork): ActivationMode {
 }
 
 /**
- * The request with everything that its manifest's fork implies. `forkProblems` reports what the request said otherwise.
+ * Applies the options that the manifest's fork implies. `forkProblems` reports conflicts with the request.
  * @throws StrategyMissingError when there is neither a fork nor a strategy
  */
 export function withFork(body: CreateRolloutBody, fork: Fork | undefined): CreateRolloutRequest {
@@ -55,7 +55,7 @@ export function forkProblems(body: CreateRolloutBody, fork: Fork, file: string):
       body.max_in_flight !== undefined && 'so the chain continues only when its nodes are swapped together',
   };
   return Object.entries(conflicts).flatMap(([field, conflict]) => {
-    const message = `${file} declares a fork (${forkText(fork)}), ${conflict}: leave ${field} out.`;
+    const message = `${file} declares a fork (${forkText(fork)}), ${conflict}: omit ${field}.`;
     return conflict ? [{ field, code: 'contradicts_fork', message }] : [];
   });
 }

@@ -15,7 +15,7 @@ afterAll(() => database.dispose());
 
 let chains = 0;
 
-/** A rollout for height 500 of a chain that is at `height` since `stoodMs`. */
+/** A rollout for height 500 on a chain that has been at `height` for `stoodMs`. */
 async function rolloutAt(height: number, over: Partial<Insertable<RolloutsTable>> = {}, stoodMs = 0): Promise<string> {
   chains += 1;
   const chain_profile_id = `height-${chains}`;
@@ -26,7 +26,7 @@ async function rolloutAt(height: number, over: Partial<Insertable<RolloutsTable>
   return insertRollout(database.db, { chain_profile_id, status: 'running', start_at_height: 500, ...over });
 }
 
-/** The watchdog looks twice, longer apart than a rollout may be idle. */
+/** Runs the watchdog twice, further apart than a rollout may be idle. */
 async function watchTwice(rolloutId: string) {
   const { db } = database;
   await watchHeights(db);
@@ -36,7 +36,7 @@ async function watchTwice(rolloutId: string) {
   return db.selectFrom('incidents').selectAll().where('rollout_id', '=', rolloutId).execute();
 }
 
-it('a height that came while nothing happened opens one incident that says what holds the rollout', async () => {
+it('a rollout that is idle after its height opens one incident that says what blocks it', async () => {
   const held = [reason('max_in_flight_reached', { count: 1, limit: 1 })];
   const id = await rolloutAt(500, { last_decision: json({ kind: 'wait', reasons: held }) });
   const incidents = await watchTwice(id);
@@ -45,7 +45,7 @@ it('a height that came while nothing happened opens one incident that says what 
   expect(incidents[0]?.summary).toContain('In flight: 1 of at most 1 node.');
 });
 
-it('a rollout that nobody started, or somebody paused, is told too', async () => {
+it('a pending or paused rollout is reported too', async () => {
   expect((await watchTwice(await rolloutAt(507, { status: 'pending' })))[0]?.summary).toContain(
     'Waiting for its start.',
   );
@@ -57,11 +57,11 @@ it('a rollout that nobody started, or somebody paused, is told too', async () =>
   expect((await watchTwice(await rolloutAt(507, paused)))[0]?.summary).toContain('Paused by ann: lunch');
 });
 
-it('a chain that stands right before the height has reached it', async () => {
+it('a chain that halts one block before the height has reached it', async () => {
   expect(await watchTwice(await rolloutAt(499, {}, 90_000))).toHaveLength(1);
 });
 
-it('nothing is told before the height, before two minutes, or once a node was begun', async () => {
+it('nothing is reported before the height, within two minutes, or once a node has started', async () => {
   expect(await watchTwice(await rolloutAt(499))).toEqual([]);
   const fresh = await rolloutAt(500);
   await watchHeights(database.db);

@@ -6,12 +6,12 @@ import { storedReason, storedReasons } from '../http/reason-view.ts';
 import { openIncident } from '../incidents/open-incident.ts';
 
 const INTERVAL_MS = 15_000;
-/** A chain that stands right before the height has reached it: its nodes end there by themselves. */
+/** A chain that stays one block below the height for this long has reached it: its nodes halt there. */
 const STANDS_MS = 60_000;
-/** So long nothing may happen after the height before somebody is woken. */
+/** How long a rollout may be idle after its height before an incident is opened. */
 export const IDLE_AFTER_HEIGHT_MS = 120_000;
 
-/** Wakes a person when a height came and the rollout that was made for it began no node. */
+/** Opens an incident when a chain has reached a rollout's height and the rollout has not started any node. */
 export function heightWatchdog(db: Database): Reconciler {
   return {
     name: 'height-watchdog',
@@ -53,7 +53,7 @@ interface IdleRollout {
   readonly recoveryPlan: string | null;
 }
 
-/** Said once for a rollout: an incident that a person has resolved is not opened again. */
+/** Reports each rollout once: a resolved incident is not reopened. */
 async function idleRollouts(db: Db): Promise<IdleRollout[]> {
   const { rows } = await sql<IdleRollout>`
     select r.id, r.chain_profile_id as chain, r.start_at_height as height, r.height_reached_at as "reachedAt", r.status,
@@ -79,17 +79,17 @@ async function raise(db: Db, rollout: IdleRollout): Promise<void> {
     nodeId: null,
     rolloutId: id,
     dedupeKey: `height_passed:${id}`,
-    summary: `${chain} reached height ${height} at ${since}, and rollout ${id} has begun no node. ${why} Start or resume it, or cancel it.`,
+    summary: `${chain} reached height ${height} at ${since}, and rollout ${id} has not started any node. ${why} Start or resume it, or cancel it.`,
     recoveryPlan: rollout.recoveryPlan,
     reason: reason('height_passed_idle', { height, since, why }),
     actor: 'system:height-watchdog',
   });
 }
 
-/** What holds it, as its rows say. */
+/** The recorded reason that the rollout is waiting. */
 function whyIdle({ status, statusReason, statusReasonParams, lastDecision }: IdleRollout): string {
   if (status === 'pending') return sentenceOf(reason('not_started'));
   const [told = null] =
     status === 'paused' ? [storedReason(statusReason, statusReasonParams)] : storedReasons(lastDecision?.reasons);
-  return told?.sentence ?? 'Nothing says why.';
+  return told?.sentence ?? 'No reason was recorded.';
 }

@@ -8,7 +8,7 @@ import type { ChainFiles, RenderConfigs } from './chain-facts.ts';
 import { type InstalledFrom, loadEligibilityFacts, loadInstalledFrom } from './load-eligibility-facts.ts';
 import { fieldsOf, type NamedArtifacts, targetArtifacts } from './target-artifacts.ts';
 
-/** The part of a rollout that says which nodes it is for and what they become. */
+/** The fields of a rollout that define its nodes and their target. */
 export interface TargetSpec extends NamedArtifacts {
   readonly id: string;
   readonly chain_profile_id: string;
@@ -25,11 +25,11 @@ export interface TargetSpec extends NamedArtifacts {
 export interface TargetSources {
   readonly chains: ChainFiles;
   readonly renderConfigs: RenderConfigs;
-  /** Seals what agents are sent; stored as it is when left out. */
+  /** Encrypts command payloads; they are stored in plain text when it is absent. */
   readonly payloads?: PayloadCipher;
 }
 
-/** The nodes a rollout is about, as `n`. */
+/** Selects the rollout's target nodes, aliased as `n`. */
 export function selectTargets(db: Db, spec: TargetSpec) {
   const nodes = db.selectFrom('nodes as n');
   if (spec.node_ids !== null) return nodes.where('n.id', '=', sql<string>`any(${spec.node_ids}::uuid[])`);
@@ -39,14 +39,14 @@ export function selectTargets(db: Db, spec: TargetSpec) {
     .where('n.state', 'not in', ['terminated', 'failed']);
 }
 
-/** Ids of the nodes a rollout is about, before anything is judged. */
+/** Ids of the rollout's target nodes, before eligibility is evaluated. */
 export async function targetNodeIds(db: Db, spec: TargetSpec): Promise<string[]> {
   if (spec.node_ids !== null) return [...new Set(spec.node_ids)];
   const rows = await selectTargets(db, spec).select('n.id').orderBy('n.id').execute();
   return rows.map((row) => row.id);
 }
 
-/** Judges nodes for a rollout, each with the reason when it is left out. */
+/** Evaluates each node's eligibility for a rollout, with a reason for those that are skipped. */
 export async function judgeTargets(
   db: Db,
   sources: TargetSources,
@@ -58,7 +58,7 @@ export async function judgeTargets(
   const fleet = await loadEligibilityFacts(db, { rolloutId, binaryName, targetVersion, nodeIds, now });
   const targets = targetArtifacts(spec);
   const platforms = targets.kind === 'by_platform' ? Object.keys(targets.artifacts) : null;
-  // a file's digest is that of its artifact: only of members is it asked what they became on the node
+  // A plain file has the artifact's digest. Only for archive members must the installed digest be looked up.
   const hasMembers = fieldsOf(targets).some(({ artifact }) => artifact.member !== null);
   const installed = hasMembers
     ? await loadInstalledFrom(db, spec.binary_name, nodeIds)
@@ -72,7 +72,7 @@ export async function judgeTargets(
       binaryName: spec.binary_name,
       targetVersion: spec.target_version,
       now,
-      // the chain's file speaks of its nodes; the agent beside them is a systemd unit whatever they are
+      // The chain's runtime type applies to its nodes; the agent is always a systemd unit.
       runtimeType: spec.binary_name === AGENT_BINARY_NAME ? null : (runtime?.runtime.type ?? null),
       targetDigests: digestsOf(artifactFor(targets, facts.platform), installed.get(facts.nodeId)),
       platforms,
@@ -87,7 +87,7 @@ export async function judgeTargets(
   return new Map(judged);
 }
 
-/** A member's digest is known where this node once installed it out of this archive. */
+/** An archive member's digest is known only if this node has installed it from the same archive. */
 function digestsOf(artifact: TargetArtifact | null, installed: InstalledFrom | undefined): string[] {
   if (artifact === null) return [];
   if (artifact.member === null) return [artifact.checksum];

@@ -27,7 +27,7 @@ beforeEach(async () => {
 afterEach(() => database.dispose());
 afterAll(() => renderer.close());
 
-/** First attempts of a running rollout, none begun. */
+/** The first attempts of a running rollout, none of them started. */
 async function batchOf(size: number, rollout: Parameters<typeof insertRollout>[1] = {}): Promise<AttemptRef[]> {
   const { db } = database;
   const rolloutId = await insertRollout(db, { status: 'running', targets_resolved_at: new Date(), ...rollout });
@@ -36,7 +36,10 @@ async function batchOf(size: number, rollout: Parameters<typeof insertRollout>[1
   return nodeIds.map((nodeId) => ({ rolloutId, nodeId, attempt: 1 }));
 }
 
-/** Begins all of a batch. @returns the first of them */
+/**
+ * Starts every attempt of a batch.
+ * @returns the first of them
+ */
 async function begun(...asked: Parameters<typeof batchOf>): Promise<AttemptRef> {
   const batch = await batchOf(...asked);
   await Promise.all(batch.map((ref) => preCheckNode(database.db, sources, ref)));
@@ -57,11 +60,11 @@ async function obeyed(ref: AttemptRef, operation: 'UPGRADE' | 'CONFIRM'): Promis
   return commandId;
 }
 
-it('begins and commands more nodes with configs at once than the worker has connections', async () => {
+it('starts more nodes with configs at once than the worker has connections', async () => {
   const { db, pool } = database;
   const change = { path: '/etc/c.toml', template: 'c.tmpl', text: 'pruning = 1', variables: {}, overrides: {} };
   const batch = await batchOf(2 * pool.options.max, { config_changes: json([change]) });
-  pool.options.connectionTimeoutMillis = 20_000; // who waits for a connection that never comes free fails, and does not hang
+  pool.options.connectionTimeoutMillis = 20_000; // fail instead of hanging if the pool deadlocks
 
   const checks = await Promise.all(batch.map((ref) => preCheckNode(db, sources, ref)));
   const commands = await Promise.all(batch.map((ref) => sendUpgradeCommand(db, sources, ref, 'UPGRADE')));
@@ -81,7 +84,7 @@ it.each([
   expect(await updateNodeBinaryVersion(database.db, ref)).toMatchObject({ kind: 'validate', heartbeatTimeoutMs });
 });
 
-it('heartbeats a waiting activity once in a third of its own timeout', async () => {
+it('heartbeats a waiting activity once per third of its timeout', async () => {
   const { db, pool } = database;
   const dueAtAge = async (table: string, seconds: number) => {
     await pool.query(`update ${table} set created_at = now() - make_interval(secs => $1)`, [seconds]);
@@ -102,7 +105,7 @@ it('heartbeats a waiting activity once in a third of its own timeout', async () 
   expect(await beats('health_validations')).toEqual([0, 1, 0]);
 });
 
-it('does not tell the engine of a confirmation that nobody waits for', async () => {
+it('does not notify Temporal of a confirmation that is not awaited', async () => {
   const ref = await begun(1);
   const upgrade = await obeyed(ref, 'UPGRADE');
   await obeyed(ref, 'CONFIRM');
@@ -114,19 +117,19 @@ it('does not tell the engine of a confirmation that nobody waits for', async () 
 it.each([
   [10, false],
   [11, true],
-])('with %d nodes in flight the end of one waits for the ends of others: %s', async (inFlight, waits) => {
+])('with %d nodes in flight, the wake-up for a finished node is merged with others: %s', async (inFlight, waits) => {
   await wakeRolloutWithOthers(database.db, (await begun(inFlight)).rolloutId);
   const { rows } = await database.pool.query('select next_attempt_at > created_at as waits from engine_messages');
   expect(rows).toEqual([{ waits }]);
 });
 
-it('reads the nodes in flight for the start of one only where their number is limited', async () => {
+it('reads the nodes in flight to start one only when their number is limited', async () => {
   const { rolloutId: id, nodeId } = await begun(12);
   expect((await loadFactsOfStart(database.db, { id, max_in_flight: null }, nodeId)).length).toBeLessThanOrEqual(2);
   expect(await loadFactsOfStart(database.db, { id, max_in_flight: 20 }, nodeId)).toHaveLength(12);
 });
 
-it('keeps the events of ten thousand nodes that come to a phase in the same moment, in their order', async () => {
+it('keeps the events of 10,000 nodes that reach a phase at the same moment, in order', async () => {
   const { db } = database;
   const { nodeId: subjectId } = await begun(1);
   const kind = 'node_upgrade_phase_changed';

@@ -8,7 +8,7 @@ import { OFFLINE_AFTER_MS } from '../nodes/liveness.ts';
 
 type Wanted = (row: RolloutNodeFacts, snapshot: RolloutSnapshot) => boolean;
 
-/** Kinds of rows that a control may apply to; the first row of each kind stands for all. */
+/** The kinds of rows that a control can apply to. Only the first row of each kind is checked. */
 const CANDIDATES: Partial<Record<RolloutControlKind, readonly Wanted[]>> = {
   retry: [
     (row, { rollout }) =>
@@ -24,7 +24,7 @@ const CANDIDATES: Partial<Record<RolloutControlKind, readonly Wanted[]>> = {
   ],
 };
 
-/** One node whose attempt is in flight and whose agent is offline, for the snapshot to include; none when there is none. */
+/** The id of one in-flight node whose agent is offline, to include in the snapshot; empty when there is none. */
 export async function oneSilentNode(db: Db, rolloutId: string, now: Date): Promise<string[]> {
   const rows = await db
     .selectFrom('rollout_nodes as r')
@@ -38,7 +38,7 @@ export async function oneSilentNode(db: Db, rolloutId: string, now: Date): Promi
   return rows.map(({ node_id }) => node_id);
 }
 
-/** What a person may order now; `retry` and `skip` when there is a node for them. */
+/** The controls that are allowed now. `retry` and `skip` are included when they apply to at least one node. */
 export function legalControls(
   snapshot: RolloutSnapshot,
   newer: { readonly rollout: string | null; readonly node: string | null },

@@ -6,8 +6,8 @@ import { isOnline, silenceCountsFrom } from '../nodes/liveness.ts';
 import { loadPins } from '../nodes/node-holds.ts';
 
 /**
- * Reads nodes as `judgeEligibility` sees them, for a rollout of one of their components.
- * @param now epoch milliseconds by the database's clock, which also stamped the heartbeats
+ * Loads the node facts that `judgeEligibility` needs for a rollout of one component.
+ * @param now epoch milliseconds by the database clock, which also timestamps the heartbeats
  */
 export async function loadEligibilityFacts(
   db: Db,
@@ -71,10 +71,7 @@ export async function loadEligibilityFacts(
   );
 }
 
-/**
- * By node: the earlier component of the rollout's group that failed there. Of a component that a person skipped nothing
- * is expected, so nothing is missed.
- */
+/** By node: the earlier component of the rollout's group that failed on it. Skipped components do not count. */
 async function loadFailedBefore(db: Db, rolloutId: string): Promise<Map<string, string>> {
   const rows = await db
     .selectFrom('rollouts as mine')
@@ -90,9 +87,8 @@ async function loadFailedBefore(db: Db, rolloutId: string): Promise<Map<string, 
 }
 
 /**
- * By node: how its latest upgrade of the component to this version failed, in whatever other rollout. A version that it had
- * already, and of which only configs were changed, it did not fail; nor did
- * one that was on duty all the time, which was not even stopped.
+ * By node: the failure of its latest upgrade to this version in any other rollout. Config-only changes do not count,
+ * nor do attempts on a node that stayed on duty and so was never stopped.
  */
 async function loadFailedVersions(
   db: Db,
@@ -115,7 +111,7 @@ async function loadFailedVersions(
     .where('n.previous_version', 'is distinct from', query.targetVersion)
     .where('n.upgrade_outcome_at', 'is not', null)
     .where('n.error_code', 'is distinct from', 'still_on_duty')
-    // While the chain is still halted at the fork that failed, there is nothing to protect from another try.
+    // While the chain is still halted at the failed fork, another attempt cannot do any harm.
     .where(sql<boolean>`not exists (select 1 from chain_heights h where h.chain_profile_id = r.chain_profile_id
       and h.best_height <= r.start_at_height and h.grew_at < n.upgrade_outcome_at)`)
     .orderBy('n.node_id')
@@ -132,13 +128,13 @@ async function loadFailedVersions(
 
 /** What a component was last installed from, as far as rollouts know. */
 export interface InstalledFrom {
-  /** Of the downloaded file. */
+  /** The checksum of the downloaded file. */
   readonly checksum: string | null;
   readonly member: string | null;
   readonly installedChecksum: string | null;
 }
 
-/** By node: nodes that nobody knows anything of are left out. */
+/** By node; nodes without a record are absent. */
 export async function loadInstalledFrom(
   db: Db,
   binaryName: string,

@@ -50,7 +50,7 @@ export async function loadForkPositions(
   );
 }
 
-/** The same nodes with their fork positions. These are not read for a rollout without a height, unless a fork is near. */
+/** Adds fork positions to the nodes. They are not loaded for a rollout without a height, unless a fork is ahead. */
 export async function withForkPositions(
   db: Db,
   rollout: Scheduled,
@@ -68,7 +68,10 @@ export async function withForkPositions(
   );
 }
 
-/** The fork that a rollout takes a node through; null if it is not known to be one. The node's notice completes a bare height. */
+/**
+ * The fork that a rollout takes a node through; null if none is known. When the rollout has only a height, the node's
+ * halt notice supplies the plan name.
+ */
 export async function loadForkOfNode(db: Db, rollout: RolloutRow, nodeId: string): Promise<Fork | null> {
   const { start_at_height: height } = rollout;
   if (height === null) return null;

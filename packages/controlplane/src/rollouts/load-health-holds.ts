@@ -3,7 +3,7 @@ import type { RolloutSnapshot } from '@hoodcloud/domain/rollout-snapshot';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 
-/** The health checks that hold a rollout back: stalled ones, and passed ones whose node is still catching up. */
+/** The health checks that block a rollout: stalled ones, and passed ones whose node is still catching up. */
 export async function loadHealthHolds(
   db: Db,
   rolloutId: string,

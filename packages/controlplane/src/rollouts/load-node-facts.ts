@@ -3,7 +3,7 @@ import type { Db } from '../db/database.ts';
 import { NODE_FACTS, nodeFacts } from './rollout-facts.ts';
 import type { RolloutRow } from './rollout-row.ts';
 
-/** The rows of a rollout as a decision needs them, batch by batch. */
+/** Selects the node rows that a decision needs, in batch order. */
 export function selectNodeFacts(db: Db, rolloutId: string) {
   return db
     .selectFrom('rollout_nodes')
@@ -19,8 +19,8 @@ export async function loadNodeFacts(db: Db, rolloutId: string): Promise<RolloutN
 }
 
 /**
- * What the gates ask when one node begins: its row, one that was begun, and those in flight where their number is limited.
- * Without a limit they may be ten thousand, for each of ten thousand that begin.
+ * The rows that the gates need to start one node: its own, one node that has started, and, if `max_in_flight` is set,
+ * those in flight. Without a limit, each of 10,000 starts could otherwise read 10,000 rows.
  */
 export async function loadFactsOfStart(
   db: Db,
@@ -38,13 +38,13 @@ export async function loadFactsOfStart(
   return rows.map(nodeFacts);
 }
 
-/** A node that was begun stands for all of them: rules ask only whether there is one. */
+/** One started node is enough, because rules only check whether any exists. */
 function oneBegun(db: Db, rolloutId: string) {
   return db
     .selectFrom('rollout_nodes')
     .select('node_id')
     .where('rollout_id', '=', rolloutId)
     .where('attempt_count', '>', 0)
-    .orderBy('node_id') // as they start
+    .orderBy('node_id') // the order in which nodes start
     .limit(1);
 }

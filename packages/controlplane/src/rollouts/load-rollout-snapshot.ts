@@ -26,29 +26,29 @@ import { watchedNodeFacts } from './watched-node-facts.ts';
 export interface ChainLimits {
   /** `health.max_block_interval_seconds` of the profile in milliseconds; null when the chain has none. */
   maxBlockIntervalMs(chainProfileId: string): Promise<number | null>;
-  /** What the chain demands of a release of the binary; null when it has no profile. */
+  /** The chain's trust rules for a release of the binary; null when it has no profile. */
   trustRules(chainProfileId: string, binaryName: string): Promise<TrustRules | null>;
-  /** Duties that its nodes must be free of before they are stopped; left out: there are none. */
+  /** Duties that a node must be free of before it is stopped. Absent means none. */
   dutyNames?(chainProfileId: string): Promise<readonly string[]>;
-  /** `quorum` of the profile; null, or the question left out: the chain has no quorum to guard. */
+  /** The profile's `quorum`. Null or absent means the chain has no quorum guard. */
   quorum?(chainProfileId: string): Promise<QuorumRule | null>;
 }
 
-/** Of which nodes it is loaded what the fleet knows of them. */
+/** Which nodes the snapshot loads fleet facts for. */
 export type SnapshotScope =
-  /** Those that `decideNext` may ask about, and these. */
+  /** The nodes that `decideNext` may need, plus these. */
   | { readonly asked: readonly string[] }
-  /** Every node of the rollout, for who asks the gates about each. */
+  /** Every node of the rollout, for callers that evaluate the gates for each. */
   | 'whole'
-  /** The one whose start is asked for, and of the rows too only what its gates ask. */
+  /** Only the node that is about to start, and only the rows that its gates need. */
   | { readonly only: string };
 
-/** For who asks `decideNext` or `controlVerdict` alone. */
+/** The scope for callers that only run `decideNext` or `controlVerdict`. */
 export const DECISION: SnapshotScope = { asked: [] };
 
 /**
- * Everything that `decideNext` and `controlVerdict` may know of a rollout. Load it in a transaction when what is
- * decided is written there.
+ * Loads the input of `decideNext` and `controlVerdict`. If the decision is written in a transaction, load the snapshot
+ * in the same one.
  * @returns null when there is no such rollout
  */
 export async function loadRolloutSnapshot(
@@ -95,7 +95,7 @@ export async function loadRolloutSnapshot(
   };
 }
 
-/** What is decided in a transaction rests on that transaction's own reading alone. */
+/** A transaction bypasses the cache, so that its decision rests only on its own reads. */
 function loadRows(db: Db, rollout: Selectable<RolloutsTable>, only: string | null): Promise<RolloutSnapshot['nodes']> {
   if (only !== null) return loadFactsOfStart(db, rollout, only);
   return db.isTransaction ? loadNodeFacts(db, rollout.id) : watchedNodeFacts(db, rollout.id);
@@ -105,14 +105,17 @@ function onlyOf(scope: SnapshotScope): string | null {
   return scope !== 'whole' && 'only' in scope ? scope.only : null;
 }
 
-/** Ids of the nodes that the fleet is asked about. */
+/** Ids of the nodes to load fleet facts for. */
 function fleetOf(scope: SnapshotScope, own: FleetlessSnapshot, now: Date): readonly string[] {
   if (scope === 'whole') return own.nodes.map(({ nodeId }) => nodeId);
   if ('only' in scope) return [scope.only];
   return [...new Set([...askedNodes(own, now.getTime()), ...scope.asked])];
 }
 
-/** Asked before the first node alone, so it isn't loaded for rollouts that nothing is demanded of, now or at their creation. */
+/**
+ * Trust is checked only before the first node. Returns null if no trust rule applies now and no start approval was
+ * required at creation.
+ */
 export async function loadTrustOf(
   db: Db,
   rollout: Selectable<RolloutsTable>,
@@ -168,7 +171,7 @@ async function loadChain(db: Db, chainProfileId: string, chains: ChainLimits): P
   };
 }
 
-/** The same nodes with what they have to be free of. */
+/** Adds each node's duties. */
 async function withDuties(
   db: Db,
   names: readonly string[],
@@ -233,7 +236,7 @@ async function loadFleet(
         lastHeartbeatAt: row.last_heartbeat_at?.getTime() ?? null,
         reportsFault: row.application_health === 'critical' || row.application_health === 'degraded',
         quarantined: row.quarantined_at !== null,
-        // While the node is offline a suspended attempt holds nobody: the offline policy decides.
+        // While the node is offline, a suspended attempt blocks no other rollout; the offline policy applies.
         busyWithRolloutId: row.busy ?? (isOnline(row.last_heartbeat_at, now) ? row.suspended_in : null),
         hold: holds.get(row.id) ?? null,
         votingPower: row.power === null ? null : BigInt(row.power),
@@ -242,7 +245,7 @@ async function loadFleet(
   );
 }
 
-/** Rules that people set aside for a rollout, oldest first; those that have expired included. */
+/** The rule overrides of a rollout, oldest first, including expired ones. */
 export async function loadOverrides(db: Db, rolloutId: string): Promise<RuleOverride[]> {
   const rows = await db
     .selectFrom('rule_overrides')

@@ -49,7 +49,7 @@ async function inMaintenance(
 const stateOf = async (nodeId: string) =>
   (await database.db.selectFrom('nodes').select('state').where('id', '=', nodeId).executeTakeFirstOrThrow()).state;
 
-it('releases a node whose attempt is over to the state it had before', async () => {
+it('returns a node whose attempt has finished to its prior state', async () => {
   const nodeId = await inMaintenance('failed');
   await releaseForgotten(database.db);
   expect(await stateOf(nodeId)).toBe('degraded');
@@ -61,13 +61,13 @@ it.each(['in_progress', 'validating', 'pending'] as const)('leaves a node alone 
   expect(await stateOf(nodeId)).toBe('maintenance');
 });
 
-it('leaves a node alone whose agent is still commanded', async () => {
+it('leaves a node alone while its agent has an open command', async () => {
   const nodeId = await inMaintenance('failed', { status: 'acknowledged' });
   await releaseForgotten(database.db);
   expect(await stateOf(nodeId)).toBe('maintenance');
 });
 
-it('leaves a node alone that may be stopping or migrating still, until its component is up', async () => {
+it('leaves a node alone that may still be stopping or migrating, until its component is up', async () => {
   const ended = new Date(Date.now() + 60_000); // later than what the component last reported
   const nodeId = await inMaintenance('failed', { status: 'expired', outcome: null, ended_at: ended });
   await releaseForgotten(database.db);

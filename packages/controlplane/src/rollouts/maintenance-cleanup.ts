@@ -20,9 +20,9 @@ export function maintenanceCleanup(db: Database, intervalMs = MAINTENANCE_CLEANU
 }
 
 /**
- * Only what a rollout put there, and only when its row for the node is terminal (an open one is revived by the sweep).
- * A node whose agent may still be at work - a command is open, or ended without a result and the component is not up -
- * is left alone: it may be stopping or migrating its database.
+ * Releases only nodes that a rollout put in maintenance and whose row is terminal; the sweep restarts open attempts. A
+ * node is left alone if a command is open, or ended without a result and the component is not up, because it may still
+ * be stopping or migrating its database.
  * @returns how many nodes were released
  */
 export async function releaseForgotten(db: Database): Promise<number> {

@@ -48,7 +48,7 @@ async function created(order: object): Promise<string> {
   return body.id;
 }
 
-/** What would be done before the first node where these keys count by then. */
+/** The decision before the first node if these keys are trusted by then. */
 async function decided(id: string, ...keys: MinisignKey[]): Promise<string> {
   const snapshot = await loadRolloutSnapshot(
     api.database.db,
@@ -63,20 +63,20 @@ async function decided(id: string, ...keys: MinisignKey[]): Promise<string> {
   return decision.kind === 'wait' ? decision.reasons.map(({ code }) => code).join() : decision.kind;
 }
 
-it('at creation: a manifest that no key signed which counts is refused', async () => {
+it('at creation: a manifest that no trusted key signed is rejected', async () => {
   await api.writeConfig('upgrades/testchain/v2.yaml.minisig', manifestSigner().sign(MANIFEST));
   const { status, body } = await api.call<Problem>('POST', '/rollouts', { ...ORDER, upgrade_id: 'v2' });
   expect([status, body.code]).toEqual([422, 'manifest_signature']);
 });
 
-it('before the first node: a key that was removed since holds the rollout, another that still counts changes nothing', async () => {
+it('before the first node: a key removed since creation blocks the rollout, one that is still trusted does not', async () => {
   const id = await created({ upgrade_id: 'v2' });
   expect(await decided(id, keyOf(publisher), keyOf(another))).toBe('run');
   expect(await decided(id, keyOf(another))).toBe('manifest_signer_untrusted');
   expect(await decided(id)).toBe('run');
 });
 
-it('the key that signed what was read counts, not who has signed the file since', async () => {
+it('the key that signed the manifest at creation counts, not the one that signed the file later', async () => {
   const id = await created({ upgrade_id: 'v2' });
   await api.writeConfig('upgrades/testchain/v2.yaml.minisig', another.sign(MANIFEST));
   expect(await decided(id, keyOf(another))).toBe('manifest_signer_untrusted');

@@ -24,9 +24,8 @@ import { wantedVersion } from './upgrade-command.ts';
 const ACTOR = 'system:rollout';
 
 /**
- * Spec `MarkNodeUpgradeFailed`: ends an attempt that did not succeed, as its rows say: status, phase, node state, what is
- * known to be on the node, and an incident where a person is needed, in one transaction with the wake-up of the rollout.
- * A second call finds the row ended and changes nothing.
+ * Spec `MarkNodeUpgradeFailed`: finishes an unsuccessful attempt. One transaction records the status, phase, node state
+ * and installed version, opens an incident if an operator is needed, and wakes the rollout. Idempotent.
  */
 export async function markNodeUpgradeFailed(db: Database, ref: AttemptRef, error: string | undefined): Promise<void> {
   await db.transaction().execute(async (tx) => {
@@ -94,8 +93,8 @@ function commandEvidence(command: AgentCommandRow | null): CommandEvidence | nul
 }
 
 /**
- * The last lines of the version that failed: of the undo when there was one, else of the upgrade. When a local edit
- * stood in the way, what was edited, where the chain allows that to be shown.
+ * The last log lines of the failed version, from the undo if there was one, otherwise from the upgrade. If a local
+ * config edit blocked the upgrade and the chain allows it, the diff comes first.
  */
 async function failureLog(tx: Db, ref: AttemptRef): Promise<readonly string[]> {
   for (const operation of ['COMPENSATE', 'CONFIRM', 'UPGRADE'] as const) {
@@ -107,7 +106,7 @@ async function failureLog(tx: Db, ref: AttemptRef): Promise<readonly string[]> {
   return [];
 }
 
-/** What the agent says went wrong with the upgrade itself; null when it said nothing. */
+/** The agent's error code for the upgrade command; null when it reported none. */
 async function errorCode(tx: Db, ref: AttemptRef): Promise<string | null> {
   const { errorCode: code = '' } = resultOf(await findCommand(tx, ref, 'UPGRADE')) ?? {};
   return code === '' ? null : code.slice(0, 60);
@@ -117,7 +116,7 @@ function diffOf({ path, diff }: ConfigDrift): string[] {
   return diff.length === 0 ? [] : [`--- ${path} as last written`, `+++ ${path} on the host`, ...diff];
 }
 
-/** After an undo the node has again what it had before. */
+/** Restores the recorded version after an undo. */
 async function recordPreviousVersion(tx: Db, rollout: RolloutRow, row: RolloutNodeRow): Promise<void> {
   await tx
     .updateTable('node_config_state')
@@ -147,7 +146,7 @@ async function raiseIncident(
   const { name } = await tx.selectFrom('nodes').select('name').where('id', '=', ref.nodeId).executeTakeFirstOrThrow();
   const what =
     category === 'upgrade_failed'
-      ? `The upgrade of ${name} to ${rollout.target_version} failed and could not be undone`
+      ? `The upgrade of ${name} to ${rollout.target_version} failed and could not be rolled back`
       : `The rollback of ${name} from ${rollout.target_version} failed`;
   await openIncident(tx, {
     category,
@@ -155,7 +154,7 @@ async function raiseIncident(
     nodeId: ref.nodeId,
     rolloutId: ref.rolloutId,
     dedupeKey: attemptIdOf(ref),
-    summary: `${what}. ${sentenceOf(end.reason)} Nothing further happens by itself: log in to the host and look.`,
+    summary: `${what}. ${sentenceOf(end.reason)} No further automatic action is taken: log in to the host and investigate.`,
     recoveryPlan: rollout.recovery_plan,
     reason: end.reason,
     actor: ACTOR,

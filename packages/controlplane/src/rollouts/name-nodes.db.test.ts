@@ -24,7 +24,7 @@ it('names the nodes that a reason is about, and leaves the rest as it is', async
   expect(named).toEqual([reason('canary_failed', { node: 'mocha-1, mocha-2' }, [one, two]), flying]);
 });
 
-it('names them in everything that a decision says, and keeps the id of a node that is gone', async () => {
+it('names them in every reason of a decision, and keeps the id of a deleted node', async () => {
   const why = reason('canary_failed', { node: one });
   const beside = reason('agent_offline', { node: UNKNOWN, since: 'ever' });
   const decision = { kind: 'pause', status: 'paused', reason: why, reasons: [why, beside] } as const;

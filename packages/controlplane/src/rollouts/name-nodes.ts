@@ -6,7 +6,7 @@ const UUIDS = /[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g;
 /** Parameters in which the domain lists nodes. */
 const NAMING_PARAMS = ['node', 'detail'] as const;
 
-/** Puts names where the domain, which knows ids only, tells of nodes: people read these sentences. */
+/** Replaces node ids with names in reasons, which operators read. The domain knows only ids. */
 export async function nameNodesIn(db: Db, reasons: readonly Reason[]): Promise<Reason[]> {
   const ids = reasons.flatMap(({ params }) =>
     NAMING_PARAMS.flatMap((key) => String(params[key] ?? '').match(UUIDS) ?? []),
@@ -24,7 +24,7 @@ export async function nameNodesIn(db: Db, reasons: readonly Reason[]): Promise<R
   });
 }
 
-/** The same for everything that a decision says. */
+/** Applies `nameNodesIn` to every reason of a decision. */
 export async function nameNodesOf(db: Db, decision: RolloutDecision): Promise<RolloutDecision> {
   const [first] = 'reason' in decision ? await nameNodesIn(db, [decision.reason]) : [];
   const reasons = 'reasons' in decision ? await nameNodesIn(db, decision.reasons) : null;

@@ -14,8 +14,8 @@ import {
 import { preCheckNode } from './pre-check-node.ts';
 
 /**
- * Activities of `UpgradeNodeWorkflow`. The two that wait hold no worker slot: the relay completes them by id when their
- * row has ended, and one that is tried again or created late finds the row.
+ * Activities of `UpgradeNodeWorkflow`. The two waiting activities hold no worker slot: the relay completes them by id
+ * when their row finishes. One that is retried or created late reads the result from the row.
  */
 export function nodeUpgradeActivities(db: Database, sources: TargetSources): NodeActivities {
   return retryableOnly({

@@ -33,29 +33,31 @@ import { lockRolloutNode, type RolloutNodeRow, type RolloutRow } from './rollout
 import { commandBudgetMs, upgradePayload, wantedVersion } from './upgrade-command.ts';
 
 const ACTOR = 'system:rollout';
-/** The engine waits so much longer than the row's own deadline, so that the row always decides first. */
+/** Added to the row's deadline for the Temporal timeout, so that the row's deadline always expires first. */
 const ROW_DECIDES_MARGIN_MS = 300_000;
 
 const BEGUN: readonly NodeUpgradeStatus[] = ['in_progress', 'validating', 'succeeded', 'failed', 'rolled_back'];
 
-/** The attempt that an activity is about is not the one under way. */
+/** The activity refers to an attempt that is not the one in progress. */
 export class AttemptNotUnderWayError extends DomainError {
   constructor(ref: AttemptRef) {
-    super('attempt_not_under_way', `Attempt ${ref.attempt} on node ${ref.nodeId} is not under way.`, { ...ref });
+    super('attempt_not_under_way', `Attempt ${ref.attempt} on node ${ref.nodeId} is not in progress.`, { ...ref });
   }
 }
 
-/** The node went into somebody else's hands between the pre-check and now. */
+/** Another operation took the node after the pre-check. */
 export class NodeNotAvailableError extends DomainError {
   constructor(nodeId: string) {
-    super('node_not_available', `Node ${nodeId} is in somebody else's maintenance or is being terminated.`, { nodeId });
+    super('node_not_available', `Node ${nodeId} is in maintenance for another operation or is being terminated.`, {
+      nodeId,
+    });
   }
 }
 
 export interface NodeStepSources {
   readonly chains: ChainFiles;
   readonly renderConfigs: RenderConfigs;
-  /** Seals what agents are sent; stored as it is when left out. */
+  /** Encrypts command payloads; they are stored in plain text when it is absent. */
   readonly payloads?: PayloadCipher;
 }
 
@@ -65,8 +67,8 @@ interface Attempt {
 }
 
 /**
- * Locks the row of an attempt that is under way or has ended with nothing after it: its steps are run again when the
- * worker was killed before the engine had heard of them.
+ * Locks the row of the node's latest attempt. The attempt may have finished, because its steps run again if the worker
+ * died before Temporal recorded them.
  * @throws AttemptNotUnderWayError
  */
 async function latestAttempt(tx: Db, ref: AttemptRef): Promise<Attempt> {
@@ -80,7 +82,7 @@ function hasEnded({ row }: Attempt): boolean {
   return row.status !== 'in_progress' && row.status !== 'validating';
 }
 
-/** Why an attempt that ends well ends well. */
+/** The reason to record for a successful attempt. */
 async function proofOf(tx: Db, ref: AttemptRef, row: Pick<RolloutNodeRow, 'left_stopped'>): Promise<Reason> {
   if (row.left_stopped) return reason('left_stopped');
   const validation = await findValidation(tx, ref);
@@ -90,8 +92,8 @@ async function proofOf(tx: Db, ref: AttemptRef, row: Pick<RolloutNodeRow, 'left_
 }
 
 /**
- * Spec `UpdateNodeState`: maintenance with owner and prior state, and out of it again. Said twice it changes nothing.
- * @throws NodeNotAvailableError when somebody else took the node since it was checked
+ * Spec `UpdateNodeState`: enters maintenance, recording the owner and prior state, or leaves it. Idempotent.
+ * @throws NodeNotAvailableError when another operation took the node after the pre-check
  */
 export async function updateNodeState(
   db: Database,
@@ -106,7 +108,7 @@ export async function updateNodeState(
     if (to === 'maintenance') {
       const why = reason('batch_started', { batch: row.batch_index });
       const taken = await enterMaintenance(tx, { ...change, reason: why });
-      // Once the agent was commanded the attempt goes on: only its result says what is on the host.
+      // Once the command was sent the attempt must continue, because only its result shows what is on the host.
       if (!taken && !(await findCommand(tx, ref, 'UPGRADE'))) throw new NodeNotAvailableError(ref.nodeId);
       return;
     }
@@ -115,7 +117,7 @@ export async function updateNodeState(
   });
 }
 
-/** State of a node before its maintenance. `syncing` for one whose state is not one to go back to. */
+/** The node's state before maintenance, or `syncing` if that state cannot be restored. */
 export async function priorState(db: Db, nodeId: string): Promise<NodeState> {
   const node = await db.selectFrom('nodes').select('prior_state').where('id', '=', nodeId).executeTakeFirstOrThrow();
   const back: readonly NodeState[] = ['syncing', 'healthy', 'degraded', 'down'];
@@ -147,15 +149,15 @@ export async function sendUpgradeCommand(
 }
 
 /**
- * A health check that ended because its attempt was suspended asks for no undo. The workflow gets the upgrade command, which
- * has ended, so it finishes without sending anything.
+ * A health check that ended because its attempt was suspended needs no undo. The workflow gets the finished upgrade
+ * command instead, so it exits without sending anything.
  */
 async function commandOfSuspended(tx: Db, ref: AttemptRef): Promise<AgentCommandRow | null> {
   const row = await lockRolloutNode(tx, ref);
   return row?.status === 'skipped' && row.attempt_count === ref.attempt ? findCommand(tx, ref, 'UPGRADE') : null;
 }
 
-/** Nobody waits for a confirmation but where it runs steps of the vendor, which only go with a way to a new version. */
+/** A confirmation is awaited only if it runs hooks, and hooks run only in the upgrade direction. */
 function isAwaited(operation: AgentOperation, { rollout, row }: Attempt): boolean {
   return operation === 'CONFIRM' && row.attempt_direction === 'upgrade' && confirmationRunsSteps(storedHooks(rollout));
 }
@@ -200,7 +202,7 @@ async function writeCommand(
   return command;
 }
 
-/** What an upgrade writes, or a rollback puts back. Undo and confirmation go by what the host recorded. */
+/** The configs that an upgrade writes or a rollback restores. Undo and confirmation use the host's own record. */
 async function configsFor(
   tx: Db,
   sources: NodeStepSources,
@@ -212,7 +214,7 @@ async function configsFor(
   return rendered.map(({ path, content }) => ({ path, content }));
 }
 
-/** By path: what was last written there by us, as `sha256:<hex>`. */
+/** By path: the `sha256:<hex>` of the file that a rollout last wrote. */
 export async function lastWrittenChecksums(
   db: Db,
   nodeId: string,
@@ -245,8 +247,8 @@ async function showRollingBack(tx: Db, ref: AttemptRef, row: RolloutNodeRow): Pr
 }
 
 /**
- * Spec `UpdateNodeBinaryVersion`: records what the agent proved to be on the host and opens the proof of health, unless
- * it is skipped. A second call changes nothing and answers the same.
+ * Spec `UpdateNodeBinaryVersion`: records the version that the agent verified on the host and opens the health check,
+ * unless it is skipped. Idempotent.
  */
 export async function updateNodeBinaryVersion(db: Database, ref: AttemptRef): Promise<NextProof> {
   return db.transaction().execute(async (tx) => {
@@ -279,7 +281,7 @@ export async function updateNodeBinaryVersion(db: Database, ref: AttemptRef): Pr
   });
 }
 
-/** Local edits that the upgrade went over by policy are never lost without a word. */
+/** Appends an event for each local edit that the drift policy overwrote, so that none is lost silently. */
 async function tellOverwritten(tx: Db, ref: AttemptRef, drifts: readonly ConfigDrift[]): Promise<void> {
   for (const { path, places } of drifts.filter(({ overwritten }) => overwritten)) {
     await appendEvent(tx, {

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { type Answer, ApiFixture, TEST_PROFILE } from '../http/testing/api-fixture.ts';
 
 let api: ApiFixture;
-/** Of every rollout of these tests: the canary, one that failed, one whose turn has not come. */
+/** The nodes of every rollout in these tests: the canary, one that failed and one that has not started. */
 let nodes: { canary: string; failed: string; waiting: string };
 
 beforeAll(async () => {
@@ -152,7 +152,7 @@ describe('start', () => {
     expect((await written(id)).events).toEqual(['rollout_control_ordered', 'rollout_started']);
   });
 
-  it("is refused when no node can be upgraded, with each node's reason", async () => {
+  it("is rejected when no node can be upgraded, with each node's reason", async () => {
     const id = await insertRollout(api.database.db, { target_binary_checksum: checksumOf('a') });
     const { status, body } = await order('start', id);
     expect({ status, code: body.code }).toEqual({ status: 422, code: 'no_eligible_targets' });
@@ -168,7 +168,7 @@ describe('start', () => {
     expect(body).toMatchObject({ code: 'no_eligible_targets', errors: [] });
   });
 
-  it('happens once when it is ordered twice at the same moment', async () => {
+  it('happens once when it is requested twice at the same moment', async () => {
     const id = await insertRollout(api.database.db);
     const answers = await Promise.all([order('start', id), order('start', id)]);
     expect(answers.map(({ status }) => status).sort()).toEqual([200, 409]);
@@ -176,7 +176,7 @@ describe('start', () => {
 });
 
 describe('controls that act on rows', () => {
-  it('retry wants the next attempt and starts its workflow, also after the rollout has ended', async () => {
+  it('retry requests the next attempt and starts its workflow, even after the rollout has finished', async () => {
     const id = await rolloutIn('completed');
     await order('retry', id);
     const row = await api.database.db
@@ -189,7 +189,7 @@ describe('controls that act on rows', () => {
     expect((await written(id)).messages[0]).toEqual({ workflow_id: `upgrade-${id}-${nodes.failed}`, signal: 'wake' });
   });
 
-  it('skip leaves the node out at once, with who and why', async () => {
+  it('skip marks the node skipped immediately, with actor and reason', async () => {
     const id = await rolloutIn('running');
     await order('skip', id);
     const row = await api.database.db
@@ -243,7 +243,7 @@ describe('controls that act on rows', () => {
     }
   });
 
-  it('a rollout that is being canceled takes nothing but a rollback', async () => {
+  it('a rollout that is being canceled accepts only a rollback', async () => {
     const id = await rolloutIn('running');
     await order('cancel', id);
     for (const kind of ['resume', 'retry', 'skip', 'approve_canary', 'force', 'pause'] as const) {
@@ -254,7 +254,7 @@ describe('controls that act on rows', () => {
   });
 });
 
-it('says what is not there, and refuses a reason that is too long', async () => {
+it('reports what does not exist, and rejects a reason that is too long', async () => {
   const id = '11111111-1111-4111-8111-111111111111';
   expect((await order('pause', id)).body).toMatchObject({ status: 404, code: 'rollout_not_found' });
   const long = await api.call<Problem>('POST', `/rollouts/${await rolloutIn('running')}/pause`, {

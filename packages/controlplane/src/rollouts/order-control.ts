@@ -29,7 +29,7 @@ export interface ControlOrder {
   readonly reason?: string | undefined;
 }
 
-/** A control that a group orders of one of its components. */
+/** A control that a group sends to one of its components. */
 export interface GroupOrder {
   readonly rolloutId: string;
   readonly kind: 'pause' | 'resume' | 'cancel' | 'rollback';
@@ -37,9 +37,7 @@ export interface GroupOrder {
   readonly reason: string;
 }
 
-/**
- * Takes a group's control: `decideGroup` has judged it, so no verdict is asked. Stored and told like a person's.
- */
+/** Stores and signals a group's control like an operator's. `decideGroup` has already validated it. */
 export async function orderForGroup(tx: Db, sources: Pick<TargetSources, 'chains'>, order: GroupOrder): Promise<void> {
   const snapshot = await loadRolloutSnapshot(tx, order.rolloutId, sources.chains, new Date(), DECISION);
   if (!snapshot) throw new Error(`rollout ${order.rolloutId} vanished from its group`);
@@ -47,7 +45,7 @@ export async function orderForGroup(tx: Db, sources: Pick<TargetSources, 'chains
   await wakeRollout(tx, order.rolloutId, SIGNALS[order.kind]);
 }
 
-/** What the workflow is told; `wake` where the specification has no signal of its own. */
+/** The signal for each control; `wake` where the specification defines none. */
 const SIGNALS: Readonly<Record<RolloutControlKind, RolloutSignal>> = {
   start: 'wake',
   pause: 'pause',
@@ -61,9 +59,9 @@ const SIGNALS: Readonly<Record<RolloutControlKind, RolloutSignal>> = {
 };
 
 /**
- * Takes a person's control: judged against the rows as they are, then stored with what follows at once and the engine's
- * message, all in the caller's transaction. What follows later the workflow finds in the rows.
- * @throws ControlRefusedError when it is not legal now, NoEligibleNodesError for a start that could do nothing
+ * Validates an operator's control against the current rows, stores it, applies its immediate effects and queues the
+ * Temporal signal, all in the caller's transaction. The workflow derives the later effects from the rows.
+ * @throws ControlRefusedError when it is not allowed now; NoEligibleNodesError for a start without eligible nodes
  */
 export async function orderControl(tx: Db, sources: RolloutSources, order: ControlOrder): Promise<void> {
   const rollout = await lockRollout(tx, order.rolloutId);
@@ -87,11 +85,11 @@ export async function orderControl(tx: Db, sources: RolloutSources, order: Contr
   await wakeRollout(tx, rollout.id, SIGNALS[order.kind]);
 }
 
-/** Two persons, where the chain wants them: who created the rollout does not approve it. */
+/** Where the chain requires a second person, the creator of a rollout cannot approve it. */
 async function refuseSamePerson(tx: Db, rollout: RolloutRow, actor: string): Promise<void> {
   const { created_by: creator } = rollout;
   if (!(await isSamePerson(tx, creator, actor))) return;
-  const message = `Two persons are needed: ${creator} created the rollout, and ${actor} is no second person. Somebody else must approve it.`;
+  const message = `A second person is required: ${creator} created the rollout, and ${actor} counts as the same person. Someone else must approve it.`;
   throw new ControlRefusedError('approve_canary', { code: 'second_person_needed', message });
 }
 
@@ -118,7 +116,7 @@ async function storeControl(tx: Db, order: ControlOrder, snapshot: RolloutSnapsh
   });
 }
 
-/** What a control changes in rows by itself; the others only make the workflow ask. */
+/** Applies a control's immediate effects. Other controls only make the workflow re-evaluate. */
 async function applyAtOnce(tx: Db, sources: TargetSources, order: ControlOrder, rollout: RolloutRow): Promise<void> {
   const { actor, nodeId } = order;
   if (order.kind === 'start') {

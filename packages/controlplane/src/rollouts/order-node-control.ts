@@ -17,7 +17,7 @@ async function lockRow(tx: Db, rollout: RolloutRow, nodeId: string): Promise<Rol
 }
 
 /**
- * Wants the node's next attempt, in the direction the rollout goes, even when the rollout has ended.
+ * Requests the node's next attempt in the rollout's current direction, even if the rollout has finished.
  * @throws ControlRefusedError for a skipped node that would only be skipped again
  */
 export async function requestRetry(
@@ -49,8 +49,8 @@ async function refuseIneligible(tx: Db, sources: TargetSources, rollout: Rollout
 }
 
 /**
- * Skips a node that is pending or whose attempt is silent, or withdraws an attempt that has not begun.
- * @throws ControlRefusedError when the attempt moved on since the verdict
+ * Skips a node that is pending or whose agent is offline, or withdraws an attempt that has not started.
+ * @throws ControlRefusedError when the attempt has advanced since the control was validated
  */
 export async function skipNode(tx: Db, rollout: RolloutRow, nodeId: string, why: Reason, actor: string): Promise<void> {
   const row = await lockRow(tx, rollout, nodeId);
@@ -59,7 +59,8 @@ export async function skipNode(tx: Db, rollout: RolloutRow, nodeId: string, why:
   if (row.status === 'skipped') return restateSkipped(tx, node, why, actor);
   if (isInFlight(row.status)) {
     if (await suspendAttempt(tx, node, why, actor)) return;
-    const message = 'The attempt is between two steps: try again in a moment. If this lasts, check that a worker runs.';
+    const message =
+      'The attempt is between two steps: try again in a moment. If this persists, check that a worker is running.';
     throw new ControlRefusedError('skip', { code: 'node_not_pending', message });
   }
   // The row keeps its status, which says what is on the host.

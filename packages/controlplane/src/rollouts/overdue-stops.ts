@@ -19,8 +19,8 @@ interface UndoRow extends OverdueStop {
 }
 
 /**
- * The stops that agents are waiting for now, by their last progress. An overdue stop is always waited for in an undo:
- * it either belongs to one or has caused it.
+ * The overdue stops that agents are waiting for, according to their last progress report. The wait always happens
+ * during an undo, because the stop either is part of the undo or caused it.
  * @param rolloutId only those of this rollout
  */
 export async function overdueStops(db: Db, rolloutId?: string): Promise<OverdueStop[]> {

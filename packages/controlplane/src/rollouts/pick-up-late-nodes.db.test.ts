@@ -67,7 +67,7 @@ const counters = (rolloutId: string) =>
     .where('id', '=', rolloutId)
     .executeTakeFirstOrThrow();
 
-it('nodes that came back or joined while a rollout ran come after all others, batch by batch', async () => {
+it('nodes that reconnected or joined during a rollout go after all others, batch by batch', async () => {
   const { db } = database;
   const rolloutId = await running();
   await insertRolloutNode(db, rolloutId, await insertNode(db, { name: 'back' }), AWAY);
@@ -102,7 +102,7 @@ it('nodes that came back or joined while a rollout ran come after all others, ba
   ]);
 });
 
-it('a disruption budget holds late nodes as all others', async () => {
+it('a disruption budget blocks late nodes like any others', async () => {
   const { db } = database;
   await insertPolicy(db, 'disruption_budget', 'one', { scope: { chains: ['testchain'] }, max_unavailable: 1 });
   const rolloutId = await running();
@@ -112,14 +112,14 @@ it('a disruption budget holds late nodes as all others', async () => {
   expect((await rows(rolloutId)).filter((row) => row.endsWith('1 pending late'))).toHaveLength(2);
 });
 
-it('a rollout that was not told to take them ends without them', async () => {
+it('a rollout that ignores late nodes finishes without them', async () => {
   const rolloutId = await running({ late_nodes: 'ignore' });
   await insertNode(database.db, { name: 'new-1' });
   expect(await ask(rolloutId)).toMatchObject({ kind: 'finish', status: 'completed' });
   expect(await rows(rolloutId)).toEqual(['done 0 succeeded']);
 });
 
-it('a rollout for named nodes takes back those that were away, and nobody else', async () => {
+it('a rollout for named nodes adds those that were offline, and no others', async () => {
   const { db } = database;
   const back = await insertNode(db, { name: 'back' });
   const rolloutId = await running({ node_ids: [back] });
@@ -140,7 +140,7 @@ it('a node is picked up once: one that comes and goes does not keep a rollout op
   expect(await ask(rolloutId)).toMatchObject({ kind: 'finish', status: 'completed' });
 });
 
-it('a rollout that is over is not opened again', async () => {
+it('a finished rollout is not reopened', async () => {
   const rolloutId = await running();
   const end = { code: 'all_nodes_ended', params: { succeeded: 1, failed: 0, skipped: 0 } } as const;
   expect(await finalizeRollout(database.db, rolloutId, 'completed', end)).toBe(true);
@@ -149,7 +149,7 @@ it('a rollout that is over is not opened again', async () => {
   expect(await rows(rolloutId)).toEqual(['done 0 succeeded']);
 });
 
-it('a node whose agent was asked for something already keeps its row', async () => {
+it('a node whose agent was already sent a command keeps its row', async () => {
   const { db } = database;
   const rolloutId = await running();
   const nodeId = await insertNode(db, { name: 'asked' });

@@ -11,11 +11,11 @@ import { insertRows } from './resolve-targets.ts';
 import type { RolloutRow } from './rollout-row.ts';
 
 /**
- * Gives late nodes their place after all others, each once, with an event. What was left out is final (spec
- * "NodeUpgradeStatus"), so its row goes and the node begins a new one; its history has both.
+ * Appends late nodes after all others, once each, with an event. `skipped` is final (spec "NodeUpgradeStatus"), so a
+ * skipped node's row is replaced by a new one; its events cover both.
  * @param rollout locked
  * @param now epoch milliseconds by the database's clock
- * @returns how many were picked up
+ * @returns how many nodes were added
  */
 export async function pickUpLateNodes(tx: Db, rollout: RolloutRow, now: number): Promise<number> {
   const late = await findLate(tx, rollout, new Date(now));
@@ -45,7 +45,7 @@ export async function pickUpLateNodes(tx: Db, rollout: RolloutRow, now: number):
 
 type Came = 'joined' | 'came back';
 
-/** By node id: how it came. */
+/** By node id: whether it joined or reconnected. */
 async function findLate(tx: Db, rollout: RolloutRow, now: Date): Promise<Map<string, Came>> {
   const ids = await targetNodeIds(tx, rollout);
   const rows = await tx
@@ -62,7 +62,7 @@ async function findLate(tx: Db, rollout: RolloutRow, now: Date): Promise<Map<str
     ])
     .where('n.id', '=', sql<string>`any(${ids}::uuid[])`)
     .where('n.joined_at', 'is not', null)
-    // what its agent was asked already belongs to the row
+    // Commands reference the row, so a row that has any cannot be replaced.
     .where((where) =>
       where.not(
         where.exists(where.selectFrom('agent_commands as c').select('c.id').whereRef('c.rollout_node_id', '=', 'r.id')),
@@ -80,7 +80,7 @@ async function findLate(tx: Db, rollout: RolloutRow, now: Date): Promise<Map<str
   );
 }
 
-/** Null: there was none. */
+/** Null when the rollout has no batches. */
 async function lastBatch(tx: Db, rolloutId: string): Promise<number | null> {
   const { last } = await tx
     .selectFrom('rollout_nodes')

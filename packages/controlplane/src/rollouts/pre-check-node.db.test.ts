@@ -12,7 +12,7 @@ beforeAll(async () => {
 beforeEach(() => database.pool.query('truncate rollouts, rollout_nodes, active_chains cascade'));
 afterAll(() => database.dispose());
 
-/** A cancel as the API takes it: the rollout's row is locked, the control and its event are written. */
+/** Cancels as the API does: locks the rollout's row, then writes the control and its event. */
 function cancel(rolloutId: string): Promise<void> {
   return database.db.transaction().execute(async (tx) => {
     await lockRollout(tx, rolloutId);
@@ -58,7 +58,7 @@ it.each([
   },
 );
 
-it('a cancel that comes while a node is checked is taken after the begin of its attempt: nothing begins after it', async () => {
+it('a cancel during the pre-check takes effect after the attempt has started, so nothing starts after the cancel', async () => {
   const nodeId = await insertNode(database.db);
   const rolloutId = await insertRollout(database.db, { status: 'running', targets_resolved_at: new Date() });
   await insertRolloutNode(database.db, rolloutId, nodeId);
@@ -66,7 +66,7 @@ it('a cancel that comes while a node is checked is taken after the begin of its 
   let taken = false;
   const sources = {
     chains: CHAINS,
-    // rendering takes its time, and just then somebody cancels
+    // Rendering is slow, and a cancel arrives in the meantime.
     renderConfigs: async () => {
       canceled = cancel(rolloutId).then(() => {
         taken = true;
@@ -87,7 +87,7 @@ it('a cancel that comes while a node is checked is taken after the begin of its 
   expect(events.map(({ kind }) => kind)).toEqual(['node_upgrade_started', 'rollout_control_ordered']);
 });
 
-/** Resolves when a transaction of this database waits for another's lock, or none does although it had the time to. */
+/** Resolves when a transaction in this database waits for a lock, or when none has after a reasonable time. */
 async function waitingForLock(): Promise<void> {
   const looks = `select 1 from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'`;
   for (let look = 0; look < 300; look += 1) {

@@ -25,7 +25,7 @@ import { targetArtifacts } from './target-artifacts.ts';
 
 const ACTOR = 'system:rollout';
 
-/** Reasons for which a node that was changed before is not tried again; the others are worth a try. */
+/** Reasons that fail a repeated attempt immediately. With any other reason the attempt goes ahead. */
 const HOPELESS: readonly Reason['code'][] = [
   'never_joined',
   'node_ineligible',
@@ -36,14 +36,14 @@ const HOPELESS: readonly Reason['code'][] = [
 ];
 
 /**
- * Spec `PreCheckNode`: begins attempt k exactly once, when the row waits for it and the node may still be changed.
- * An attempt that runs already goes on; one that is not waited for ends its workflow at once.
+ * Spec `PreCheckNode`: starts the attempt exactly once, if the row requests it and the node may still be changed. An
+ * attempt already in progress continues; for one that is not requested, the workflow exits.
  */
 export async function preCheckNode(db: Database, sources: TargetSources, ref: AttemptRef): Promise<PreCheck> {
   try {
     return await db.transaction().execute((tx) => checkAndBegin(tx, sources, ref));
   } catch (error) {
-    // Another rollout's attempt is under way on the node: this one is offered again later.
+    // Another rollout has an attempt in progress on the node. This one is offered again later.
     if (isUniqueViolation(error, 'one_change_per_node')) return { kind: 'nothing_to_do' };
     throw error;
   }
@@ -106,7 +106,7 @@ async function beginIfEligible(
   return false;
 }
 
-/** The row stays as it is; its rollout asks again at once, and is told what the node waits for. */
+/** Withdraws the offer and wakes the rollout, whose next evaluation records what the node is waiting for. */
 async function giveUpOffer(tx: Db, ref: AttemptRef): Promise<void> {
   await tx
     .updateTable('rollout_nodes')
@@ -117,21 +117,21 @@ async function giveUpOffer(tx: Db, ref: AttemptRef): Promise<void> {
   await wakeRollout(tx, ref.rolloutId);
 }
 
-/** Why the node may not be changed now, by the same rule that chose it. */
+/** Why the node may not be changed now, by the same eligibility rule that selected it. */
 async function whyNot(
   tx: Db,
   sources: TargetSources,
   rollout: RolloutRow,
   row: RolloutNodeRow,
 ): Promise<Reason | null> {
-  // A retry may have waited at a gate for long enough that its version would now be a step back.
+  // A retry may have waited at a gate for so long that its version would now be a downgrade.
   if (row.status === 'skipped' && (await newerRolloutOfNode(tx, rollout.id, row.node_id))) return reason('superseded');
   try {
     const judged = await judgeTargets(tx, sources, rollout, [row.node_id], await databaseNow(tx));
     const eligibility = judged.get(row.node_id);
     return eligibility?.kind === 'skipped' ? eligibility.reason : null;
   } catch (error) {
-    // The node's configs can't be rendered: nobody left it out, it failed.
+    // A node whose configs cannot be rendered counts as failed, not skipped.
     if (error instanceof DomainError) return reason('internal_error', { error: error.message });
     throw error;
   }
@@ -171,7 +171,9 @@ async function begin(tx: Db, rollout: RolloutRow, row: RolloutNodeRow, ref: Atte
   });
 }
 
-/** What the attempt installs: the artifact for the node's platform, kept in its row. Null: none, and a reason stands. */
+/**
+ * The artifact for the node's platform, which is stored in its row. Null when there is none; the attempt then fails.
+ */
 async function artifactOfNode(tx: Db, rollout: RolloutRow, nodeId: string): Promise<TargetArtifact | null> {
   const { platform } = await tx
     .selectFrom('nodes')
@@ -181,7 +183,7 @@ async function artifactOfNode(tx: Db, rollout: RolloutRow, nodeId: string): Prom
   return artifactFor(targetArtifacts(rollout), platform);
 }
 
-/** What the node has at this moment, unless that is the target already (then the way back recorded before stands). */
+/** The node's current version, unless that is already the target; then the recorded rollback version is kept. */
 async function versionToReturnTo(tx: Db, rollout: RolloutRow, nodeId: string, artifact: TargetArtifact) {
   const now = (await previousVersions(tx, rollout.binary_name, [nodeId])).get(nodeId);
   return now?.previous_checksum === artifact.checksum ? undefined : now;

@@ -26,17 +26,17 @@ import { fieldsOf, targetArtifacts } from './target-artifacts.ts';
 export interface RolloutSources {
   readonly files: RolloutFiles;
   readonly targets: TargetSources;
-  /** What plans alone ask. */
+  /** Needed only for plans. */
   readonly plans: { readonly renderer: TemplateRenderer; readonly probeArtifact: ProbeArtifact };
 }
 
-/** A node the request is about, as it is now. */
+/** The current state of a node that the request targets. */
 export interface PlannedNode {
   readonly id: string;
   readonly name: string;
   readonly online: boolean;
   readonly chainProfileId: string;
-  /** null: nobody has named what runs on it. */
+  /** Null when no version is recorded. */
   readonly version: string | null;
   readonly scoped: ScopedNode;
   readonly eligibility: Eligibility;
@@ -54,16 +54,16 @@ export interface PreparedRollout {
   /** By node id: the config files as they would be written. */
   readonly configs: ReadonlyMap<string, readonly RenderedConfig[]>;
   readonly activeOwner: ChainOwner | null;
-  /** Null: the chain guards no quorum. */
+  /** Null when the chain has no quorum guard. */
   readonly power: ChainPower | null;
-  /** Every rule that is broken, and everything else that is wrong. */
+  /** All rule violations and other validation errors. */
   readonly violations: readonly FieldError[];
 }
 
 /**
- * Looks at a wanted rollout from all sides without changing anything.
+ * Resolves and validates a requested rollout without changing anything.
  * @param id the id it would have; it seeds the choice of canaries
- * @throws ConfigFileNotFoundError, FileFormatError, TemplateError when a config can't be rendered for a node
+ * @throws ConfigFileNotFoundError, FileFormatError, TemplateError when a config cannot be rendered for a node
  */
 export async function prepareRollout(
   db: Db,
@@ -154,7 +154,7 @@ async function plannedNodes(db: Db, sources: TargetSources, draft: RolloutDraft,
   });
 }
 
-/** People read why a node is left out, so its reason names it. */
+/** Replaces node ids with names in the skip reasons, which operators read. */
 async function named(db: Db, judged: ReadonlyMap<string, Eligibility>): Promise<Map<string, Eligibility>> {
   const all = [...judged];
   const skipped = all.flatMap(([, one]) => (one.kind === 'skipped' ? [one.reason] : []));
@@ -168,7 +168,10 @@ async function named(db: Db, judged: ReadonlyMap<string, Eligibility>): Promise<
   );
 }
 
-/** Which nodes a draft is for and what they become. @param id of the rollout, or of what it would be part of */
+/**
+ * The nodes and target of a draft.
+ * @param id of the rollout, or of the group it would be part of
+ */
 export function targetSpecOf(
   { request, upgrade, configChanges }: Pick<RolloutDraft, 'request' | 'upgrade' | 'configChanges'>,
   id: string,
@@ -223,7 +226,7 @@ function nodeProblems(request: CreateRolloutRequest, nodes: readonly PlannedNode
   return problems;
 }
 
-/** Canaries that the request names and that can't be any. */
+/** Reports requested canaries that are not eligible. */
 function canaryProblems(request: CreateRolloutRequest, nodes: readonly PlannedNode[]): FieldError[] {
   const { canary_node_ids: ids = [], canary_selector: selector } = request;
   const known = new Map(nodes.map((node) => [node.id, node]));
@@ -241,7 +244,7 @@ function canaryProblems(request: CreateRolloutRequest, nodes: readonly PlannedNo
     ({ scoped, eligibility }) => eligibility.kind === 'eligible' && covers(selector ?? {}, scoped),
   );
   if (selector === undefined || fits || nodes.length === 0) return problems;
-  const message = `No node that can be upgraded fits ${selectorText(selector)}.`;
+  const message = `No eligible node matches ${selectorText(selector)}.`;
   return [...problems, { field: 'canary_selector', code: 'canary_selector_fits_none', message }];
 }
 
@@ -277,7 +280,7 @@ function brokenRules(draft: RolloutDraft, nodes: readonly PlannedNode[], activeO
     minAttempted: request.min_attempted,
     maxInFlight: request.max_in_flight ?? null,
     healthWaitMs: draft.healthWaitMs,
-    // a chain of one node has nothing to protect behind a canary, yet a breaking migration of it needs that strategy
+    // A single node leaves nothing for a canary to protect, yet a breaking migration requires that strategy.
     eligibleNodes: eligible > 1 ? eligible : null,
   });
   return broken

@@ -9,8 +9,8 @@ type Counters = Pick<
 >;
 
 /**
- * Makes the rollout's counters equal its rows (spec `rollouts` counters, C5) and tells it as an event when they changed.
- * A node that the agent undid counts as failed, one that a person rolled back doesn't.
+ * Recomputes the rollout's counters from its rows and appends an event if they changed. A node that the agent rolled
+ * back counts as failed; one that an operator rolled back does not.
  */
 export async function recountRollout(db: Db, rollout: RolloutRow): Promise<RolloutRow> {
   const { rows } = await sql<Counters>`

@@ -40,7 +40,7 @@ const trust = (rules: string) => api.writeConfig('testchain/profile.yaml', `${TE
 const create = () => api.call<RolloutDetail>('POST', '/rollouts', ORDER);
 const plan = async () => (await api.call<RolloutPlanView>('POST', '/rollouts/plan', ORDER)).body;
 
-/** What the engine would decide for the rollout now. */
+/** What the workflow would decide for the rollout now. */
 async function decision(id: string, now = Date.now()) {
   const chains = new ChainFiles(() => api.configDir);
   const snapshot = await loadRolloutSnapshot(api.database.db, id, chains, new Date(now), 'whole');
@@ -50,7 +50,7 @@ async function decision(id: string, now = Date.now()) {
 }
 
 describe('origins', () => {
-  it('an artifact from elsewhere is refused when the rollout is created, and the plan says so', async () => {
+  it('an artifact from another origin is rejected at creation, and the plan reports it', async () => {
     const evil = 'https://github.com.evil.test/org/demo/v2';
     await api.writeConfig('upgrades/testchain/v2.yaml', manifest('', evil));
     const { status, body } = await api.call<Problem>('POST', '/rollouts', ORDER);
@@ -60,7 +60,7 @@ describe('origins', () => {
     expect((await plan()).violations).toEqual([{ field: 'target_binary_url', code: 'origin_not_allowed', message }]);
   });
 
-  it('rules that became stricter since are asked again before the first node', async () => {
+  it('rules that became stricter are checked again before the first node', async () => {
     await trust('allowed_origins: ["https://github.com/org"]');
     const { body } = await create();
     await insertRolloutNode(api.database.db, body.id, node);
@@ -73,7 +73,7 @@ describe('origins', () => {
 });
 
 describe('cooldown', () => {
-  it('counts from the release, by the word of the manifest', async () => {
+  it('counts from the release time in the manifest', async () => {
     const released = new Date(Date.now() - 71 * HOUR).toISOString();
     await api.writeConfig('upgrades/testchain/v2.yaml', manifest(`released_at: ${released}\n`));
     expect((await plan()).warnings).toContainEqual(expect.stringContaining(`released at ${released}`));
@@ -89,7 +89,7 @@ describe('cooldown', () => {
     expect((await decision(body.id, until)).next).toMatchObject({ kind: 'run' });
   });
 
-  it('counts from the first rollout that named these bytes, whatever became of that one', async () => {
+  it('counts from the first rollout that named the artifact, whatever its outcome', async () => {
     const first = await create();
     const { firstSeenAt } = (await decision(first.body.id)).facts;
     expect(firstSeenAt).not.toBeNull();
@@ -101,8 +101,8 @@ describe('cooldown', () => {
   });
 });
 
-describe('making ready ahead', () => {
-  it('reaches no host before the release is trusted, and is taken back when it no longer is', async () => {
+describe('staging', () => {
+  it('reaches no host before the release is trusted, and is undone when it no longer is', async () => {
     const { body } = await api.call<RolloutDetail>('POST', '/rollouts', { ...ORDER, stage: true });
     const running = { status: 'running', targets_resolved_at: new Date() } as const;
     await api.database.db.updateTable('rollouts').set(running).where('id', '=', body.id).execute();
@@ -140,7 +140,7 @@ it('the chain shows what it trusts', async () => {
   expect(body.trust).toEqual({ minimum_release_age_hours: 72, allowed_origins: origins, approvals: null });
 });
 
-it('an entry that is no origin is refused where it stands', async () => {
+it('an invalid origin is rejected with its location', async () => {
   await trust('allowed_origins: ["*.github.com"]');
   const { status, body } = await api.call<Problem>('POST', '/rollouts', ORDER);
   expect(status).toBe(422);

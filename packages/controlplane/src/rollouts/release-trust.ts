@@ -11,7 +11,7 @@ import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { fieldsOf, type NamedArtifacts, targetArtifacts } from './target-artifacts.ts';
 
-/** What trust asks of a rollout, as its row or its draft names it. */
+/** The fields of a rollout row or draft that trust rules need. */
 export interface TrustedRelease extends NamedArtifacts {
   readonly artifact_kind: ArtifactKind;
   readonly released_at: Date | null;
@@ -20,7 +20,10 @@ export interface TrustedRelease extends NamedArtifacts {
   readonly manifest_key: string | null;
 }
 
-/** The facts of a release that the trust rules are judged by, when it was first seen included. @param approval the second person's word */
+/**
+ * Loads the facts that trust rules evaluate, including when the release was first seen.
+ * @param approval the second person's approval
+ */
 export async function loadTrust(
   db: Db,
   rules: TrustRules,
@@ -50,7 +53,7 @@ async function firstSeen(db: Db, checksums: readonly string[]): Promise<number |
   return Math.max(...rows.map(({ first_seen_at }) => first_seen_at.getTime()));
 }
 
-/** Notes that somebody wants these artifacts installed; the first time counts. */
+/** Records when these artifacts were first requested; later calls keep the first time. */
 export async function noteSeen(tx: Db, named: NamedArtifacts): Promise<void> {
   const rows = checksumsOf(named).map((checksum) => ({ checksum }));
   if (rows.length === 0) return;
@@ -61,13 +64,13 @@ export async function noteSeen(tx: Db, named: NamedArtifacts): Promise<void> {
     .execute();
 }
 
-/** Sorted, so that two who note the same ones don't wait for each other in a circle. */
+/** Sorted, so that concurrent inserts of the same checksums cannot deadlock. */
 function checksumsOf(named: NamedArtifacts): string[] {
   const all = fieldsOf(targetArtifacts(named)).map(({ artifact }) => bareSha256(artifact.checksum));
   return [...new Set(all)].filter((checksum) => checksum !== '').sort();
 }
 
-/** Artifacts from elsewhere than the chain allows: a rollout of them is never created. Its age is waited for instead. */
+/** Rejects artifacts from origins that the chain does not allow. The minimum release age only delays the start. */
 export function originProblems(rules: TrustRules, artifactKind: ArtifactKind, named: NamedArtifacts): FieldError[] {
   const artifacts = fieldsOf(targetArtifacts(named)).map(({ field, artifact }) => ({
     field: field === null ? 'target_binary_url' : `${field}.url`,

@@ -4,9 +4,9 @@ import type { Db } from '../db/database.ts';
 import type { RolloutRow } from './rollout-row.ts';
 
 /**
- * Requests a rollback attempt of every node that succeeded and that no newer rollout has changed since. In a group, a
- * node keeps this component for as long as a later one has not gone back on it because it was silent.
- * @param directions of the rows to take; a succeeded row with `rollback` was requested before, and perhaps skipped
+ * Requests a rollback attempt for every node that succeeded and that no newer rollout has changed since. In a group, a
+ * node keeps this component while a later component is still not rolled back on it because it was offline.
+ * @param directions of the rows to include; a succeeded row with `rollback` was requested before, and perhaps skipped
  */
 export async function requestRollbacks(
   tx: Db,

@@ -59,8 +59,8 @@ async function statusesOf(rolloutIds: readonly string[]) {
     .execute();
 }
 
-describe('places of a disruption budget', () => {
-  it('two rollouts that begin at the same moment never take more than there are', async () => {
+describe('slots of a disruption budget', () => {
+  it('two rollouts that start at the same moment never take more than there are', async () => {
     await insertPolicy(database.db, 'disruption_budget', 'zones', { scope: {}, per: 'zone', max_unavailable: 3 });
     await insertPolicy(database.db, 'disruption_budget', 'fleet', { scope: {}, max_unavailable: 4 });
     const one = await offered('race-one', 6);
@@ -69,12 +69,12 @@ describe('places of a disruption budget', () => {
     expect(answers.filter(({ kind }) => kind === 'go')).toHaveLength(3);
     const rows = await statusesOf([one.rolloutId, other.rolloutId]);
     expect(rows.filter(({ status }) => status === 'in_progress')).toHaveLength(3);
-    // the others are as if they had never been offered
+    // The others are left as if they had never been offered.
     const waiting = rows.filter(({ status }) => status === 'pending');
     expect(waiting.map(({ offered_at }) => offered_at)).toEqual(Array.from({ length: 9 }, () => null));
   });
 
-  it('who came too late is told why, and takes the place when it is free again', async () => {
+  it('a node that gets no slot shows the reason, and takes the slot when it is free again', async () => {
     const { db } = database;
     await insertPolicy(db, 'disruption_budget', 'zones', { scope: {}, per: 'zone', max_unavailable: 1 });
     const first = await offered('late-first', 1);
@@ -105,7 +105,7 @@ describe('places of a disruption budget', () => {
     expect(await Promise.all(begin(late))).toMatchObject([{ kind: 'go' }]);
   });
 
-  it('nothing starts on an answer that is old: a freeze that came after the offer holds the node', async () => {
+  it('nothing starts on a stale decision: a freeze created after the offer blocks the node', async () => {
     const { db } = database;
     const late = await offered('frozen', 1);
     const hour = 3_600_000;
@@ -119,7 +119,7 @@ describe('places of a disruption budget', () => {
     expect(await statusesOf([late.rolloutId])).toMatchObject([{ status: 'pending', offered_at: null }]);
   });
 
-  it('begins of one rollout keep within max_in_flight, their own offers aside', async () => {
+  it('starts within one rollout stay within max_in_flight, not counting its offers', async () => {
     const three = await offered('limited', 3, { max_in_flight: 2 });
     const answers: string[] = [];
     for (const turn of three.nodeIds)

@@ -12,20 +12,19 @@ import { nodeFacts } from './rollout-facts.ts';
 import type { RolloutNodeRow } from './rollout-row.ts';
 
 /**
- * Whether the node of the row may start at this moment: every start gate is asked once more, with facts that are fresh, under
- * the locks of the limits it counts against. The transaction that asks begins the attempt or gives the place up, so two
- * rollouts never both take the last one, and nothing starts on an answer that is old. An offer of the
- * rollout is no place taken: who begins first has it.
+ * Whether the node may start now. Every start gate is re-evaluated with fresh facts, under the locks of the limits that
+ * the node counts against. The calling transaction either starts the attempt or gives up the slot, so two rollouts
+ * never both take the last slot and nothing starts on a stale decision. An offer does not reserve a slot; the first
+ * attempt to start gets it.
  *
- * Locks are taken in the order of their names by everybody, after the rows of rollout and node; whoever waits for one holds
- * none that comes later.
+ * To avoid deadlocks, every caller takes these locks in name order, after locking the rollout and node rows.
  */
 export async function reserveStart(db: Db, chains: ChainLimits, row: RolloutNodeRow): Promise<boolean> {
   const node = await scopedNode(db, row.node_id);
   const locked = await limitsOf(db, chains, node);
   if (locked.length === 0) return everyGateOpens(db, chains, row);
   for (const name of locked) await sql`select pg_advisory_xact_lock(hashtextextended(${name}, 0))`.execute(db);
-  // a budget that was made while this waited is not locked, so this turn is given up
+  // A budget created while this call waited is not locked, so give up and let the node be offered again.
   const now = await limitsOf(db, chains, node);
   if (now.some((name) => !locked.includes(name))) return false;
   return everyGateOpens(db, chains, row);

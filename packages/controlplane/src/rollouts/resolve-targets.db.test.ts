@@ -15,7 +15,7 @@ beforeAll(async () => {
 afterAll(() => database.dispose());
 
 describe('the rows of a rollout', () => {
-  it('keep the way back of each node: what it was installed from, else what is seen on it, else nothing', async () => {
+  it('record the rollback version of each node: its install source, else the observed checksum, else nothing', async () => {
     const { db } = database;
     const installed = await insertNode(db, { runningChecksum: checksumOf('a'), version: 'v1.4.0' });
     await db
@@ -91,7 +91,7 @@ describe('the rows of a rollout', () => {
   });
 });
 
-it('many nodes are left out by two statements, each with its own reason and event; one that has begun stays', async () => {
+it('two statements skip many nodes, each with its own reason and event, but not one that has started', async () => {
   const { db, pool, url } = database;
   const id = await insertRollout(db, { status: 'completed' });
   const nodes = await Promise.all(Array.from({ length: 20 }, () => insertNode(db)));

@@ -8,7 +8,7 @@ import { judgeTargets, type TargetSources, targetNodeIds } from './judge-targets
 import { skipNodes } from './rollout-node-transition.ts';
 import { lockRollout, type RolloutRow } from './rollout-row.ts';
 
-/** Columns of a row that tell the way back. */
+/** The columns that record the version to roll back to. */
 const PREVIOUS = [
   'previous_version',
   'previous_binary_url',
@@ -17,13 +17,13 @@ const PREVIOUS = [
   'previous_installed_checksum',
   'previous_config_hashes',
 ] as const;
-/** Batch of a node that was left out at the start: it belongs to none. */
+/** The batch index of a node that was skipped at the start and so belongs to no batch. */
 const NO_BATCH = -1;
 const MANY_ROWS = 500;
 
 /**
- * Spec `ResolveRolloutTargets`: writes one row a node with its batch, ineligible ones as `skipped` with their reason.
- * Done once a rollout; a second call changes nothing.
+ * Spec `ResolveRolloutTargets`: writes one row per node with its batch, and marks ineligible nodes `skipped` with a
+ * reason. Idempotent.
  */
 export async function resolveTargets(db: Database, sources: TargetSources, rolloutId: string): Promise<void> {
   await db.transaction().execute(async (tx) => {
@@ -56,14 +56,16 @@ export async function resolveTargets(db: Database, sources: TargetSources, rollo
 }
 
 /**
- * Postgres takes a rollout that its statistics don't know for one of a few rows, and may walk all of them to find one. By
- * itself it counts again only when a tenth of the table has changed.
+ * Postgres assumes that a rollout missing from its statistics has few rows, and may scan all of them to find one.
+ * Autovacuum refreshes the statistics only after a tenth of the table has changed.
  */
 async function tellPlanner(db: Db): Promise<void> {
   await sql`analyze (skip_locked) rollout_nodes (rollout_id, batch_index, status, attempt_count)`.execute(db);
 }
 
-/** Writes a pending row for each node, with what is on it now, in one statement. Nodes without a batch belong to none. */
+/**
+ * Inserts a pending row for each node, with its current version, in one statement. `batches` need not list every node.
+ */
 export async function insertRows(
   db: Db,
   rollout: RolloutRow,
@@ -100,7 +102,7 @@ export async function insertRows(
     .execute();
 }
 
-/** What is on the nodes now: the way back (spec `rollout_nodes.previous_*`). */
+/** The nodes' current versions, to roll back to (spec `rollout_nodes.previous_*`). */
 export async function previousVersions(
   db: Db,
   binaryName: string,

@@ -3,14 +3,14 @@ import type { Db } from '../db/database.ts';
 import type { PayloadCipher } from '../db/payload-cipher.ts';
 import type { RolloutNodeRow } from './rollout-row.ts';
 
-/** A config file of a command: content to write, or an attempt as whose backup has the file it is put back. */
+/** A config file in a command: either content to write, or the attempt whose backup to restore it from. */
 export type CommandConfig =
   | { readonly path: string; readonly content: Uint8Array }
   | { readonly path: string; readonly restoreAttemptId: string };
 
 /**
- * The configs that a rollback puts back: every file that the node's last completed upgrade attempt wrote, as that
- * attempt found it. The host's backup knows what was there, also what people had written; rows know only what we rendered.
+ * The configs that a rollback restores: every file that the node's last completed upgrade attempt wrote. They come from
+ * the host's backup, which includes manual edits; the database knows only what was rendered.
  */
 export async function configsToRestore(
   db: Db,

@@ -17,7 +17,7 @@ beforeAll(async () => {
 });
 afterAll(() => database.dispose());
 
-it('questions asked at the same moment offer no more nodes than may be in flight', async () => {
+it('concurrent evaluations offer no more nodes than may be in flight', async () => {
   const { db } = database;
   const began = new Date(Date.now() - 60_000);
   const rolloutId = await insertRollout(db, {

@@ -24,7 +24,7 @@ export interface RolloutFiles {
   readonly manifests: Pick<ManifestReader, 'get'>;
 }
 
-/** What an upgrade is, whether a manifest said so (auto mode) or the request (manual mode). */
+/** The definition of an upgrade, from a manifest (auto mode) or from the request (manual mode). */
 export interface UpgradeFacts extends NamedArtifacts {
   readonly binary_name: string | null;
   readonly target_version: string | null;
@@ -33,38 +33,38 @@ export interface UpgradeFacts extends NamedArtifacts {
   readonly recovery_plan: string | null;
   readonly drift_policy: 'fail' | 'overwrite';
   readonly link_policy: 'follow' | 'replace';
-  /** Steps of the vendor, the chain's and the manifest's. */
+  /** Hooks from the chain's files and from the manifest. */
   readonly hooks: readonly VendorHook[];
   readonly release_name: string | null;
   /** The manifest's `fork`; absent for any other upgrade. */
   readonly fork?: Fork;
   /** The name that a plan file must have; absent without a manifest. */
   readonly plan_name?: string;
-  /** When the manifest says it was released; null: it doesn't. */
+  /** The release time given in the manifest; null when it has none. */
   readonly released_at: Date | null;
-  /** Id of the minisign key that signed the manifest; null: no signature is demanded, or there is no manifest. */
+  /** Id of the minisign key that signed the manifest; null when no signature is required or there is no manifest. */
   readonly manifest_key: string | null;
 }
 
-/** A rollout that someone wants, manifest and defaults filled in, and what is wrong with it so far. */
+/** A requested rollout with the manifest and defaults applied, and the errors found so far. */
 export interface RolloutDraft {
   readonly request: CreateRolloutRequest;
   readonly upgrade: UpgradeFacts;
   readonly artifactKind: ArtifactKind;
   readonly healthWaitMs: number;
-  /** The chain's profile wants a second person for a breaking migration. */
+  /** The chain profile requires a second person for a breaking migration. */
   readonly twoPersonApproval: boolean;
-  /** The chain's profile wants a second person before the first node of any rollout. */
+  /** The chain profile requires a second person's approval before the first node starts. */
   readonly startApproval: boolean;
   readonly configChanges: readonly StoredConfigChange[];
-  /** What the chain demands of a release. */
+  /** The chain's trust rules for the release. */
   readonly trust: TrustRules;
   readonly problems: readonly FieldError[];
 }
 
 type WantedChange = NonNullable<CreateRolloutRequest['config_changes']>[number];
 
-/** Fields that the manifest gives in auto mode; the request must not say something else. */
+/** Fields that come from the manifest in auto mode; the request must not contradict them. */
 const GIVEN_BY_MANIFEST = [
   'binary_name',
   'target_version',
@@ -158,7 +158,7 @@ function manualUpgrade(request: CreateRolloutBody, runtime: ChainRuntime | null)
     problems: missing.map((field) => ({
       field,
       code: 'missing',
-      message: `Give ${field}, or upgrade_id so that the manifest gives it.`,
+      message: `Set ${field}, or set upgrade_id to take it from a manifest.`,
     })),
   };
 }
@@ -201,14 +201,14 @@ async function upgradeOfManifest(
   ).map((field) => ({
     field,
     code: 'given_by_manifest',
-    message: `${file} says ${upgrade[field]}: leave ${field} out.`,
+    message: `${file} sets this to ${upgrade[field]}: omit ${field}.`,
   }));
   for (const field of ['artifacts', 'target_artifact_signature'] as const) {
     if (request[field] === undefined) continue;
-    problems.push({ field, code: 'given_by_manifest', message: `${file} says what is installed: leave ${field} out.` });
+    problems.push({ field, code: 'given_by_manifest', message: `${file} defines the artifacts: omit ${field}.` });
   }
   if (request.config_changes !== undefined) {
-    const message = `${file} says which configs change: leave config_changes out.`;
+    const message = `${file} defines the config changes: omit config_changes.`;
     problems.push({ field: 'config_changes', code: 'given_by_manifest', message });
   }
   if (manifest.node_type !== request.node_type) {
@@ -219,7 +219,7 @@ async function upgradeOfManifest(
   return { upgrade, changes: manifest.config_changes, problems };
 }
 
-/** Signatures that the chain demands are missed here, before there is a rollout. */
+/** Reports missing signatures at creation instead of on a host. */
 function signatureProblems(
   { signatureRequired }: TrustRules,
   upgrade: UpgradeFacts,
@@ -227,32 +227,32 @@ function signatureProblems(
 ): readonly FieldError[] {
   if (!signatureRequired) return [];
   if (artifactKind === 'file') return missingSignatures(targetArtifacts(upgrade));
-  const message = `Signatures of images are not checked: set "policy: off" for ${upgrade.binary_name} in binaries of the chain's runtime.yaml; its digest pins the image.`;
+  const message = `Image signatures are not verified; the digest pins the image. Set "policy: off" for ${upgrade.binary_name} under binaries in the chain's runtime.yaml.`;
   return [{ field: 'binary_name', code: 'signature_unsupported', message }];
 }
 
-/** What was made ready ahead for a node that is left out is taken away again, so it can't come after all. */
+/** A skipped node is unstaged, so a staged rollout cannot add it later. */
 function lateProblems({ late_nodes, stage }: CreateRolloutRequest): FieldError[] {
   if (late_nodes === 'ignore' || !stage) return [];
-  const message = 'Late nodes can not be taken where every node makes ready ahead: leave out late_nodes or stage.';
+  const message = 'late_nodes cannot be combined with stage. Omit one of them.';
   return [{ field: 'late_nodes', code: 'late_nodes_with_stage', message }];
 }
 
 function profileProblems(request: CreateRolloutRequest, upgrade: UpgradeFacts, profile: ChainProfile): FieldError[] {
   const problems: FieldError[] = [];
   if (!profile.node_types.includes(request.node_type)) {
-    const message = `The chain has no node type "${request.node_type}"; it knows ${profile.node_types.join(', ')}.`;
+    const message = `The chain has no node type "${request.node_type}"; it has ${profile.node_types.join(', ')}.`;
     problems.push({ field: 'node_type', code: 'unknown_node_type', message });
   }
   const names = profile.binaries.map(({ name }) => name);
   if (upgrade.binary_name !== null && !names.includes(upgrade.binary_name)) {
-    const message = `The chain has no binary "${upgrade.binary_name}"; it knows ${names.join(', ')}.`;
+    const message = `The chain has no binary "${upgrade.binary_name}"; it has ${names.join(', ')}.`;
     problems.push({ field: 'binary_name', code: 'unknown_binary', message });
   }
   return problems;
 }
 
-/** Takes the templates' text into the rollout, so that it keeps what it was created with. */
+/** Copies the template text into the rollout, so that later edits of the files do not affect it. */
 async function readTemplates(
   { chains }: RolloutFiles,
   profile: ChainProfile,

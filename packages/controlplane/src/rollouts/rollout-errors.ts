@@ -2,7 +2,7 @@ import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import { DomainError } from '@hoodcloud/domain/errors';
 import type { RolloutControlKind } from '@hoodcloud/domain/rollout-control';
 
-/** Everything that keeps a rollout from being created, at once. */
+/** All the errors that prevent a rollout from being created. */
 export class RolloutRulesError extends DomainError {
   readonly errors: readonly FieldError[];
 
@@ -18,18 +18,18 @@ export class RolloutActiveError extends DomainError {
   constructor(chainProfileId: string, owner: { readonly type: string; readonly id: string } | null) {
     const who = owner ? `${owner.type.replace('_', ' ')} ${owner.id}` : 'another rollout';
     const id = owner ? { [`${owner.type}_id`]: owner.id } : {};
-    super('rollout_active', `On ${chainProfileId} ${who} is active: let it end or cancel it first.`, id);
+    super('rollout_active', `On ${chainProfileId}, ${who} is active: wait for it to finish or cancel it.`, id);
   }
 }
 
-/** A person may not order this control now. */
+/** The control is not allowed in the rollout's current state. */
 export class ControlRefusedError extends DomainError {
   constructor(control: RolloutControlKind, why: { readonly code: string; readonly message: string }) {
     super('control_refused', why.message, { control, reason: why.code });
   }
 }
 
-/** Nothing to start: every node is left out, each with its reason. */
+/** Nothing to start: every node would be skipped. `errors` has each node's reason. */
 export class NoEligibleNodesError extends DomainError {
   readonly errors: readonly FieldError[];
 

@@ -3,8 +3,8 @@ import type { Db } from '../db/database.ts';
 import { etagOf } from '../http/etag.ts';
 
 /**
- * What an operator decides upon: the rollout's status and direction, and what people ordered so far. Progress of nodes is
- * not part of it, since it changes by itself while somebody looks.
+ * Covers the rollout's status, direction and controls. Node progress is excluded, because it changes constantly while
+ * an operator is deciding.
  * @throws when there is no such rollout
  */
 export async function rolloutEtag(db: Db, id: string): Promise<string> {

@@ -5,7 +5,7 @@ import type { Selectable } from 'kysely';
 import type { RolloutNodesTable, RolloutsTable } from '../db/generated/tables.ts';
 import { planNameOf } from './activation.ts';
 
-/** What a decision knows of a row; logs, hashes and targets stay in the database. */
+/** The columns that a decision needs; logs, hashes and targets are not loaded. */
 export const NODE_FACTS = [
   'node_id',
   'batch_index',

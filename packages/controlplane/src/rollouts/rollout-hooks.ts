@@ -6,7 +6,7 @@ import { AGENT_BINARY_NAME } from '@hoodcloud/domain/agent-binary';
 import type { VendorHook } from '@hoodcloud/domain/vendor-hook';
 import type { RolloutRow } from './rollout-row.ts';
 
-/** Steps of the vendor of one upgrade, in their order: the chain's, the binary's, the manifest's. */
+/** The hooks of one upgrade in order: the chain's, the binary's, then the manifest's. */
 export function hooksOf(
   runtime: ChainRuntime | null,
   binaryName: string,
@@ -24,7 +24,7 @@ export function hooksOf(
   }));
 }
 
-/** What is asked on the host before the node is stopped. An upgrade of the agent stops no node. */
+/** The duty checks that run on the host before the node is stopped. An agent upgrade stops no node, so it has none. */
 export function dutyQuestions({ duties }: Pick<ChainProfile, 'duties'>, binaryName: string | null): VendorHook[] {
   if (binaryName === null || binaryName === AGENT_BINARY_NAME) return [];
   return duties.flatMap(({ name, ask }) => {
@@ -43,12 +43,12 @@ export function dutyQuestions({ duties }: Pick<ChainProfile, 'duties'>, binaryNa
   });
 }
 
-/** As a rollout was created with them: a file that changes later changes no rollout. */
+/** The hooks stored at creation; later changes to the files do not affect the rollout. */
 export function storedHooks({ hooks }: Pick<RolloutRow, 'hooks'>): readonly VendorHook[] {
   return hooks as unknown as VendorHook[];
 }
 
-/** What stands against a rollout with these steps, each thing in a sentence. */
+/** Validates the hooks of a rollout. */
 export function hookProblems(hooks: readonly VendorHook[], rollout: { readonly acknowledged: boolean }): FieldError[] {
   if (hooks.length === 0) return [];
   const problems: FieldError[] = [];
@@ -59,13 +59,14 @@ export function hookProblems(hooks: readonly VendorHook[], rollout: { readonly a
     found(
       'hooks',
       'hook_named_twice',
-      `The chain's files and the manifest have two hooks or duties ${twice}: rename one.`,
+      `The chain's files and the manifest define two hooks or duties named ${twice}: rename one.`,
     );
   }
-  if (hooks.length > MAX_HOOKS) found('hooks', 'too_many_hooks', `${hooks.length} hooks are more than ${MAX_HOOKS}.`);
+  if (hooks.length > MAX_HOOKS)
+    found('hooks', 'too_many_hooks', `There are ${hooks.length} hooks; the limit is ${MAX_HOOKS}.`);
   const forGood = hooks.filter(({ at, undo }) => undo === null && at !== 'duty').map(({ name }) => name);
   if (forGood.length > 0 && !rollout.acknowledged) {
-    const message = `Nothing undoes the hook ${forGood.join(', ')}: a node that goes back keeps what it did. Give acknowledge_state_risk: true.`;
+    const message = `These hooks have no undo, so their changes remain after a rollback: ${forGood.join(', ')}. Set acknowledge_state_risk: true.`;
     found('acknowledge_state_risk', 'hook_undo_not_acknowledged', message);
   }
   return problems;

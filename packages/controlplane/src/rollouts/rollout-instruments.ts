@@ -6,8 +6,8 @@ const NODE_SECONDS = [5, 15, 30, 60, 120, 300, 600, 1800];
 
 /**
  * Spec "Prometheus Metrics": these names, types and labels.
- * @param lead whether this process is the one that counts. One that was shows no gauge any more: another instance shows
- *   what is active, and the rollouts that this one last saw may have ended
+ * @param lead whether this process is the leader. A former leader stops exporting gauges, because its values are stale
+ * and the new leader exports the current ones
  */
 export function rolloutInstruments(registry: Registry, lead: () => boolean = () => true) {
   const registers = [registry];
@@ -17,26 +17,26 @@ export function rolloutInstruments(registry: Registry, lead: () => boolean = () 
   return {
     rollouts: new Counter({
       name: 'hoodcloud_rollout_total',
-      help: 'Rollouts that ended, by how.',
+      help: 'Finished rollouts, by final status.',
       labelNames: ['chain', 'strategy', 'status'],
       registers,
     }),
     rolloutSeconds: new Histogram({
       name: 'hoodcloud_rollout_duration_seconds',
-      help: 'From start to end of a rollout.',
+      help: 'Duration of a rollout from start to finish.',
       labelNames: ['chain', 'strategy', 'status'],
       buckets: ROLLOUT_SECONDS,
       registers,
     }),
     nodes: new Counter({
       name: 'hoodcloud_rollout_node_upgrades_total',
-      help: 'Attempts on nodes that ended, by how.',
+      help: 'Finished node upgrade attempts, by final status.',
       labelNames: ['chain', 'status'],
       registers,
     }),
     nodeSeconds: new Histogram({
       name: 'hoodcloud_rollout_node_upgrade_duration_seconds',
-      help: 'From start to end of an attempt on a node, its proof of health included.',
+      help: 'Duration of a node upgrade attempt, including its health check.',
       labelNames: ['chain', 'status'],
       buckets: NODE_SECONDS,
       registers,
@@ -50,7 +50,7 @@ export function rolloutInstruments(registry: Registry, lead: () => boolean = () 
     }),
     progress: new Gauge({
       name: 'hoodcloud_rollout_progress',
-      help: 'Share of an active rollout whose nodes have ended, 0 to 1.',
+      help: 'Fraction of the nodes of an active rollout that have finished, from 0 to 1.',
       labelNames: ['chain', 'rollout_id'],
       registers,
       collect,

@@ -16,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(() => database.dispose());
 
-it('counts ends of rollouts and nodes once, and shows what is active (spec, Prometheus Metrics)', async () => {
+it('counts finished rollouts and nodes once, and shows what is active (spec, Prometheus Metrics)', async () => {
   const { db } = database;
   const registry = new Registry();
   const metrics = rolloutMetrics(db, registry);
@@ -55,7 +55,7 @@ it('counts ends of rollouts and nodes once, and shows what is active (spec, Prom
   expect(after).not.toContain('hoodcloud_rollout_active{');
 });
 
-it('counts nothing that happened before it began to count', async () => {
+it('counts nothing that happened before it started', async () => {
   const registry = new Registry();
   await rolloutMetrics(database.db, registry).run(new Date());
   expect(await registry.metrics()).not.toContain('hoodcloud_rollout_total{');

@@ -9,16 +9,16 @@ import { type RolloutInstruments, rolloutInstruments } from './rollout-instrumen
 
 const BATCH = 1000;
 const INTERVAL_MS = 10_000;
-/** It counts the nodes of all active rollouts anew: for a scraper that comes every few seconds, not for each event. */
+/** Each run recounts the nodes of all active rollouts, so it is paced for a scraper, not run for every event. */
 const REST_MS = 1_000;
-/** Who has not counted for so long is not the one who counts any more. */
+/** A process that has not run the reconciler for this long is no longer the leader. */
 const LEAD_IS_OVER_MS = 6 * INTERVAL_MS;
 /**
- * Counts what the history says and shows what is active. One instance at a time, so that a sum over instances is right;
- * counters begin with what happens after this process became the one that counts.
+ * Updates counters from events and gauges from active rollouts. It runs only on the leader, so that sums over instances
+ * are correct. Counters start from the moment this process became the leader.
  */
 export function rolloutMetrics(db: Database, registry: Registry): Reconciler {
-  // made at the first run: features are composed once a role, and only the role that counts may register them
+  // Created on the first run: features are composed once per role, and only one role may register the metrics.
   let instruments: RolloutInstruments | null = null;
   let cursor: number | null = null;
   let shownAt = 0;
@@ -60,7 +60,7 @@ async function latestSeq(db: Database): Promise<number> {
   return row.seq ?? 0;
 }
 
-/** Status changes of rollouts and their nodes after a number, with the time since each began. */
+/** Status changes of rollouts and their nodes after a sequence number, with the time since each started. */
 async function endedSince(db: Database, after: number): Promise<HistoryEvent[]> {
   const { rows } = await sql<HistoryEvent>`
     select e.published_seq as seq, e.subject_type as of, r.chain_profile_id as chain, r.strategy, e.data->>'to' as to,

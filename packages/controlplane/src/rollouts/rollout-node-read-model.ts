@@ -22,7 +22,7 @@ export interface RolloutNodeFilter extends PageQuery {
   readonly batch?: number | undefined;
 }
 
-/** Nodes left out at the start belong to no batch (-1) and come last. */
+/** Nodes skipped at the start belong to no batch (-1) and come last. */
 const BATCH_ORDER = sql<number>`case when rn.batch_index < 0 then 2147483647 else rn.batch_index end`;
 
 /** One page of a rollout's nodes, batch by batch, in the order of their names. */
@@ -45,7 +45,7 @@ export async function listRolloutNodes(
   );
 }
 
-/** Which rows are on the page: found before their commands and proofs are looked up, which is dear for ten thousand rows. */
+/** Selects the page's rows first, because looking up commands and health checks for 10,000 rows is expensive. */
 function idsOfPage(db: Db, rolloutId: string, filter: RolloutNodeFilter) {
   let select = db
     .selectFrom('rollout_nodes as rn')
@@ -138,7 +138,7 @@ function selectNodes(db: Db, rolloutId: string) {
     .where('rn.rollout_id', '=', rolloutId);
 }
 
-/** A row of a rollout with its node, its newest command and its newest proof of health. */
+/** A node's row in a rollout, with its latest command and health check. */
 export type RolloutNodeRow = Awaited<ReturnType<ReturnType<typeof selectNodes>['executeTakeFirstOrThrow']>>;
 
 function nodeView(row: RolloutNodeRow, why: readonly ReasonView[], now: Date): RolloutNodeView {
@@ -178,14 +178,14 @@ function nodeView(row: RolloutNodeRow, why: readonly ReasonView[], now: Date): R
   };
 }
 
-/** What the node has ready ahead; null when the rollout never asked. */
+/** The node's staging state; null when the rollout does not stage. */
 function stagedView(row: RolloutNodeRow): RolloutNodeView['staged'] {
   if (!row.stage && row.stage_goal === null) return null;
   const { stage_goal: goal, stage_state: state, stage_error: error } = row;
   return { goal, state, error, changed_at: timestampOrNull(row.stage_changed_at) };
 }
 
-/** How far the node's newest command is; null when none was sent. */
+/** The progress of the node's latest command; null when none was sent. */
 function commandView(row: RolloutNodeRow): RolloutNodeView['command'] {
   if (row.operation === null || row.command_status === null) return null;
   return {

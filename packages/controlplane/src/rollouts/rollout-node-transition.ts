@@ -17,14 +17,17 @@ export interface RolloutNodeTransition {
   readonly phase?: UpgradePhase;
   readonly reason: Reason;
   readonly actor: string;
-  /** What else is known at this moment: versions, checksums, error, times. */
+  /** Other columns to write with the transition: versions, checksums, error, times. */
   readonly facts?: Omit<
     Updateable<RolloutNodesTable>,
     'status' | 'status_reason' | 'status_reason_params' | 'upgrade_phase'
   >;
 }
 
-/** `transitionRolloutNodes` for one. @returns false when somebody else moved it first; nothing is written then */
+/**
+ * `transitionRolloutNodes` for one node.
+ * @returns false when its status is no longer `from`; nothing is written then
+ */
 export async function transitionRolloutNode(
   db: Db,
   { nodeId, reason, ...change }: RolloutNodeTransition,
@@ -32,7 +35,10 @@ export async function transitionRolloutNode(
   return (await transitionRolloutNodes(db, change, new Map([[nodeId, reason]]))) === 1;
 }
 
-/** Leaves pending nodes out. @param reasons by node id */
+/**
+ * Skips pending nodes.
+ * @param reasons by node id
+ */
 export async function skipNodes(
   db: Db,
   rolloutId: string,
@@ -79,10 +85,11 @@ export async function restateSkipped(
 }
 
 /**
- * The one writer of `rollout_nodes.status`: checks the edge, writes where the status is still `from`, appends the events.
- * @param reasons by id of each node to move, in lower case as Postgres writes it
- * @returns how many were moved
- * @throws IllegalTransitionError; a unique violation of `one_change_per_node` when another attempt is under way
+ * The only writer of `rollout_nodes.status`: validates the transition, updates the rows whose status is still `from`,
+ * and appends the events.
+ * @param reasons by node id, in lower case as Postgres returns it
+ * @returns how many rows were updated
+ * @throws IllegalTransitionError; a unique violation of `one_change_per_node` when another attempt is in progress
  */
 export async function transitionRolloutNodes(
   db: Db,
@@ -90,7 +97,7 @@ export async function transitionRolloutNodes(
   reasons: ReadonlyMap<string, Reason>,
 ): Promise<number> {
   assertTransition('node upgrade', NODE_UPGRADE_TRANSITIONS, change.from, change.to);
-  // The database's clock: rules compare these times with those of controls, which it stamps.
+  // Use the database clock, because rules compare these times with the timestamps of controls.
   const now = sql<Date>`clock_timestamp()`;
   const nodeIds = [...reasons.keys()];
   const reason = sql`${json(Object.fromEntries(reasons))} -> node_id::text`;
@@ -140,10 +147,7 @@ export async function transitionRolloutNodes(
   return rows.length;
 }
 
-/**
- * What a later rollout to the same version asks: how the upgrade ended. A way back, and a node that was left out, tell
- * nothing of it.
- */
+/** Records the upgrade's outcome for later rollouts to the same version. Rollbacks and skips do not change it. */
 function outcomeOfUpgrade(to: NodeUpgradeStatus) {
   if (!isEndedNode(to) || to === 'skipped') return {};
   const outcome = to === 'succeeded' ? 'succeeded' : 'failed';

@@ -131,7 +131,7 @@ describe('the config diff of a plan', () => {
 `);
   });
 
-  it('never shows a secret, whatever the template makes of it, and tells when one changes', async () => {
+  it('never shows a secret, however the template transforms it, and reports when one changes', async () => {
     await earlierRollout();
     await agentSees(0, written('val-1', '10'));
     const rotated = 'another-secret-value';
@@ -172,7 +172,7 @@ describe('the config diff of a plan', () => {
     expect(view.warnings).toContain(`${PATH} was edited on val-1: the upgrade fails there before anything is stopped.`);
   });
 
-  it('is no diff where nothing would change', async () => {
+  it('is empty where nothing would change', async () => {
     await agentSees(0, written('val-1', '10'));
     const view = await plan({ ...AUTO, node_ids: [nodes[0]] });
     expect(view.config_diffs).toMatchObject([{ change: 'unchanged', diff: null }]);
@@ -180,7 +180,7 @@ describe('the config diff of a plan', () => {
 });
 
 describe('the artifact of a plan', () => {
-  it('is asked for by HEAD: how large it is', async () => {
+  it('is probed with HEAD for its size', async () => {
     expect((await plan()).artifact_checks).toEqual([
       { platform: null, url: url(), checksum: checksumOf('b'), state: 'reachable', size_bytes: 2097152, remark: null },
     ]);
@@ -189,8 +189,8 @@ describe('the artifact of a plan', () => {
 
   it.each([
     ['is not there', () => `${releases.origin}/gone`, 'refused', /answered 404/],
-    ['can not be reached', () => 'http://127.0.0.1:1/v2', 'unreachable', /Not reachable from here \(.+\)/],
-  ])('that %s is a warning, no violation', async (_, address, state, remark) => {
+    ['can not be reached', () => 'http://127.0.0.1:1/v2', 'unreachable', /Not reachable from the control plane \(.+\)/],
+  ])('that %s is a warning, not a violation', async (_, address, state, remark) => {
     await writeManifest('{}', address());
     const { artifact_checks, warnings, violations } = await plan();
     expect(artifact_checks).toMatchObject([{ state, size_bytes: null, remark: expect.stringMatching(remark) }]);
@@ -198,7 +198,7 @@ describe('the artifact of a plan', () => {
     expect(violations).toEqual([]);
   });
 
-  it('is not asked for at an address that somebody names who may only look', async () => {
+  it('is not probed at a URL supplied by a read-only caller', async () => {
     const manual = {
       ...AUTO,
       upgrade_id: undefined,
@@ -218,13 +218,13 @@ describe('the artifact of a plan', () => {
   });
 });
 
-describe('what a plan expects', () => {
-  it('is said to be unknown without past rollouts', async () => {
+describe('the estimate of a plan', () => {
+  it('is unknown without past rollouts', async () => {
     const { estimate } = await plan();
     expect(estimate).toEqual({ past_upgrades: 0, node_ms: null, downtime_ms: null, rollout_ms: null });
   });
 
-  it('are medians of succeeded upgrades of the same binary on the same chain, with the wait of this one', async () => {
+  it('uses medians of successful upgrades of the same binary and chain, with the health wait of this rollout', async () => {
     const past = { status: 'completed' as const, started_at: new Date(), health_wait_ms: 1000 };
     const same = await insertRollout(api.database.db, past);
     const other = await insertRollout(api.database.db, { ...past, binary_name: 'other' });
@@ -245,7 +245,7 @@ describe('what a plan expects', () => {
     expect(estimate).toEqual({ past_upgrades: 2, node_ms: 20_000, downtime_ms: 3000, rollout_ms: 40_000 });
   });
 
-  it('is how much of the fleet and of each zone is down at once, and warns when it is over a third', async () => {
+  it('shows how much of the fleet and of each zone is down at once, and warns above a third', async () => {
     const { shares, warnings } = await plan({ ...AUTO, strategy: 'all_at_once' });
     expect(shares).toEqual([
       { measure: 'nodes', zone: null, batch_index: 0, down: 3, total: 3 },

@@ -18,13 +18,13 @@ import { powerShares } from './plan/power-shares.ts';
 import { type PlannedNode, type PreparedRollout, prepareRollout, type RolloutSources } from './prepare-rollout.ts';
 
 export interface PlanOptions {
-  /** The caller may create rollouts, so the addresses of the request are asked too. */
+  /** The caller may create rollouts, so URLs given in the request are probed too. */
   readonly mayCreate: boolean;
-  /** The rollout's id where it is known already: then the canaries shown are those that will be drawn. */
+  /** The rollout's id, if already known. The canaries shown are then the ones that it will pick. */
   readonly id?: string;
 }
 
-/** What a rollout would do, and every rule it breaks; nothing is changed. Without an id the real canaries are drawn anew. */
+/** What a rollout would do and every rule it breaks; changes nothing. Without an id, the canaries are only a sample. */
 export async function planRollout(
   db: Db,
   sources: RolloutSources,
@@ -35,7 +35,7 @@ export async function planRollout(
   return planView(db, sources, prepared, options);
 }
 
-/** What is known of a prepared rollout, as people read it. */
+/** The API view of a prepared rollout. */
 export async function planView(
   db: Db,
   { plans }: RolloutSources,
@@ -141,12 +141,12 @@ function planInput(request: CreateRolloutRequest, eligible: readonly PlannedNode
   return { strategy, batchSize, canarySize, seed, nodes: [...facts.keys()], facts, order: batchOrderOf(request) };
 }
 
-/** Which nodes a batch takes, where the request named batches. */
+/** Describes which nodes a batch selects, when the request defines batches. */
 function batchOf({ batches: named, canary_selector }: CreateRolloutRequest, source: BatchSource): string | null {
   if (source.kind === 'canary') return canary_selector === undefined ? null : selectorText(canary_selector);
   if (named === undefined) return null;
   const batch = source.kind === 'named' ? named[source.position] : undefined;
-  return batch === undefined ? 'what no batch names' : namedBatchText(batch);
+  return batch === undefined ? 'remaining nodes' : namedBatchText(batch);
 }
 
 function sourcesOf(nodes: readonly PlannedNode[]): RolloutPlanView['sources'] {
@@ -155,7 +155,7 @@ function sourcesOf(nodes: readonly PlannedNode[]): RolloutPlanView['sources'] {
   return [...counts].map(([version, count]) => ({ version, nodes: count }));
 }
 
-/** How many failures are borne when all nodes have been attempted; null: any number. */
+/** How many failures are allowed once all nodes have been attempted; null means no limit. */
 function failuresAllowed(request: CreateRolloutRequest, eligible: number): number | null {
   if (request.force_continue) return null;
   const byRatio = Math.floor(request.failure_threshold * eligible + 1e-9);

@@ -28,9 +28,9 @@ import { transitionRollout } from './rollout-transition.ts';
 import { suspendAttempt } from './silent/suspend-attempt.ts';
 
 /**
- * Spec `UpdateRolloutProgress`, the one question of the workflow: recounts the rows, takes a snapshot, asks
- * `decideNext`, writes what follows for the rollout's row and answers what the workflow must do. Asked again after a
- * crash it finds its own writes and answers the same.
+ * Spec `UpdateRolloutProgress`, the workflow's evaluation step: recounts the rows, takes a snapshot, calls
+ * `decideNext`, updates the rollout's row and returns what the workflow must do. A retry after a crash sees its own
+ * writes and returns the same result.
  */
 export async function updateRolloutProgress(
   db: Database,
@@ -63,7 +63,10 @@ export async function updateRolloutProgress(
   });
 }
 
-/** A cancel or a rollback does not wait for silent hosts. @returns whether any attempt was suspended */
+/**
+ * A cancel or a rollback does not wait for offline hosts.
+ * @returns whether any attempt was suspended
+ */
 async function suspendSilentAttempts(tx: Db, snapshot: RolloutSnapshot, now: number): Promise<boolean> {
   const context = decisionContext(snapshot, now);
   const { cancel, rollback } = context.controls;
@@ -81,7 +84,7 @@ async function snapshotOf(tx: Db, rolloutId: string, chains: ChainFiles, now: nu
   return snapshot;
 }
 
-/** Writes the status that the decision names, when the row has another one. Ends are written by `FinalizeRollout`. */
+/** Writes the decision's status if it differs from the row's. `FinalizeRollout` writes terminal statuses. */
 async function applyStatus(db: Db, rollout: RolloutRow, decision: RolloutDecision, snapshot: RolloutSnapshot) {
   if (decision.kind === 'finish' || decision.kind === 'roll_back' || decision.status === rollout.status) return;
   const why = decision.kind === 'pause' ? decision.reason : reasonToRun(rollout, snapshot);
@@ -94,7 +97,7 @@ async function applyStatus(db: Db, rollout: RolloutRow, decision: RolloutDecisio
   });
 }
 
-/** Retries and late reports change rows after the end, and the status line follows them. */
+/** Keeps the summary current, because retries and late reports change rows after the rollout has finished. */
 async function updateSummary(db: Db, rollout: RolloutRow, { code, params }: Reason): Promise<void> {
   const isSummary = SUMMARIES[code] !== undefined || code === 'canceled_by_operator';
   if (!isSummary || rollout.status_reason !== code) return;
@@ -105,7 +108,7 @@ async function updateSummary(db: Db, rollout: RolloutRow, { code, params }: Reas
     .execute();
 }
 
-/** Who made a pending or paused rollout run: the newest control that can. */
+/** Attributes the start or resume of a rollout to the latest control that could have caused it. */
 export function reasonToRun(rollout: Pick<RolloutRow, 'status'>, snapshot: Pick<RolloutSnapshot, 'controls'>): Reason {
   const kinds = rollout.status === 'pending' ? ['start'] : ['resume', 'force'];
   const control = snapshot.controls.findLast(({ kind }) => kinds.includes(kind));
@@ -113,12 +116,12 @@ export function reasonToRun(rollout: Pick<RolloutRow, 'status'>, snapshot: Pick<
   return reason(code, { actor: control?.actor ?? 'system:rollout' });
 }
 
-/** The person that a reason names; the rollout itself otherwise. */
+/** The operator that a reason names, or the rollout itself. */
 export function actorOf({ code, params }: Reason): string {
   return code.endsWith('_by_operator') && typeof params.actor === 'string' ? params.actor : 'system:rollout';
 }
 
-/** Tells once that an approval is due, not at every question (field-case 112: nobody knew that they were waited for). */
+/** Appends one event when an approval becomes due, so that approvers are notified, but not at every evaluation. */
 async function tellApprovalIsDue(db: Db, rollout: RolloutRow, decision: RolloutDecision): Promise<void> {
   if (decision.kind !== 'wait') return;
   const due = decision.reasons.find(({ code }) => asksForApproval(code));
@@ -171,7 +174,7 @@ function answerOf(rollout: RolloutRow, decision: RolloutDecision, now: number): 
   }
 }
 
-/** A question reads every row of the rollout, so large rollouts ask less often: at most every 2 s for 10,000 nodes. */
+/** An evaluation reads every row, so large rollouts are evaluated less often: at most every 2 s for 10,000 nodes. */
 function gatherTimeMs(nodes: number): number {
   return nodes < 50 ? 0 : Math.min(2_000, Math.ceil(nodes / 5));
 }

@@ -61,7 +61,7 @@ describe('the nodes of a large rollout', () => {
 });
 
 describe('a rollout', () => {
-  it('says in sentences why it waits', async () => {
+  it('explains why it is waiting', async () => {
     const until = '2026-01-01T00:00:00.000Z';
     const id = await insertRollout(api.database.db, {
       chain_profile_id: 'waits',
@@ -103,7 +103,7 @@ describe('a rollout', () => {
 });
 
 describe('a node of a rollout', () => {
-  it('shows phase, progress of its command, error, checksums and what health still misses', async () => {
+  it('shows phase, command progress, error, checksums and what the health check is waiting for', async () => {
     const { db } = api.database;
     const rolloutId = await insertRollout(db, { chain_profile_id: 'nodes', status: 'running' });
     const nodeId = await insertNode(db, { name: 'val1', height: 77, runningChecksum: checksumOf('d') });
@@ -169,7 +169,7 @@ describe('a node of a rollout', () => {
     ]);
   });
 
-  it('comes batch by batch, those left out last, each once over all pages', async () => {
+  it('is listed in batch order, skipped nodes last, exactly once over all pages', async () => {
     const { db } = api.database;
     const rolloutId = await insertRollout(db, { chain_profile_id: 'paged', status: 'running' });
     for (const [name, batch] of [

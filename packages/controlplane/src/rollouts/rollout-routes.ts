@@ -20,6 +20,7 @@ import { requireMatch } from '../http/etag.ts';
 import { conditionalMutationSchema, mutate, mutationSchema } from '../http/mutation.ts';
 import { notFound } from '../http/problem-error.ts';
 import { typedRoutes } from '../http/typed-routes.ts';
+import { CONTROL_DESCRIPTIONS } from './control-descriptions.ts';
 import { createRollout } from './create-rollout.ts';
 import { type ControlOrder, orderControl } from './order-control.ts';
 import type { RolloutSources } from './prepare-rollout.ts';
@@ -38,7 +39,7 @@ export interface RolloutRouteParts {
 
 const tags = ['rollouts'];
 
-/** Controls of a whole rollout by the last part of their path (spec "Rollout Endpoints", C1). */
+/** Controls of a whole rollout, keyed by the last path segment (spec "Rollout Endpoints"). */
 const CONTROLS = {
   start: 'start',
   pause: 'pause',
@@ -67,6 +68,11 @@ function addCreation(api: FastifyInstance, { db, sources, reads }: RolloutRouteP
       ...needs('admin'),
       schema: {
         operationId: 'createRollout',
+        summary: 'Create a rollout',
+        description:
+          'Creates a pending rollout from a manifest (`upgrade_id`) or from the fields of the request. No node ' +
+          'changes until the rollout is started. A chain can have only one active rollout or group. All ' +
+          'validation errors are returned together. With `dry_run`, returns the plan (200) and creates nothing.',
         tags,
         ...mutationSchema,
         body: createRolloutSchema,
@@ -92,6 +98,11 @@ function addCreation(api: FastifyInstance, { db, sources, reads }: RolloutRouteP
       ...needs('read'),
       schema: {
         operationId: 'planRollout',
+        summary: 'Preview a rollout',
+        description:
+          'Returns what a rollout would do: batches, skipped nodes, config diffs, a time estimate and warnings. ' +
+          'Nothing is changed. Broken rules are listed in `violations` and do not fail the request. Artifact ' +
+          'URLs that do not come from a manifest are probed only if the caller may create rollouts.',
         tags,
         body: createRolloutSchema,
         response: { 200: rolloutPlanSchema },
@@ -109,6 +120,8 @@ function addReads(api: FastifyInstance, { db, reads }: RolloutRouteParts): void 
       ...needs('read'),
       schema: {
         operationId: 'listRollouts',
+        summary: 'List rollouts',
+        description: 'Returns one page of rollouts, newest first, including those that are components of a group.',
         tags,
         querystring: rolloutListQuerySchema,
         response: { 200: rolloutPageSchema },
@@ -120,7 +133,17 @@ function addReads(api: FastifyInstance, { db, reads }: RolloutRouteParts): void 
     '/rollouts/:id',
     {
       ...needs('read'),
-      schema: { operationId: 'getRollout', tags, params: idParamsSchema, response: { 200: rolloutDetailSchema } },
+      schema: {
+        operationId: 'getRollout',
+        summary: 'Get a rollout',
+        description:
+          'Returns the rollout with its progress, the reasons it is waiting and the actions that are currently ' +
+          'allowed. Send the ETag as If-Match with an action to have it rejected if the status changed or ' +
+          'someone else acted in the meantime. Node progress does not change the ETag.',
+        tags,
+        params: idParamsSchema,
+        response: { 200: rolloutDetailSchema },
+      },
     },
     async ({ params }, reply) => {
       const rollout = await rolloutById(db, reads, params.id);
@@ -139,6 +162,7 @@ function addControls(api: FastifyInstance, parts: RolloutRouteParts): void {
         ...needs(path === 'force' ? 'admin' : 'operate'),
         schema: {
           operationId: `${path}Rollout`,
+          ...CONTROL_DESCRIPTIONS[path as keyof typeof CONTROLS],
           tags,
           params: idParamsSchema,
           ...conditionalMutationSchema,
@@ -165,6 +189,11 @@ function addNodeRoutes(api: FastifyInstance, parts: RolloutRouteParts): void {
       ...needs('read'),
       schema: {
         operationId: 'listRolloutNodes',
+        summary: 'List the nodes of a rollout',
+        description:
+          'Returns one page of nodes with their status, current step and reasons, ordered by batch and then by ' +
+          'name. Nodes skipped at the start have batch -1 and come last. The list is empty until the rollout ' +
+          'has started and selected its nodes.',
         tags,
         params: idParamsSchema,
         querystring: rolloutNodeListQuerySchema,
@@ -182,6 +211,10 @@ function addNodeRoutes(api: FastifyInstance, parts: RolloutRouteParts): void {
       ...needs('read'),
       schema: {
         operationId: 'getRolloutBatches',
+        summary: 'Get the progress of each batch',
+        description:
+          'Returns node counts by status for the batches of a rollout, without listing the nodes. An item can ' +
+          'cover a range of consecutive batches.',
         tags,
         params: idParamsSchema,
         response: { 200: rolloutBatchesSchema },
@@ -198,6 +231,11 @@ function addNodeRoutes(api: FastifyInstance, parts: RolloutRouteParts): void {
       ...needs('operate'),
       schema: {
         operationId: 'getRolloutNodeLogs',
+        summary: 'Get the log of a failed node',
+        description:
+          'Returns the last log lines that the agent collected when the upgrade failed on this node. If a local ' +
+          'config edit blocked the upgrade and the chain allows it, the diff comes first. This is not a live ' +
+          'log; `lines` is empty if nothing was collected.',
         tags,
         params: rolloutNodeParamsSchema,
         response: { 200: rolloutNodeLogsSchema },
@@ -216,6 +254,7 @@ function addNodeRoutes(api: FastifyInstance, parts: RolloutRouteParts): void {
         ...needs('operate'),
         schema: {
           operationId: `${kind}RolloutNode`,
+          ...CONTROL_DESCRIPTIONS[kind],
           tags,
           params: rolloutNodeParamsSchema,
           ...conditionalMutationSchema,
@@ -234,7 +273,7 @@ function addNodeRoutes(api: FastifyInstance, parts: RolloutRouteParts): void {
   }
 }
 
-/** Takes a control and answers with the rollout as it is then. */
+/** Applies a control and returns the updated rollout. */
 async function order(
   { db, sources, reads }: RolloutRouteParts,
   request: FastifyRequest,

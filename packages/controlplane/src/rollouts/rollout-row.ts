@@ -5,14 +5,15 @@ import type { RolloutNodesTable, RolloutsTable } from '../db/generated/tables.ts
 export type RolloutRow = Selectable<RolloutsTable>;
 export type RolloutNodeRow = Selectable<RolloutNodesTable>;
 
-/** Locks a rollout's row, so that questions about it are answered one after the other. */
+/** Locks a rollout's row to serialize its evaluations and controls. */
 export async function lockRollout(db: Db, rolloutId: string): Promise<RolloutRow> {
   return db.selectFrom('rollouts').selectAll().where('id', '=', rolloutId).forUpdate().executeTakeFirstOrThrow();
 }
 
 /**
- * Reads a rollout's row and keeps controls and questions from changing it until the transaction ends: what begins by what
- * the row and its controls say has begun before a later cancel is answered. Others may share it; null when there is none.
+ * Reads a rollout's row with a shared lock, which blocks controls and evaluations until the transaction ends. An
+ * attempt started under this lock has therefore started before any later cancel returns. Null when there is no such
+ * rollout.
  */
 export async function shareRollout(db: Db, rolloutId: string): Promise<RolloutRow | null> {
   const row = await db.selectFrom('rollouts').selectAll().where('id', '=', rolloutId).forShare().executeTakeFirst();

@@ -19,19 +19,19 @@ export interface RolloutTransition {
   readonly to: RolloutStatus;
   readonly reason: Reason;
   readonly actor: string;
-  /** Set when a rollback begins: the rollout opens again with direction `rollback`. */
+  /** Set when a rollback starts, which reopens the rollout with direction `rollback`. */
   readonly direction?: RolloutDirection;
 }
 
 /**
- * The one writer of `rollouts.status`: checks the edge, writes where the status is still `from`, keeps
- * `active_chains` true and appends the event, all in the caller's transaction.
- * @returns false when somebody else moved it first; nothing is written then
+ * The only writer of `rollouts.status`: validates the transition, updates the row if its status is still `from`,
+ * maintains `active_chains` and appends the event, all in the caller's transaction.
+ * @returns false when the status is no longer `from`; nothing is written then
  * @throws IllegalTransitionError; a unique violation when another rollout owns the chain
  */
 export async function transitionRollout(db: Db, change: RolloutTransition): Promise<boolean> {
   assertTransition('rollout', ROLLOUT_TRANSITIONS, change.from, change.to);
-  // The database's clock: rules compare these times with those of controls, which it stamps.
+  // Use the database clock, because rules compare these times with the timestamps of controls.
   const now = sql<Date>`clock_timestamp()`;
   const row = await db
     .updateTable('rollouts')
@@ -50,7 +50,7 @@ export async function transitionRollout(db: Db, change: RolloutTransition): Prom
     .returning(['id', 'chain_profile_id', 'group_id', 'direction'])
     .executeTakeFirst();
   if (!row) return false;
-  // A component's chain belongs to its group, which hears of every change.
+  // A component's chain is owned by its group, which is woken on every change.
   if (row.group_id === null) await keepChainOwner(db, row.chain_profile_id, change);
   else await wakeGroup(db, row.group_id);
   await appendEvent(db, {
@@ -65,7 +65,7 @@ export async function transitionRollout(db: Db, change: RolloutTransition): Prom
   return true;
 }
 
-/** A rollout that opens takes its chain, one that ends gives it back. */
+/** A rollout claims its chain when it reopens and releases it when it finishes. */
 async function keepChainOwner(db: Db, chainProfileId: string, change: RolloutTransition): Promise<void> {
   if (isEndedRollout(change.to)) {
     await db.deleteFrom('active_chains').where('owner_id', '=', change.rolloutId).execute();

@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 afterAll(() => database.dispose());
 
-it('a rendered config can not be read from the database when a key is configured', async () => {
+it('a rendered config cannot be read from the database when a key is configured', async () => {
   const { db } = database;
   const rolloutId = await insertRollout(db, { status: 'running' });
   const nodeId = await insertNode(db);

@@ -43,7 +43,7 @@ const approve = (id: string, who: string) =>
   api.call<Problem>('POST', `/rollouts/${id}/approve`, {}, { authorization: `Bearer ${keys[who]}` });
 
 it.each(['alice', 'alices-other', 'alices-third'])(
-  'the creator of a breaking rollout does not approve it, nor does a key of hers: %s',
+  'neither the creator of a breaking rollout nor one of her keys can approve it: %s',
   async (who) => {
     const answer = await approve(await waiting({ two_person_approval: true }), who);
     expect(answer).toMatchObject({ status: 409, body: { details: { reason: 'second_person_needed' } } });
@@ -51,15 +51,15 @@ it.each(['alice', 'alices-other', 'alices-third'])(
   },
 );
 
-it('a second person does', async () => {
+it('a second person can approve', async () => {
   expect((await approve(await waiting({ two_person_approval: true }), 'bob')).status).toBe(200);
 });
 
-it('where the chain does not ask for two persons, one is enough', async () => {
+it('one person is enough where the chain does not require two', async () => {
   expect((await approve(await waiting({ two_person_approval: false }), 'alice')).status).toBe(200);
 });
 
-it('a signal sent to the workflow by hand is nobody, so it is no second person', async () => {
+it('a signal sent directly to the workflow does not count as a second person', async () => {
   const id = await waiting({ two_person_approval: true });
   const { db } = api.database;
   const rollout = await db.selectFrom('rollouts').selectAll().where('id', '=', id).executeTakeFirstOrThrow();

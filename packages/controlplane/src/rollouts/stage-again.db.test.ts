@@ -48,16 +48,19 @@ it('stages again after a transient error', async () => {
   expect(await stageIn(2 * STAGE_AGAIN_MS)).toBe(1);
 });
 
-it.each(['checksum_mismatch', 'download_refused'])('stages again after %s only when a person asks', async (code) => {
-  const { rolloutId, nodeId } = await failedWith(code);
-  expect(await stageIn(100 * STAGE_AGAIN_MS)).toBe(0);
-  const { stage_error } = await api.database.db
-    .selectFrom('rollout_nodes')
-    .select('stage_error')
-    .executeTakeFirstOrThrow();
-  expect(stage_error).toMatch(/^it failed.*hoodctl rollout retry/);
+it.each(['checksum_mismatch', 'download_refused'])(
+  'stages again after %s only when an operator requests it',
+  async (code) => {
+    const { rolloutId, nodeId } = await failedWith(code);
+    expect(await stageIn(100 * STAGE_AGAIN_MS)).toBe(0);
+    const { stage_error } = await api.database.db
+      .selectFrom('rollout_nodes')
+      .select('stage_error')
+      .executeTakeFirstOrThrow();
+    expect(stage_error).toMatch(/^it failed.*hoodctl rollout retry/);
 
-  const answer = await api.call('POST', `/rollouts/${rolloutId}/nodes/${nodeId}/retry`, {});
-  expect(answer.status).toBeLessThan(300);
-  expect(await stageIn(0)).toBe(1);
-});
+    const answer = await api.call('POST', `/rollouts/${rolloutId}/nodes/${nodeId}/retry`, {});
+    expect(answer.status).toBeLessThan(300);
+    expect(await stageIn(0)).toBe(1);
+  },
+);

@@ -53,7 +53,7 @@ const demand = (approvals: string | null) =>
 const as = (who: string) => ({ authorization: `Bearer ${keys[who]}` });
 const approve = (id: string, who: string) => api.call<Problem>('POST', `/rollouts/${id}/approve`, {}, as(who));
 
-/** Created by alice, started, its node's turn; nobody has approved it. */
+/** A rollout that alice created and started. Its node is due, and nobody has approved it. */
 async function started(): Promise<string> {
   const { body } = await api.call<RolloutDetail>('POST', '/rollouts', ORDER, as('alice'));
   const running = { status: 'running', started_at: new Date(), targets_resolved_at: new Date() } as const;
@@ -62,7 +62,7 @@ async function started(): Promise<string> {
   return body.id;
 }
 
-/** What the engine is told to do. */
+/** What the workflow is instructed to do. */
 async function decided(id: string): Promise<string[]> {
   const chains = new ChainFiles(() => api.configDir);
   await updateRolloutProgress(api.database.db, chains, id, []);
@@ -73,8 +73,8 @@ async function decided(id: string): Promise<string[]> {
 const row = (id: string) =>
   api.database.db.selectFrom('rollouts').selectAll().where('id', '=', id).executeTakeFirstOrThrow();
 
-describe('a chain that demands two persons', () => {
-  it('holds the first node until somebody else than the creator has approved', async () => {
+describe('a chain that requires a second person', () => {
+  it('blocks the first node until someone other than the creator has approved', async () => {
     const id = await started();
     expect(await decided(id)).toEqual(['start_approval_needed']);
     for (const who of ['alice', 'alices-other']) {
@@ -90,7 +90,7 @@ describe('a chain that demands two persons', () => {
     });
   });
 
-  it('says who may, in the rollout, the approvals, the plan, the chain and an event told once', async () => {
+  it('shows who may approve in the rollout, the approvals, the plan, the chain and a single event', async () => {
     const id = await started();
     await decided(id);
     await decided(id);
@@ -101,9 +101,9 @@ describe('a chain that demands two persons', () => {
     const waiting = async (who: string) =>
       (await api.call<{ items: ApprovalView[] }>('GET', '/approvals', undefined, as(who))).body.items;
     expect(await waiting('bob')).toMatchObject([{ needs: 'approve', two_person_approval: true, refusal: null }]);
-    expect((await waiting('alice'))[0]?.refusal).toContain('key:alice is no second person');
+    expect((await waiting('alice'))[0]?.refusal).toContain('key:alice counts as the same person');
     const plan = await api.call<RolloutPlanView>('POST', '/rollouts/plan', ORDER);
-    expect(plan.body.warnings).toContainEqual(expect.stringContaining('(trust.approvals): somebody else than who'));
+    expect(plan.body.warnings).toContainEqual(expect.stringContaining('(trust.approvals): someone other than'));
     const chain = await api.call<ChainView>('GET', '/chains/testchain');
     expect(chain.body.trust?.approvals).toBe('two_persons');
     const told = await api.database.db
@@ -114,7 +114,7 @@ describe('a chain that demands two persons', () => {
     expect(told).toMatchObject([{ rollout_id: id, reason: 'start_approval_needed' }]);
   });
 
-  it('who approves twice by one person is one person, whatever the rows say', async () => {
+  it('two approvals by the same person count as one, whatever the rows contain', async () => {
     const id = await started();
     const by = (actor: string) => ({ rollout_id: id, kind: 'approve_canary' as const, actor });
     const said = [by('key:alice'), by('key:alices-other'), by('signal:temporal')];
@@ -124,14 +124,14 @@ describe('a chain that demands two persons', () => {
     expect(await decided(id)).toEqual(['run']);
   });
 
-  it('a signal sent to the workflow by hand approves nothing', async () => {
+  it('a signal sent directly to the workflow approves nothing', async () => {
     const id = await started();
     const control = { id: '33333333-3333-4333-8333-333333333333', kind: 'approve_canary' } as const;
     await storeControlsByHand(api.database.db, await row(id), [control]);
     expect(await decided(id)).toEqual(['start_approval_needed']);
   });
 
-  it('nothing reaches a host ahead either', async () => {
+  it('nothing is staged before the approval either', async () => {
     const id = await started();
     const trusted = async () =>
       isTrustedRelease(api.database.db, new ChainFiles(() => api.configDir), await row(id), new Date());
@@ -140,7 +140,7 @@ describe('a chain that demands two persons', () => {
     expect(await trusted()).toBe(true);
   });
 
-  it('is asked at creation: what was demanded then is due though the profile demands it no longer', async () => {
+  it('still requires an approval that was required at creation after the profile is relaxed', async () => {
     const id = await started();
     await demand(null);
     expect(await decided(id)).toEqual(['start_approval_needed']);
@@ -149,7 +149,7 @@ describe('a chain that demands two persons', () => {
     expect(await decided(id)).toEqual(['run']);
   });
 
-  it('is asked before the first node: what the profile demands by then is due though it was not at creation', async () => {
+  it('requires an approval that the profile added between creation and the first node', async () => {
     await demand(null);
     const id = await started();
     expect(await row(id)).toMatchObject({ start_approval: false });
@@ -161,7 +161,7 @@ describe('a chain that demands two persons', () => {
   });
 });
 
-it('a word that is no demand is refused where it stands', async () => {
+it('an invalid approvals value is rejected with its location', async () => {
   await demand('three_persons');
   const { status, body } = await api.call<Problem>('POST', '/rollouts', ORDER, as('alice'));
   expect(status).toBe(422);

@@ -5,10 +5,10 @@ import type { Db } from '../db/database.ts';
 import type { RolloutsTable } from '../db/generated/tables.ts';
 
 /**
- * The second person's word for a rollout before its first node. It is due when the chain demanded it at creation or does now:
- * a chain that is told to take less in between does not let through what was created before.
- * @param demandedNow what the chain's profile says at this moment
- * @returns null when it is not due
+ * The second person's approval to start a rollout. It is required if the chain required it at creation or does now, so
+ * relaxing the profile does not release rollouts that already exist.
+ * @param demandedNow whether the chain profile currently requires it
+ * @returns null when no approval is required
  */
 export async function loadStartApproval(
   db: Db,
@@ -24,7 +24,7 @@ export async function loadStartApproval(
     .orderBy('seq')
     .execute();
   for (const { actor } of said) {
-    // judged again though the order was: the demand may be younger than the order, and a signal sent by hand is nobody
+    // Check again: the requirement may be newer than the control, and a direct signal has no known sender.
     if (isPerson(actor) && !(await isSamePerson(db, creator, actor))) return { creator, approvedBy: actor };
   }
   return { creator, approvedBy: null };

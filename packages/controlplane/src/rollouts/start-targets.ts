@@ -7,7 +7,7 @@ import { nameNodesIn } from './name-nodes.ts';
 import { NoEligibleNodesError } from './rollout-errors.ts';
 
 /**
- * Refuses a start that would do nothing. The nodes are judged again when the workflow resolves them.
+ * Rejects a start without eligible nodes. They are evaluated again when the workflow resolves the targets.
  * @throws NoEligibleNodesError with each node's reason
  */
 export async function refuseWithoutTargets(

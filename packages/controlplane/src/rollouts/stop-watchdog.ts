@@ -9,7 +9,7 @@ import { type OverdueStop, overdueStops } from './overdue-stops.ts';
 const INTERVAL_MS = 2_000;
 const ACTOR = 'system:stop-watchdog';
 
-/** Keeps an incident open for every stop that has outlasted its timeout: the agent never kills, so only a person can end it. */
+/** Keeps an incident open for every stop that exceeded its timeout. The agent never kills a node; an operator must. */
 export function stopWatchdog(db: Database): Reconciler {
   return {
     name: 'stop-watchdog',
@@ -46,7 +46,7 @@ async function withoutIncident(db: Db, stops: readonly OverdueStop[]): Promise<O
   return stops.filter((stop) => !keys.has(keyOf(stop)));
 }
 
-/** A command that was given up says nothing about its stop: that incident stays open until the agent's result comes. */
+/** An expired command does not show whether the node stopped, so its incident stays open until a result arrives. */
 async function incidentsOfEndedStops(db: Db, overdueKeys: readonly string[]): Promise<string[]> {
   const { rows } = await sql<{ id: string }>`
     select i.id from incidents i join agent_commands c on c.id = (i.details ->> 'command_id')::uuid

@@ -5,7 +5,7 @@ import type { ArtifactSignature, TargetArtifact, TargetArtifacts } from '@hoodcl
 /** How manifests, requests and the column `rollouts.artifacts` write artifacts by platform. */
 export type WrittenArtifacts = NonNullable<UpgradeManifest['artifacts']>;
 
-/** What a rollout installs, as its row or its draft names it. `artifacts` wins; the others then name its first one. */
+/** The artifact fields of a rollout row or draft. If `artifacts` is set, the other fields repeat its first entry. */
 export interface NamedArtifacts {
   readonly target_binary_url: string | null;
   readonly target_binary_checksum: string;
@@ -34,7 +34,7 @@ export function targetArtifacts(named: NamedArtifacts): TargetArtifacts {
   };
 }
 
-/** The `target_…` fields of a rollout by platform: those of its first artifact, so that they are never empty. */
+/** Fills the `target_…` fields from the first per-platform artifact, so that they are never empty. */
 export function firstOf(artifacts: WrittenArtifacts): NamedArtifacts {
   const first = Object.values(artifacts)[0];
   return {
@@ -55,7 +55,7 @@ export function fieldsOf(targets: TargetArtifacts): { field: string | null; arti
   }));
 }
 
-/** A chain that demands signatures gets no rollout without them: found when it is created, not on a host. */
+/** Reports artifacts without a signature, so that the error appears at creation instead of on a host. */
 export function missingSignatures(targets: TargetArtifacts): FieldError[] {
   return fieldsOf(targets).flatMap(({ field, artifact }) =>
     artifact.signature === null
@@ -63,7 +63,7 @@ export function missingSignatures(targets: TargetArtifacts): FieldError[] {
           {
             field: field === null ? 'target_artifact_signature' : `${field}.signature`,
             code: 'signature_missing',
-            message: `The chain's runtime.yaml demands signatures: say where that of ${artifact.url} is.`,
+            message: `The chain's runtime.yaml requires signatures: add the signature URL for ${artifact.url}.`,
           },
         ]
       : [],

@@ -15,7 +15,7 @@ afterAll(() => database.dispose());
 it.each([
   [{}, 0],
   [{ start_seconds: 120, tolerated_restarts: 8 }, 8],
-])('budgets %o of a chain tell the agent to tolerate %i restarts at a start', async (budgets, tolerated) => {
+])('budgets %o of a chain make the agent tolerate %i restarts at a start', async (budgets, tolerated) => {
   const { db } = database;
   const rolloutId = await insertRollout(db, { status: 'running', chain_profile_id: `chain-${tolerated}` });
   const nodeId = await insertNode(db);

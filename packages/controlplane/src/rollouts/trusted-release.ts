@@ -4,8 +4,8 @@ import { type ChainLimits, loadOverrides, loadTrustOf } from './load-rollout-sna
 import type { RolloutRow } from './rollout-row.ts';
 
 /**
- * Whether a rollout's release may reach hosts at all: making ready ahead downloads it and tries it there, so that waits for
- * the trust rules as the first start does (the gate `trust`).
+ * Whether the release may be sent to hosts. Staging downloads and test-runs it there, so staging waits for the same
+ * trust rules as the first start (the `trust` gate).
  */
 export async function isTrustedRelease(db: Db, chains: ChainLimits, rollout: RolloutRow, now: Date): Promise<boolean> {
   const facts = await loadTrustOf(db, rollout, chains);

@@ -64,13 +64,13 @@ describe('the artifact of a command', () => {
     });
   });
 
-  it('of the way back names archive and member, so that the backup is found by what is in it', () => {
+  it('of a rollback names archive and member, so that the backup is found by its content', () => {
     const { artifact, targetVersion } = sent({}, { attempt_direction: 'rollback' });
     expect(targetVersion).toBe('v1');
     expect(artifact).toMatchObject({ checksum: sum('c'), member: 'bin/node', installedChecksum: sum('d') });
   });
 
-  it('that the node has already comes with what was installed from it, so that configs alone need no download', () => {
+  it('that the node already has includes the installed checksum, so that a config change needs no download', () => {
     const same = { ...ARCHIVE, checksum: sum('c') };
     expect(sent({}, { target_artifact: same }).artifact?.installedChecksum).toBe(sum('d'));
     expect(sent({}, { target_artifact: { ...same, member: 'other' } }).artifact?.installedChecksum).toBe('');
@@ -85,7 +85,7 @@ describe('the artifact of a command', () => {
   });
 });
 
-describe("what a chain's runtime.yaml demands of a new binary", () => {
+describe("what a chain's runtime.yaml requires of a new binary", () => {
   const runtime = {
     runtime: { type: 'systemd' },
     dry_start: { args: ['version'] },
@@ -93,7 +93,7 @@ describe("what a chain's runtime.yaml demands of a new binary", () => {
     binaries: { other: { dry_start: { args: ['--help'], timeout_seconds: 3 }, signatures: { policy: 'off' } } },
   };
 
-  it('travels with the command', () => {
+  it('is sent with the command', () => {
     const signature = { format: 'minisign' as const, url: 'https://r.test/v2.minisig' };
     const payload = sent({}, { target_artifact: { ...ARCHIVE, signature } }, runtime);
     expect(payload.dryStart).toMatchObject({ args: ['version'], timeoutMs: 10_000 });
@@ -107,14 +107,14 @@ describe("what a chain's runtime.yaml demands of a new binary", () => {
     expect(payload.signaturePolicy?.required).toBe(false);
   });
 
-  it('is nothing when it says nothing', () => {
+  it('is empty when the file sets nothing', () => {
     const payload = sent({}, {});
     expect(payload.dryStart).toBeUndefined();
     expect(payload.signaturePolicy?.required).toBe(false);
   });
 });
 
-describe('steps of the vendor', () => {
+describe('hooks', () => {
   const manifest = vendorHooksSchema.parse([
     { name: 'compact', at: 'after_install', command: ['{binary}', 'db', 'compact'], undo: 'none', timeout_seconds: 90 },
   ]);
@@ -125,7 +125,7 @@ describe('steps of the vendor', () => {
   });
   const hooks = hooksOf(chain, 'geth', manifest);
 
-  it('are the chain’s, the binary’s and the manifest’s, in that order, and travel on the way up alone', () => {
+  it('come from the chain, the binary and the manifest, in that order, and are sent only for upgrades', () => {
     const stored = { hooks: hooks as unknown as RolloutRow['hooks'] };
     const travelled = sent(stored, {}).hooks;
     expect(travelled.map(({ name }) => name)).toEqual(['every', 'own', 'compact']);
@@ -133,7 +133,7 @@ describe('steps of the vendor', () => {
     expect(sent(stored, { attempt_direction: 'rollback' }).hooks).toEqual([]);
   });
 
-  it('carry their accepted exit statuses to the agent, and refuse a number that is none', () => {
+  it('carry their accepted exit statuses to the agent, and reject an invalid one', () => {
     const file = { name: 'pre-upgrade', at: 'after_install', command: ['{binary}', 'pre-upgrade'], undo: 'none' };
     const own = hooksOf(null, 'simd', vendorHooksSchema.parse([{ ...file, accepted_exit_codes: [0, 1] }]));
     expect(sent({ hooks: own as unknown as RolloutRow['hooks'] }, {}).hooks[0]?.acceptedExitCodes).toEqual([0, 1]);
@@ -141,21 +141,21 @@ describe('steps of the vendor', () => {
     expect(refused.error?.issues[0]?.path).toEqual([0, 'accepted_exit_codes', 0]);
   });
 
-  it('lengthen the deadline of their command, and twice what can be undone', () => {
+  it('extend the deadline of their command, twice if they have an undo', () => {
     const [every, , compact] = hooks;
     const grown = (own: typeof hooks) => commandBudgetMs('UPGRADE', chain, own) - commandBudgetMs('UPGRADE', chain, []);
     expect(grown(compact ? [compact] : [])).toBe(100_000);
     expect(grown(every ? [every] : [])).toBe(2 * 70_000);
   });
 
-  it('that nothing undoes need an acknowledgement, by the same word as a breaking migration', () => {
+  it('without an undo need the same acknowledgement as a breaking migration', () => {
     const codes = (acknowledged: boolean) =>
       hookProblems(hooks, { acknowledged }).map(({ code, field }) => [field, code]);
     expect(codes(false)).toEqual([['acknowledge_state_risk', 'hook_undo_not_acknowledged']]);
     expect(codes(true)).toEqual([]);
   });
 
-  it('are no lines for a shell, and have one name each', () => {
+  it('are not shell command lines, and have unique names', () => {
     const hook = { name: 'a', at: 'before_stop', command: ['/bin/true'], undo: 'none' };
     expect(vendorHooksSchema.safeParse([{ ...hook, command: ['geth db compact'] }]).success).toBe(false);
     expect(vendorHooksSchema.safeParse([hook, hook]).success).toBe(false);
@@ -166,7 +166,7 @@ describe('steps of the vendor', () => {
   });
 });
 
-describe('questions about duties', () => {
+describe('duty checks', () => {
   const { duties } = chainProfileSchema.parse({
     chain_profile_id: 'testchain',
     node_types: ['validator'],
@@ -187,19 +187,19 @@ describe('questions about duties', () => {
     expect(dutyQuestions({ duties: forAll }, AGENT_BINARY_NAME)).toEqual([]);
   });
 
-  it('travel with what asks again, and lengthen the deadline by the longest wait', () => {
+  it('are sent with their retry settings, and extend the deadline by the longest wait', () => {
     const [travelled] = sent({ hooks: hooks as unknown as RolloutRow['hooks'] }, {}).hooks;
     expect(travelled).toMatchObject({ name: 'window', timeoutMs: 30_000, undo: [], repeatable: true });
     expect(travelled?.askAgain).toMatchObject({ exitCodes: [75], longestWaitMs: 600_000 });
     expect(commandBudgetMs('UPGRADE', null, hooks) - commandBudgetMs('UPGRADE', null, [])).toBe(640_000);
   });
 
-  it('change nothing, so that nobody has to acknowledge that nothing undoes them', () => {
+  it('change nothing, so their lack of an undo needs no acknowledgement', () => {
     expect(hookProblems(hooks, { acknowledged: false })).toEqual([]);
   });
 });
 
-it('a chain that asks for no stable time gets none, and one that says nothing the default of the agent', () => {
+it("a chain that sets a stable time of zero gets none, and one that sets nothing gets the agent's default", () => {
   expect(sent({}, {}, null, 0).budgets?.stableMs).toBe(1);
   expect(sent({}, {}, null, 7_000).budgets?.stableMs).toBe(7_000);
   expect(sent({}, {}).budgets?.stableMs).toBe(0);

@@ -40,21 +40,21 @@ const SIGNATURE_FORMATS: Readonly<Record<ArtifactSignature['format'], SignatureF
   cosign_bundle: SignatureFormat.COSIGN_BUNDLE,
 };
 
-/** Nobody waits for a confirmation, or for what was staged to be removed, so an agent may be away for a day. */
+/** Nothing waits for a confirmation or an unstage command, so the agent has a day to pick it up. */
 export const CONFIRM_WITHIN_MS = 24 * 3_600_000;
 
-/** The way back is not known: the node's version was never recorded. */
+/** The node cannot be rolled back because its previous version was never recorded. */
 export class NoPreviousVersionError extends DomainError {
   constructor(nodeId: string) {
     super(
       'no_previous_version',
-      `No previous version of node ${nodeId} is recorded, so there is nothing to go back to: upgrade it to a version that you name instead.`,
+      `No previous version of node ${nodeId} is recorded, so it cannot be rolled back. Create a rollout to the version you want instead.`,
       { nodeId },
     );
   }
 }
 
-/** This chain's action budgets in milliseconds where they differ from the specification's. */
+/** The action timeouts that this chain sets, in milliseconds. The others keep the specification's defaults. */
 export function budgetsOf(runtime: ChainRuntime | null): Partial<ActionBudgets> {
   const seconds = runtime?.budgets ?? {};
   const pairs: [keyof ActionBudgets, number | undefined][] = [
@@ -84,7 +84,9 @@ export function commandBudgetMs(
 /** What is to run on a node after an attempt: the target, or what was there before for a rollback. */
 export interface WantedVersion extends TargetArtifact {
   readonly version: string;
-  /** Of the member, when this node had it before; null: unknown, or the checksum itself says it. */
+  /**
+   * The digest of the archive member, if this node had it before. Null when unknown or when `checksum` is the digest.
+   */
   readonly installedChecksum: string | null;
 }
 
@@ -112,7 +114,7 @@ export function wantedVersion(rollout: RolloutRow, row: RolloutNodeRow): WantedV
   };
 }
 
-/** What the attempt was given at its beginning; one for all nodes where the rollout has only that. */
+/** The artifact chosen when the attempt started, or the rollout's only artifact. */
 function chosenArtifact(rollout: RolloutRow, row: RolloutNodeRow): TargetArtifact {
   if (row.target_artifact !== null) return row.target_artifact as unknown as TargetArtifact;
   const targets = targetArtifacts(rollout);
@@ -120,7 +122,7 @@ function chosenArtifact(rollout: RolloutRow, row: RolloutNodeRow): TargetArtifac
   throw new Error(`attempt ${row.attempt_count} of node ${row.node_id} began without an artifact`);
 }
 
-/** Serializes what travels to the agent: references and rendered content, no instructions. */
+/** Serializes the command payload: artifact references, rendered configs, hooks and timeouts. */
 export function upgradePayload(input: {
   readonly attemptId: string;
   readonly operation: AgentOperation | StagingOperation;
@@ -129,11 +131,11 @@ export function upgradePayload(input: {
   readonly runtime: ChainRuntime | null;
   readonly stableMs: number | null;
   readonly configs: readonly CommandConfig[];
-  /** path → `sha256:<hex>` last written by us. */
+  /** By path: the `sha256:<hex>` of the file that a rollout last wrote. */
   readonly lastWritten: Readonly<Record<string, string>>;
   /** The fork that the upgrade is for; it triggers nothing. */
   readonly fork?: Fork | null;
-  /** Of a STAGE: when the agent swaps by itself. */
+  /** For STAGE: the condition on which the agent swaps the binary itself. */
   readonly activation?: Omit<Activation, keyof Message>;
 }): Buffer {
   const { rollout, row } = input;
@@ -164,7 +166,7 @@ export function upgradePayload(input: {
       lastWrittenChecksum: input.lastWritten[config.path] ?? '',
     })),
     linkPolicy: rollout.link_policy === 'replace' ? LinkPolicy.REPLACE : LinkPolicy.FOLLOW,
-    // the way back leads to the place that holds the earlier version, whatever its name
+    // A rollback links to the directory that holds the previous version, whatever its name.
     releaseName: row.attempt_direction === 'upgrade' ? (rollout.release_name ?? '') : '',
     driftPolicy: rollout.drift_policy === 'overwrite' ? DriftPolicy.OVERWRITE : DriftPolicy.FAIL,
     showDrift: input.runtime?.show_config_drift === 'diff',
@@ -192,7 +194,7 @@ const HOOK_POINTS: Readonly<Record<VendorHook['at'], HookPoint>> = {
   on_error: HookPoint.ON_ERROR,
 };
 
-/** Of the way to the new version only: a rollback installs what the steps were not written for. */
+/** Hooks are sent only for upgrades, because they were not written for the version that a rollback installs. */
 function wireHooks(rollout: RolloutRow, row: RolloutNodeRow) {
   if (row.attempt_direction !== 'upgrade') return [];
   return storedHooks(rollout).map(({ at, command, undo, askAgain, ...hook }) =>
@@ -218,7 +220,7 @@ function wireBudgets(runtime: ChainRuntime | null, stableMs: number | null) {
     configsMs: budgets.write_configs ?? 0,
     reloadMs: budgets.reload_daemon ?? 0,
     startMs: budgets.start_node ?? 0,
-    // a chain that asks for no time at all must not get the default for it
+    // 0 means the default, so a chain that sets no stable time gets 1 ms.
     stableMs: stableMs === null ? 0 : Math.max(1, stableMs),
     toleratedRestarts: runtime?.budgets.tolerated_restarts ?? 0,
   });

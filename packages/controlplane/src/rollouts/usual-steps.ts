@@ -8,8 +8,8 @@ const LATEST_ROLLOUTS = 5;
 const LATEST_COMMANDS = 200;
 
 /**
- * How long each step of the agent usually takes: the median over the latest successful commands of the same chain and
- * binary, from the results that agents sent. A step that found its work done already tells nothing.
+ * The typical duration of each agent step: the median over the latest successful commands for the same chain and
+ * binary. Steps that found their work already done are ignored.
  */
 export async function usualSteps(db: Db, rolloutId: string): Promise<UsualSteps> {
   const { rows } = await sql<{ step: string; ms: number }>`

@@ -26,7 +26,7 @@ const statuses = async (db?: Db) => (await look(db)).map(({ status }) => status)
 const skip = (db: Db, batch: number) =>
   db.updateTable('rollout_nodes').set({ status: 'skipped' }).where('batch_index', '=', batch).execute();
 
-it('reads again what was written since the last look, and nothing else', async () => {
+it('rereads only what was written since the last poll', async () => {
   const isKept = async () => {
     const [before] = await look();
     return before === (await look())[0];
@@ -37,7 +37,7 @@ it('reads again what was written since the last look, and nothing else', async (
   expect(await statuses()).toEqual(['pending', 'skipped', 'pending']);
 });
 
-it('sees what a transaction wrote that was open at the last look, though younger ones had ended', async () => {
+it('sees the writes of a transaction that was open at the last poll, even if newer ones had committed', async () => {
   await database.db.transaction().execute(async (slow) => {
     await skip(slow, 1);
     await skip(database.db, 2);
@@ -56,7 +56,7 @@ it('keeps nothing of a dry run', async () => {
   expect(await statuses()).toEqual(['pending', 'pending', 'pending']);
 });
 
-it('puts a row that comes, or changes its batch, in its place', async () => {
+it('puts a row that is added or changes its batch in the right position', async () => {
   await look();
   await addRow(0);
   expect(await look()).toEqual(await loadNodeFacts(database.db, rolloutId));

@@ -4,7 +4,7 @@ import type { Database } from '../db/database.ts';
 import { selectNodeFacts } from './load-node-facts.ts';
 import { nodeFacts } from './rollout-facts.ts';
 
-/** Then all rows are read anew: that bounds the memory, and how long a database that was restored can be misread. */
+/** After this time all rows are reloaded, which bounds memory use and stale reads after a database restore. */
 const KEPT_MS = 30_000;
 
 interface Reading {
@@ -15,16 +15,16 @@ interface Reading {
 
 interface Watched {
   latest: Reading;
-  /** By node id: where its row stands in every reading. */
+  /** By node id: the index of its row in `facts`. */
   readonly places: ReadonlyMap<string, number>;
 }
 
 const watchedIn = new WeakMap<Database, Map<string, Watched>>();
 
 /**
- * The answer of `loadNodeFacts`, as fresh, for screens that ask again and again: only rows that were written since the last
- * look leave the database.
- * @param db no transaction: what one has written may never be committed
+ * Returns the same up-to-date result as `loadNodeFacts`, for clients that poll. Only rows written since the last call
+ * are fetched.
+ * @param db must not be a transaction, whose writes might never be committed
  */
 export async function watchedNodeFacts(db: Database, rolloutId: string): Promise<readonly RolloutNodeFacts[]> {
   const rollouts = watchedIn.get(db) ?? new Map<string, Watched>();
@@ -38,7 +38,7 @@ export async function watchedNodeFacts(db: Database, rolloutId: string): Promise
   return latest.facts;
 }
 
-/** @returns null when a row has come or has changed its batch, so that the order is another. Rows go only with their rollout. */
+/** @returns null when a row was added or changed its batch, which changes the order. Deletions are not detected. */
 async function catchUp(db: Database, rolloutId: string, watched: Watched): Promise<RolloutNodeFacts[] | null> {
   const before = watched.latest;
   const written = await read(db, rolloutId, before.horizon);
@@ -52,7 +52,7 @@ async function catchUp(db: Database, rolloutId: string, watched: Watched): Promi
   return facts;
 }
 
-/** The horizon is taken first: a transaction that is open then may commit at any time, and its rows are asked for again. */
+/** Reads the horizon first: a transaction that is open then may commit at any time, so its rows are fetched again. */
 async function read(db: Database, rolloutId: string, since: string | null): Promise<Reading> {
   const { horizon } = await db
     .selectNoFrom(sql<string>`pg_snapshot_xmin(pg_current_snapshot())::xid::text`.as('horizon'))

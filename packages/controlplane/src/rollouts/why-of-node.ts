@@ -13,8 +13,8 @@ import { nameNodesIn } from './name-nodes.ts';
 import { listRolloutNodes } from './rollout-node-read-model.ts';
 
 /**
- * Why a node is where it is: in each rollout under way that has it, the one at work first, else why none has; then what
- * would keep it from being changed, and how its last attempt ended when that was not well.
+ * Explains a node's state. Lists its reasons in each active rollout, the one upgrading it first, or why no rollout
+ * includes it. Then adds what would block an upgrade and, for an idle node, how its last attempt failed.
  */
 export async function whyOfNode(db: Db, chains: ChainLimits, node: NodeView): Promise<ReasonView[]> {
   const rows = await newestRows(db, node.id);
@@ -32,7 +32,7 @@ export async function whyOfNode(db: Db, chains: ChainLimits, node: NodeView): Pr
   return [...idle, ...(await whyIn(db, chains, last.rollout_id, node.id))];
 }
 
-/** A silent agent is an offline one. */
+/** Treats `agent_silent` and `agent_offline` as the same reason. */
 function isSaid(code: string, why: readonly ReasonView[]): boolean {
   return why.some((said) => said.code === code || (code === 'agent_offline' && said.code === 'agent_silent'));
 }
@@ -41,7 +41,7 @@ async function named(db: Db, reasons: readonly Reason[]): Promise<ReasonView[]> 
   return (await nameNodesIn(db, reasons)).map(reasonView);
 }
 
-/** More rollouts than this never have a node at once: one is under way, and one of its group or chain before may end. */
+/** A node is never in this many rollouts at once: one is active, and an earlier one may still be finishing. */
 const NEWEST_ROWS = 5;
 
 async function newestRows(db: Db, nodeId: string) {

@@ -21,8 +21,8 @@ export interface RowsToExplain {
 }
 
 /**
- * Why each node of a page is where it is, by node id. However many nodes there are, it takes one snapshot, one look at
- * earlier runs and one at the names: the snapshot only when a node has not begun, the look only when an agent is at a step.
+ * Explains the state of each node on a page, by node id. The cost does not grow with the number of nodes: one name
+ * lookup, one snapshot if a node has not started, and one query of past durations if an agent is running a step.
  */
 export async function whyOfNodes(db: Db, chains: ChainLimits, page: RowsToExplain): Promise<Map<string, ReasonView[]>> {
   const { rolloutId, rows, now } = page;
@@ -34,7 +34,7 @@ export async function whyOfNodes(db: Db, chains: ChainLimits, page: RowsToExplai
     const agent = { online: isOnline(row.last_heartbeat_at, now), lastHeartbeatAt: millis(row.last_heartbeat_at) };
     const usual = (action: string) => steps.get(`${row.operation} ${action}`) ?? null;
     return whyNodeWaits(nodeFacts(row), { attempt: attemptFacts(row), agent, usual }, () => {
-      if (rollout === null) throw new Error(`rollout ${rolloutId} was not asked why its nodes wait`);
+      if (rollout === null) throw new Error(`rollout ${rolloutId} was not loaded to explain its waiting nodes`);
       return rollout;
     });
   });
@@ -59,7 +59,7 @@ function millis(time: Date | null): number | null {
   return time?.getTime() ?? null;
 }
 
-/** The reason of the rollout's status as it was told. */
+/** The stored reason for the rollout's status. */
 async function toldReason(db: Db, rolloutId: string): Promise<Reason | null> {
   const row = await db
     .selectFrom('rollouts')
@@ -69,7 +69,7 @@ async function toldReason(db: Db, rolloutId: string): Promise<Reason | null> {
   return row ? storedReason(row.status_reason, row.status_reason_params) : null;
 }
 
-/** Command and proof count only when they are of the attempt that the row is about. */
+/** The command and health check count only if they belong to the row's current attempt. */
 function attemptFacts(row: RolloutNodeRow): AttemptFacts {
   const attempt = attemptId(row.rollout_id, row.node_id, row.attempt_count);
   return {

@@ -31,7 +31,7 @@ async function told(nodeId: string) {
   return decodeUpgradePayload(command.payload);
 }
 
-it('a node that makes ready ahead is told what it downloads, and its checksum', async () => {
+it('a staging command names the artifact and its checksum', async () => {
   const { db } = api.database;
   const id = await insertRollout(db, { status: 'running', targets_resolved_at: new Date(), stage: true });
   const nodeId = await insertNode(db);
@@ -41,7 +41,7 @@ it('a node that makes ready ahead is told what it downloads, and its checksum', 
   expect(artifact).toMatchObject({ url: 'https://example.org/v2.0.0', checksum: checksumOf('b') });
 });
 
-/** A running rollout that agents carry out at height 500, one node in it, of which nothing was told yet. */
+/** A running rollout that agents activate at height 500, with one node that has not been sent a command yet. */
 async function activated(): Promise<string> {
   const { db } = api.database;
   const rolloutId = await insertRollout(db, {
@@ -57,7 +57,7 @@ async function activated(): Promise<string> {
   return nodeId;
 }
 
-it('an armed node is told when its order lapses, a held one is disarmed and armed again when the hold is over', async () => {
+it('an armed node gets an expiry; a held node is disarmed, and armed again when the hold ends', async () => {
   const { db } = api.database;
   const nodeId = await activated();
   await look();

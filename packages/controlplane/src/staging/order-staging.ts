@@ -21,7 +21,7 @@ import { targetArtifacts } from '../rollouts/target-artifacts.ts';
 import { isTrustedRelease } from '../rollouts/trusted-release.ts';
 import { commandBudgetMs, upgradePayload } from '../rollouts/upgrade-command.ts';
 
-/** So many nodes of a rollout download at once: a release server and a line out are shared with the chain. */
+/** Limits concurrent downloads per rollout, since they share the release server and the chain's bandwidth. */
 export const STAGED_AT_ONCE = 20;
 
 type StagedNode = RolloutNodeRow & {
@@ -30,7 +30,10 @@ type StagedNode = RolloutNodeRow & {
   readonly is_being_told: boolean;
 };
 
-/** Tells agents what their rollouts want to be ready ahead. @returns how many were told */
+/**
+ * Sends the stage and unstage commands that are due.
+ * @returns how many were sent
+ */
 export async function orderStaging(db: Database, sources: NodeStepSources, log: Logger, now: Date): Promise<number> {
   let told = 0;
   for (const rolloutId of await rolloutsToStage(db)) {
@@ -39,7 +42,7 @@ export async function orderStaging(db: Database, sources: NodeStepSources, log: 
   return told;
 }
 
-/** Rollouts that stage, and ended ones of which nodes still have something. */
+/** Rollouts that are staging, and finished or rolled back ones that still have staged nodes. */
 async function rolloutsToStage(db: Db): Promise<string[]> {
   const { rows } = await sql<{ id: string }>`
     select id from rollouts
@@ -84,7 +87,7 @@ async function orderForRollout(
 
 const NONE: ReadonlySet<string> = new Set();
 
-/** Ids of the nodes that no hold, freeze, window or demand of trust keeps from swapping by themselves. */
+/** Ids of the nodes that no hold, freeze, window or trust rule prevents from swapping on their own. */
 async function armableNodes(tx: Db, { chains }: NodeStepSources, rolloutId: string, now: Date): Promise<Set<string>> {
   const snapshot = await loadRolloutSnapshot(tx, rolloutId, chains, now, 'whole');
   if (snapshot === null) return new Set();
@@ -175,7 +178,7 @@ async function tell(tx: Db, sources: NodeStepSources, { rollout, node, goal, now
     .execute();
 }
 
-/** When the agent swaps by itself: what is on the host tells it. */
+/** The condition, observable on the host, on which the agent swaps the binary itself. */
 async function activationOf({ chains }: NodeStepSources, rollout: RolloutRow) {
   return {
     height: BigInt(rollout.start_at_height ?? 0),
@@ -185,7 +188,7 @@ async function activationOf({ chains }: NodeStepSources, rollout: RolloutRow) {
   };
 }
 
-/** What was told before counts no more, and its answer is nobody's news. */
+/** Supersedes the previous command if it is still open, so that its result is ignored. */
 async function giveUpEarlier(tx: Db, commandId: string | null): Promise<void> {
   if (commandId === null) return;
   await tx
@@ -196,12 +199,12 @@ async function giveUpEarlier(tx: Db, commandId: string | null): Promise<void> {
     .execute();
 }
 
-/** A node whose files can't be rendered is not ready, and says why. */
+/** Marks a node whose configs cannot be rendered as not ready, with the error. */
 async function refuse(tx: Db, log: Logger, node: StagedNode, goal: StageGoal, error: unknown): Promise<void> {
   if (!(error instanceof DomainError)) throw error;
   log.warn(
     { err: error, node_id: node.node_id, rollout_id: node.rollout_id },
-    'a node could not be told to make ready',
+    'could not send the staging command to a node',
   );
   await tx
     .updateTable('rollout_nodes')

@@ -7,8 +7,8 @@ import { takeStagingResults } from './staging-results.ts';
 const INTERVAL_MS = 1_000;
 
 /**
- * Has nodes make ready ahead what their rollout wants, and take it back when it wants it no more. From rows alone: what a
- * crash cut off is done at the next look, and no workflow waits for it.
+ * Stages nodes and unstages them when their rollout no longer needs it. All state is in the database, so work
+ * interrupted by a crash is finished on the next run. No workflow waits for this loop.
  */
 export function stagingLoop(db: Database, sources: NodeStepSources, log: Logger): Reconciler {
   return {
@@ -19,7 +19,7 @@ export function stagingLoop(db: Database, sources: NodeStepSources, log: Logger)
     run: async (now) => {
       await takeStagingResults(db);
       await orderStaging(db, sources, log, now);
-      return 0; // an order that could be written no sooner waits for a result, not for another look
+      return 0; // commands that were held back wait for a result, so running again at once would not help
     },
   };
 }

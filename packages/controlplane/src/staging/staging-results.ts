@@ -19,18 +19,18 @@ interface StagingResult {
   readonly rowId: string;
   readonly goal: StageGoal | null;
   readonly state: StageState | null;
-  /** It is the last that the node was told. */
+  /** This is the latest staging command sent to the node. */
   readonly isLatest: boolean;
 }
 
-/** What a node's row says after a result; without a state it stays what it was, and the node is told again. */
+/** The row update for a result. Without `state`, the state is unchanged and the command is sent again. */
 interface Said {
   readonly state?: StageState;
   readonly error: string | null;
   readonly permanent?: boolean;
 }
 
-/** Writes what agents answered into the rows of their nodes, and wakes the rollouts that may wait for it. */
+/** Writes staging results to the node rows and wakes the rollouts that may be waiting for them. */
 export async function takeStagingResults(db: Database): Promise<number> {
   return db.transaction().execute(async (tx) => {
     const results = await untaken(tx);
@@ -68,14 +68,14 @@ function saidBy({ operation, outcome, errorCode, errorMessage, goal, state }: St
     const permanent = isPermanentError(errorCode);
     return { state: 'not_ready', error: permanent ? permanentStageError(error) : error, permanent };
   }
-  // an agent that knows no staging has nothing staged; one whose attempt has begun has nothing to take back
+  // An agent without staging support has nothing staged, and one whose attempt has started has nothing to unstage.
   return { state: 'unstaged', error: errorMessage };
 }
 
 function whyNotReady(outcome: OperationOutcome | null, code: string | null, message: string | null): string {
   if (outcome === null) return NO_ANSWER;
   if (code === 'invalid_payload' && message?.includes('operation')) {
-    return 'its agent is of a version that can not make ready ahead: upgrade the agent, or go without';
+    return 'its agent version does not support staging: upgrade the agent, or roll out without stage';
   }
   return message ?? 'its agent gave no reason';
 }

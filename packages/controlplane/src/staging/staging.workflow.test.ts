@@ -16,13 +16,13 @@ beforeEach(() => {
   lab.script = {};
 });
 
-/** Whether the agent of every node, and there are some, said this last. */
+/** Whether there are nodes and this is the last state that each one's agent reported. */
 async function allAre(rolloutId: string, state: 'staged' | 'armed' | 'unstaged'): Promise<boolean> {
   const rows = await lab.rows(rolloutId);
   return rows.length > 0 && rows.every((row) => row.stage_state === state);
 }
 
-it('every node makes ready before the first is upgraded, whatever its batch', async () => {
+it('every node is staged before the first is upgraded, whatever its batch', async () => {
   const { rolloutId } = await lab.scene(4, { batch_size: 2, stage: true });
   const seen: string[] = [];
   lab.script.agent = ({ operation }) => {
@@ -36,7 +36,7 @@ it('every node makes ready before the first is upgraded, whatever its batch', as
   expect(seen).not.toContain('UNSTAGE');
 });
 
-it('a node that is not ready says why and holds nobody', async () => {
+it('a node that is not ready shows the reason and blocks no others', async () => {
   const { rolloutId, nodes } = await lab.scene(2, { batch_size: 1, stage: true });
   const [bad] = nodes;
   lab.script.agent = ({ nodeId, operation }) =>
@@ -53,7 +53,7 @@ it('a node that is not ready says why and holds nobody', async () => {
   });
 });
 
-it('a cancel takes back what every node has, also from an agent that comes back later', async () => {
+it('a cancel unstages every node, including one whose agent reconnects later', async () => {
   const { rolloutId, nodes } = await lab.scene(2, { stage: true, start_at_height: 1_000 });
   await lab.start(rolloutId);
   await lab.waitFor('both staged', () => allAre(rolloutId, 'staged'));
@@ -66,7 +66,7 @@ it('a cancel takes back what every node has, also from an agent that comes back 
     (await lab.rows(rolloutId)).some((row) => row.stage_state === 'unstaged'),
   );
   await lab.waitFor('the other told', async () => lab.commandsOf(rolloutId, 'UNSTAGE').length === 2);
-  // its command expires while the agent is away: it is told again
+  // Its command expires while the agent is offline, so it is sent again.
   await sql`update agent_commands set deadline_at = now() where operation = 'UNSTAGE' and node_id = ${away}`.execute(
     lab.db,
   );
@@ -76,7 +76,7 @@ it('a cancel takes back what every node has, also from an agent that comes back 
   expect(lab.commandsOf(rolloutId, 'UPGRADE')).toEqual([]);
 });
 
-it('a crash between an order and its answer loses nothing: rows alone are read again', async () => {
+it('a crash between a command and its result loses nothing, because all state is in rows', async () => {
   const { rolloutId } = await lab.scene(2, { batch_size: 2, stage: true });
   lab.script.agent = ({ operation }) => (operation === 'STAGE' ? 'silent' : { outcome: 'completed' });
   await lab.start(rolloutId);
@@ -88,7 +88,7 @@ it('a crash between an order and its answer loses nothing: rows alone are read a
   expect(lab.commandsOf(rolloutId, 'STAGE')).toHaveLength(2);
 });
 
-it('nodes that swap by themselves at the height are taken as they tell it; a pause before it disarms the others', async () => {
+it('nodes that swap on their own at the height are picked up as they report it; an earlier pause disarms the others', async () => {
   const { rolloutId, nodes } = await lab.scene(2, {
     strategy: 'all_at_once',
     stage: true,
@@ -118,7 +118,7 @@ it('nodes that swap by themselves at the height are taken as they tell it; a pau
   expect(lab.commandsOf(rolloutId, 'UPGRADE')).toHaveLength(1);
 });
 
-it('what an agent tells unasked of another node, or of an attempt that is not armed, is nobody’s news', async () => {
+it('an unsolicited result for another node, or for an attempt that is not armed, is ignored', async () => {
   const { rolloutId, nodes } = await lab.scene(2);
   const [first = '', second = ''] = nodes;
   await lab.start(rolloutId);

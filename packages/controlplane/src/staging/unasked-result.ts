@@ -4,9 +4,9 @@ import type { Db } from '../db/database.ts';
 import { wakeRollout } from '../engine/engine-outbox.ts';
 
 /**
- * A result that no command asked for: an agent that was armed swapped by itself, or its node stopped for another plan. The
- * rollout is woken; the UPGRADE that it sends is answered with the result once more.
- * @returns whether it is of an armed node of ours
+ * Handles an unsolicited result: an armed agent swapped on its own, or its node halted for another plan. Wakes the
+ * rollout, whose UPGRADE command the agent then answers with the same result.
+ * @returns whether the result belongs to a staged or armed attempt on this node
  */
 export async function noteUnasked(tx: Db, nodeId: string, result: CommandResult): Promise<boolean> {
   const swapped = result.operation === Operation.UPGRADE;

@@ -1,10 +1,10 @@
 import type { ActivityOptions, LocalActivityOptions } from '@temporalio/workflow';
 import type { OpenedProof } from './activity-types.ts';
 
-/** Errors that another try can't cure: a rule was broken, an input is wrong. Mapped once, in engine/activity-errors.ts. */
+/** Errors that a retry cannot fix, such as a broken rule or invalid input. Mapped in engine/activity-errors.ts. */
 const NON_RETRYABLE = ['DomainError', 'FileFormatError', 'ConfigRenderError'];
 
-/** Infrastructure errors are tried again without limit, until the activity's own time is up. */
+/** Infrastructure errors are retried without limit until the activity times out. */
 const WITHOUT_LIMIT = {
   initialInterval: '500ms',
   backoffCoefficient: 2,
@@ -27,8 +27,8 @@ export const ProfileEveryRow: ActivityOptions = {
 };
 
 /**
- * Spec `ProfileUpgradeDefault`: 10 minutes at least; the real time comes with the command's row. The profile's three
- * tries count failures of the work itself; the agent does those, so an answer of the agent is never asked for again.
+ * Spec `ProfileUpgradeDefault`: at least 10 minutes; the actual timeout comes from the command's row. The profile's
+ * three attempts refer to the work itself, which the agent retries, so a result from the agent is final.
  */
 export function ProfileUpgradeDefault(command: {
   readonly commandId: string;
@@ -43,7 +43,7 @@ export function ProfileUpgradeDefault(command: {
   };
 }
 
-/** Spec `ProfileHealthValidation`: its duration is configured, one try of the work. */
+/** Spec `ProfileHealthValidation`: the duration is configurable, and the check itself is not retried. */
 export function ProfileHealthValidation(validation: OpenedProof): ActivityOptions {
   return {
     activityId: validation.validationId,

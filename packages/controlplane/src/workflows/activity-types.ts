@@ -3,16 +3,16 @@ import type { NodeToRun } from '@hoodcloud/domain/rollout-decision';
 import type { RolloutGroupStatus } from '@hoodcloud/domain/rollout-group-status';
 import type { RolloutDirection, RolloutStatus } from '@hoodcloud/domain/rollout-status';
 
-/** Signals a person may send; `wake` tells nothing but "ask again". */
+/** Signals that an operator may send. `wake` is separate and only triggers a re-evaluation. */
 export type ControlSignal = 'pause' | 'resume' | 'cancel' | 'force' | 'approve_canary';
 
-/** A control signal that was sent by hand, without a row; the next question stores it under this id. */
+/** A control signal sent directly to the workflow. The next evaluation stores it under this id. */
 export interface ControlByHand {
   readonly id: string;
   readonly kind: ControlSignal;
 }
 
-/** A node to start: its attempt, and the attempt's name for the search attribute. */
+/** A node to start, with its attempt number and the attempt id for the search attribute. */
 export interface NodeOffer extends NodeToRun {
   readonly attemptId: string;
 }
@@ -21,7 +21,7 @@ export interface NodeOffer extends NodeToRun {
 export type RolloutAnswer =
   | { readonly kind: 'resolve_targets' }
   | { readonly kind: 'run'; readonly nodes: readonly NodeOffer[] }
-  /** @property gatherMs after a wake-up, so long until the next question: the ends of many nodes make one question */
+  /** @property gatherMs the delay after a wake-up, so that many finishing nodes cause only one evaluation */
   | { readonly kind: 'wait'; readonly forMs: number | null; readonly gatherMs: number }
   | { readonly kind: 'roll_back'; readonly reason: Reason }
   | { readonly kind: 'finish'; readonly status: RolloutStatus; readonly reason: Reason };
@@ -37,7 +37,7 @@ export interface RolloutActivities {
     input: RolloutRef & { readonly controlsByHand: readonly ControlByHand[] },
   ): Promise<RolloutAnswer>;
   BeginRollback(input: RolloutRef & { readonly reason: Reason }): Promise<void>;
-  /** @returns false when the rollout has moved on since it was asked: ask again */
+  /** @returns false when the rollout has changed since the evaluation, which must then be repeated */
   FinalizeRollout(
     input: RolloutRef & { readonly status: RolloutStatus; readonly reason: Reason },
   ): Promise<{ readonly final: boolean }>;
@@ -46,7 +46,7 @@ export interface RolloutActivities {
 /** Signals of `RolloutGroupWorkflow` that a person may send (spec). */
 export type GroupControlSignal = 'pause' | 'resume' | 'cancel' | 'rollback' | 'skip';
 
-/** A group's control signal that was sent by hand, without a row. */
+/** A control signal sent directly to the group's workflow and not yet stored. */
 export interface GroupControlByHand {
   readonly id: string;
   readonly kind: GroupControlSignal;
@@ -60,7 +60,7 @@ export interface ComponentStart {
   readonly group_id: string;
 }
 
-/** What `UpdateGroupProgress` tells the workflow to do; everything else it has done in rows already. */
+/** What `UpdateGroupProgress` tells the workflow to do; it has already applied the rest to the database. */
 export type GroupAnswer =
   | { readonly kind: 'start_component'; readonly rollout: ComponentStart }
   | { readonly kind: 'wait'; readonly forMs: number | null }
@@ -82,25 +82,27 @@ export interface AttemptRef {
 }
 
 export type PreCheck =
-  /** The row does not wait for this attempt, or the node may not be changed: nothing to do. */
+  /** The row does not request this attempt, or the node may not be changed. */
   | { readonly kind: 'nothing_to_do' }
   | { readonly kind: 'go'; readonly direction: RolloutDirection; readonly attemptId: string };
 
 /** A command row as the workflow needs it; rendered configs stay in Postgres. */
 export interface SentCommand {
   readonly commandId: string;
-  /** Until the command's deadline and a margin, so that the row always decides first. */
+  /** The time until the command's deadline plus a margin, so that the row's deadline always expires first. */
   readonly scheduleToCloseMs: number;
-  /** 0 for a confirmation that nobody waits for. */
+  /** 0 for a confirmation that is not awaited. */
   readonly heartbeatTimeoutMs: number;
-  /** Of a confirmation that runs steps of the vendor: its end decides. Absent in histories of earlier builds. */
+  /**
+   * Set for a confirmation that runs hooks, whose result decides the attempt. Absent in histories of earlier builds.
+   */
   readonly isAwaited?: boolean;
 }
 
 /** How the agent's part ended; the details are in the row. */
 export type CommandEnd = 'completed' | 'not_completed';
 
-/** A proof of health as the workflow needs it. */
+/** A health check as the workflow needs it. */
 export interface OpenedProof {
   readonly kind: 'validate';
   readonly validationId: string;
@@ -109,7 +111,7 @@ export interface OpenedProof {
   readonly heartbeatTimeoutMs?: number;
 }
 
-/** What follows the agent's success: a proof of health, or none. */
+/** What follows the agent's success: a health check, or none. */
 export type NextProof = OpenedProof | { readonly kind: 'skip'; readonly why: 'skip_validation' | 'left_stopped' };
 
 export type ValidationEnd = 'passed' | 'failed' | 'abandoned';
@@ -125,6 +127,6 @@ export interface NodeActivities {
   UpdateNodeBinaryVersion(input: AttemptRef): Promise<NextProof>;
   WaitForHealthValidation(input: { readonly validationId: string }): Promise<ValidationEnd>;
   MarkNodeUpgradeSucceeded(input: AttemptRef): Promise<void>;
-  /** @param input.error why the control plane itself could not go on; otherwise the rows say what failed */
+  /** @param input.error an error in the control plane itself; otherwise the rows record what failed */
   MarkNodeUpgradeFailed(input: AttemptRef & { readonly error?: string }): Promise<void>;
 }

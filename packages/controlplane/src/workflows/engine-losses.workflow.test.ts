@@ -27,7 +27,7 @@ async function inTheMiddle(size: number, batchSize: number) {
   return scene;
 }
 
-/** Every node was commanded exactly once. */
+/** Every node was sent exactly one command. */
 async function expectNoneTwice(rolloutId: string, nodes: readonly string[]): Promise<void> {
   const commands = await lab.db
     .selectFrom('agent_commands')
@@ -39,7 +39,7 @@ async function expectNoneTwice(rolloutId: string, nodes: readonly string[]): Pro
   expect((await lab.rows(rolloutId)).map((row) => row.attempt_count)).toEqual(nodes.map(() => 1));
 }
 
-it('a start delivered many times starts one workflow and commands no node twice', async () => {
+it('a start delivered many times starts one workflow and sends no node a second command', async () => {
   const { rolloutId, nodes } = await lab.scene(3, { batch_size: 3 });
   await lab.start(rolloutId);
   for (const _ of Array.from({ length: 20 })) await wakeRollout(lab.db, rolloutId);
@@ -47,7 +47,7 @@ it('a start delivered many times starts one workflow and commands no node twice'
   await expectNoneTwice(rolloutId, nodes);
 });
 
-it('a rollout workflow terminated in the middle is revived by the sweep and goes on where the rows are', async () => {
+it('a terminated rollout workflow is restarted by the sweep and continues from the rows', async () => {
   const { rolloutId, nodes } = await inTheMiddle(4, 2);
   await lab.client.workflow.getHandle(rolloutWorkflowId(rolloutId)).terminate('lost');
   lab.script = {};
@@ -60,7 +60,7 @@ it('a rollout workflow terminated in the middle is revived by the sweep and goes
   await expectNoneTwice(rolloutId, nodes);
 });
 
-it('a node workflow terminated while it waits is revived by the sweep and finds its result', async () => {
+it('a node workflow terminated while it waits is restarted by the sweep and finds its result', async () => {
   const { rolloutId, nodes } = await inTheMiddle(1, 1);
   const [node = ''] = nodes;
   await lab.client.workflow.getHandle(nodeWorkflowId(rolloutId, node)).terminate('lost');
@@ -78,7 +78,7 @@ it('a node workflow terminated while it waits is revived by the sweep and finds 
   await expectNoneTwice(rolloutId, nodes);
 });
 
-it('the sweep writes an address that waits already only once', async () => {
+it('the sweep does not duplicate a message that is already queued', async () => {
   const { rolloutId } = await inTheMiddle(1, 1);
   await lab.stopReconcilers();
   await sweep(lab.db, 0);
@@ -94,7 +94,7 @@ it('the sweep writes an address that waits already only once', async () => {
 });
 
 describe('a worker', () => {
-  it('killed by SIGKILL in the middle of a batch is replaced: nothing is lost, nothing twice', async () => {
+  it('killed by SIGKILL in the middle of a batch is replaced, and nothing is lost or repeated', async () => {
     await lab.stopWorker();
     const first = await WorkerProcess.start(lab);
     const { rolloutId, nodes } = await inTheMiddle(4, 2);
@@ -119,8 +119,8 @@ describe('a worker', () => {
   });
 });
 
-describe('the engine', () => {
-  it('killed in the middle keeps nobody from ordering, and hears of it when it is back', async () => {
+describe('Temporal', () => {
+  it('killed in the middle does not block controls, and receives them when it is back', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'hoodcloud-temporal-'));
     let temporal = await TemporalServer.start({ folder, durable: false });
     const port = Number(temporal.address.split(':')[1]);
@@ -162,7 +162,7 @@ describe('continue-as-new', () => {
     await lab.waitFor('the workflow', async () => (await lab.rows(rolloutId)).length > 0);
     let sent = 0;
     const ended = async () => (await lab.rows(rolloutId)).filter((row) => row.status === 'succeeded').length;
-    // Each batch continues as new; a control by hand is in flight around every one of them.
+    // Each batch continues as new, and a direct signal is in flight around each of those points.
     while ((await ended()) < 10) {
       await handle.signal('force');
       sent += 1;
@@ -179,7 +179,7 @@ describe('continue-as-new', () => {
     expect(stored).toHaveLength(sent);
   });
 
-  it('carries a batch of more nodes than one answer names', async () => {
+  it('handles a batch with more nodes than one evaluation returns', async () => {
     const { rolloutId } = await lab.scene(520, { strategy: 'all_at_once', skip_validation: true });
     await lab.start(rolloutId);
     const rollout = await lab.waitFor(

@@ -45,7 +45,7 @@ function setAside(rolloutId: string, rule: string, actor: string) {
     .execute();
 }
 
-/** Waits until the rollout says that these nodes are held by the freeze, and answers what it decided. */
+/** Waits until the rollout reports that the freeze blocks these nodes, and returns its decision. */
 function untilFrozen({ rolloutId }: Scene, count: number) {
   return lab.waitFor(`${count} frozen nodes`, async () => {
     const decision = (await lab.rollout(rolloutId)).last_decision as Decision | null;
@@ -61,7 +61,7 @@ interface Decision {
 const statuses = async ({ rolloutId }: Scene) => (await lab.rows(rolloutId)).map(({ status }) => status).sort();
 const wake = ({ rolloutId }: Scene) => lab.db.transaction().execute((tx) => wakeRollout(tx, rolloutId));
 
-it('a freeze in the middle: what runs ends, the others wait, and the rollout goes on by itself when it is over', async () => {
+it('a freeze during a rollout lets nodes in flight finish and blocks the rest until it ends', async () => {
   const scene = await lab.scene(4, { strategy: 'rolling', batch_size: 2 });
   lab.script.agent = () => 'silent';
   await lab.start(scene.rolloutId);
@@ -84,7 +84,7 @@ it('a freeze in the middle: what runs ends, the others wait, and the rollout goe
   expect(late.map(({ started_at }) => Number(started_at) >= end.getTime())).toEqual([true, true]);
 });
 
-it('a freeze is crossed by two people; when a word of theirs expires, the rollout waits again', async () => {
+it('two people override a freeze; when one override expires, the rollout waits again', async () => {
   const scene = await lab.scene(2, { strategy: 'rolling', batch_size: 1 });
   await freezeChain(scene, 'crossed', inMs(HOUR));
   lab.script.agent = () => 'silent';

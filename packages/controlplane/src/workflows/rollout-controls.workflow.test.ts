@@ -26,7 +26,7 @@ async function inTheMiddle(size: number) {
   return scene;
 }
 
-it('pause: what runs ends, nothing new begins until resume', async () => {
+it('pause: nodes in flight finish, and nothing new starts until resume', async () => {
   const { rolloutId } = await inTheMiddle(3);
   await lab.order(rolloutId, 'pause');
   lab.script = {};
@@ -37,7 +37,7 @@ it('pause: what runs ends, nothing new begins until resume', async () => {
   await lab.until(rolloutId, 'completed');
 });
 
-it('cancel: what runs ends, the rest is left out, then the rollout is canceled', async () => {
+it('cancel: nodes in flight finish, the rest are skipped, then the rollout is canceled', async () => {
   const { rolloutId } = await inTheMiddle(3);
   await lab.order(rolloutId, 'cancel');
   const cancels = async () => {
@@ -67,7 +67,7 @@ it('threshold: pauses when too many failed, resume acknowledges them, the next f
   expect(await lab.until(rolloutId, 'completed')).toMatchObject({ succeeded_nodes: 2, failed_nodes: 2 });
 });
 
-it('force: lifts the pause of the threshold and holds from then on', async () => {
+it('force: lifts the threshold pause and stays in effect', async () => {
   const { rolloutId } = await lab.scene(3, { batch_size: 1 });
   lab.script.agent = () => ({ outcome: 'refused', error: 'busy' });
   await lab.start(rolloutId);
@@ -76,7 +76,7 @@ it('force: lifts the pause of the threshold and holds from then on', async () =>
   expect(await lab.until(rolloutId, 'completed')).toMatchObject({ failed_nodes: 3 });
 });
 
-it('a signal sent by hand is stored as a control by the next question, once', async () => {
+it('a signal sent directly to the workflow is stored as a control once, by the next evaluation', async () => {
   const { rolloutId } = await inTheMiddle(2);
   await lab.client.workflow.getHandle(rolloutWorkflowId(rolloutId)).signal('pause');
   lab.script = {};
@@ -113,7 +113,7 @@ describe('retry', () => {
     await lab.waitFor('the counters', async () => (await lab.rollout(rolloutId)).failed_nodes === 0);
   });
 
-  it('ordered the moment an attempt ends is not lost', async () => {
+  it('requested just as an attempt finishes is not lost', async () => {
     const { rolloutId, nodes } = await lab.scene(1, { failure_threshold: 1 });
     const [node = ''] = nodes;
     lab.script.agent = ({ payload }) =>
@@ -131,7 +131,7 @@ describe('retry', () => {
 });
 
 describe('rollback', () => {
-  it('takes every succeeded node back to what it ran before, and ends rolled_back', async () => {
+  it('returns every succeeded node to its previous version, and finishes as rolled_back', async () => {
     const { rolloutId, nodes } = await lab.scene(3, { batch_size: 3 });
     await lab.start(rolloutId);
     await lab.until(rolloutId, 'completed');
@@ -151,7 +151,7 @@ describe('rollback', () => {
     expect(states.map((state) => state.binary_version)).toEqual(nodes.map(() => 'v1.0.0'));
   });
 
-  it('puts the configs back that the upgrade wrote, each as that attempt found it', async () => {
+  it('restores the configs that the upgrade wrote to their state before that attempt', async () => {
     lab.script.configs = () => [
       { path: '/etc/node/app.toml', content: Buffer.from('peers = 100'), checksum: 'sha256:1' },
     ];
@@ -171,7 +171,7 @@ describe('rollback', () => {
     ]);
   });
 
-  it('from running: drains, leaves out what had no turn, and goes back', async () => {
+  it('from running: drains, skips the nodes that have not started, and rolls back', async () => {
     const { rolloutId } = await inTheMiddle(3);
     await lab.order(rolloutId, 'rollback');
     lab.script = {};

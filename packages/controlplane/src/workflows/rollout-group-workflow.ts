@@ -20,14 +20,14 @@ import type { RolloutGroupInput, RolloutInput, SignalMark } from './workflow-inp
 
 /** Spec "RolloutGroupWorkflow". */
 const CONTROL_SIGNALS: readonly GroupControlSignal[] = ['pause', 'resume', 'cancel', 'rollback', 'skip'];
-/** A gate that waits looks every few seconds; a history is cut long before the engine's limit. */
+/** A waiting gate polls every few seconds, so continue as new well before Temporal's history limit. */
 const MAX_HISTORY_EVENTS = 2_000;
 
 const { UpdateGroupProgress } = proxyLocalActivities<GroupActivities>(ProfileDatabaseStep);
 
 /**
- * A group that asks, obeys and sleeps until it is woken: its components' rollouts are children that are started and
- * not awaited, so that losing this workflow harms none of them. A rollout's change of status wakes it.
+ * Evaluates the group, acts on the result and sleeps until woken, for example by a component's status change. Component
+ * rollouts are child workflows that are not awaited, so losing this workflow does not affect them.
  */
 export async function RolloutGroupWorkflow(input: RolloutGroupInput): Promise<string> {
   const { groupId } = input;
@@ -51,7 +51,7 @@ export async function RolloutGroupWorkflow(input: RolloutGroupInput): Promise<st
         await startComponent(answer.rollout);
         return await goOn();
       case 'finish':
-        // What arrived meanwhile may have opened the group again (a rollback): ask once more before ending.
+        // A signal that arrived meanwhile, such as a rollback, may have reopened the group, so evaluate again.
         if (!woken) return answer.status;
         break;
       case 'wait':
@@ -63,7 +63,7 @@ export async function RolloutGroupWorkflow(input: RolloutGroupInput): Promise<st
   }
 }
 
-// It lives for days and remembers nothing, so it goes on on the current build; a change of its steps needs patched().
+// It runs for days and keeps no state, so it moves to the current build. Changing its steps requires patched().
 setWorkflowOptions(onNewBuild('AUTO_UPGRADE'), RolloutGroupWorkflow);
 
 /** Starts the workflow of a component's rollout; one that runs already is left alone. */

@@ -30,7 +30,7 @@ async function statuses(groupId: string): Promise<string[]> {
   return (await groups.rollouts(groupId)).map(({ status }) => status);
 }
 
-/** What the agents were told, in order: binary and version. */
+/** The commands that the agents received, in order: binary and version. */
 async function told(groupId: string): Promise<string[]> {
   const rollouts = (await groups.rollouts(groupId)).map(({ id }) => id);
   const ours = lab.commands.filter(
@@ -39,7 +39,7 @@ async function told(groupId: string): Promise<string[]> {
   return ours.map(({ payload }) => `${payload.binaryName} ${payload.targetVersion}`);
 }
 
-it('upgrades its components in their order, and the second begins only when the nodes of the first are healthy', async () => {
+it('upgrades its components in order, and starts the second only when the nodes of the first are healthy', async () => {
   const { groupId, nodes } = await groups.scene(2);
   await groups.order(groupId, 'start');
   await groups.untilReason(groupId, 'component_gate');
@@ -72,7 +72,7 @@ it('its rollouts are children of its workflow, found by the search attribute Gro
   await groups.until(groupId, 'canceled');
 });
 
-it('rolls back every component on the other nodes while one host is offline, and leaves that host whole', async () => {
+it('rolls back every component on the other nodes while one host is offline, and leaves that host consistent', async () => {
   const { groupId, nodes } = await groups.companionsTurn('manual', () => ({ outcome: 'completed' }));
   const [offline = '', other = ''] = nodes;
   await groups.until(groupId, 'completed');
@@ -113,7 +113,7 @@ describe('failure_policy partial_ok', () => {
     expect(await statuses(groupId)).toEqual(['completed', 'failed']);
   });
 
-  it('a first component that fails, however fast, lets no later one begin', async () => {
+  it('a first component that fails, however quickly, prevents later ones from starting', async () => {
     const { groupId } = await groups.scene(2, { failure_policy: 'partial_ok' });
     lab.script.agent = () => FAILS;
     await groups.order(groupId, 'start');
@@ -123,7 +123,7 @@ describe('failure_policy partial_ok', () => {
 });
 
 describe('failure_policy rollback_all', () => {
-  it('takes back the nodes of the component that failed first, then the component before it', async () => {
+  it('rolls back the failed component first, then the component before it', async () => {
     const { groupId } = await groups.companionsTurn('rollback_all', secondFails, ONE_AT_A_TIME);
     const before = await groups.rollouts(groupId);
     expect(await groups.until(groupId, 'rolled_back', 'failed')).toMatchObject({ status: 'rolled_back' });
@@ -133,7 +133,7 @@ describe('failure_policy rollback_all', () => {
     expect((await told(groupId)).slice(4)).toEqual(['companion v1.0.0', 'execution v1.0.0', 'execution v1.0.0']);
   });
 
-  it('stops where a component can not be brought back: what it stands on is left as it is', async () => {
+  it('stops at a component that cannot be rolled back, and leaves the earlier ones as they are', async () => {
     const { groupId } = await groups.companionsTurn('rollback_all', secondFails, {
       ...ONE_AT_A_TIME,
       wayBack: () => FAILS,
@@ -145,7 +145,7 @@ describe('failure_policy rollback_all', () => {
 });
 
 describe('failure_policy manual', () => {
-  it('pauses the group with its component, and skip goes on without it', async () => {
+  it('pauses the group with its component, and skip continues without it', async () => {
     const { groupId } = await groups.companionsTurn('manual', fails);
     expect(await groups.until(groupId, 'paused', 'partial', 'failed')).toMatchObject({
       status: 'paused',
@@ -157,7 +157,7 @@ describe('failure_policy manual', () => {
     expect(await statuses(groupId)).toEqual(['completed', 'canceled']);
   });
 
-  it('resume resumes the component: its failures so far count as known', async () => {
+  it('resume resumes the component and acknowledges its failures so far', async () => {
     const { groupId } = await groups.companionsTurn('manual', secondFails, ONE_AT_A_TIME);
     await groups.until(groupId, 'paused');
     await groups.order(groupId, 'resume');
@@ -165,7 +165,7 @@ describe('failure_policy manual', () => {
     expect((await groups.rollouts(groupId))[1]).toMatchObject({ succeeded_nodes: 1, failed_nodes: 1 });
   });
 
-  it('rollback takes the whole group back', async () => {
+  it('rollback rolls back the whole group', async () => {
     const { groupId } = await groups.companionsTurn('manual', secondFails, ONE_AT_A_TIME);
     await groups.until(groupId, 'paused');
     await groups.order(groupId, 'rollback');
@@ -175,7 +175,7 @@ describe('failure_policy manual', () => {
 });
 
 describe('the gate', () => {
-  it('that does not open in its time is a failure of the component: the policy decides', async () => {
+  it('that does not open in time fails the component, and the failure policy applies', async () => {
     const { groupId, nodes } = await groups.scene(1, { failure_policy: 'manual', gate_timeout_ms: 300 });
     await groups.order(groupId, 'start');
     const paused = await groups.until(groupId, 'paused');
@@ -185,7 +185,7 @@ describe('the gate', () => {
     await groups.until(groupId, 'completed');
   });
 
-  it('is not asked about a component that a person skipped', async () => {
+  it('is not checked for a component that an operator skipped', async () => {
     const { groupId } = await groups.scene(1);
     await groups.order(groupId, 'start');
     await groups.untilReason(groupId, 'component_gate');
@@ -196,7 +196,7 @@ describe('the gate', () => {
 });
 
 describe('controls', () => {
-  it('pause lets the nodes in flight end and begins nothing; resume goes on', async () => {
+  it('pause lets the nodes in flight finish and starts nothing; resume continues', async () => {
     const { groupId } = await groups.companionsTurn('manual', () => 'silent', ONE_AT_A_TIME);
     await lab.waitFor('the command', async () => (await told(groupId)).length === 3);
     await groups.order(groupId, 'pause');
@@ -208,7 +208,7 @@ describe('controls', () => {
     await groups.until(groupId, 'completed');
   });
 
-  it('cancel ends the component and begins no later one', async () => {
+  it('cancel finishes the component and starts no later one', async () => {
     const { groupId, nodes } = await groups.scene(2, ONE_AT_A_TIME);
     lab.script.agent = () => 'silent';
     await groups.order(groupId, 'start');
@@ -229,7 +229,7 @@ describe('controls', () => {
     expect((await told(groupId)).slice(4, 6)).toEqual(['companion v1.0.0', 'companion v1.0.0']);
   });
 
-  it('signals sent by hand are stored as controls by the next question, once each', async () => {
+  it('signals sent directly to the workflow are stored as controls once each, by the next evaluation', async () => {
     const { groupId } = await groups.companionsTurn('manual', () => 'silent', ONE_AT_A_TIME);
     const handle = lab.client.workflow.getHandle(groupWorkflowId(groupId));
     await handle.signal('pause');
@@ -256,7 +256,7 @@ describe('controls', () => {
 });
 
 describe('losses', () => {
-  it('a group workflow terminated in the middle is revived by the sweep and goes on where the rows are', async () => {
+  it('a terminated group workflow is restarted by the sweep and continues from the rows', async () => {
     const { groupId } = await groups.companionsTurn('manual', () => 'silent');
     await lab.waitFor('the commands', async () => (await told(groupId)).length === 4);
     await lab.client.workflow.getHandle(groupWorkflowId(groupId)).terminate('lost');
@@ -267,7 +267,7 @@ describe('losses', () => {
     expect(await told(groupId)).toHaveLength(4);
   });
 
-  it('the answer that begins a component is lost with its worker: the rollout is started all the same', async () => {
+  it('a component still starts when the activity result that starts it is lost with its worker', async () => {
     const { groupId, nodes } = await groups.scene(1);
     await groups.order(groupId, 'start');
     await groups.untilReason(groupId, 'component_gate');

@@ -10,7 +10,7 @@ beforeEach(() => {
   lab.script = {};
 });
 
-/** Node ids by batch, as far as their attempt has begun. */
+/** Node ids by batch, for the nodes whose attempt has started. */
 async function begun(rolloutId: string): Promise<number[]> {
   return (await lab.rows(rolloutId)).filter((row) => row.attempt_count > 0).map((row) => row.batch_index);
 }
@@ -41,7 +41,7 @@ it('rolling: upgrades every node, batch after batch, and confirms each', async (
   expect(lab.commandsOf(rolloutId, 'CONFIRM')).toHaveLength(5);
 });
 
-it('canary: the rest waits until the canary was watched for twice the health wait', async () => {
+it('canary: the rest wait until the canary has been observed for twice the health wait', async () => {
   const { rolloutId } = await lab.scene(3, { strategy: 'canary', canary_size: 1, batch_size: 2, health_wait_ms: 700 });
   await lab.start(rolloutId);
   await lab.until(rolloutId, 'completed');
@@ -85,7 +85,7 @@ it('breaking migration: waits for its approval through a restart of the worker a
   expect(await begun(rolloutId)).toEqual([0, 1]);
 });
 
-it('all_at_once: every node is under way at the same time', async () => {
+it('all_at_once: every node is in flight at the same time', async () => {
   const { rolloutId } = await lab.scene(6, { strategy: 'all_at_once' });
   lab.script.agent = () => 'silent';
   await lab.start(rolloutId);
@@ -94,7 +94,7 @@ it('all_at_once: every node is under way at the same time', async () => {
   await lab.until(rolloutId, 'completed');
 });
 
-it('nothing to do is an end with its reason, not a success', async () => {
+it('a rollout with nothing to do finishes with that reason, not as a success', async () => {
   const { rolloutId } = await lab.scene(0);
   await lab.start(rolloutId);
   expect(await lab.until(rolloutId, 'failed', 'completed')).toMatchObject({

@@ -22,15 +22,15 @@ import { nodeWorkflowId } from './workflow-ids.ts';
 import type { RolloutInput, SignalMark } from './workflow-input.ts';
 
 const CONTROL_SIGNALS: readonly ControlSignal[] = ['pause', 'resume', 'cancel', 'force', 'approve_canary'];
-/** A run that only waits is woken once a minute; its history is cut long before the engine's limit. */
+/** Even an idle run is woken once a minute, so continue as new well before Temporal's history limit. */
 const MAX_HISTORY_EVENTS = 2_000;
 
 const steps = proxyLocalActivities<RolloutActivities>(ProfileDatabaseStep);
 const { ResolveRolloutTargets, FinalizeRollout } = proxyActivities<RolloutActivities>(ProfileEveryRow);
 
 /**
- * A rollout that asks, obeys and sleeps until it is woken; it remembers nothing that rows hold. Children are
- * started and not awaited, so that losing this workflow harms none of them.
+ * Evaluates the rollout, acts on the result and sleeps until woken. Its state lives in the database. Child workflows
+ * are not awaited, so losing this workflow does not affect them.
  */
 export async function RolloutWorkflow(input: RolloutInput): Promise<string> {
   const { rolloutId } = input;
@@ -51,7 +51,7 @@ export async function RolloutWorkflow(input: RolloutInput): Promise<string> {
         return continueWith(rolloutId, inbox.byHand);
       case 'finish': {
         const { final } = await FinalizeRollout({ rolloutId, status: answer.status, reason: answer.reason });
-        // What arrived meanwhile may open the rollout again (a rollback): ask once more before ending.
+        // A signal that arrived meanwhile, such as a rollback, may reopen the rollout, so evaluate again.
         if (final && !inbox.woken) return answer.status;
         break;
       }
@@ -64,7 +64,7 @@ export async function RolloutWorkflow(input: RolloutInput): Promise<string> {
   }
 }
 
-/** What no other try can cure (a template that misses a variable) ends the rollout with that sentence. */
+/** A non-retryable error, such as a missing template variable, fails the rollout with the error's message. */
 async function resolveTargets(rolloutId: string): Promise<void> {
   try {
     await ResolveRolloutTargets({ rolloutId });
@@ -76,12 +76,12 @@ async function resolveTargets(rolloutId: string): Promise<void> {
   }
 }
 
-// It lives for days and remembers nothing, so it goes on on the current build; a change of its steps needs patched().
+// It runs for days and keeps no state, so it moves to the current build. Changing its steps requires patched().
 setWorkflowOptions(onNewBuild('AUTO_UPGRADE'), RolloutWorkflow);
 
 interface Inbox {
   woken: boolean;
-  /** Signals without a row, in the order in which they came. */
+  /** Signals that are not stored yet, in order of arrival. */
   readonly byHand: ControlByHand[];
 }
 
@@ -99,7 +99,7 @@ function openInbox(input: RolloutInput): Inbox {
   return inbox;
 }
 
-/** Signals that came while the last answer was obeyed travel on; wake-ups don't need to, the next run asks at once. */
+/** Carries unstored signals over to the next run. Wake-ups can be dropped, because that run evaluates immediately. */
 function continueWith(rolloutId: string, controlsByHand: readonly ControlByHand[]): Promise<never> {
   return continueAsNew<typeof RolloutWorkflow>({ version: 1, rolloutId, controlsByHand: [...controlsByHand] });
 }

@@ -12,10 +12,10 @@ import type { NodeActivities } from './activity-types.ts';
 import { nodeWorkflowId } from './workflow-ids.ts';
 
 /**
- * Real engine, scripted activities: what is shown is the workflow's own part, that the engine's clock never ends a wait
- * (a deadline that was extended for a slow stop, A7).
+ * Runs real Temporal with scripted activities to show that a Temporal timeout never ends a wait, because a command's
+ * deadline may have been extended for a slow stop.
  */
-it('waits again when the time of a waiting activity is up and its row is still open', async () => {
+it('waits again when a waiting activity times out and its row is still open', async () => {
   installEngineRuntime({ info: () => undefined, warn: () => undefined, error: () => undefined });
   const engine = { address: sharedTemporalAddress(), namespace: 'default', taskQueue: `wait-${randomUUID()}` };
   const waits: string[] = [];

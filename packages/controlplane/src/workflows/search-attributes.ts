@@ -1,11 +1,11 @@
 import type { SearchAttributePair } from '@temporalio/common';
 
-/** The attempt's name, by which everything about it is found. */
+/** The attempt id, which correlates everything about an attempt. */
 export const CORRELATION_ID = { name: 'CorrelationID', type: 'KEYWORD' } as const;
 
 const keyword = (name: string, value: string): SearchAttributePair => ({ key: { name, type: 'KEYWORD' }, value });
 
-/** Search attributes of `UpgradeNodeWorkflow` (spec); the correlation id is the attempt's name. */
+/** Search attributes of `UpgradeNodeWorkflow` (spec); the correlation id is the attempt id. */
 export function nodeSearchAttributes(node: {
   readonly rolloutId: string;
   readonly nodeId: string;

@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 afterAll(() => lab.close());
 
-/** Everything that the engine keeps of a workflow, the content of its payloads included. */
+/** Everything that Temporal stores for a workflow, including the content of its payloads. */
 async function historyOf(workflowId: string): Promise<string> {
   const history = await lab.client.workflow.getHandle(workflowId).fetchHistory();
   return JSON.stringify(history, (_, value) => {
@@ -41,7 +41,7 @@ it('neither a rendered config nor a log of a host is in a history or a log', asy
   const [nodeId = ''] = nodes;
   await lab.start(rolloutId);
   await lab.until(rolloutId, 'completed', 'paused', 'failed');
-  // what people read is in Postgres
+  // Operators read these from Postgres.
   expect((await lab.row(rolloutId, nodeId)).error_message).toContain(planted.log);
 
   const histories = [await historyOf(rolloutWorkflowId(rolloutId)), await historyOf(nodeWorkflowId(rolloutId, nodeId))];

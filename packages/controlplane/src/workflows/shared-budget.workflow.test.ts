@@ -6,7 +6,7 @@ let lab: RolloutLab;
 let healing: NodeJS.Timeout;
 beforeAll(async () => {
   lab = await RolloutLab.open();
-  // as the heartbeats of upgraded nodes do, which the lab does not send
+  // Stands in for the heartbeats of upgraded nodes, which the lab does not send.
   healing = setInterval(() => {
     lab.db
       .updateTable('nodes')
@@ -48,7 +48,7 @@ interface Happening {
   readonly zone: 'north' | 'south';
 }
 
-/** When attempts began and ended in each zone, over all rollouts, as the events tell. */
+/** When attempts started and finished in each zone, over all rollouts, according to the events. */
 async function history(): Promise<Happening[]> {
   const rows = await lab.db
     .selectFrom('events as e')

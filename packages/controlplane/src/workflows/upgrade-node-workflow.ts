@@ -30,8 +30,8 @@ const steps = proxyLocalActivities<NodeActivities>(ProfileDatabaseStep);
 export type UpgradeNodeOutcome = 'nothing_to_do' | 'succeeded' | 'failed';
 
 /**
- * One attempt on one node, upgrade or rollback alike (spec). Every step looks at rows and changes nothing that an earlier
- * run of it changed, so a run that starts over after a loss goes on where the rows are.
+ * One upgrade or rollback attempt on one node (spec). Every step is idempotent by the rows, so a restarted workflow
+ * continues where the previous run stopped.
  */
 export async function UpgradeNodeWorkflow(input: UpgradeNodeInput): Promise<UpgradeNodeOutcome> {
   const { rolloutId, nodeId, attempt } = input;
@@ -40,12 +40,12 @@ export async function UpgradeNodeWorkflow(input: UpgradeNodeInput): Promise<Upgr
     woken = true;
   });
   const outcome = await runAttempt({ rolloutId, nodeId, attempt });
-  // A retry ordered while this run ended was delivered to it: the next attempt, if the row wants one, is a run of its own.
+  // A retry requested while this run was finishing was signaled to it. Start a new run for the next attempt.
   if (woken) await continueAsNew<typeof UpgradeNodeWorkflow>({ ...input, attempt: attempt + 1 });
   return outcome;
 }
 
-// An attempt takes minutes: it ends on the build that began it.
+// An attempt takes minutes, so it finishes on the build that started it.
 setWorkflowOptions(onNewBuild('PINNED'), UpgradeNodeWorkflow);
 
 async function runAttempt(ref: AttemptRef): Promise<UpgradeNodeOutcome> {
@@ -57,14 +57,14 @@ async function runAttempt(ref: AttemptRef): Promise<UpgradeNodeOutcome> {
   const proof = await steps.UpdateNodeBinaryVersion(ref);
   const checked = proof.kind === 'validate' ? await waitForValidation(proof) : 'passed';
   if (checked !== 'passed') {
-    // A rollback that doesn't get healthy stays on the old version: the new one is what people flee from (spec, Tier 3).
+    // An unhealthy rollback stays on the old version, since the operator rejected the new one (spec, Tier 3).
     if (check.direction === 'upgrade' && checked === 'failed') {
       await waitForCommand(await steps.SendUpgradeCommand({ ...ref, operation: 'COMPENSATE' }));
     }
     return await fail(ref);
   }
-  // Nobody waits for the confirmation: the node is proved, and an agent that is away gets it later. Unless it runs
-  // steps of the vendor: one that fails is undone by the agent, as a node that doesn't get healthy is.
+  // The confirmation is normally not awaited: the node has passed, and an offline agent gets it later. It is awaited if
+  // it runs hooks, because the agent undoes the upgrade when one fails.
   const confirmation = await steps.SendUpgradeCommand({ ...ref, operation: 'CONFIRM' });
   if (confirmation.isAwaited && (await waitForCommand(confirmation)) !== 'completed') return await fail(ref);
   const wasStopped = proof.kind === 'skip' && proof.why === 'left_stopped';
@@ -73,14 +73,14 @@ async function runAttempt(ref: AttemptRef): Promise<UpgradeNodeOutcome> {
   return 'succeeded';
 }
 
-/** A run that follows another one as new still carries the search attribute of the attempt before. */
+/** After continue-as-new, the run still has the search attribute of the previous attempt. */
 function keepCorrelationId(attemptId: string): void {
   const { typedSearchAttributes } = workflowInfo();
   if (typedSearchAttributes.get(CORRELATION_ID) === attemptId) return;
   upsertSearchAttributes([{ key: CORRELATION_ID, value: attemptId }]);
 }
 
-/** What can't be begun (a template that misses a variable) fails the attempt before anything on the host was touched. */
+/** A non-retryable error, such as a missing template variable, fails the attempt before the host is touched. */
 async function takeNodeAndSend(ref: AttemptRef): Promise<SentCommand | null> {
   try {
     await steps.UpdateNodeState({ ...ref, to: 'maintenance' });
@@ -99,8 +99,8 @@ async function fail(ref: AttemptRef): Promise<UpgradeNodeOutcome> {
 }
 
 /**
- * Waits until the command's row has ended. The row decides, never the engine's clock: when the activity's time is up and
- * the row still open (its deadline was extended for a slow stop, A7), the wait begins again.
+ * Waits until the command's row has finished. The row decides, never Temporal's timeout: if the activity times out
+ * while the row is open, because its deadline was extended for a slow stop, the wait starts again.
  */
 async function waitForCommand(command: SentCommand): Promise<CommandEnd> {
   const { WaitForCommandCompletion } = proxyActivities<NodeActivities>(ProfileUpgradeDefault(command));

@@ -27,7 +27,7 @@ const AFTER_HEALTH = JSON.stringify([
 
 const UNHEALTHY = [reason('crash_loop', { restarts: 4 })];
 
-/** Runs a rollout over one node to its pause or end, and answers what became of the node. */
+/** Runs a rollout over one node until it pauses or finishes, and returns the node's outcome. */
 async function attempt(rollout: Parameters<RolloutLab['scene']>[1] = {}) {
   const { rolloutId, nodes } = await lab.scene(1, rollout);
   const [nodeId = ''] = nodes;
@@ -43,7 +43,7 @@ async function attempt(rollout: Parameters<RolloutLab['scene']>[1] = {}) {
   };
 }
 
-it('agent undid it: the row is rolled_back, the node has its state back, no incident', async () => {
+it('agent rolled back: the row is rolled_back, the node returns to its prior state, no incident', async () => {
   lab.script.agent = () => ({ outcome: 'rolled_back', error: 'it panics' });
   const { row, node, incidents, operations } = await attempt();
   expect(row).toMatchObject({
@@ -66,7 +66,7 @@ it('agent refused: nothing was touched, the row says why', async () => {
   expect(node.state).toBe('healthy');
 });
 
-it('configs that can not be rendered fail the attempt before anything is sent', async () => {
+it('configs that cannot be rendered fail the attempt before anything is sent', async () => {
   let asked = 0;
   lab.script.configs = () => {
     asked += 1;
@@ -80,7 +80,7 @@ it('configs that can not be rendered fail the attempt before anything is sent', 
   expect(operations).toEqual([]);
 });
 
-it('configs that no node can have fail the rollout with the sentence, before any node is touched', async () => {
+it('configs that render for no node fail the rollout with the error message, before any node is touched', async () => {
   lab.script.configs = () => {
     throw new DomainError('template_error', 'app.toml.tmpl:3:5: no variable "max_peers"');
   };
@@ -101,7 +101,7 @@ it('agent could not undo it: FAILED_ROLLBACK, degraded, one critical incident wi
   ]);
 });
 
-it('health is not proved: compensated; the row is failed with phase ROLLED_BACK and the old version is recorded', async () => {
+it('health check fails: compensated; the row is failed with phase ROLLED_BACK and the old version is recorded', async () => {
   lab.script.health = () => UNHEALTHY;
   const { row, node, nodeId, incidents, operations } = await attempt();
   expect(row).toMatchObject({ status: 'failed', upgrade_phase: 'ROLLED_BACK', status_reason: 'health_failed' });
@@ -125,7 +125,7 @@ it.each([
     'degraded',
   ],
 ] as const)(
-  "a vendor's step after the proof of health fails: as a node that does not get healthy, %s",
+  'a hook that fails after the health check is handled like an unhealthy node: %s',
   async (outcome, ended, state) => {
     lab.script.agent = ({ operation }) =>
       operation === 'CONFIRM' ? { outcome, error: 'the step said no' } : { outcome: 'completed' };
@@ -137,7 +137,7 @@ it.each([
   },
 );
 
-it("waits for a vendor's step after the proof of health, and for no other confirmation", async () => {
+it('waits for a confirmation only when it runs a hook after the health check', async () => {
   const { row, operations } = await attempt({ hooks: AFTER_HEALTH });
   expect(row).toMatchObject({ status: 'succeeded', status_reason: 'health_passed' });
   expect(operations).toEqual(['UPGRADE', 'CONFIRM']);
@@ -145,7 +145,7 @@ it("waits for a vendor's step after the proof of health, and for no other confir
   expect((await attempt()).row.status).toBe('succeeded');
 });
 
-it('a proof of health takes as long as the rollout says, and is not tried again (spec, Activity Profiles)', async () => {
+it('a health check takes as long as the rollout specifies, and is not retried (spec, Activity Profiles)', async () => {
   lab.script.health = () => UNHEALTHY;
   const { nodeId } = await attempt({ health_wait_ms: 4321 });
   const proofs = await lab.db.selectFrom('health_validations').selectAll().where('node_id', '=', nodeId).execute();
@@ -155,11 +155,11 @@ it('a proof of health takes as long as the rollout says, and is not tried again 
   const asked = (events ?? []).flatMap(({ activityTaskScheduledEventAttributes: one }) =>
     one?.activityType?.name === 'WaitForHealthValidation' ? [one] : [],
   );
-  // the row decides when the time is over; the engine comes five minutes later, should nobody have told it
+  // The row's deadline decides; Temporal's timeout is five minutes later, as a fallback.
   expect(asked.map(({ scheduleToCloseTimeout }) => Number(scheduleToCloseTimeout?.seconds))).toEqual([304]);
 });
 
-it('health is not proved and the undo fails: FAILED_ROLLBACK and the incident', async () => {
+it('health check fails and the undo fails: FAILED_ROLLBACK and an incident', async () => {
   lab.script.health = () => UNHEALTHY;
   lab.script.agent = ({ operation }) =>
     operation === 'UPGRADE' ? { outcome: 'completed' } : { outcome: 'failed_rollback', error: 'backup is gone' };
@@ -196,7 +196,7 @@ it('a node that was stopped is upgraded, left stopped, and not validated', async
   expect(node.state).toBe('healthy');
 });
 
-it('skip_validation: succeeds without a proof of health, and says so', async () => {
+it('skip_validation: succeeds without a health check, and records that', async () => {
   lab.script.health = () => UNHEALTHY;
   const { row } = await attempt({ skip_validation: true });
   expect(row).toMatchObject({ status: 'succeeded', status_reason: 'validation_skipped' });

@@ -32,7 +32,7 @@ async function buildOf(workflowId: string): Promise<string | undefined> {
   return raw.workflowExecutionInfo?.versioningInfo?.deploymentVersion?.buildId ?? undefined;
 }
 
-it('a rollout starts on one build and ends on the next, and a node upgrade ends on the build that began it', async () => {
+it('a rollout starts on one build and finishes on the next, and a node upgrade finishes on the build that started it', async () => {
   const [before, after] = [`${lab.taskQueue}-1`, `${lab.taskQueue}-2`];
   await lab.startWorker(before);
   await makeCurrent(before);

@@ -2,7 +2,7 @@
 export interface RolloutInput {
   readonly version: 1;
   readonly rolloutId: string;
-  /** Controls sent by hand that the run before could not store any more. */
+  /** Directly signaled controls that the previous run did not store. */
   readonly controlsByHand?: readonly { readonly id: string; readonly kind: string }[];
 }
 
@@ -18,11 +18,11 @@ export interface UpgradeNodeInput {
 export interface RolloutGroupInput {
   readonly version: 1;
   readonly groupId: string;
-  /** Controls sent by hand that the run before could not store any more. */
+  /** Directly signaled controls that the previous run did not store. */
   readonly controlsByHand?: readonly { readonly id: string; readonly kind: string }[];
 }
 
-/** What a signal carries that the relay delivers: its row exists. A signal without it was sent by hand. */
+/** Marks a signal from the relay, whose control is already stored. A signal without it was sent directly. */
 export interface SignalMark {
   readonly stored: true;
 }

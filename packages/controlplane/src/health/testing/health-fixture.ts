@@ -115,7 +115,7 @@ export class HealthFixture {
     for (let at = from; at <= to; at += 5) await this.beat(node, { at, ...each(at) });
   }
 
-  /** An open proof of health that counts from zero and waits 30 s. */
+  /** An open health check that starts at zero and waits 30 s. */
   async validation(nodeId: string): Promise<string> {
     const rolloutId = await insertRollout(this.db, { status: 'completed' });
     const rolloutNodeId = await insertRolloutNode(this.db, rolloutId, nodeId, { status: 'validating' });

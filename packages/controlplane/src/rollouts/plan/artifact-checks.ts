@@ -3,18 +3,18 @@ import type { TargetArtifacts } from '@hoodcloud/domain/target-artifact';
 import type { RolloutDraft } from '../rollout-draft.ts';
 import { targetArtifacts } from '../target-artifacts.ts';
 
-/** What an address answered. */
+/** The result of probing an artifact URL. */
 export type ArtifactProbe = Pick<PlannedArtifactView, 'state' | 'size_bytes' | 'remark'>;
 
-/** Asks an address for the head of an artifact. */
+/** Sends a HEAD request for an artifact. */
 export type ProbeArtifact = (url: string) => Promise<ArtifactProbe>;
 
 const notAsked = (remark: string): ArtifactProbe => ({ state: 'not_asked', size_bytes: null, remark });
 
 /**
- * Asks for every artifact of a rollout.
- * @param mayName the caller may create rollouts; else an address that the request itself gives is not asked, so that nobody
- *   who may only look can make the control plane talk to addresses of his choice
+ * Probes every artifact of a rollout.
+ * @param mayName whether the caller may create rollouts. If not, URLs given in the request are not probed, so that a
+ * read-only caller cannot make the control plane contact arbitrary addresses
  */
 export async function artifactChecks(
   probe: ProbeArtifact,
@@ -27,7 +27,7 @@ export async function artifactChecks(
       return notAsked('An image is pulled by the host from its registry; its digest pins it.');
     if (request.upgrade_id === undefined && !mayName)
       return notAsked(
-        'The address stands in the request, not in a manifest: it is asked only for who may create rollouts.',
+        'Not checked: a URL that does not come from a manifest is probed only for callers who may create rollouts.',
       );
     return probe(url);
   };

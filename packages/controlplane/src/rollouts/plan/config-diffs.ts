@@ -9,20 +9,20 @@ import type { PreparedRollout } from '../prepare-rollout.ts';
 import { type HostConfigs, loadHostConfigs } from './host-configs.ts';
 import { WrittenConfigs } from './written-configs.ts';
 
-/** Nodes whose files are shown line by line; the others are only compared by hash. A person reads no more. */
+/** How many nodes get a line diff; the others are compared only by hash. */
 const MOST_NODES_SHOWN = 100;
-/** Longer files are nothing that a person compares. */
+/** Larger files get no line diff. */
 const MOST_BYTES_SHOWN = 512 * 1024;
 const MOST_DIFF_CHARACTERS = 64 * 1024;
-/** Added and removed together; the search for the shortest diff grows with its square. */
+/** Added plus removed lines. The cost of finding the shortest diff grows with the square of this number. */
 const MOST_LINES_CHANGED = 4000;
 
 const REMARKS = {
-  unseen: 'No agent has told what stands there now, so the whole file is shown as new.',
+  unseen: 'No agent has reported the current file, so the whole file is shown as new.',
   unknown:
-    'The content that stands there now is not known here: no rollout wrote it. Only the agent can compare it; it tells which lines of its last file were edited.',
+    'The current content is unknown because no rollout wrote it. Only the agent can compare it; it reports which lines were edited since it last wrote the file.',
   tooLarge: 'The file is too large to be shown line by line.',
-  secretsOnly: 'Nothing but secrets differs; they are not shown.',
+  secretsOnly: 'Only secrets differ; they are not shown.',
   unmaskable: 'The file could not be rendered without its secrets, so no line of it is shown.',
   many: `Only the first ${MOST_NODES_SHOWN} nodes are compared line by line: plan with node_ids to see others.`,
 } as const;
@@ -30,12 +30,12 @@ const REMARKS = {
 interface Wanted {
   readonly node: HostConfigs;
   readonly path: string;
-  /** Of `draft.configChanges`. */
+  /** Index into `draft.configChanges`. */
   readonly index: number;
   readonly planned: { readonly content: Uint8Array; readonly checksum: string };
 }
 
-/** What a rollout would change in the config files of its nodes, the same change once. */
+/** The config changes that a rollout would make, with identical changes grouped. */
 export async function configDiffs(
   db: Db,
   renderer: TemplateRenderer,
@@ -89,7 +89,7 @@ async function lines(
     if (diff === null) return { ...none(REMARKS.tooLarge), secrets };
     return { diff, remark: change === 'unseen' ? REMARKS.unseen : null, secrets };
   } catch (error) {
-    // a template may count on the form of a secret, which a mask has not
+    // A template may depend on the format of a secret, which the mask does not have.
     if (error instanceof TemplateError) return none(REMARKS.unmaskable);
     throw error;
   }
@@ -115,14 +115,14 @@ function renderWith(renderer: TemplateRenderer) {
   };
 }
 
-/** Null: too much of it differs to be read. */
+/** Null when the diff is too large to show. */
 function unified(path: string, before: MaskedConfig, after: MaskedConfig): string | null {
   const options = { headerOptions: FILE_HEADERS_ONLY, maxEditLength: MOST_LINES_CHANGED };
   const text = createTwoFilesPatch(path, path, before.text, after.text, 'now', 'planned', options);
   return text === undefined || text.length > MOST_DIFF_CHARACTERS ? null : text;
 }
 
-/** Beside a file whose secrets are masked stands no hash of it: a weak secret could be guessed from the two. */
+/** Omits the hashes of a file with masked secrets, because they would allow guessing a weak secret. */
 function viewOf(wanted: Wanted, { diff, remark, secrets }: Lines): ConfigDiffView {
   const { node, path, planned } = wanted;
   const seen = node.seen[path] ?? null;
@@ -139,7 +139,7 @@ function viewOf(wanted: Wanted, { diff, remark, secrets }: Lines): ConfigDiffVie
   };
 }
 
-/** Nodes for which exactly the same is to be said, together; without lines to show, the hashes need not be the same. */
+/** Groups nodes with identical diffs. Hashes are ignored for unchanged files and for nodes beyond the diff limit. */
 function grouped(views: readonly ConfigDiffView[]): ConfigDiffView[] {
   const groups = new Map<string, ConfigDiffView>();
   for (const view of views) {

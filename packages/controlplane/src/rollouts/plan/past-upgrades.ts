@@ -2,7 +2,7 @@ import type { PastUpgrades } from '@hoodcloud/domain/plan-estimate';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 
-/** Later ones tell more about the next than all there ever were. */
+/** Recent upgrades predict the next one better than the whole history does. */
 const MOST_UPGRADES = 500;
 
 /** Medians over the latest succeeded upgrades of a binary on a chain; null when there was none. */

@@ -32,7 +32,7 @@ beforeAll(async () => {
 });
 afterAll(() => api.dispose());
 
-it('a plan tells when the first node would start and what holds how many now; the rollout keeps its own time and windows', async () => {
+it('a plan shows when the first node would start and what blocks nodes now; the rollout keeps its time and windows', async () => {
   const plan = async (own: object = {}) =>
     (await api.call<RolloutPlanView>('POST', '/rollouts/plan', { ...MANUAL, ...own })).body.schedule;
   expect(await plan()).toMatchObject({ holds: [] });
@@ -58,7 +58,7 @@ it('a plan tells when the first node would start and what holds how many now; th
   expect(body).toMatchObject({ start_at, windows: [{ ...windows[0], min_left_minutes: 0 }] });
 });
 
-it('a window in no time zone, or at no time of day, is refused by field', async () => {
+it('a window with an invalid time zone or time of day is rejected with its field', async () => {
   const refused = async (window: object) =>
     (await api.call<Problem>('POST', '/rollouts', { ...MANUAL, windows: [window] })).body.errors?.[0];
   const weekly = [{ days: ['mon'], from: '22:00', to: '04:00' }];

@@ -7,8 +7,8 @@ import type { Db } from '../../db/database.ts';
 import { loadPolicies } from '../../policies/load-policies.ts';
 
 /**
- * When the first node would start by windows, freezes and the rollout's own time, and what holds nodes now.
- * @param nodes those that can be upgraded, by id, and the ids of the first batch
+ * When the first node would start, given windows, freezes and `start_at`, and what currently blocks nodes.
+ * @param nodes the eligible nodes by id, and the ids of the first batch
  */
 export async function planSchedule(
   db: Db,
@@ -30,14 +30,14 @@ export async function planSchedule(
   };
 }
 
-/** One node of each kind that the policies do not tell apart. */
+/** One node for each distinct set of matching policies. */
 function alike({ policies }: TimeRules, nodes: readonly ScopedNode[]): ScopedNode[] {
   const scopes = [...policies.windows, ...policies.freezes].map(({ spec }) => spec.scope);
   const kinds = new Map(nodes.map((node) => [scopes.map((scope) => Number(covers(scope, node))).join(''), node]));
   return [...kinds.values()];
 }
 
-/** What holds nodes now, what ends first before what ends later: whatever the order of the nodes. */
+/** What currently blocks nodes, sorted by end time so that the result does not depend on the node order. */
 function holdsNow(rules: TimeRules, nodes: readonly ScopedNode[], now: number): PlanScheduleView['holds'] {
   const counts = new Map<string, { nodes: number; readonly until: number }>();
   for (const node of nodes) {

@@ -45,18 +45,20 @@ export async function planWarnings(
   ];
 }
 
-/** Batches that would take nobody, and what comes last because none names it. */
+/** Warns about empty batches, and about nodes that go last because no batch selects them. */
 function orderWarnings({ batches: named = [] }: CreateRolloutRequest, planned: RolloutPlanView['batches']): string[] {
   const found = named.flatMap((batch, position) => {
     const text = namedBatchText(batch);
     if (planned.some(({ of }) => of === text)) return [];
-    return [`batches.${position} (${text}) takes no node: none that can be upgraded fits and is left.`];
+    return [
+      `batches.${position} (${text}) is empty: no eligible node matches it that is not already in an earlier batch.`,
+    ];
   });
-  const rest = planned.filter(({ of }) => of === 'what no batch names').flatMap(({ nodes }) => nodes);
+  const rest = planned.filter(({ of }) => of === 'remaining nodes').flatMap(({ nodes }) => nodes);
   if (rest.length === 0) return found;
   return [
     ...found,
-    `${rest.length === 1 ? '1 node that no batch names comes' : `${rest.length} nodes that no batch names come`} last.`,
+    `${rest.length === 1 ? '1 node matches no batch and goes' : `${rest.length} nodes match no batch and go`} last.`,
   ];
 }
 
@@ -64,7 +66,7 @@ function warnings({ draft }: PreparedRollout, eligible: readonly PlannedNode[], 
   const { request, upgrade } = draft;
   const found: string[] = [];
   if (upgrade.migration_type === 'compatible' && request.strategy !== 'canary' && !isKnownFork(draft)) {
-    found.push('The migration is compatible, not none: the canary strategy is recommended.');
+    found.push('The upgrade includes a compatible migration: the canary strategy is recommended.');
   }
   if (randomCanaries) {
     found.push('The canaries are drawn at random when the rollout starts; the nodes shown are one such draw.');
@@ -73,7 +75,7 @@ function warnings({ draft }: PreparedRollout, eligible: readonly PlannedNode[], 
   const unknown = eligible.filter(({ version }) => version === null);
   if (unknown.length > 0) {
     const names = unknown.map(({ name }) => name).join(', ');
-    found.push(`Nobody has named what runs on ${names}: a rollback needs the backup on the host.`);
+    found.push(`No version is recorded for ${names}: a rollback needs the backup on the host.`);
   }
   const others = eligible.filter(({ version }) => version !== null && version !== request.source_version);
   if (request.source_version !== undefined && others.length > 0) {
@@ -84,17 +86,17 @@ function warnings({ draft }: PreparedRollout, eligible: readonly PlannedNode[], 
   return found;
 }
 
-/** Nodes that are away now, and how they may come after all. */
+/** Names the nodes that are unavailable now but may be added later. */
 function lateWarnings({ draft, nodes }: PreparedRollout): string[] {
   if (draft.request.late_nodes === 'ignore') return [];
   const away = nodes.flatMap(({ name, eligibility }) =>
     eligibility.kind === 'skipped' && mayComeLate(eligibility.reason.code) ? [name] : [],
   );
   const them = away.length === 0 ? 'Nodes' : `${away.join(', ')}, and nodes`;
-  return [`${them} that join or come back before the rollout ends are taken after all others.`];
+  return [`${them} that join or reconnect before the rollout finishes are upgraded last.`];
 }
 
-/** A release that is too young may be planned and created; its nodes wait. */
+/** A release below the minimum age can be planned and created, but its nodes wait. */
 async function cooldownWarnings(db: Db, { draft }: PreparedRollout): Promise<string[]> {
   const { trust, upgrade, artifactKind } = draft;
   const facts = await loadTrust(db, trust, {
@@ -106,16 +108,16 @@ async function cooldownWarnings(db: Db, { draft }: PreparedRollout): Promise<str
   return young === null ? [] : [sentenceOf(young.reason)];
 }
 
-/** Whoever plans it learns that a colleague will be needed, before the hour at which it should begin. */
+/** Warns that a second person is needed, so that one can be arranged before the start. */
 function approvalWarnings({ draft }: PreparedRollout): string[] {
   if (!draft.startApproval) return [];
   const setting = draft.trust.twoPersons ? 'trust.approvals' : 'two_person_approval';
   return [
-    `The chain demands two persons (${setting}): somebody else than who creates the rollout must approve it before its first node.`,
+    `The chain requires a second person (${setting}): someone other than the rollout's creator must approve it before the first node starts.`,
   ];
 }
 
-/** Nodes that keep their place in the plan, though their turn waits for whoever holds them. */
+/** Held nodes stay in the plan, but wait until their hold ends. */
 async function heldWarnings(db: Db, eligible: readonly PlannedNode[]): Promise<string[]> {
   const holds = await loadHolds(
     db,
@@ -123,11 +125,11 @@ async function heldWarnings(db: Db, eligible: readonly PlannedNode[]): Promise<s
   );
   return eligible.flatMap(({ id, name }) => {
     const held = heldReason(name, holds.get(id), Date.now());
-    return held === null ? [] : [`${sentenceOf(held)}. Its turn waits for that.`];
+    return held === null ? [] : [`${sentenceOf(held)}. Its upgrade waits until the hold ends.`];
   });
 }
 
-/** What the plan itself shows to be dangerous. */
+/** Risks that follow from the plan's shares, config diffs and artifact checks. */
 function risks(
   plan: Pick<RolloutPlanView, 'shares' | 'config_diffs' | 'artifact_checks'>,
   driftPolicy: 'fail' | 'overwrite',
@@ -136,7 +138,7 @@ function risks(
   for (const { measure, zone, batch_index, down, total } of plan.shares) {
     if (!endangersQuorum({ down, of: total })) continue;
     if (measure === 'power') {
-      const held = 'the quorum guard holds nodes of it back.';
+      const held = 'the quorum guard will delay some of its nodes.';
       found.push(`Batch ${batch_index} is ${Math.ceil((100 * down) / total)} % of the voting power: ${held}`);
       continue;
     }

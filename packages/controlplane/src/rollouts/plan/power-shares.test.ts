@@ -21,7 +21,7 @@ const batches = [
   { index: 1, canary: false, of: null, nodes: [node('c'), node('full')] },
 ];
 
-test('the share of voting power is told per batch, of the whole chain', () => {
+test("the share of the chain's voting power is reported per batch", () => {
   const share = { measure: 'power', zone: null, total: 40 };
   expect(powerShares(POWER, {}, batches)).toEqual([
     { ...share, batch_index: 0, down: 20 },
@@ -31,18 +31,18 @@ test('the share of voting power is told per batch, of the whole chain', () => {
   expect(powerShares(null, {}, batches)).toEqual([]);
 });
 
-test('a power that no JSON number holds is told in larger units', () => {
+test('a power too large for a JSON number is reported in larger units', () => {
   const large = { ...POWER, total: 4n * 10n ** 17n, byNode: new Map([['a', 10n ** 17n]]) };
   const [share] = powerShares(large, {}, batches);
   expect(share && share.down / share.total).toBeCloseTo(0.25, 10);
   expect(Number.isSafeInteger(share?.total)).toBe(true);
 });
 
-test('all at once over the limit is refused with the figure, and taken with it in hand', () => {
+test('all_at_once over the limit is rejected with the share, and accepted when the share is acknowledged', () => {
   const ask = (over: object, power = POWER) =>
     unacknowledgedShare(power, { strategy: 'all_at_once', ...over }, ['a', 'b', 'c']).map(({ message }) => message);
   expect(ask({})).toEqual([
-    'All nodes at once are 0.63 of the voting power of gaia, which must stay below 1/3 down: use batches, or acknowledge it with acknowledge_quorum_share "0.63" (--acknowledge-quorum-share 0.63).',
+    'Upgrading all nodes at once takes down 0.63 of the voting power of gaia, and less than 1/3 may be down: use batches, or acknowledge it with acknowledge_quorum_share "0.63" (--acknowledge-quorum-share 0.63).',
   ]);
   expect(ask({ acknowledge_quorum_share: '0.75' })).toHaveLength(1);
   expect(ask({ acknowledge_quorum_share: '0.63' })).toEqual([]);

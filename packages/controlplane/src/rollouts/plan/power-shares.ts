@@ -8,15 +8,15 @@ import { VOTING_POWER } from '../../nodes/voting-power.ts';
 import { loadQuorum } from '../../policies/load-quorum.ts';
 import type { ChainLimits } from '../load-rollout-snapshot.ts';
 
-/** More batches than these are told by the one that takes most. */
+/** With more batches than this, only the largest share is reported. */
 const MOST_BATCHES = 20;
 
-/** The voting power of a chain, and of its nodes by id; one without a known power is left out. */
+/** The voting power of a chain and of its nodes by id. Nodes with unknown power are absent. */
 export interface ChainPower extends QuorumFacts {
   readonly byNode: ReadonlyMap<string, bigint>;
 }
 
-/** Null: the chain guards no quorum. */
+/** Null when the chain has no quorum guard. */
 export async function loadChainPower(db: Db, chains: ChainLimits, chain: string): Promise<ChainPower | null> {
   const rule = (await chains.quorum?.(chain)) ?? null;
   if (rule === null) return null;
@@ -47,7 +47,10 @@ export function powerShares(
   return some.toSorted((one, other) => other.down - one.down).slice(0, 1);
 }
 
-/** `all_at_once` that would take the quorum is created only with the figure in hand; the guard holds its nodes all the same. */
+/**
+ * An `all_at_once` rollout that would exceed the quorum limit can be created only by acknowledging the exact share. The
+ * quorum guard still applies to its nodes.
+ */
 export function unacknowledgedShare(
   power: ChainPower | null,
   request: Pick<CreateRolloutRequest, 'strategy' | 'max_in_flight' | 'acknowledge_quorum_share'>,
@@ -60,11 +63,11 @@ export function unacknowledgedShare(
   const figure = total === null ? 'unknown' : shareText(down, total);
   if (request.acknowledge_quorum_share === figure) return [];
   const most = `${limit.numerator}/${limit.denominator}`;
-  const message = `All nodes at once are ${figure} of the voting power of ${chain}, which must stay below ${most} down: use batches, or acknowledge it with acknowledge_quorum_share "${figure}" (--acknowledge-quorum-share ${figure}).`;
+  const message = `Upgrading all nodes at once takes down ${figure} of the voting power of ${chain}, and less than ${most} may be down: use batches, or acknowledge it with acknowledge_quorum_share "${figure}" (--acknowledge-quorum-share ${figure}).`;
   return [{ field: 'acknowledge_quorum_share', code: 'quorum_share_not_acknowledged', message }];
 }
 
-/** The greatest power that so many of the nodes hold together. */
+/** The largest combined voting power of any `atOnce` of the nodes. */
 function mostDown({ byNode }: ChainPower, nodeIds: readonly string[], atOnce: number | undefined): bigint {
   const powers = nodeIds
     .map((id) => byNode.get(id) ?? 0n)
@@ -72,7 +75,7 @@ function mostDown({ byNode }: ChainPower, nodeIds: readonly string[], atOnce: nu
   return powers.slice(0, atOnce).reduce((sum, power) => sum + power, 0n);
 }
 
-/** Both in units that a JSON number holds exactly. */
+/** Scales both values so that a JSON number represents them exactly. */
 function countable(down: bigint, total: bigint): { down: number; total: number } {
   const unit = total / BigInt(Number.MAX_SAFE_INTEGER) + 1n;
   return { down: Number(down / unit), total: Number(total / unit) };

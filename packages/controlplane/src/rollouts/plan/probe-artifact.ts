@@ -1,11 +1,12 @@
 import type { ArtifactProbe, ProbeArtifact } from './artifact-checks.ts';
 
-/** Nobody waits longer for a plan; a server that takes longer serves no fleet. */
+/** Keeps planning responsive. A server slower than this could not serve a fleet anyway. */
 const LIMIT_MS = 5000;
 
 /**
- * Asks by HEAD, along redirects. Hosts may reach what the control plane does not, so nothing here refuses a rollout.
- * @param limitMs how long an answer may take
+ * Sends a HEAD request and follows redirects. A failure never rejects a rollout, because hosts may reach servers that
+ * the control plane cannot.
+ * @param limitMs the request timeout
  */
 export function probeArtifactByHead(limitMs = LIMIT_MS): ProbeArtifact {
   return async (url) => {
@@ -15,7 +16,7 @@ export function probeArtifactByHead(limitMs = LIMIT_MS): ProbeArtifact {
       const length = response.headers.get('content-length');
       return length !== null && /^\d+$/.test(length)
         ? { state: 'reachable', size_bytes: Number(length), remark: null }
-        : { state: 'reachable', size_bytes: null, remark: 'The server does not say how large it is.' };
+        : { state: 'reachable', size_bytes: null, remark: 'The server does not report the size.' };
     } catch (error) {
       return unreachable(error, limitMs);
     }
@@ -23,13 +24,13 @@ export function probeArtifactByHead(limitMs = LIMIT_MS): ProbeArtifact {
 }
 
 function refused(status: number): ArtifactProbe {
-  const remark = `The server answered ${status}: a host that is answered so fails before anything is stopped.`;
+  const remark = `The server answered ${status}: a host that gets this response fails before anything is stopped.`;
   return { state: 'refused', size_bytes: null, remark };
 }
 
 function unreachable(error: unknown, limitMs: number): ArtifactProbe {
   const { name, message, cause } = error as Error & { cause?: { code?: string; message?: string } };
   const why = name === 'TimeoutError' ? `no answer in ${limitMs / 1000} s` : (cause?.code ?? cause?.message ?? message);
-  const remark = `Not reachable from here (${why}); the hosts may reach it all the same.`;
+  const remark = `Not reachable from the control plane (${why}); the hosts may still be able to reach it.`;
   return { state: 'unreachable', size_bytes: null, remark };
 }

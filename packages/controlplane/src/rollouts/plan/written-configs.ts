@@ -7,7 +7,7 @@ import { parseConfigChanges, type StoredConfigChange } from '../../config-render
 import type { Db } from '../../db/database.ts';
 import type { RolloutDraft } from '../rollout-draft.ts';
 
-/** Older rollouts than these have left nothing on a host that a newer one did not overwrite. */
+/** Files from older rollouts are assumed to have been overwritten. */
 const MOST_ROLLOUTS = 10;
 
 interface Written {
@@ -16,8 +16,8 @@ interface Written {
 }
 
 /**
- * What earlier rollouts wrote into config files. No content is kept anywhere: what a rollout wrote is rendered once more from
- * what it was created with, and counts only when its hash is that of the file on the host.
+ * Reconstructs the config files that earlier rollouts wrote. A file is rendered again from the rollout's stored
+ * template, and is used only if its hash matches the file on the host.
  */
 export class WrittenConfigs {
   readonly #renderer: TemplateRenderer;
@@ -43,7 +43,7 @@ export class WrittenConfigs {
     return new WrittenConfigs(renderer, written);
   }
 
-  /** Which rollout wrote the file that stands there; null when none did, or the node's variables are others by now. */
+  /** The rollout that wrote the current file; null when none did or the node's variables have changed since. */
   async find(node: RenderedNode, path: string, checksum: string): Promise<ConfigSource | null> {
     for (const { rollout, changes } of this.#rollouts) {
       const change = changes.find((one) => one.path === path);
@@ -60,7 +60,7 @@ export class WrittenConfigs {
       const text = await this.#renderer.render({ name: change.template, text: change.text, vars });
       return createHash('sha256').update(text, 'utf8').digest('hex');
     } catch (error) {
-      // the node has lost a variable that the template of that time needs
+      // The node no longer has a variable that the old template needs.
       if (error instanceof TemplateError) return null;
       throw error;
     }

@@ -14,8 +14,8 @@ import type { RolloutNodeRow } from '../rollout-row.ts';
 const ACTOR = 'system:rollout';
 
 /**
- * Suspended attempts whose agent is back. One that was suspended in its upgrade command also needs the answer to that
- * command, because an upgrade that had not begun must not begin after a cancel or a skip.
+ * Suspended attempts whose agent has reconnected. One that was suspended during its upgrade command also needs that
+ * command's result, because an upgrade that had not started must not start after a cancel or a skip.
  */
 export function selectResumable(db: Db) {
   return db
@@ -76,7 +76,7 @@ async function reopenCommand(tx: Db, ref: AttemptRef): Promise<void> {
   if (command && late) await applyLateResult(tx, command, late);
 }
 
-/** The time in which nobody could watch the node does not count against it. */
+/** Restarts the check, so that the time in which the node was unreachable does not count against it. */
 async function reopenValidation(tx: Db, ref: AttemptRef): Promise<void> {
   await tx
     .updateTable('health_validations')

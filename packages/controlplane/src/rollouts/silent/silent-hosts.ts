@@ -5,7 +5,7 @@ import type { Reconciler } from '../../feature.ts';
 import { OFFLINE_AFTER_MS } from '../../nodes/liveness.ts';
 import { selectResumable } from './resume-attempt.ts';
 
-/** Wakes the workflows that a host concerns when it falls silent or returns, since heartbeats wake nothing. */
+/** Wakes the affected workflows when a host goes offline or reconnects, since heartbeats do not wake them. */
 export function silentHosts(db: Database): Reconciler {
   return {
     name: 'silent-hosts',

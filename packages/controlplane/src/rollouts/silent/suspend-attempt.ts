@@ -24,8 +24,8 @@ interface Wait {
 /**
  * Stops waiting for an attempt whose agent is offline. The row becomes `skipped` with an unknown outcome, which keeps
  * every other attempt off the node until `resumeAttempt` has the agent's report.
- * @param cause the order that does not wait
- * @returns false when the attempt is not waiting for its agent: its workflow is between two steps, or has ended it
+ * @param cause the control that must not wait for the agent
+ * @returns false when the attempt is not waiting for its agent: its workflow is between two steps, or has finished
  */
 export async function suspendAttempt(
   tx: Db,
@@ -57,7 +57,7 @@ async function endRow(
   return why;
 }
 
-/** A confirmation that nobody waits for has no heartbeat timeout; its attempt ends without the agent. */
+/** A confirmation that is not awaited has no heartbeat timeout; its attempt finishes without the agent. */
 async function closeCommand(tx: Db, ref: AttemptRef): Promise<Wait | undefined> {
   return tx
     .updateTable('agent_commands')
@@ -70,7 +70,7 @@ async function closeCommand(tx: Db, ref: AttemptRef): Promise<Wait | undefined> 
     .executeTakeFirst();
 }
 
-/** Its reason tells `resumeAttempt` that this was no verdict on the node. */
+/** The reason lets `resumeAttempt` distinguish this from a real health check failure. */
 async function closeValidation(tx: Db, ref: AttemptRef): Promise<Wait | undefined> {
   const reasons = json([reason('outcome_unknown', { cause: 'The health check starts again then.' })]);
   return tx
