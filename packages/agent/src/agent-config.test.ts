@@ -21,7 +21,7 @@ components:
       env: { LEVEL: 3 }
 `;
 
-it('reads what is there and fills in what may be absent', () => {
+it('reads the given fields and fills in defaults', () => {
   expect(parseAgentConfig('agent.yaml', GOOD)).toEqual({
     control_plane: {
       address: 'gateway.example.org:9090',
@@ -77,20 +77,20 @@ it('reads a component that runs in a container, which has no path to install to'
 });
 
 it.each<[what: string, from: string, to: string, message: RegExp]>([
-  ['a typo in a field', 'state_dir', 'state_dri', /^agent\.yaml:4: state_dri: there is no such field; known are/],
-  ['a typo deep inside', 'unit:', 'unti:', /^agent\.yaml:11: components\[0\]\.runtime\.unti: there is no such field/],
+  ['a typo in a field', 'state_dir', 'state_dri', /^agent\.yaml:4: state_dri: unknown field; valid fields are/],
+  ['a typo deep inside', 'unit:', 'unti:', /^agent\.yaml:11: components\[0\]\.runtime\.unti: unknown field/],
   ['a field that is missing', 'state_dir: /var/lib/hoodcloud\n', '', /^agent\.yaml:1: the field state_dir is missing/],
   [
     'a relative path',
     '/usr/local/bin/cometbft',
     'bin/cometbft',
-    /^agent\.yaml:7: components\[0\]\.install_path: an absolute path/,
+    /^agent\.yaml:7: components\[0\]\.install_path: expected an absolute path/,
   ],
   [
     'a path with ..',
     '/opt/sidecar\n',
     '/opt/../sidecar\n',
-    /^agent\.yaml:13: components\[1\]\.install_path: an absolute path/,
+    /^agent\.yaml:13: components\[1\]\.install_path: expected an absolute path/,
   ],
   [
     'an unknown runtime',
@@ -108,7 +108,7 @@ it.each<[what: string, from: string, to: string, message: RegExp]>([
     'a container with the path of a file',
     '{ type: systemd, unit: cometbft.service }',
     '{ type: docker, container: cometbft }',
-    /^agent\.yaml:6: components\[0\]: install_path and releases_dir are for files; the image of/,
+    /^agent\.yaml:6: components\[0\]: install_path and releases_dir do not apply to a container/,
   ],
   [
     'a container with a slash in its name',
@@ -121,19 +121,24 @@ it.each<[what: string, from: string, to: string, message: RegExp]>([
     'an address without a port',
     'gateway.example.org:9090',
     'gateway.example.org',
-    /^agent\.yaml:2: control_plane\.address: host:port/,
+    /^agent\.yaml:2: control_plane\.address: expected host:port/,
   ],
-  ['a component twice', 'binary_name: sidecar', 'binary_name: cometbft', /^agent\.yaml:6: .*cometbft is there twice/],
+  [
+    'a component twice',
+    'binary_name: sidecar',
+    'binary_name: cometbft',
+    /^agent\.yaml:6: .*duplicate binary_name cometbft/,
+  ],
   ['a signal that kills', 'type: process', 'type: process\n      stop_signal: SIGKILL', /close its databases/],
   [
-    'a number for a text',
+    'a number for a string',
     'state_dir: /var/lib/hoodcloud',
     'state_dir: 7',
-    /^agent\.yaml:4: state_dir: a text is wanted/,
+    /^agent\.yaml:4: state_dir: expected a string/,
   ],
   ['a key twice', 'state_dir: /var', 'state_dir: /x\nstate_dir: /var', /^agent\.yaml:5: Map keys must be unique/],
   ['broken YAML', 'tls: {}', 'tls: {', /^agent\.yaml:\d+: /],
-  ['an empty file', GOOD, '', /^agent\.yaml:1: a map with control_plane, state_dir/],
+  ['an empty file', GOOD, '', /^agent\.yaml:1: expected a map with control_plane, state_dir/],
 ])('refuses %s, naming file, line and field', (_, from, to, message) => {
   const parse = () => parseAgentConfig('agent.yaml', GOOD.replace(from, to));
   expect(parse).toThrow(message);

@@ -20,7 +20,7 @@ import {
 import { DEFAULT_SOCKET } from './runtime/docker/engine.ts';
 import { readPublicKey } from './runtime/signature/public-key.ts';
 
-/** The agent's own file: the truth about its host. Names as in the file. */
+/** The agent's configuration file, the source of truth about its host. Field names match the file. */
 export interface AgentConfig {
   readonly control_plane: ControlPlaneConfig;
   /** Credential, attempts and process supervisors live here; must survive a reboot. */
@@ -51,7 +51,7 @@ export type ComponentConfig = FileComponentConfig | ContainerComponentConfig;
 /** A component whose artifact is a file. */
 export interface FileComponentConfig extends CommonConfig {
   readonly install_path: string;
-  /** Folder of the releases that a replaced link leads to, e.g. Cosmovisor's `upgrades`; null: beside the present one. */
+  /** Directory of the releases for a replaced symlink, e.g. Cosmovisor's `upgrades`; null: next to the current one. */
   readonly releases_dir: string | null;
   readonly runtime: SystemdRuntimeConfig | ProcessRuntimeConfig;
 }
@@ -67,20 +67,20 @@ interface CommonConfig {
   readonly binary_name: string;
   /** Backups are kept in `{data_dir}/.upgrade-backup`. */
   readonly data_dir: string;
-  /** An upgrade may write configs inside these folders only. */
+  /** An upgrade may write configs only inside these directories. */
   readonly config_roots: readonly string[];
   /** Prometheus endpoint of the node. */
   readonly metrics_url: string | null;
-  /** Public keys of which one must have signed every download, whatever the chain says; null: the chain decides. */
+  /** Public keys, one of which must have signed every download. Overrides the chain's keys; null uses those. */
   readonly signed_by: readonly string[] | null;
-  /** Programs beside the node's own binary that steps of the vendor may run on this host. */
+  /** Binaries that hooks may run on this host, in addition to the node's own. */
   readonly hook_programs: readonly string[];
 }
 
 export interface SystemdRuntimeConfig {
   readonly type: 'systemd';
   readonly unit: string;
-  /** Name or number of the user whose systemd runs it (`systemctl --user`); null: the machine's. */
+  /** Name or uid of the user whose systemd instance runs it (`systemctl --user`); null: the system instance. */
   readonly user: string | null;
 }
 
@@ -88,7 +88,7 @@ export interface DockerRuntimeConfig {
   readonly type: 'docker';
   /** Name of the container. */
   readonly container: string;
-  /** Unix socket of the engine; Podman's Docker-compatible one will do. */
+  /** Docker's Unix socket. Podman's Docker-compatible socket also works. */
   readonly socket: string;
   /** Docker's `config.json` with the credentials of registries; null: that of the agent's own user. */
   readonly docker_config: string | null;
@@ -96,7 +96,7 @@ export interface DockerRuntimeConfig {
 
 export interface ProcessRuntimeConfig {
   readonly type: 'process';
-  /** Program and arguments. */
+  /** The binary and its arguments. */
   readonly command: readonly string[];
   readonly cwd: string | null;
   readonly env: Readonly<Record<string, string>>;
@@ -123,7 +123,7 @@ const processRuntime: Read<RuntimeConfig> = object<ProcessRuntimeConfig>({
   type: required(() => 'process' as const),
   command: required((place) => {
     const command = listOf(text)(place);
-    return command[0]?.startsWith('/') ? command : place.fail('the first item must be the absolute path of a program');
+    return command[0]?.startsWith('/') ? command : place.fail('the first item must be the absolute path of a binary');
   }),
   cwd: optional(absolutePath, null),
   env: optional(textMap, {}),
@@ -131,7 +131,7 @@ const processRuntime: Read<RuntimeConfig> = object<ProcessRuntimeConfig>({
   stop_signal: optional((place) => {
     const signal = text(place);
     if (signal === 'SIGTERM' || signal === 'SIGINT') return signal;
-    return place.fail('SIGTERM or SIGINT is wanted: nothing else lets a node close its databases');
+    return place.fail('expected SIGTERM or SIGINT: no other signal lets a node close its databases');
   }, 'SIGTERM'),
   restart_delay_ms: optional(integer(0, 600_000), 1000),
   autostart: optional(flag, true),
@@ -173,7 +173,7 @@ const anyComponent = object<AnyComponent>({
   runtime: required(byType('type', { systemd, docker, process: processRuntime })),
 });
 
-/** A file is installed at a path; an image stays in its engine. */
+/** A file needs an install path; an image has none, because Docker stores it. */
 const component: Read<ComponentConfig> = (place) => {
   const { runtime, install_path, releases_dir, ...common } = anyComponent(place);
   if (runtime.type !== 'docker') {
@@ -182,11 +182,11 @@ const component: Read<ComponentConfig> = (place) => {
   }
   if (common.signed_by !== null) {
     return place.fail(
-      'signed_by: signatures of images are not checked here; the digest pins their content: leave it out',
+      'signed_by: image signatures are not verified, because the digest pins the content: remove the field',
     );
   }
   if (install_path === null && releases_dir === null) return { ...common, install_path, releases_dir, runtime };
-  return place.fail('install_path and releases_dir are for files; the image of a container has none: leave them out');
+  return place.fail('install_path and releases_dir do not apply to a container: remove them');
 };
 
 const config = object<AgentConfig>({
@@ -208,10 +208,10 @@ const config = object<AgentConfig>({
   allow_http_hosts: optional(listOf(text), []),
   components: required((place) => {
     const components = listOf(component)(place);
-    if (components.length === 0) place.fail('at least one component is wanted');
+    if (components.length === 0) place.fail('at least one component is required');
     const names = components.map(({ binary_name }) => binary_name);
     const twice = names.find((name, index) => names.indexOf(name) !== index);
-    return twice === undefined ? components : place.fail(`the binary_name ${twice} is there twice`);
+    return twice === undefined ? components : place.fail(`duplicate binary_name ${twice}`);
   }),
 });
 
@@ -226,7 +226,7 @@ export async function loadAgentConfig(file: string): Promise<AgentConfig> {
     return parseAgentConfig(file, await readFile(file, 'utf8'));
   } catch (error) {
     if (errnoOf(error) !== 'ENOENT') throw error;
-    const hint = `write one there (see hoodcloud-agent --help), or name it with --config`;
+    const hint = 'create it (see hoodcloud-agent --help), or pass another path with --config';
     throw new AgentError('invalid_config', `${file}: there is no such file in ${dirname(file)}: ${hint}`, {
       cause: error,
     });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { AgentError, errnoOf } from './agent-error.ts';
 import { removeDurably, replaceFile } from './host/atomic-file.ts';
 
-/** Who this host is to its control plane. */
+/** This host's identity for the control plane. */
 export interface AgentCredential {
   readonly nodeId: string;
   readonly nodeName: string;
@@ -25,13 +25,10 @@ export async function loadCredential(stateDir: string): Promise<AgentCredential 
     if (errnoOf(error) === 'ENOENT') return null;
     if (!(error instanceof SyntaxError)) throw error;
   }
-  throw new AgentError(
-    'credential_unreadable',
-    `${path} can't be understood: remove it and join again with a new token`,
-  );
+  throw new AgentError('credential_unreadable', `${path} can't be parsed: remove it and join again with a new token`);
 }
 
-/** Readable by the agent alone, and on the disk when it resolves: the token that bought it can't be used again. */
+/** Writes the credential durably, readable only by the agent. The join token cannot be used a second time. */
 export async function storeCredential(stateDir: string, credential: AgentCredential): Promise<void> {
   await mkdir(stateDir, { recursive: true, mode: 0o700 });
   const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };

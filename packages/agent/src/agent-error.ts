@@ -1,6 +1,6 @@
 import type { AgentErrorCode } from '@hoodcloud/domain/failure-class';
 
-/** Something on the host could not be done; `code` is stable, `message` is the sentence that the operator reads. */
+/** An operation on the host failed. `code` is stable, and `message` is shown to the operator. */
 export class AgentError extends Error {
   readonly code: AgentErrorCode;
 
@@ -11,14 +11,14 @@ export class AgentError extends Error {
   }
 }
 
-/** Code and sentence of whatever was thrown; `internal_error` when nobody gave it a code. */
+/** The code and message of any thrown value; `internal_error` if it has no code. */
 export function describeError(error: unknown): { code: string; message: string } {
   if (error instanceof AgentError) return { code: error.code, message: error.message };
   if (error instanceof Error) return { code: systemErrorCode(error) ?? 'internal_error', message: error.message };
   return { code: 'internal_error', message: String(error) };
 }
 
-/** `ENOENT` and its kind, in our spelling of codes; null for anything else. */
+/** The lower-case name of a system error such as `ENOENT`; null for other errors. */
 function systemErrorCode(error: Error): string | null {
   const code = errnoOf(error);
   return code === null ? null : code.toLowerCase();

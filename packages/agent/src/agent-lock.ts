@@ -1,12 +1,12 @@
 import type { Server } from 'node:net';
 import { isProcessLocked, lockProcess } from './host/process-lock.ts';
 
-/** Whoever holds it is the agent of this state_dir; null when another process does. Given back by `close()`. */
+/** Takes the lock that makes this process the agent of a state_dir; null if it is taken. `close()` releases it. */
 export function lockAgent(stateDir: string): Promise<Server | null> {
   return lockProcess(nameOf(stateDir));
 }
 
-/** Whether an agent, or a command that stands in for it, holds the lock now. Takes nothing. */
+/** Whether the agent, or a local command acting for it, holds the lock. Does not take the lock. */
 export function isAgentRunning(stateDir: string): Promise<boolean> {
   return isProcessLocked(nameOf(stateDir));
 }

@@ -1,2 +1,2 @@
-/** Version of this agent, told to the control plane and shown to operators; package.json has the same. */
+/** The version reported to the control plane and shown to operators. It must match package.json. */
 export const AGENT_VERSION = '0.1.0';

@@ -84,7 +84,7 @@ async function upgradeCommand(attemptId: string, behaviour: 'runs' | 'crashes') 
   return { checksum, message: { case: 'command', value: command } as const };
 }
 
-it('joins by a token once, keeps its credential to itself, and leaves', async () => {
+it('joins once with a token, keeps its credential private, and leaves', async () => {
   const said: string[] = [];
   await joinHost(config, 'good-token', (line) => said.push(line));
   expect(said.join()).toContain('validator-1');
@@ -109,7 +109,7 @@ it('does not run on a host that has not joined', async () => {
   });
 });
 
-it('reports what runs, upgrades it by a command, and tells the result until it is acknowledged', async () => {
+it('reports what runs, upgrades it on command, and resends the result until it is acknowledged', async () => {
   await joinAndRun();
   expect(gateway.credentials[0]).toBe('Bearer secret');
   const old = gateway.all('hello')[0]?.components[0]?.installedChecksum;
@@ -129,7 +129,7 @@ it('reports what runs, upgrades it by a command, and tells the result until it i
   expect(phases).toEqual(['PREPARING', 'STOPPED', 'MUTATING', 'STARTING']);
   expect(await readFile(join(folder, 'etc', 'config.toml'), 'utf8')).toBe('peers = 100\n');
 
-  // not acknowledged: the next session hears of it first thing
+  // Not acknowledged, so it is resent at the start of the next session.
   gateway.sessions.at(-1)?.end();
   await expect.poll(() => gateway.all('commandResult').length, { timeout: 20_000 }).toBe(2);
   expect(gateway.all('hello')[1]?.openAttemptIds).toEqual(['attempt-1']);
@@ -149,7 +149,7 @@ it('reports what runs, upgrades it by a command, and tells the result until it i
   expect(gateway.all('commandResult')).toHaveLength(2);
 });
 
-it('puts the old version back when the new one crashes, and tells its last words', async () => {
+it('restores the old version when the new one crashes, and reports its last log lines', async () => {
   await joinAndRun();
   const { runningChecksum: old, mainPid } = gateway.all('heartbeat').at(-1)?.components[0] ?? {};
   const { message } = await upgradeCommand('attempt-1', 'crashes');
@@ -167,7 +167,7 @@ it('puts the old version back when the new one crashes, and tells its last words
   expect(gateway.all('heartbeat').at(-1)?.components[0]?.mainPid).not.toBe(mainPid);
 });
 
-it('leaves the node running when it ends, and takes it over when it is back', async () => {
+it('leaves the node running when it exits, and adopts it after a restart', async () => {
   await joinAndRun();
   const mainPid = gateway.all('heartbeat').at(-1)?.components[0]?.mainPid;
   ending.abort();
@@ -179,7 +179,7 @@ it('leaves the node running when it ends, and takes it over when it is back', as
   expect(gateway.all('hello')[1]?.instanceNonce).not.toBe(gateway.all('hello')[0]?.instanceNonce);
 });
 
-it('runs once per state folder', async () => {
+it('runs once per state directory', async () => {
   await joinAndRun();
   await expect(runAgent(config, pino({ level: 'silent' }), ending.signal)).rejects.toMatchObject({
     code: 'already_running',

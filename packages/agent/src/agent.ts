@@ -30,8 +30,8 @@ import { notSwapped, otherPlan, Staging } from './upgrade/staging.ts';
 import { type HandlerReports, UpgradeHandler } from './upgrade/upgrade-handler.ts';
 
 /**
- * The agent, from its start until the signal aborts: prepares its components, goes on with what a crash interrupted, and
- * keeps its stream to the gateway. An upgrade that is under way when it ends is finished by its next start.
+ * Runs the agent until the signal aborts. It prepares the components, resumes interrupted work and stays connected to
+ * the gateway. An upgrade that is in progress at shutdown is finished at the next start.
  * @throws AgentError when it can't run at all: not joined, already running, a component that can't be prepared
  */
 export async function runAgent(config: AgentConfig, log: Logger, signal: AbortSignal): Promise<void> {
@@ -42,7 +42,7 @@ export async function runAgent(config: AgentConfig, log: Logger, signal: AbortSi
   await mkdir(config.state_dir, { recursive: true, mode: 0o700 });
   const lock = await lockAgent(config.state_dir);
   if (lock === null) {
-    throw new AgentError('already_running', `an agent with the state_dir ${config.state_dir} is running already`);
+    throw new AgentError('already_running', `an agent with the state_dir ${config.state_dir} is already running`);
   }
   try {
     await serve(config, credential, log, signal);
@@ -69,7 +69,7 @@ async function serve(
   }
 
   const store = await AttemptStore.open(config.state_dir, (path, error) =>
-    log.error({ err: error, path }, 'the record of an attempt could not be read; it was set aside'),
+    log.error({ err: error, path }, 'could not read an attempt record; it was quarantined'),
   );
   const router = new CommandRouter({ store, log, send: (message) => client.send(message), now: Date.now });
   const environment = { store, log, faultPoint: faultPointFromEnvironment(process.env), now: Date.now };
@@ -110,7 +110,7 @@ async function serve(
       onWelcome: (welcome) => {
         contact.connected();
         router.onSession();
-        markSession(config.state_dir).catch((error) => log.warn({ err: error }, 'the session could not be noted'));
+        markSession(config.state_dir).catch((error) => log.warn({ err: error }, 'could not record the session'));
         heartbeat.begin(welcome, (value) => {
           if (client.send({ case: 'heartbeat', value })) contact.connected();
         });
@@ -143,7 +143,7 @@ async function serve(
   });
   const activated = activations.run(signal);
   const byHand = await HandServer.open(config.state_dir, hand, log);
-  log.info({ node: credential.nodeName, components: components.map(({ binaryName }) => binaryName) }, 'the agent runs');
+  log.info({ node: credential.nodeName, components: components.map(({ binaryName }) => binaryName) }, 'agent started');
   await client.run(signal);
   await activated;
   byHand.close();
@@ -151,7 +151,7 @@ async function serve(
   await contact.settled();
 }
 
-/** What another version, or the old one again, runs by: a confirmation and staged files change nothing that is proved. */
+/** Only an upgrade or a rollback changes what runs. A confirmation or staging does not affect the health check. */
 function changesNode({ operation }: CommandResult): boolean {
   return operation === Operation.UPGRADE || operation === Operation.COMPENSATE;
 }

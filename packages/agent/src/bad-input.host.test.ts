@@ -26,8 +26,8 @@ import { AttemptStore } from './upgrade/attempt-store.ts';
 import { UpgradeHandler } from './upgrade/upgrade-handler.ts';
 
 /**
- * What an operator may get wrong, and what a host may be short of, on a real node under the process runtime: each has a
- * sentence that says what to do, and leaves the node as it was. The table at the end is for people.
+ * Operator mistakes and host problems, on a real node under the process runtime. Each must produce a message that says
+ * what to do, and leave the node as it was. The table at the end is for reading.
  */
 let bundles: string;
 let folder: string;
@@ -106,7 +106,7 @@ async function upgrade(changes: Payload): Promise<CommandResult> {
   const component = { binaryName: 'node', dataDir: join(folder, 'data'), runtime: adapter };
   const handler = new UpgradeHandler(environment, [component], {
     onProgress: (_command, _attempt, { note }) => {
-      if (note.startsWith('undoing')) writeFileSync(join(folder, 'may-stop'), ''); // one that is slow to stop has overrun by now
+      if (note.startsWith('undoing')) writeFileSync(join(folder, 'may-stop'), ''); // a slow stop has timed out by now
     },
     onResult: (result) => results.push(result),
   });
@@ -137,7 +137,7 @@ function artifact(content: Buffer | string, ...behaviours: Behaviour[]) {
   return { kind: ArtifactKind.FILE, url, checksum: checksumOf(content) } as const;
 }
 
-/** Binary, configs and their folders: names, content, mode, owner and, where nothing may be replaced, inode. */
+/** The binary, configs and their directories: names, content, mode, owner and, if untouched, inode. */
 async function files(): Promise<
   { path: string; content: string; mode: number; uid: number; gid: number; ino: number }[]
 > {
@@ -162,7 +162,7 @@ interface Case {
   readonly given: () => Payload | Promise<Payload>;
   readonly code: string;
   readonly says: RegExp;
-  /** `untouched`: the very process still runs. `old again`: it was stopped, and runs as before. */
+  /** `untouched`: the same process still runs. `old again`: it was stopped, and runs the old version again. */
   readonly node: 'untouched' | 'old again';
   readonly old?: 'slow_to_stop';
 }
@@ -171,7 +171,7 @@ const CASES: Record<string, Case> = {
   'a wrong checksum': {
     given: () => ({ artifact: { ...artifact(good), checksum: checksumOf('another release') } }),
     code: 'checksum_mismatch',
-    says: /the manifest wants sha256:.*correct the manifest/,
+    says: /the manifest expects sha256:.*correct the manifest/,
     node: 'untouched',
   },
   'a mutable checksum': {
@@ -204,7 +204,7 @@ const CASES: Record<string, Case> = {
       budgets: { stableMs: 300, acquireMs: 3_000 },
     }),
     code: 'download_failed',
-    says: /could not be downloaded .* the last trouble:/,
+    says: /could not be downloaded .* last error:/,
     node: 'untouched',
   },
   'a binary for another processor': {
@@ -291,7 +291,7 @@ const CASES: Record<string, Case> = {
   },
 };
 
-/** Mounts, to be undone after the test; `keep` carries over what the folder holds. */
+/** Mounts to remove after the test; `keep` preserves the directory's content. */
 function mount(source: string, target: string, options: readonly string[], keep = false): void {
   const saved = join(folder, 'saved');
   if (keep) execFileSync('cp', ['-a', target, saved]);

@@ -15,10 +15,10 @@ import type { UpgradeHandler } from './upgrade/upgrade-handler.ts';
 type Message = NonNullable<MessageInitShape<typeof ConnectRequestSchema>['message']>;
 type Progress = MessageInitShape<typeof CommandProgressSchema>;
 
-/** Within one action, progress is told at most so often. */
+/** The minimum interval between progress reports within one action. */
 const PROGRESS_INTERVAL_MS = 1_000;
 
-/** Who carries commands out. */
+/** Executes commands. */
 export type CommandHandler = Pick<UpgradeHandler, 'handle' | 'acknowledge'>;
 
 interface LatestProgress {
@@ -35,8 +35,9 @@ export interface CommandRouterOptions {
 }
 
 /**
- * Between stream and handler: acknowledges, hands each command over once, and tells progress and results. Commands come
- * at least once and so do results: one is told again in each session until the control plane says that it has it.
+ * Sits between the stream and the handler: it acknowledges commands, dispatches each one once, and reports progress and
+ * results. Both commands and results are delivered at least once. A result is resent in every session until the control
+ * plane acknowledges it.
  */
 export class CommandRouter {
   readonly #options: CommandRouterOptions;
@@ -50,7 +51,7 @@ export class CommandRouter {
     this.#options = options;
   }
 
-  /** Takes over the results that a former life of this agent could not deliver. */
+  /** Loads the results that the agent could not deliver before it restarted. */
   async start(handler: CommandHandler): Promise<void> {
     this.#handler = handler;
     for (const record of await this.#options.store.list()) {
@@ -60,13 +61,13 @@ export class CommandRouter {
     }
   }
 
-  /** Attempts that a new session must know to be under way, or ended without its knowledge. */
+  /** Attempts that are in progress, or whose result the control plane has not acknowledged. */
   openAttemptIds(): string[] {
     const running = [...this.#progress.values()].map(({ message }) => message.attemptId ?? '');
     return [...new Set([...running, ...[...this.#results.values()].map(({ attemptId }) => attemptId)])];
   }
 
-  /** A session began: says again what the last one may not have heard. */
+  /** Resends progress and results in a new session, because the previous one may have lost them. */
   onSession(): void {
     for (const { message } of this.#progress.values()) this.#options.send({ case: 'commandProgress', value: message });
     for (const result of this.#results.values()) this.#options.send({ case: 'commandResult', value: result });
@@ -79,27 +80,27 @@ export class CommandRouter {
     const known = this.#results.get(commandId);
     if (known !== undefined) send({ case: 'commandResult', value: known });
     if (known !== undefined || this.#running.has(commandId) || this.#handler === null) return;
-    log.info({ command: commandId, attempt: command.upgrade?.attemptId }, 'a command came');
+    log.info({ command: commandId, attempt: command.upgrade?.attemptId }, 'command received');
     this.#running.add(commandId);
     this.#handler.handle(command).catch((error: unknown) => {
-      this.#running.delete(commandId); // delivered again, it is tried again
+      this.#running.delete(commandId); // so that a redelivery retries it
       log.error({ err: error, command: commandId }, 'a command could not be handled');
     });
   }
 
-  /** The result is on the disk already. */
+  /** The result is already on disk. */
   onResult(result: CommandResult): void {
     this.#running.delete(result.commandId);
     this.#progress.delete(result.commandId);
     this.#results.set(result.commandId, result);
     this.#options.log.info(
       { command: result.commandId, outcome: result.outcome, error: result.errorMessage },
-      'result',
+      'command finished',
     );
     this.#options.send({ case: 'commandResult', value: result });
   }
 
-  /** @returns the result that the control plane has now; null when it was acknowledged before */
+  /** @returns the acknowledged result; null if it was acknowledged before */
   onResultAck(commandId: string): CommandResult | null {
     const result = this.#results.get(commandId);
     if (result === undefined) return null;
@@ -118,13 +119,13 @@ export class CommandRouter {
     const now = this.#options.now();
     const moved = latest?.message.actionName !== actionName || latest.message.phase !== phase;
     const due = moved || now - latest.sentAtMs >= PROGRESS_INTERVAL_MS;
-    this.#running.add(commandId); // an attempt that was resumed at start-up came by no command of this life
+    this.#running.add(commandId); // an attempt resumed at startup did not arrive as a command in this process
     this.#progress.set(commandId, { message, sentAtMs: due ? now : (latest?.sentAtMs ?? now) });
     if (due) this.#options.send({ case: 'commandProgress', value: message });
     else this.#sendLater(commandId);
   }
 
-  /** Progress that was held back may be the last for a long time, such as the note of a stop that hangs. */
+  /** Sends throttled progress later, because it may be the last update for a long time, as with a hanging stop. */
   #sendLater(commandId: string): void {
     if (this.#heldBack.has(commandId)) return;
     this.#heldBack.add(commandId);

@@ -10,18 +10,18 @@ import type { SystemdParts } from './runtime/systemd/systemd-service.ts';
 import { AgentAdapter } from './self-upgrade/agent-adapter.ts';
 import { isOwnComponent } from './self-upgrade/own-component.ts';
 
-/** What all adapters of one agent share: a hash is computed once, and daemon-reloads are made one at a time. */
+/** Shared by all adapters of one agent, so that a file is hashed once and daemon-reloads run one at a time. */
 export interface SharedByAdapters {
   readonly hashes: FileHashes;
   readonly systemctl: Systemctl;
 }
 
-/** Made once in a process. */
+/** Call once per process. */
 export function sharedByAdapters(): SharedByAdapters {
   return { hashes: new FileHashes(), systemctl: new Systemctl() };
 }
 
-/** The adapter that a component's `runtime.type` asks for: the one place that knows them all. */
+/** Creates the adapter for a component's `runtime.type`. No other module knows all the adapters. */
 export function adapterFor(config: AgentConfig, component: ComponentConfig, shared: SharedByAdapters): RuntimeAdapter {
   if (runsInContainer(component)) return dockerAdapter(config, component, shared);
   const { runtime } = component;

@@ -35,7 +35,7 @@ export interface ReportedComponent {
   readonly haltNotice?: (standsStill: boolean) => Promise<{ height: number; planName: string } | null>;
 }
 
-/** What a session wants to know of a component's metrics. */
+/** The metrics that a session requests for a component. */
 export interface ProbeRequest {
   readonly metricNames: readonly string[];
   /** 0: the default. */
@@ -45,7 +45,7 @@ export interface ProbeRequest {
 
 const lastHeights = new WeakMap<ReportedComponent, number | null>();
 
-/** One component as the host shows it now, with the metrics that the session asked for. */
+/** Reports the current state of one component, with the metrics that the session requested. */
 export async function reportOn(
   component: ReportedComponent,
   probe: ProbeRequest | undefined,
@@ -88,7 +88,7 @@ function standsStill(component: ReportedComponent, { samples }: Scrape, heightMe
   return height === null || height === before;
 }
 
-/** A component that can't even be looked at is reported as not running: unknown never counts as healthy. */
+/** A component whose status can't be read is reported as not running, because unknown never counts as healthy. */
 export function reportOnTrouble(
   { binaryName, runtime }: ReportedComponent,
   error: unknown,
@@ -98,7 +98,7 @@ export function reportOnTrouble(
     runtimeType: RUNTIME_TYPES[runtime.runtimeType],
     artifactKind: runtime.artifactKind === 'image' ? ArtifactKind.IMAGE : ArtifactKind.FILE,
     active: false,
-    metricsError: `the component can't be looked at: ${describeError(error).message}`,
+    metricsError: `the component's status can't be read: ${describeError(error).message}`,
   };
 }
 

@@ -1,7 +1,7 @@
 import { isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseDocument } from 'yaml';
 import { AgentError } from './agent-error.ts';
 
-/** A place in a YAML file that knows its own name and line. */
+/** A node in a YAML file, with its field name and line for error messages. */
 export interface Place {
   readonly node: Node | null;
   /** `components[0].runtime.unit` */
@@ -15,7 +15,7 @@ export type Read<T> = (place: Place) => T;
 
 interface Field<T> {
   readonly read: Read<T>;
-  /** What stands there when the field is absent; undefined: the field is required. */
+  /** The default for an absent field; undefined if the field is required. */
   readonly fallback?: () => T;
 }
 
@@ -37,7 +37,7 @@ export function readYaml<T>(file: string, text: string, read: Read<T>): T {
   return read(at(document.contents, ''));
 }
 
-/** A field that must be there. */
+/** A required field. */
 export function required<T>(read: Read<T>): Field<T> {
   return { read };
 }
@@ -47,10 +47,10 @@ export function optional<T, D>(read: Read<T>, fallback: D): Field<T | D> {
   return { read, fallback: () => fallback };
 }
 
-/** A map with exactly these fields; others are taken for typos. */
+/** A map with exactly these fields. Any other field is rejected as a typo. */
 export function object<T extends object>(fields: { readonly [K in keyof T]: Field<T[K]> }): Read<T> {
   return (place) => {
-    if (!isMap(place.node)) return place.fail(`a map with ${Object.keys(fields).join(', ')} is wanted`);
+    if (!isMap(place.node)) return place.fail(`expected a map with ${Object.keys(fields).join(', ')}`);
     const found = new Map<string, Node | null>();
     for (const pair of place.node.items as Pair<Node, Node | null>[]) {
       const name = isScalar(pair.key) ? String(pair.key.value) : '';
@@ -69,28 +69,28 @@ export function object<T extends object>(fields: { readonly [K in keyof T]: Fiel
 
 export const text: Read<string> = (place) => {
   if (isScalar(place.node) && typeof place.node.value === 'string' && place.node.value !== '') return place.node.value;
-  return place.fail('a text is wanted');
+  return place.fail('expected a string');
 };
 
 export const flag: Read<boolean> = (place) => {
   if (isScalar(place.node) && typeof place.node.value === 'boolean') return place.node.value;
-  return place.fail('true or false is wanted');
+  return place.fail('expected true or false');
 };
 
-/** A whole number from `least` to `most`. */
+/** An integer from `least` to `most`. */
 export function integer(least: number, most: number): Read<number> {
   return (place) => {
     const value = isScalar(place.node) ? place.node.value : null;
     if (typeof value === 'number' && Number.isInteger(value) && value >= least && value <= most) return value;
-    return place.fail(`a whole number from ${least} to ${most} is wanted`);
+    return place.fail(`expected an integer from ${least} to ${most}`);
   };
 }
 
-/** A text that matches; `what` says it to people. */
+/** A string that matches `pattern`; `what` describes it in the error message. */
 export function matching(pattern: RegExp, what: string): Read<string> {
   return (place) => {
     const value = text(place);
-    return pattern.test(value) ? value : place.fail(`${what} is wanted, not "${value}"`);
+    return pattern.test(value) ? value : place.fail(`expected ${what}, not "${value}"`);
   };
 }
 
@@ -98,22 +98,22 @@ export const absolutePath = matching(/^\/(?!.*\/\.\.?(\/|$)).*[^/]$/, 'an absolu
 
 export function listOf<T>(read: Read<T>): Read<T[]> {
   return (place) => {
-    if (!isSeq(place.node)) return place.fail('a list is wanted');
+    if (!isSeq(place.node)) return place.fail('expected a list');
     return (place.node.items as Node[]).map((node, index) => read(place.at(node, `${place.field}[${index}]`)));
   };
 }
 
-/** A map of free names to texts; numbers are taken as they are written. */
+/** A map of arbitrary keys to strings. Numbers are converted to strings. */
 export const textMap: Read<Record<string, string>> = (place) => {
-  if (!isMap(place.node)) return place.fail('a map is wanted');
+  if (!isMap(place.node)) return place.fail('expected a map');
   const entries = (place.node.items as Pair<Node, Node | null>[]).map(({ key, value }) => {
-    if (!isScalar(key) || !isScalar(value)) return place.fail('only texts and numbers are wanted in it');
+    if (!isScalar(key) || !isScalar(value)) return place.fail('expected only strings and numbers as values');
     return [String(key.value), String(value.value)];
   });
   return Object.fromEntries(entries);
 };
 
-/** Reads a map by what one of its fields says. */
+/** Chooses the reader for a map by the value of one of its fields. */
 export function byType<T>(field: string, kinds: { readonly [kind: string]: Read<T> }): Read<T> {
   return (place) => {
     const node = isMap(place.node) ? place.node.get(field, true) : undefined;
@@ -126,7 +126,7 @@ export function byType<T>(field: string, kinds: { readonly [kind: string]: Read<
 }
 
 function unknownField(known: readonly string[]): string {
-  return `there is no such field; known are ${known.join(', ')}`;
+  return `unknown field; valid fields are ${known.join(', ')}`;
 }
 
 function inside(place: Place, name: string): string {

@@ -12,14 +12,14 @@ import { AGENT_VERSION } from './agent-version.ts';
 
 const JOIN_TIMEOUT_MS = 20_000;
 
-/** A connection to the gateway; nothing is dialled before the first call. Close it in the end. */
+/** Opens a channel to the gateway, which connects on the first call. The caller must close it. */
 export async function openChannel(controlPlane: ControlPlaneConfig): Promise<Client> {
   const options: ChannelOptions = {
     'grpc.keepalive_time_ms': 20_000,
     'grpc.keepalive_timeout_ms': 10_000,
     'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
     'grpc.max_send_message_length': MAX_MESSAGE_BYTES,
-    // a lost connection ends the stream; when to dial again is for the agent's own back-off
+    // The agent's own backoff decides when to reconnect after the stream ends.
     'grpc.enable_retries': 0,
   };
   const name = controlPlane.tls?.server_name;
@@ -37,7 +37,7 @@ async function readPem(file: string | null): Promise<Buffer | null> {
   return file === null ? null : readFile(file);
 }
 
-/** As Go names them. */
+/** The operating system and architecture, with Go's names. */
 export function platform(): { os: string; arch: string } {
   const arch = process.arch === 'x64' ? 'amd64' : process.arch;
   return { os: process.platform, arch };
@@ -69,7 +69,7 @@ export async function join(controlPlane: ControlPlaneConfig, joinToken: string):
   }
 }
 
-/** What gRPC says of a failed call, for people: without its code, and of a connection that failed only why. */
+/** Shortens a gRPC error message: drops the status code and, for a failed connection, keeps only the cause. */
 export function plainReason(message: string): string {
   return message
     .replace(/^\d+ [A-Z_]+: /, '')
@@ -77,9 +77,9 @@ export function plainReason(message: string): string {
 }
 
 function joinError({ address }: ControlPlaneConfig, error: ServiceError | null): AgentError {
-  const details = plainReason(error?.details ?? 'it answered nothing');
+  const details = plainReason(error?.details ?? 'empty response');
   const options = error === null ? undefined : { cause: error };
-  // UNAVAILABLE and DEADLINE_EXCEEDED say that nobody answered; anything else is an answer
+  // UNAVAILABLE and DEADLINE_EXCEEDED mean that the gateway did not respond. Any other code is its response.
   if (error?.code === 14 || error?.code === 4) {
     return new AgentError('gateway_unreachable', `the gateway ${address} can't be reached: ${details}`, options);
   }

@@ -5,10 +5,10 @@ import { expect, it } from 'vitest';
 import { GatewayClient } from './gateway-client.ts';
 import { TestGateway } from './testing/test-gateway.ts';
 
-/** Nobody may listen on the ports below 1024 of a machine that runs tests. */
+/** Nothing should listen on a port below 1024 on a test machine. */
 const NOBODY = '127.0.0.1:1';
 
-it('a gateway that refuses while the hello is still being made is tried again, and the agent lives', async () => {
+it('retries, without crashing, when the gateway refuses while the hello is being built', async () => {
   const ending = new AbortController();
   const reasons: string[] = [];
   const log = pino({ hooks: { logMethod: ([fields]) => void reasons.push((fields as { reason: string }).reason) } });
@@ -23,7 +23,7 @@ it('a gateway that refuses while the hello is still being made is tried again, a
     random: () => 0,
     listener: {
       hello: async () => {
-        // long enough for the refusal to arrive: the channel's own word for it
+        // Wait until the channel reports the refusal.
         await new Promise((refused) => channel?.waitForReady(Date.now() + 300, refused));
         if (reasons.length === 1) ending.abort();
         return { instanceNonce: 'test' };
@@ -36,10 +36,10 @@ it('a gateway that refuses while the hello is still being made is tried again, a
     },
   });
   await client.run(ending.signal);
-  expect(reasons).toEqual(['connect ECONNREFUSED 127.0.0.1:1']); // nothing of gRPC's own words
+  expect(reasons).toEqual(['connect ECONNREFUSED 127.0.0.1:1']); // without gRPC's own prefix
 });
 
-it('waits as the gateway asked when it was lost, and by its own backoff when nobody is there to ask', async () => {
+it("uses the gateway's reconnect window after a lost session, and its own backoff after that", async () => {
   const gateway = new TestGateway();
   await gateway.listen();
   const ending = new AbortController();

@@ -18,7 +18,7 @@ import { reconnectDelayMs } from './reconnect-delay.ts';
 type Stream = ClientDuplexStream<ConnectRequest, ConnectResponse>;
 type Message = NonNullable<MessageInitShape<typeof ConnectRequestSchema>['message']>;
 
-/** What arrives, for those who act on it. */
+/** Receives the events of the stream. */
 export interface GatewayListener {
   /** First message of each stream. */
   readonly hello: () => Promise<MessageInitShape<typeof HelloSchema>>;
@@ -27,7 +27,7 @@ export interface GatewayListener {
   readonly onResultAck: (commandId: string) => void;
   /** The stream has ended; nothing can be sent until the next welcome. */
   readonly onLost: () => void;
-  /** A stream that ended or never came about, and why; the next one is tried after a while. */
+  /** A stream ended or could not be opened. The client retries after a delay. */
   readonly onAway: (reason: string) => void;
 }
 
@@ -42,20 +42,20 @@ export interface GatewayClientOptions {
 }
 
 /**
- * The agent's only connection: one stream that it opens itself, and opens again for ever. A session begins with
- * the gateway's welcome; what is sent without one is not kept here: who sends knows what must be sent again.
+ * The agent's only connection: one outbound stream that reconnects indefinitely. A session starts with the gateway's
+ * welcome. Messages sent outside a session are dropped, and the sender decides what to resend.
  */
 export class GatewayClient {
   readonly #options: GatewayClientOptions;
   #stream: Stream | null = null;
-  /** What the gateway asked for in this connection, or in the one that ended. */
+  /** The reconnect window that the gateway requested in the current or most recent connection. */
   #windowMs = 0;
 
   constructor(options: GatewayClientOptions) {
     this.#options = options;
   }
 
-  /** Connects, and again after each loss, until the signal aborts. */
+  /** Connects, and reconnects after each loss, until the signal aborts. */
   async run(signal: AbortSignal): Promise<void> {
     const { log, random = Math.random } = this.#options;
     let failures = 0;
@@ -77,7 +77,7 @@ export class GatewayClient {
     return true;
   }
 
-  /** One stream from its opening to its end. Never rejects: how it ended is a value. */
+  /** Runs one stream until it ends, and returns the reason. Never rejects. */
   async #session(signal: AbortSignal): Promise<{ welcomed: boolean; reason: string }> {
     const { credential, listener, openChannel, welcomeTimeoutMs = 15_000 } = this.#options;
     let channel: Client | null = null;
@@ -86,7 +86,7 @@ export class GatewayClient {
     try {
       channel = await openChannel();
       const hello = await listener.hello();
-      // opened last: a refused connection is an event of the stream, which somebody must hear from its first moment
+      // Opened last, because a refused connection is a stream event that needs a listener right away.
       const stream = openStream(channel, credential);
       const reason = await new Promise<string>((resolve) => {
         const end = (why: string) => {
@@ -95,11 +95,14 @@ export class GatewayClient {
           stream.cancel();
           resolve(why);
         };
-        const onAbort = () => end('the agent is ending');
-        const timer = setTimeout(() => end('the gateway did not welcome us in time'), welcomeTimeoutMs);
+        const onAbort = () => end('the agent is shutting down');
+        const timer = setTimeout(
+          () => end('timed out waiting for the gateway to accept the session'),
+          welcomeTimeoutMs,
+        );
         signal.addEventListener('abort', onAbort);
         stream.on('error', (error) => end(plainReason(error.message)));
-        stream.on('end', () => end('the gateway ended the stream'));
+        stream.on('end', () => end('the gateway closed the stream'));
         stream.on('data', ({ message }: ConnectResponse) => {
           if (message.case === 'welcome') {
             clearTimeout(timer);
@@ -136,10 +139,10 @@ export class GatewayClient {
         break;
       case 'goAway':
         this.#windowMs = message.value.reconnectWindowMs || this.#windowMs;
-        end(`the gateway sent us away, ${GoAway_Reason[message.value.reason]}: ${message.value.message}`);
+        end(`the gateway closed the session, ${GoAway_Reason[message.value.reason]}: ${message.value.message}`);
         break;
       default:
-        // a newer gateway may say more; it knows our version from the hello
+        // A newer gateway may send more message types. It knows the agent's version from the hello.
         log.warn({ case: message.case }, 'the gateway sent a message that this agent does not know');
     }
   }

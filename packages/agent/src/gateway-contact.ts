@@ -4,7 +4,7 @@ import type { Logger } from 'pino';
 import { errnoOf } from './agent-error.ts';
 import { replaceFile } from './host/atomic-file.ts';
 
-/** How the host and its control plane stood when the agent last wrote it down. */
+/** The state of the connection to the control plane, as the agent last recorded it. */
 export interface Contact {
   readonly connected: boolean;
   /** RFC 3339, the host's clock; null: never. */
@@ -13,11 +13,11 @@ export interface Contact {
   readonly reason: string;
 }
 
-/** While it is connected, the agent writes so often that it still is. */
+/** How often the agent updates the file while it is connected. */
 const WRITE_INTERVAL_MS = 60_000;
 const NAME = 'contact.json';
 
-/** Null when no agent of this state_dir ever tried, or what it wrote can't be read: nothing depends on it. */
+/** Null if the agent never tried to connect, or if the file can't be parsed. Nothing depends on it. */
 export async function readContact(stateDir: string): Promise<Contact | null> {
   try {
     const contact = JSON.parse(await readFile(join(stateDir, NAME), 'utf8')) as Contact;
@@ -28,7 +28,7 @@ export async function readContact(stateDir: string): Promise<Contact | null> {
   }
 }
 
-/** Writes down when the control plane was last heard of, for people on the host while it is away. */
+/** Records the last contact with the control plane, for the local `status` and `doctor` commands. */
 export class ContactLog {
   readonly #stateDir: string;
   readonly #log: Logger;
@@ -49,7 +49,7 @@ export class ContactLog {
     return opened;
   }
 
-  /** The gateway welcomed us, or takes what we send. */
+  /** Call when the gateway accepts a session or a message. */
   connected(): void {
     const wasWritten = this.#now() - this.#writtenAtMs < WRITE_INTERVAL_MS;
     this.#lastContactAt = new Date(this.#now()).toISOString();
@@ -58,10 +58,10 @@ export class ContactLog {
 
   away(reason: string): void {
     this.#write(false, reason);
-    this.#writtenAtMs = 0; // the next welcome is news
+    this.#writtenAtMs = 0; // so that the next session is recorded immediately
   }
 
-  /** Resolves when all of it is written. */
+  /** Resolves when all pending writes are done. */
   settled(): Promise<void> {
     return this.#writing;
   }
@@ -71,6 +71,6 @@ export class ContactLog {
     const contact: Contact = { connected, last_contact_at: this.#lastContactAt, reason };
     this.#writing = this.#writing
       .then(() => replaceFile(join(this.#stateDir, NAME), `${JSON.stringify(contact)}\n`))
-      .catch((error: unknown) => this.#log.warn({ err: error }, 'the last contact could not be written down'));
+      .catch((error: unknown) => this.#log.warn({ err: error }, 'could not record the last contact'));
   }
 }

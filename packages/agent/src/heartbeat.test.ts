@@ -15,7 +15,7 @@ function beginAt(heartbeatIntervalMs: number): { sent: number } {
   return count;
 }
 
-it('beats at once when a component was changed, and again soon, however long the interval is', async () => {
+it('sends a heartbeat immediately after a change, and again soon, however long the interval is', async () => {
   const count = beginAt(3_600_000);
   await expect.poll(() => count.sent).toBe(1);
   heartbeat.hasten();
@@ -23,7 +23,7 @@ it('beats at once when a component was changed, and again soon, however long the
   await expect.poll(() => count.sent, { timeout: 20_000 }).toBeGreaterThanOrEqual(4);
 });
 
-it('tells what changed while a beat was being measured by one more beat', async () => {
+it('sends another heartbeat when a component changes during a probe', async () => {
   const count = beginAt(3_600_000);
   heartbeat.hasten();
   await expect.poll(() => count.sent).toBeGreaterThanOrEqual(2);

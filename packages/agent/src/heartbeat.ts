@@ -7,7 +7,7 @@ import { type ProbeRequest, type ReportedComponent, reportOn, reportOnTrouble } 
 
 /** Used when the gateway gives none. */
 const DEFAULT_INTERVAL_MS = 10_000;
-/** Pause after a beat that was asked for; each one after it is twice as long, up to the session's interval. */
+/** The pause after an early heartbeat. It doubles each time, up to the session's interval. */
 const FIRST_PAUSE_MS = 250;
 
 export interface HeartbeatOptions {
@@ -16,11 +16,11 @@ export interface HeartbeatOptions {
   readonly log: Logger;
 }
 
-/** Measures the components, at the session's interval, and has the report sent. */
+/** Probes the components and sends a heartbeat at the session's interval. */
 export class Heartbeat {
   readonly #options: HeartbeatOptions;
   #session: AbortController | null = null;
-  /** Ends the pause before the next beat, for a beat at once or for good. */
+  /** Cuts the current pause short, to send a heartbeat now or to end the session. */
   #hurry: AbortController = new AbortController();
   #pauseMs = Number.POSITIVE_INFINITY;
   #wanted: ReadonlyMap<string, ProbeRequest> = new Map();
@@ -29,12 +29,12 @@ export class Heartbeat {
     this.#options = options;
   }
 
-  /** Every component as it is now; for the hello and for each beat. */
+  /** The current state of every component, for the hello and for each heartbeat. */
   async reports(): Promise<MessageInitShape<typeof ComponentReportSchema>[]> {
     return Promise.all(this.#options.components.map((component) => this.#report(component)));
   }
 
-  /** Beats for a session until `end()`; the first time at once, so that a new session knows its node. */
+  /** Sends heartbeats until `end()`. The first goes out immediately, so that a new session has the node's state. */
   begin(welcome: Welcome, send: (heartbeat: MessageInitShape<typeof HeartbeatSchema>) => void): void {
     this.end();
     this.#wanted = new Map(welcome.metricsWanted.map((wanted) => [wanted.binaryName, wanted]));
@@ -45,8 +45,8 @@ export class Heartbeat {
   }
 
   /**
-   * A component was changed: what runs now is measured and told at once, and a few times more until the pauses are as long as
-   * the interval again. A proof of health waits for such readings, not for the interval's end.
+   * Sends a heartbeat now, and then at growing intervals until the normal one is reached. Call it after a component
+   * changes, so that the health check does not wait a full interval for readings.
    */
   hasten(): void {
     this.#pauseMs = FIRST_PAUSE_MS;
@@ -71,7 +71,7 @@ export class Heartbeat {
       this.#hurry = hurry;
       const components = await this.reports();
       if (signal.aborted) return;
-      if (hurry.signal.aborted) continue; // a slow probe may have been answered by the version before
+      if (hurry.signal.aborted) continue; // a slow probe may have read the previous version
       send({ sentAt: timestampNow(), components });
       const pauseMs = Math.min(intervalMs, this.#pauseMs);
       this.#pauseMs *= 2;
@@ -85,7 +85,7 @@ export class Heartbeat {
     try {
       return await reportOn(component, this.#wanted.get(binaryName), this.#options.configPathsOf(binaryName));
     } catch (error) {
-      this.#options.log.warn({ err: error, component: binaryName }, 'a component could not be looked at');
+      this.#options.log.warn({ err: error, component: binaryName }, 'could not read the status of a component');
       return reportOnTrouble(component, error);
     }
   }

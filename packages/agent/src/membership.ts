@@ -21,7 +21,7 @@ export async function joinHost(config: AgentConfig, token: string, say: (line: s
   if (known !== null) {
     throw new AgentError(
       'already_joined',
-      `this host has joined as ${known.nodeName || known.nodeId}: run \`hoodcloud-agent leave\` first to join anew`,
+      `this host has joined as ${known.nodeName || known.nodeId}: run \`hoodcloud-agent leave\` before joining again`,
     );
   }
   const shared = sharedByAdapters();
@@ -29,22 +29,22 @@ export async function joinHost(config: AgentConfig, token: string, say: (line: s
   const { nodeId, nodeName, credential } = await joinGateway(config.control_plane, token);
   const left = await (await AttemptStore.open(config.state_dir, () => undefined)).setOpenAside();
   for (const id of left)
-    say(`attempt ${id} was open when this host left: nobody goes on with it, see what it left behind`);
+    say(`attempt ${id} was open when this host left and will not be resumed: check what it left behind`);
   await storeCredential(config.state_dir, { nodeId, nodeName, credential });
   say(`joined as ${nodeName} (${nodeId}); now start the agent: systemctl start hoodcloud-agent`);
 }
 
 export interface LeaveOptions {
-  /** Also while an attempt is open: a node that it holds down stays down until its operator starts it. */
+  /** Leave even while an attempt is open. A node that it holds down stays down until an operator starts it. */
   readonly force: boolean;
-  /** A later installation goes on as the same node. */
+  /** Keeps the credential, so that a reinstalled agent is the same node. */
   readonly keepCredential: boolean;
 }
 
 /**
- * Leaves the control plane: nodes go on, what would hold them down is removed, and a list of where the backups lie is left
- * in `{state_dir}/backup-folders` for whoever removes the agent. Idempotent.
- * @throws AgentError `upgrade_open` while an attempt is not settled: a held node would stay half changed
+ * Leaves the control plane. Nodes keep running, holds are removed, and the backup directories are listed in
+ * `{state_dir}/backup-folders` for the uninstaller. Idempotent.
+ * @throws AgentError `upgrade_open` while an attempt is unfinished, because a held node would stay half upgraded
  */
 export async function leaveHost(
   config: AgentConfig,
@@ -62,10 +62,10 @@ export async function leaveHost(
     await replaceFile(join(config.state_dir, 'backup-folders'), folders.join(''));
   }
   if (!keepCredential) await forgetCredential(config.state_dir);
-  say(`left: ${keepCredential ? '' : 'the credential and '}the holds are gone, the nodes go on running`);
+  say(`left: ${keepCredential ? '' : 'the credential and '}the holds were removed; the nodes keep running`);
 }
 
-/** What is open on a node goes on after a later installation; on the agent itself nothing is left to go on with. */
+/** A reinstalled agent resumes open attempts on nodes, but must not resume an upgrade of the agent itself. */
 async function abandonOwn(config: AgentConfig): Promise<void> {
   const own = ownComponent(config);
   if (own === undefined) return;
@@ -78,6 +78,6 @@ async function refuseWhileOpen(stateDir: string): Promise<void> {
   if (open === undefined) return;
   throw new AgentError(
     'upgrade_open',
-    `attempt ${open.attemptId} of ${open.binaryName} is under way: let \`hoodcloud-agent run\` finish it before you leave`,
+    `attempt ${open.attemptId} of ${open.binaryName} is in progress: let \`hoodcloud-agent run\` finish it before you leave`,
   );
 }

@@ -6,14 +6,14 @@ import type { RuntimeAdapter } from './runtime/runtime-adapter.ts';
 import { AttemptStore } from './upgrade/attempt-store.ts';
 import { DEFAULT_BUDGETS } from './upgrade/upgrade-request.ts';
 
-/** Starts a component on its operator's order. */
+/** Starts a component at an operator's request. */
 export async function nodeStart(config: AgentConfig, binaryName: string): Promise<void> {
   const adapter = await idleComponent(config, binaryName);
   await adapter.prepare();
   await adapter.start({ signal: AbortSignal.timeout(DEFAULT_BUDGETS.startMs), stableMs: 1_000 });
 }
 
-/** Stops a component on its operator's order; upgrades leave it stopped. */
+/** Stops a component at an operator's request. Upgrades leave it stopped. */
 export async function nodeStop(config: AgentConfig, binaryName: string, supervisorToo: boolean): Promise<void> {
   const adapter = await idleComponent(config, binaryName);
   const signal = AbortSignal.timeout(DEFAULT_BUDGETS.stopMs);
@@ -36,13 +36,13 @@ async function idleComponent(config: AgentConfig, binaryName: string): Promise<R
   if ((await adapter.status()).held && open !== null) {
     throw new AgentError(
       'upgrade_open',
-      `attempt ${open} of ${binaryName} is not settled: see \`hoodcloud-agent status\``,
+      `attempt ${open} of ${binaryName} is unfinished: see \`hoodcloud-agent status\``,
     );
   }
   return adapter;
 }
 
-/** A hold belongs to the attempt that is open or could not be undone; one that belongs to nobody is the operator's. */
+/** A hold belongs to the attempt that is open or failed to roll back. An operator may clear any other hold. */
 async function openAttemptOf(config: AgentConfig, binaryName: string): Promise<string | null> {
   const records = await AttemptStore.look(config.state_dir, () => undefined).list();
   const latest = records.find((record) => record.binaryName === binaryName && record.outcome !== 'rolled_back');

@@ -1,14 +1,13 @@
-/** Milliseconds; the first waiting after a connection that failed, and the longest. */
+/** The initial and maximum backoff after a failed connection, in milliseconds. */
 const FIRST_MS = 1_000;
 const CAP_MS = 60_000;
 
 /**
- * How long to wait before the gateway is dialled again: a random moment within the window (full jitter), so that ten
- * thousand agents that lost one gateway don't come back in one second. The window is for what a gateway has said in
- * the connection that ended. Who found nobody there was spread by it before: it tries again after a backoff, else each
- * one that came while a gateway restarted would wait a whole window more.
- * @param failures connections in a row that never became a session; 0 after a session that was lost
- * @param windowMs what the gateway asked for in the connection that ended; 0 when it said nothing
+ * The delay before reconnecting: a random time within the window (full jitter), so that ten thousand agents that lost a
+ * gateway do not all return at once. The gateway's window applies only right after its connection ended. Later retries
+ * use backoff, because otherwise an agent that tried while the gateway was restarting would wait another full window.
+ * @param failures consecutive connections that never became a session; 0 after a lost session
+ * @param windowMs the window that the gateway requested in the last connection; 0 if it requested none
  * @param random in [0, 1)
  */
 export function reconnectDelayMs(failures: number, windowMs: number, random: number): number {

@@ -6,7 +6,7 @@ import { loadConfig } from './load-config.ts';
 
 type WithConfig = (name: string, description: string) => Command;
 
-/** What operators do on the host by hand, with the control plane gone and the agent running or not. */
+/** Adds the local commands, which work without the control plane and whether or not the agent is running. */
 export function addHandCommands(withConfig: WithConfig): void {
   addStatus(withConfig);
   addDoctor(withConfig);
@@ -15,8 +15,8 @@ export function addHandCommands(withConfig: WithConfig): void {
 }
 
 function addStatus(withConfig: WithConfig): void {
-  withConfig('status', 'show what runs here by version and checksum, what is held or open, and the last contact')
-    .option('--json', 'print it as JSON', false)
+  withConfig('status', 'show the running versions and checksums, holds, open attempts and last contact')
+    .option('--json', 'print JSON', false)
     .addHelpText('after', STATUS_HELP)
     .action(async ({ config, json }: { config: string; json: boolean }) => {
       const { statusReport } = await import('../hand/status-report.ts');
@@ -26,7 +26,7 @@ function addStatus(withConfig: WithConfig): void {
 }
 
 function addDoctor(withConfig: WithConfig): void {
-  withConfig('doctor', 'check what upgrades on this host need, and say what to do about what is wrong')
+  withConfig('doctor', 'check that this host is ready for upgrades, and suggest fixes')
     .option('--json', 'print the findings as JSON', false)
     .addHelpText('after', DOCTOR_HELP)
     .action(async ({ config, json }: { config: string; json: boolean }) => {
@@ -38,10 +38,10 @@ function addDoctor(withConfig: WithConfig): void {
 }
 
 function addHistory(withConfig: WithConfig): void {
-  withConfig('history', 'show the upgrades that were tried here: how they ended, why, and where logs and backups are')
-    .argument('[binary_name]', 'only those of one component')
+  withConfig('history', 'show the upgrade attempts on this host, with their outcomes, logs and backups')
+    .argument('[binary_name]', 'show only this component')
     .option('--logs <attempt>', 'print the log of the version that failed in this attempt')
-    .option('--json', 'print it as JSON', false)
+    .option('--json', 'print JSON', false)
     .addHelpText('after', HISTORY_HELP)
     .action(async (component: string | undefined, { config, logs, json }: HistoryFlags) => {
       const { failedVersionLog, historyReport } = await import('../hand/history-report.ts');
@@ -63,10 +63,10 @@ interface HistoryFlags {
 }
 
 function addRollback(withConfig: WithConfig): void {
-  withConfig('rollback', 'put the version and the configs before the latest upgrade back, from the local backup')
-    .argument('[binary_name]', 'the component; needed when the host has several')
-    .option('--attempt <id>', 'go back to before this attempt (see `history`) instead of the latest')
-    .option('-y, --yes', 'do not ask', false)
+  withConfig('rollback', 'restore the version and configs from before the latest upgrade, using the local backup')
+    .argument('[binary_name]', 'the component; required if the host has several')
+    .option('--attempt <id>', 'restore the state from before this attempt (see `history`) instead of the latest')
+    .option('-y, --yes', 'do not ask for confirmation', false)
     .option('--dry-run', 'only show what would be done', false)
     .option('--json', 'print the result (with --dry-run the plan) as JSON', false)
     .addHelpText('after', ROLLBACK_HELP)
@@ -90,38 +90,38 @@ interface RollbackFlags {
 }
 
 const STATUS_HELP = `
-It reads this host only, so it works with the control plane gone and the agent dead. "held down" means that an upgrade keeps
-the service from coming up by itself, e.g. at the next boot; \`doctor\` says what to do when nothing is open any more.
+Reads only this host, so it works while the control plane and the agent are down. "held down" means that an upgrade
+prevents the service from starting automatically, for example at boot. If no attempt is open, run \`doctor\` for a fix.
 
   $ hoodcloud-agent status
   $ hoodcloud-agent status --json | jq '.components[].running'
 `;
 
 const DOCTOR_HELP = `
-It looks at the configuration, the credential, the way to the gateway and its certificate, each component's runtime, folders
-and room for the next upgrade, the backups by their checksums, what crashes left, who else would bring another version back,
-and the clock. It changes nothing. Each finding says what to do.
+Checks the configuration, the credential, the gateway connection and certificate, each component's runtime, directories
+and free space, the backup checksums, leftovers from crashes, other tools that could reinstall a different version, and
+the clock. It changes nothing. Each problem comes with a suggested fix.
 
   $ hoodcloud-agent doctor
   $ hoodcloud-agent doctor --json | jq '.[] | select(.verdict != "ok")'
 
-Exit codes: 0 nothing to do, warnings included; 1 something needs you; 2 wrong words or configuration.
+Exit codes: 0 no problems, or only warnings; 1 a problem needs attention; 2 invalid arguments or configuration.
 `;
 
 const HISTORY_HELP = `
   $ hoodcloud-agent history
-  $ hoodcloud-agent history --logs ATTEMPT    # the last lines of the version that failed in it
+  $ hoodcloud-agent history --logs ATTEMPT    # the last log lines of the version that failed
 `;
 
 const ROLLBACK_HELP = `
-It needs neither the control plane nor a network: everything comes from the backup of the attempt on this host. It is an
-attempt like any other: the same steps, recorded one by one, finished by the next start of the agent when it is interrupted,
-and undone when the earlier version does not stay up. An attempt that a dead agent left open is undone.
+Works without the control plane or a network, because it restores from the attempt's backup on this host. A rollback
+runs and records the same steps as an upgrade. If it is interrupted, the agent finishes it at its next start. If the
+earlier version does not stay up, the rollback is undone. An attempt that a crashed agent left open is also rolled back.
 
-  $ hoodcloud-agent rollback --dry-run        # what would be done
-  $ hoodcloud-agent rollback                  # shows it, asks, does it
-  $ hoodcloud-agent rollback geth --yes       # one of several components, without a question
+  $ hoodcloud-agent rollback --dry-run        # show the plan only
+  $ hoodcloud-agent rollback                  # show the plan, confirm, roll back
+  $ hoodcloud-agent rollback geth --yes       # one component, without confirmation
 
-Exit codes: 0 the earlier version is back, 1 it is not (the last line says why), 2 wrong words or configuration,
-3 nobody agreed: nothing was done.
+Exit codes: 0 the earlier version was restored; 1 it was not (the last line gives the reason); 2 invalid arguments or
+configuration; 3 not confirmed, so nothing was changed.
 `;

@@ -7,33 +7,33 @@ import { SUPERVISE } from '../runtime/process/supervisor-command.ts';
 import { addHandCommands } from './hand-commands.ts';
 import { loadConfig } from './load-config.ts';
 
-process.noDeprecation = true; // what libraries use of Node is for us to mend; an operator can do nothing about it
+process.noDeprecation = true; // operators can do nothing about deprecation warnings from libraries
 
 const DEFAULT_CONFIG = '/etc/hoodcloud/agent.yaml';
 
-/** Anything else is 1: it could not be done. */
+/** Every other error exits with 1. */
 const EXIT_CODES: Readonly<Record<string, number>> = { invalid_config: 2, unknown_component: 2, not_agreed: 3 };
 
 const EXAMPLE = `
-The configuration is the truth about this host: what runs here, and how. An example:
+The configuration file describes what runs on this host, and how. For example:
 
   control_plane:
     address: gateway.example.org:9090
-    tls: {}                          # leave it out only for a gateway without TLS, in development
+    tls: {}                          # omit only for a development gateway without TLS
   state_dir: /var/lib/hoodcloud
   allow_http_hosts: []               # hosts from which plain http downloads are allowed
   components:
-    - binary_name: cometbft          # as the upgrade manifests name it
+    - binary_name: cometbft          # the name used in upgrade manifests
       install_path: /usr/local/bin/cometbft
       data_dir: /var/lib/cometbft    # backups are kept in its .upgrade-backup
-      config_roots: [/var/lib/cometbft/config]   # the only places where upgrades write configs
+      config_roots: [/var/lib/cometbft/config]   # upgrades write configs only here
       metrics_url: http://127.0.0.1:26660/metrics
       runtime: { type: systemd, unit: cometbft.service }
       # or, without systemd, supervised by the agent itself:
       # runtime:
       #   type: process
       #   command: [/usr/local/bin/cometbft, start, --home, /var/lib/cometbft]
-      # or a container, then without install_path:
+      # or a container (omit install_path):
       # runtime: { type: docker, container: cometbft }
 
 First steps on a new host, with a token from \`hoodctl node join-token\`:
@@ -43,9 +43,9 @@ First steps on a new host, with a token from \`hoodctl node join-token\`:
 `;
 
 const program = new Command('hoodcloud-agent')
-  .description('Upgrades the blockchain node of this host when its control plane says so, and undoes it when it fails.')
+  .description('Upgrades the blockchain node on this host for the control plane, and rolls back if that fails.')
   .version(AGENT_VERSION)
-  .exitOverride() // wrong words are 2, not the 1 of work that failed
+  .exitOverride() // usage errors exit with 2, because 1 means that the work failed
   .showHelpAfterError('(hoodcloud-agent --help shows an example of the configuration)')
   .addHelpText('after', EXAMPLE);
 
@@ -62,35 +62,35 @@ withConfig('join', 'exchange a one-time token for the credential of this host')
     await joinHost(await loadConfig(options.config), options.token, (line) => console.log(line));
   });
 
-withConfig('run', 'stay connected, report the node and carry out upgrades (for a service manager)').action(
+withConfig('run', 'connect to the control plane, report node status and run upgrades (for a service manager)').action(
   async (options: { config: string }) => {
     const config = await loadConfig(options.config);
     const ending = new AbortController();
     for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => ending.abort());
     const { runAgent } = await import('../agent.ts');
     await runAgent(config, agentLog(), ending.signal);
-    process.exit(0); // an upgrade under way is finished by the next start
+    process.exit(0); // the next start finishes an upgrade that is in progress
   },
 );
 
-withConfig('start-node', 'start a component that its operator had stopped')
+withConfig('start-node', 'start a component that an operator stopped')
   .argument('<binary_name>')
   .action(async (binaryName: string, options: { config: string }) => {
     const { nodeStart } = await import('../node-commands.ts');
     await nodeStart(await loadConfig(options.config), binaryName);
   });
 
-withConfig('stop-node', 'stop a component; it stays stopped, through upgrades too')
+withConfig('stop-node', 'stop a component; it stays stopped, even after an upgrade')
   .argument('<binary_name>')
-  .option('--supervisor', 'end its supervisor too (runtime type process)', false)
+  .option('--supervisor', 'also stop its supervisor (runtime type process)', false)
   .action(async (binaryName: string, options: { config: string; supervisor: boolean }) => {
     const { nodeStop } = await import('../node-commands.ts');
     await nodeStop(await loadConfig(options.config), binaryName, options.supervisor);
   });
 
-withConfig('leave', 'forget the control plane: removes the credential and what holds nodes down during upgrades')
-  .option('--force', 'also while an upgrade is open, which nobody finishes then', false)
-  .option('--keep-credential', 'a later installation goes on as the same node', false)
+withConfig('leave', 'leave the control plane: remove the credential and the holds that keep nodes stopped in upgrades')
+  .option('--force', 'leave even during an upgrade, which then stays unfinished', false)
+  .option('--keep-credential', 'keep the credential, so that a reinstalled agent is the same node', false)
   .action(async ({ config, ...options }: { config: string; force: boolean; keepCredential: boolean }) => {
     const { leaveHost } = await import('../membership.ts');
     await leaveHost(await loadConfig(config), options, (line) => console.log(line));
@@ -118,13 +118,13 @@ function agentLog(): Logger {
   return pino({ level: process.env.HOODCLOUD_LOG_LEVEL ?? 'info' }, pino.destination(2));
 }
 
-/** A function: the shipped program is CommonJS, which knows no await outside of one. What nobody expected ends the process. */
+/** A function, because the shipped bundle is CommonJS, which has no top-level await. Unexpected errors crash it. */
 async function main(): Promise<void> {
   try {
     await program.parseAsync();
   } catch (error) {
     if (error instanceof CommanderError) {
-      process.exitCode = error.exitCode === 0 ? 0 : 2; // it has said what was wrong
+      process.exitCode = error.exitCode === 0 ? 0 : 2; // commander has already printed the error
       return;
     }
     if (errnoOf(error) === 'EACCES') {

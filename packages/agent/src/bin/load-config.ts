@@ -1,8 +1,8 @@
 import type { AgentConfig } from '../agent-config.ts';
 
 /**
- * The agent's own file. Its reader is loaded when it is needed, as all that a verb needs: a supervisor carries no gateway
- * client for the life of its node, and an operator in a hurry doesn't wait for one.
+ * Loads the agent's configuration. Like each subcommand's code, the parser is imported on demand, so that a supervisor
+ * does not keep the gateway client in memory and local commands start quickly.
  * @throws AgentError `invalid_config`
  */
 export async function loadConfig(path: string): Promise<AgentConfig> {

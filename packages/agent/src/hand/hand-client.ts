@@ -9,7 +9,7 @@ import type { AgreedRollback, OnHandProgress } from './hand.ts';
 import { HAND_SOCKET, type HandAnswer, type HandRequest } from './hand-messages.ts';
 import type { RollbackPreview } from './rollback-preview.ts';
 
-/** The running agent's hand, reached through its socket. */
+/** Sends local CLI requests to the running agent over its socket. */
 export class HandClient {
   readonly #path: string;
 
@@ -29,7 +29,7 @@ export class HandClient {
     throw unexpected(answer);
   }
 
-  /** @throws AgentError what the agent refused, or `agent_silent` | `agent_gone` */
+  /** @throws AgentError the agent's own error, or `agent_silent` | `agent_gone` */
   #ask(request: HandRequest, onProgress: OnHandProgress): Promise<HandAnswer> {
     return new Promise((resolve, reject) => {
       const socket: Socket = connect(this.#path);
@@ -39,7 +39,7 @@ export class HandClient {
         socket.write(`${JSON.stringify(request)}\n`);
       });
       socket.once('error', (cause) => {
-        const why = `the agent runs but doesn't answer on ${this.#path}: stop it, then this command does the work itself`;
+        const why = `the agent is running but does not respond on ${this.#path}: stop it and run this command again`;
         if (!connected) reject(new AgentError('agent_silent', why, { cause }));
       });
       socket.once('close', () => reject(agentGone()));
@@ -47,7 +47,8 @@ export class HandClient {
         const answer = JSON.parse(line) as HandAnswer;
         if ('progress' in answer) return onProgress(answer.progress);
         if ('error' in answer)
-          reject(new AgentError(answer.error.code as AgentErrorCode, answer.error.message)); // by the agent of the same installation;
+          // The code comes from the same installation.
+          reject(new AgentError(answer.error.code as AgentErrorCode, answer.error.message));
         else resolve(answer);
         socket.end();
       });
@@ -58,10 +59,10 @@ export class HandClient {
 function agentGone(): AgentError {
   return new AgentError(
     'agent_gone',
-    'the agent ended while it worked: what was begun is finished by its next start, or by this command run again',
+    'the agent exited during the rollback: start it, or run this command again, to finish the rollback',
   );
 }
 
 function unexpected(answer: HandAnswer): AgentError {
-  return new AgentError('agent_silent', `the agent answered something else: ${Object.keys(answer).join(', ')}`);
+  return new AgentError('agent_silent', `unexpected response from the agent: ${Object.keys(answer).join(', ')}`);
 }

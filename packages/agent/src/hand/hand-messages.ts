@@ -3,12 +3,12 @@ import type { ExecutionProgress } from '../upgrade/executor.ts';
 import type { AgreedRollback } from './hand.ts';
 import type { RollbackPreview } from './rollback-preview.ts';
 
-/** What a command on the host asks of the running agent: one JSON document a line, over a socket that only root may open. */
+/** A local CLI request to the running agent: one JSON document per line, over a socket that only root can open. */
 export type HandRequest =
   | { readonly do: 'preview'; readonly binaryName: string; readonly attemptId: string | null }
   | { readonly do: 'roll_back'; readonly binaryName: string; readonly agreed: AgreedRollback };
 
-/** What the agent answers; after any but a progress the request is done. */
+/** The agent's response. Anything but a progress update ends the request. */
 export type HandAnswer =
   | { readonly preview: RollbackPreview }
   | { readonly progress: ExecutionProgress }

@@ -9,7 +9,7 @@ import { describeError } from '../agent-error.ts';
 import type { Hand } from './hand.ts';
 import { HAND_SOCKET, type HandAnswer, type HandRequest } from './hand-messages.ts';
 
-/** Takes the orders of people on the host while the agent runs: a socket in its state_dir, which only its own user may open. */
+/** Serves local CLI requests on a socket in the state_dir, which only the agent's user can open. */
 export class HandServer {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
@@ -18,21 +18,24 @@ export class HandServer {
     this.#server = server;
   }
 
-  /** An agent that can't listen works all the same: then a rollback by hand needs it stopped. The caller holds its lock. */
+  /**
+   * The caller must hold the agent's lock. If listening fails the agent still works, but must be stopped for a manual
+   * rollback.
+   */
   static async open(stateDir: string, hand: Hand, log: Logger): Promise<HandServer> {
     const path = join(stateDir, HAND_SOCKET);
-    await rm(path, { force: true }); // left by an agent that was killed: nobody else can be listening
+    await rm(path, { force: true }); // left by a killed agent; the lock rules out another listener
     const opened: HandServer = new HandServer(createServer((socket) => opened.#take(socket, hand, log)));
     try {
       await listen(opened.#server, path);
       await chmod(path, 0o600);
     } catch (error) {
-      log.warn({ err: error, path }, 'rollbacks by hand are not taken while this agent runs');
+      log.warn({ err: error, path }, 'could not open the local socket; stop the agent before a manual rollback');
     }
     return opened;
   }
 
-  /** Orders under way go on until they have ended, or the process has. */
+  /** Requests in progress continue until they finish or the process exits. */
   close(): void {
     this.#server.close();
     for (const socket of this.#sockets) socket.destroy();
@@ -41,13 +44,13 @@ export class HandServer {
   #take(socket: Socket, hand: Hand, log: Logger): void {
     this.#sockets.add(socket);
     socket.on('close', () => this.#sockets.delete(socket));
-    socket.on('error', (error) => log.debug({ err: error }, 'a command on the host went away'));
+    socket.on('error', (error) => log.debug({ err: error }, 'a local CLI client disconnected'));
     const say = (answer: HandAnswer) => {
       if (!socket.destroyed) socket.write(`${JSON.stringify(answer)}\n`);
     };
     createInterface({ input: socket }).on('line', (line) => {
       answer(line, hand, say).catch((error: unknown) => {
-        log.warn({ err: error }, 'an order on the host was refused');
+        log.warn({ err: error }, 'a local CLI request was refused');
         say({ error: describeError(error) });
       });
     });

@@ -10,8 +10,8 @@ import { CONFIG, configOf, containerNode, type HandNode, unitNode, type Version 
 
 const RUNTIMES = ['systemd', 'docker'] as const;
 
-/** The commands of an operator on real hosts, with the agent installed, the control plane gone and the network cut. */
-describe.skipIf(!dockerAvailable())('by hand on a host without control plane and network', () => {
+/** The local CLI on real hosts, with the agent installed, the control plane down and the network cut. */
+describe.skipIf(!dockerAvailable())('the local CLI on a host without control plane and network', () => {
   let lab: DockerLab;
   let hosts: Record<(typeof RUNTIMES)[number], HandHost>;
 
@@ -26,7 +26,7 @@ describe.skipIf(!dockerAvailable())('by hand on a host without control plane and
     await lab?.clean();
   });
 
-  /** Rolls back, and sees by the host itself that the earlier version and its config are there again. */
+  /** Rolls back, and checks on the host that the earlier version and its config are restored. */
   async function goesBack(host: HandHost, from: Version, to: Version, says: string): Promise<void> {
     const { node } = host;
     expect(await node.runs()).toBe(node.releases[from].checksum);
@@ -38,7 +38,7 @@ describe.skipIf(!dockerAvailable())('by hand on a host without control plane and
     expect(await node.host.readFile(CONFIG)).toBe(configOf(to));
   }
 
-  it('doctor tells what a start of the unit may bring back, and what an upgrade left in it', async () => {
+  it('doctor warns about a unit that may reinstall a version, and about a leftover drop-in', async () => {
     const { systemd } = hosts;
     const dropIn = '/run/systemd/system/app.service.d/zzzz-hoodcloud-stop.conf';
     await systemd.node.host.writeFile(dropIn, '[Service]\nTimeoutStopSec=infinity\n');
@@ -51,34 +51,39 @@ describe.skipIf(!dockerAvailable())('by hand on a host without control plane and
     await systemd.node.host.sh(`rm ${dropIn}; systemctl daemon-reload`);
   });
 
-  it.each(RUNTIMES)('%s: status, doctor and history tell the host; the running agent rolls back', async (runtime) => {
-    const host = hosts[runtime];
-    const { node } = host;
-    expect(await host.upgrade('attempt-1', 'v1', 'v2')).toMatchObject({ outcome: Outcome.COMPLETED });
-    await host.isolate();
+  it.each(RUNTIMES)(
+    '%s: status, doctor and history describe the host; the running agent rolls back',
+    async (runtime) => {
+      const host = hosts[runtime];
+      const { node } = host;
+      expect(await host.upgrade('attempt-1', 'v1', 'v2')).toMatchObject({ outcome: Outcome.COMPLETED });
+      await host.isolate();
 
-    const version = { version: 'v2', checksum: node.releases.v2.checksum };
-    const noticed = async () => {
-      const status = await host.told<StatusReport>('status');
-      expect(status).toMatchObject({ agent_running: true, control_plane: { connected: false } });
-      return status;
-    };
-    const status = await vi.waitFor(noticed, { timeout: 240_000, interval: 200 });
-    expect(status.components).toMatchObject([{ state: 'running', held: false, running: version, installed: version }]);
-    const findings = await host.told<Finding[]>('doctor');
-    expect(findings.filter(({ verdict }) => verdict === 'trouble')).toMatchObject([{ check: 'gateway' }]);
-    const history = await host.told<PastAttempt[]>('history');
-    expect(history).toMatchObject([{ attempt_id: 'attempt-1', outcome: 'completed', from_version: 'v1' }]);
+      const version = { version: 'v2', checksum: node.releases.v2.checksum };
+      const noticed = async () => {
+        const status = await host.told<StatusReport>('status');
+        expect(status).toMatchObject({ agent_running: true, control_plane: { connected: false } });
+        return status;
+      };
+      const status = await vi.waitFor(noticed, { timeout: 240_000, interval: 200 });
+      expect(status.components).toMatchObject([
+        { state: 'running', held: false, running: version, installed: version },
+      ]);
+      const findings = await host.told<Finding[]>('doctor');
+      expect(findings.filter(({ verdict }) => verdict === 'trouble')).toMatchObject([{ check: 'gateway' }]);
+      const history = await host.told<PastAttempt[]>('history');
+      expect(history).toMatchObject([{ attempt_id: 'attempt-1', outcome: 'completed', from_version: 'v1' }]);
 
-    await goesBack(host, 'v2', 'v1', 'The running agent does it.');
-    const after = await host.told<PastAttempt[]>('history');
-    expect(after.map(({ outcome, undoes }) => ({ outcome, undoes }))).toEqual([
-      { outcome: 'completed', undoes: 'attempt-1' },
-      { outcome: 'rolled_back_by_hand', undoes: null },
-    ]);
-  });
+      await goesBack(host, 'v2', 'v1', 'The running agent does it.');
+      const after = await host.told<PastAttempt[]>('history');
+      expect(after.map(({ outcome, undoes }) => ({ outcome, undoes }))).toEqual([
+        { outcome: 'completed', undoes: 'attempt-1' },
+        { outcome: 'rolled_back_by_hand', undoes: null },
+      ]);
+    },
+  );
 
-  it.each(RUNTIMES)('%s: after CONFIRM and without an agent the command itself goes back', async (runtime) => {
+  it.each(RUNTIMES)('%s: after CONFIRM and without an agent the command itself rolls back', async (runtime) => {
     const host = hosts[runtime];
     const { node } = host;
     await host.reconnect();

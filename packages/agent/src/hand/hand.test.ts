@@ -33,7 +33,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-/** A new life of the agent, or of the command of an operator, on the same host and disk. */
+/** A new agent or CLI process on the same host and disk. */
 async function life(faultPoint: FaultPoint = async () => undefined) {
   const store = await AttemptStore.open(folder, () => undefined);
   const environment = { store, log: pino({ level: 'silent' }), faultPoint, now: () => ++now };
@@ -46,7 +46,7 @@ async function life(faultPoint: FaultPoint = async () => undefined) {
   return { store, handler, hand };
 }
 
-/** A life that is killed at a fault point: resolves when it stands still there. */
+/** A process that is killed at a fault point. Resolves when it gets there. */
 function killedAt(point: string, work: (alive: Awaited<ReturnType<typeof life>>) => Promise<unknown>): Promise<void> {
   return new Promise((reached, failed) => {
     const faultPoint = async (name: string) => {
@@ -88,7 +88,7 @@ async function upgraded(id: string): Promise<void> {
   host.downloads.clear(); // from here on there is no network
 }
 
-/** The fake keeps its backups in memory; where one is looked for, the folders are asked. */
+/** The fake keeps its backups in memory, but the search for a backup lists real directories. */
 async function backupsOnDisk(): Promise<void> {
   for (const dir of host.backups.keys()) await mkdir(dir, { recursive: true });
 }
@@ -102,15 +102,15 @@ async function rollBack(attemptId: string | null = null): Promise<CommandResult>
 const running = () => [host.process?.checksum, host.process?.configs];
 const asV1 = [V1, `${CONFIG}=peers = 1`];
 
-describe('a rollback by hand', () => {
-  it('puts binary and configs back from the local backup, without a network', async () => {
+describe('a manual rollback', () => {
+  it('restores binary and configs from the local backup, without a network', async () => {
     await upgraded('v2');
     const result = await rollBack();
     expect(result).toMatchObject({ outcome: Outcome.COMPLETED, runningChecksum: V1 });
     expect(running()).toEqual(asV1);
   });
 
-  it('says before what it will do, and that changes nothing', async () => {
+  it('previews its steps without changing anything', async () => {
     await upgraded('v2');
     const { hand } = await life();
     const before = [...host.journal];
@@ -119,12 +119,12 @@ describe('a rollback by hand', () => {
       attempt_id: 'attempt-v2',
       from: { version: 'v2' },
       to: { version: 'before-v2', checksum: V1 },
-      steps: expect.arrayContaining([`put ${CONFIG} back as it was; remove it when it was not there`]),
+      steps: expect.arrayContaining([`restore ${CONFIG}, or remove it if it did not exist`]),
     });
     expect(host.journal).toEqual(before);
   });
 
-  it('tells its steps while it goes on', async () => {
+  it('reports its progress', async () => {
     await upgraded('v2');
     const { hand } = await life();
     const seen: string[] = [];
@@ -132,31 +132,31 @@ describe('a rollback by hand', () => {
     expect([...new Set(seen)].slice(-2)).toEqual(['reload_daemon', 'start_node']);
   });
 
-  it('said twice does not bring the left version back', async () => {
+  it('does not reinstall the newer version when run twice', async () => {
     await upgraded('v2');
     const { attemptId } = await rollBack();
     await expect(rollBack()).rejects.toMatchObject({ code: 'rolled_back_already' });
     expect(running()).toEqual(asV1);
     await backupsOnDisk();
-    await rollBack(attemptId); // by its name it is taken back
+    await rollBack(attemptId); // naming the rollback undoes it
     expect(host.process?.checksum).toBe(checksumOf('v2'));
   });
 
-  it('goes back over several attempts to before the one that is named, configs included', async () => {
+  it('rolls back several attempts to before the named one, configs included', async () => {
     await upgraded('v2');
     await upgraded('v3');
     expect(await rollBack('attempt-v2')).toMatchObject({ outcome: Outcome.COMPLETED });
     expect(running()).toEqual(asV1);
   });
 
-  it('is undone by itself when the old version does not stay up any more', async () => {
+  it('is undone automatically when the old version no longer stays up', async () => {
     await upgraded('v2');
     host.behaviours.set(V1, 'crashes');
     expect(await rollBack()).toMatchObject({ outcome: Outcome.ROLLED_BACK, errorCode: 'start_failed' });
     expect(host.process?.checksum).toBe(checksumOf('v2'));
   });
 
-  it('is refused before anything is stopped when the backup is not whole', async () => {
+  it('is refused before anything is stopped when the backup is damaged', async () => {
     await upgraded('v2');
     for (const [dir, backup] of host.backups) host.backups.set(dir, { ...backup, damaged: true });
     const before = [...host.journal];
@@ -201,7 +201,7 @@ describe('an attempt that a dead agent left open', () => {
     expect(running()).toEqual(asV1);
   });
 
-  it('is left to the agent that works on it', async () => {
+  it('is not touched while the agent is working on it', async () => {
     let proceed: () => void = () => undefined;
     const stopped = new Promise<void>((resolve) => {
       proceed = resolve;
@@ -242,7 +242,7 @@ describe('the control plane, when it is back', () => {
     expect(host.journal.filter((line) => line.startsWith('start'))).toHaveLength(starts);
   });
 
-  it('is not told of a drift that the rollback made', async () => {
+  it('gets no drift report for a config that the rollback restored', async () => {
     await upgraded('v2');
     await rollBack();
     const next = command('v3');

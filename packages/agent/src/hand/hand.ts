@@ -11,11 +11,11 @@ import { describeRollback, type RollbackPreview } from './rollback-preview.ts';
 
 export type OnHandProgress = (progress: ExecutionProgress) => void;
 
-/** What an operator agreed to: anything else is not done. */
+/** The rollback that the operator confirmed. No other is performed. */
 export interface AgreedRollback {
   readonly kind: RollbackPlan['kind'];
   readonly attemptId: string;
-  /** The attempt was named, not chosen. */
+  /** The operator named the attempt explicitly. */
   readonly named: boolean;
 }
 
@@ -28,8 +28,8 @@ export interface HandOptions {
 }
 
 /**
- * What an operator does on the host by hand, carried out by the same handler and executor as the control plane's commands:
- * in the agent's process when it runs, else in the command's own, under the agent's lock.
+ * Runs local CLI requests with the same handler and executor as the control plane's commands. It lives in the agent's
+ * process if the agent is running, and otherwise in the CLI's process, under the agent's lock.
  */
 export class Hand {
   readonly #options: HandOptions;
@@ -48,8 +48,8 @@ export class Hand {
   }
 
   /**
-   * Rolls back as agreed. Expected trouble on the way is a result.
-   * @throws AgentError `changed_meanwhile` when it would do something else by now, and what `planRollback` refuses
+   * Performs the confirmed rollback. Expected failures are returned as a result.
+   * @throws AgentError `changed_meanwhile` if the plan has changed since the preview, and the errors of `planRollback`
    */
   async rollBack(binaryName: string, agreed: AgreedRollback, onProgress: OnHandProgress): Promise<CommandResult> {
     this.#options.requireOther?.(binaryName);
@@ -58,7 +58,7 @@ export class Hand {
       if (plan.kind !== agreed.kind || plan.record.attemptId !== agreed.attemptId) {
         throw new AgentError(
           'changed_meanwhile',
-          'something changed on this host meanwhile: look, and roll back again',
+          'the state of this host has changed: check it, then run the rollback again',
         );
       }
       if (plan.kind === 'go_back') {
@@ -71,7 +71,7 @@ export class Hand {
     });
   }
 
-  /** Hears the handler's progress of every attempt. */
+  /** Receives the handler's progress for every attempt. */
   onProgress(attemptId: string, progress: ExecutionProgress): void {
     this.#listeners.get(attemptId)?.(progress);
   }
@@ -96,7 +96,7 @@ export class Hand {
   }
 }
 
-/** What is to be put back must be there before anybody is asked. */
+/** Checks that the backups exist before the operator is asked to confirm. */
 async function requireBackups(
   component: Component,
   { record, configs }: Extract<RollbackPlan, { kind: 'go_back' }>,
@@ -106,7 +106,7 @@ async function requireBackups(
     if (await component.runtime.isBackedUp(dir)) continue;
     throw new AgentError(
       'backup_gone',
-      `the backup ${dir} is gone or not whole any more, so nothing can be put back from it: see \`hoodcloud-agent history\` for other attempts, or upgrade to the version that you want`,
+      `the backup ${dir} is missing or damaged, so it can't be restored: see \`hoodcloud-agent history\` for other attempts, or upgrade to the version that you want`,
     );
   }
 }

@@ -8,7 +8,7 @@ import { AttemptStore } from '../upgrade/attempt-store.ts';
 import { backupRoot, isFolder } from '../upgrade/backup-retention.ts';
 import { payloadOf } from './rollback-order.ts';
 
-/** One attempt, as `hoodcloud-agent history` tells it. */
+/** One attempt, as `hoodcloud-agent history` reports it. */
 export interface PastAttempt {
   readonly attempt_id: string;
   readonly binary_name: string;
@@ -16,24 +16,24 @@ export interface PastAttempt {
   readonly began_at: string;
   readonly from_version: string;
   readonly to_version: string;
-  /** `open`, how it ended on the host, or that a rollback by hand took it back. */
+  /** `open`, the outcome on the host, or `rolled_back_by_hand` after a manual rollback. */
   readonly outcome: 'open' | 'completed' | 'rolled_back' | 'failed_rollback' | 'rolled_back_by_hand';
   readonly confirmed: boolean;
   /** From its first step to the end of its last, in milliseconds. */
   readonly duration_ms: number;
-  /** Why it did not go well; null when it did. */
+  /** The reason for the failure; null on success. */
   readonly reason: string | null;
   readonly failed_action: string | null;
-  /** A rollback by hand: the attempt as before which everything was put back. */
+  /** For a manual rollback: the attempt that it rolled back. */
   readonly undoes: string | null;
-  /** Null when it is gone: removed as too old, or never made. */
+  /** Null if the backup was pruned or never made. */
   readonly backup: string | null;
   /** The failed version's last lines; null when there are none. */
   readonly log: string | null;
   readonly steps: readonly { readonly name: string; readonly state: string; readonly duration_ms: number }[];
 }
 
-/** What this host remembers of its attempts, newest first. Asks nobody, changes nothing. */
+/** The attempts recorded on this host, newest first. Read-only and local. */
 export async function historyReport(config: AgentConfig, binaryName: string | null): Promise<PastAttempt[]> {
   const records = await AttemptStore.look(config.state_dir, () => undefined).list();
   const wanted = records.filter((record) => binaryName === null || record.binaryName === binaryName);
@@ -41,7 +41,7 @@ export async function historyReport(config: AgentConfig, binaryName: string | nu
 }
 
 /**
- * The log of the version that failed in an attempt, kept with its backup; what the record has of it when that is gone.
+ * The log of the version that failed in an attempt, from its backup. Falls back to the lines in the record.
  * @throws AgentError `unknown_attempt` | `no_log`
  */
 export async function failedVersionLog(config: AgentConfig, attemptId: string): Promise<string> {
@@ -55,7 +55,7 @@ export async function failedVersionLog(config: AgentConfig, attemptId: string): 
   if (record.logTail.length > 0) return record.logTail.join('\n');
   throw new AgentError(
     'no_log',
-    `attempt ${attemptId} has no log of a failed version: none was started, or it was silent`,
+    `attempt ${attemptId} has no log of a failed version: none was started, or it logged nothing`,
   );
 }
 
@@ -93,7 +93,7 @@ function outcomeOf(records: readonly AttemptRecord[], record: AttemptRecord): Pa
   return record.outcome;
 }
 
-/** Null for a component that is configured no more. */
+/** Null for a component that is no longer configured. */
 function backupDirIn(config: AgentConfig, { binaryName, attemptId }: AttemptRecord): string | null {
   const component = config.components.find(({ binary_name }) => binary_name === binaryName);
   return component === undefined ? null : join(backupRoot(component.data_dir), attemptId);

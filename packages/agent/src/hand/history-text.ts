@@ -3,14 +3,14 @@ import type { PastAttempt } from './history-report.ts';
 const OUTCOMES: Readonly<Record<PastAttempt['outcome'], string>> = {
   open: '… open',
   completed: '✓ completed',
-  rolled_back: '✗ failed, undone',
-  failed_rollback: '✗ failed, NOT undone',
-  rolled_back_by_hand: '✓ completed, rolled back by hand since',
+  rolled_back: '✗ failed, rolled back',
+  failed_rollback: '✗ failed, NOT rolled back',
+  rolled_back_by_hand: '✓ completed, later rolled back manually',
 };
 
-/** The attempts for people, newest first. */
+/** Formats the attempts, newest first. */
 export function historyText(attempts: readonly PastAttempt[]): string {
-  if (attempts.length === 0) return 'No upgrade was tried on this host yet.';
+  if (attempts.length === 0) return 'No upgrade has been attempted on this host yet.';
   return attempts.map((attempt) => attemptLines(attempt).join('\n')).join('\n\n');
 }
 

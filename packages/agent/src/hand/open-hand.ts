@@ -9,14 +9,14 @@ import { UpgradeHandler } from '../upgrade/upgrade-handler.ts';
 import { Hand } from './hand.ts';
 import { HandClient } from './hand-client.ts';
 
-/** Who carries out an order on the host. */
+/** Performs local CLI requests, in the agent or in this process. */
 export interface OpenHand extends Pick<Hand, 'preview' | 'rollBack'> {
   readonly by: 'agent' | 'command';
 }
 
 /**
- * The agent's hand when it runs; else one of our own, which takes the agent's lock for as long as it works, so that an
- * agent that is started meanwhile doesn't work on the same attempt.
+ * Uses the running agent if there is one. Otherwise this process does the work and holds the agent's lock, so that an
+ * agent that starts in the meantime cannot work on the same attempt.
  */
 export async function openHand(config: AgentConfig): Promise<OpenHand> {
   if (await isAgentRunning(config.state_dir)) {
@@ -36,7 +36,7 @@ export async function openHand(config: AgentConfig): Promise<OpenHand> {
       if (lock === null) {
         throw new AgentError(
           'changed_meanwhile',
-          'the agent was started meanwhile: roll back again, and it does the work',
+          'the agent has just started: run the rollback again, and the agent will perform it',
         );
       }
       try {
@@ -58,12 +58,12 @@ async function ownHand(config: AgentConfig): Promise<{ hand: Hand; prepare: () =
   }));
   const log = pino({ level: process.env.HOODCLOUD_LOG_LEVEL ?? 'warn' }, pino.destination(2));
   const store = await AttemptStore.open(config.state_dir, (path, error) =>
-    log.error({ err: error, path }, 'the record of an attempt could not be read; it was set aside'),
+    log.error({ err: error, path }, 'could not read an attempt record; it was quarantined'),
   );
   const environment = { store, log, faultPoint: faultPointFromEnvironment(process.env), now: Date.now };
   const handler: UpgradeHandler = new UpgradeHandler(environment, components, {
     onProgress: (_, attemptId, progress) => hand.onProgress(attemptId, progress),
-    onResult: () => undefined, // kept in the record: the agent tells it when it runs again
+    onResult: () => undefined, // stored in the record; the agent reports it at its next start
   });
   const hand: Hand = new Hand({ store, handler, now: Date.now });
   const prepare = async () => {

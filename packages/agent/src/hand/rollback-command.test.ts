@@ -25,14 +25,14 @@ function rollBack(options: Partial<typeof ASKED> = {}, answer: string | null = n
 
 const runningNow = () => host.gateway.all('heartbeat').at(-1)?.components[0]?.runningChecksum;
 
-it('is done by the agent that runs, with no release to be had, and the gateway hears of it', async () => {
+it('is performed by the running agent without a download, and reported to the gateway', async () => {
   await host.startAgent();
   const old = runningNow();
   expect(await host.upgrade('attempt-1')).toMatchObject({ outcome: Outcome.COMPLETED });
   await host.releases.close();
   expect(await rollBack({}, 'y')).toBe(0);
-  expect(said[0]).toContain('The running agent does it.');
-  expect(said[0]).toMatch(/Installed {2}v2\.0\.0 .*\nGoes to {4}v1\.0\.0 /);
+  expect(said[0]).toContain('The running agent performs the rollback.');
+  expect(said[0]).toMatch(/Installed {2}v2\.0\.0 .*\nRestores {3}v1\.0\.0 /);
   expect(said.at(-1)).toMatch(/✓ node runs v1\.0\.0 .* again, down for/);
   expect(await host.file('etc', 'config.toml')).toBe('peers = 10\n');
   expect(await host.resultOf('by-hand.node')).toMatchObject({ outcome: Outcome.COMPLETED, runningChecksum: old });
@@ -40,21 +40,21 @@ it('is done by the agent that runs, with no release to be had, and the gateway h
   expect((await stat(join(host.config.state_dir, 'hand.sock'))).mode & 0o777).toBe(0o600);
 });
 
-it('is done by the command itself when agent and control plane are gone, and told when they are back', async () => {
+it('is performed by the command when agent and control plane are down, and reported later', async () => {
   await host.startAgent();
   const old = runningNow();
   await host.upgrade('attempt-1');
   await host.stopAgent();
   await host.releases.close();
   expect(await rollBack({ yes: true })).toBe(0);
-  expect(said[0]).toContain('this command does it');
+  expect(said[0]).toContain('this command performs the rollback');
   expect(await host.file('etc', 'config.toml')).toBe('peers = 10\n');
   await host.startAgent();
   expect(await host.resultOf('by-hand.node')).toMatchObject({ outcome: Outcome.COMPLETED, runningChecksum: old });
   expect(runningNow()).toBe(old);
 });
 
-it('does nothing without a yes, or when nobody is there to be asked', async () => {
+it('does nothing without confirmation, or without a terminal', async () => {
   await host.startAgent();
   await host.upgrade('attempt-1');
   for (const answer of [null, '', 'n'])

@@ -16,9 +16,9 @@ export interface RollbackOptions {
 }
 
 /**
- * `hoodcloud-agent rollback`: shows what it would do, asks, does it by the local backup. Needs no network.
- * @returns 0 when the earlier version runs again (or it was only a look), 1 when not
- * @throws AgentError what stands in its way; `not_agreed` when nobody agreed
+ * `hoodcloud-agent rollback`: shows the plan, asks for confirmation and restores the local backup. Needs no network.
+ * @returns 0 if the earlier version runs again or this was a dry run, otherwise 1
+ * @throws AgentError if the rollback cannot start; `not_agreed` if it was not confirmed
  */
 export async function rollbackCommand(config: AgentConfig, options: RollbackOptions, io: Terminal): Promise<number> {
   const binaryName = componentNamed(config, options.component);
@@ -59,13 +59,13 @@ async function requireYes({ yes }: RollbackOptions, io: Terminal): Promise<void>
   if (answer === null) {
     throw new AgentError(
       'not_agreed',
-      'nobody is there to be asked: say --yes to roll back without a question. Nothing was done',
+      'there is no terminal to ask for confirmation: pass --yes to roll back. Nothing was done',
     );
   }
   if (!/^y(es)?$/i.test(answer.trim())) throw new AgentError('not_agreed', 'not rolled back: nothing was done');
 }
 
-/** An open attempt is gone back from by being undone; a new attempt that goes back must be completed. */
+/** An open attempt is rolled back by undoing it. Otherwise the rollback is a new attempt, which must complete. */
 function didRollBack({ kind }: RollbackPreview, { outcome }: CommandResult): boolean {
   return outcome === (kind === 'take_back' ? Outcome.ROLLED_BACK : Outcome.COMPLETED);
 }
@@ -73,25 +73,25 @@ function didRollBack({ kind }: RollbackPreview, { outcome }: CommandResult): boo
 function previewText(preview: RollbackPreview, by: OpenHand['by']): string {
   const { binary_name, service, attempt_id, began_at, confirmed, from, to, backup, steps, kind } = preview;
   const what = {
-    finish: 'an interrupted rollback by hand, which goes on',
-    take_back: 'it did not end, or could not be undone',
-    go_back: confirmed ? 'proved healthy since' : 'never proved healthy',
+    finish: 'an interrupted manual rollback, which will be resumed',
+    take_back: 'it did not finish, or its rollback failed',
+    go_back: confirmed ? 'passed its health check' : 'never passed a health check',
   }[kind];
   const who =
     by === 'agent'
-      ? 'The running agent does it.'
-      : 'The agent does not run, so this command does it; the control plane hears of it from the next agent that runs.';
+      ? 'The running agent performs the rollback.'
+      : 'The agent is not running, so this command performs the rollback. The agent reports it when it next starts.';
   return [
     `Component  ${binary_name} (${service})`,
-    `Attempt    ${attempt_id}, of ${began_at}: ${what}`,
+    `Attempt    ${attempt_id}, started ${began_at}: ${what}`,
     `Installed  ${versionText(from)}`,
-    `Goes to    ${versionText(to)}`,
+    `Restores   ${versionText(to)}`,
     `Backup     ${backup}`,
     '',
-    'What is done, and undone again by itself when the earlier version does not stay up:',
+    'Steps (undone automatically if the earlier version does not stay up):',
     ...steps.map((step, index) => `  ${index + 1}. ${step}`),
     '',
-    'Chain data stays as it is: a release that has migrated its database may not let the earlier one start.',
+    'Chain data is not restored. If the newer release migrated the database, the earlier one may not start.',
     who,
   ].join('\n');
 }

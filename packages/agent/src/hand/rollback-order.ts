@@ -7,12 +7,12 @@ import type { Component } from '../upgrade/component.ts';
 import { readPayload } from '../upgrade/upgrade-request.ts';
 import type { ConfigToPutBack } from './rollback-plan.ts';
 
-/** An operator's order on the host doesn't expire: whatever interrupts it, the next start of the agent goes on with it. */
+/** A manual rollback never expires: after any interruption, the agent resumes it at its next start. */
 const NEVER = Date.UTC(9999, 0);
 
 /**
- * The order for an attempt of its own that puts back what was there before another one: the same eight actions, taking
- * binary and configs from the kept backups alone, so that no network is needed.
+ * Builds the request for a new attempt that restores the state from before another one. It runs the usual eight
+ * actions, but takes the binary and configs from local backups, so it needs no network.
  */
 export function rollbackOrder(
   component: Component,
@@ -28,7 +28,7 @@ export function rollbackOrder(
     binaryName: component.binaryName,
     sourceVersion: targetVersion,
     targetVersion: sourceVersion,
-    linkPolicy, // without a release name: back to the place that holds the earlier version
+    linkPolicy, // no release name, so the link returns to the path that has the earlier version
     artifact: {
       kind: component.runtime.artifactKind === 'image' ? ArtifactKind.IMAGE : ArtifactKind.FILE,
       checksum: undone.before.installedChecksum ?? '',
@@ -46,12 +46,12 @@ export function rollbackOrder(
   };
 }
 
-/** The UPGRADE's payload that a record keeps. */
+/** The UPGRADE payload stored in a record. */
 export function payloadOf({ payload }: AttemptRecord): UpgradePayload {
   return fromJson(UpgradePayloadSchema, payload);
 }
 
-/** Sorts by time, and never meets an id of the control plane. */
+/** Sorts by time, and never collides with an id from the control plane. */
 function attemptIdOf(binaryName: string, now: number): string {
   return `by-hand.${binaryName}.${new Date(now).toISOString().replaceAll(/[-:]/g, '').replace('.', '-')}`;
 }

@@ -4,25 +4,25 @@ import { recordedRequest } from '../upgrade/upgrade-request.ts';
 
 /**
  * What `hoodcloud-agent rollback` does to a component.
- * - `finish`: an earlier rollback by hand was interrupted; it goes on where it stood.
- * - `take_back`: an attempt is open and nobody works on it, or its undo had failed: it is undone from its record.
- * - `go_back`: the attempt had ended well: a new attempt puts back what its backup holds.
+ * - `finish`: an earlier manual rollback was interrupted, and is resumed.
+ * - `take_back`: an attempt was abandoned while open, or its undo failed. It is undone from its record.
+ * - `go_back`: the attempt completed. A new attempt restores its backup.
  */
 export type RollbackPlan =
   | { readonly kind: 'finish' | 'take_back'; readonly record: AttemptRecord }
   | { readonly kind: 'go_back'; readonly record: AttemptRecord; readonly configs: readonly ConfigToPutBack[] };
 
-/** A config, and the attempt in whose backup it is as it was before. */
+/** A config, and the attempt whose backup has its earlier content. */
 export interface ConfigToPutBack {
   readonly path: string;
   readonly attemptId: string;
 }
 
 /**
- * Chooses what a rollback of one component means now.
+ * Decides how to roll back one component.
  * @param records of the component, newest first
- * @param wanted attempt as before which everything is wanted; null: the latest that stands
- * @param isUnderWay whether somebody works on an attempt at this moment
+ * @param wanted the attempt to roll back; null: the latest one that is still in effect
+ * @param isUnderWay whether an attempt is being executed right now
  * @throws AgentError `attempt_under_way` | `rolled_back_already` | `unknown_attempt` | `nothing_to_roll_back`
  */
 export function planRollback(
@@ -34,7 +34,7 @@ export function planRollback(
   if (latest !== undefined && latest.outcome !== 'completed') return planUnsettled(latest, isUnderWay);
   const record = wanted === null ? latestStanding(records) : named(records, wanted);
   if (record.before.installedChecksum === null) {
-    const why = `nothing was installed before attempt ${record.attemptId}, so there is nothing to go back to`;
+    const why = `nothing was installed before attempt ${record.attemptId}, so there is nothing to roll back to`;
     throw new AgentError('nothing_to_roll_back', why);
   }
   return { kind: 'go_back', record, configs: configsBefore(records, record) };
@@ -44,23 +44,26 @@ function planUnsettled(record: AttemptRecord, isUnderWay: (attemptId: string) =>
   if (isUnderWay(record.attemptId)) {
     throw new AgentError(
       'attempt_under_way',
-      `the agent works on attempt ${record.attemptId} at this moment: see \`hoodcloud-agent status\`, and roll back when it has ended`,
+      `attempt ${record.attemptId} is in progress: see \`hoodcloud-agent status\`, and roll back when it has finished`,
     );
   }
   const kind = record.undoes !== undefined && record.progress.direction === 'forward' ? 'finish' : 'take_back';
   return { kind, record };
 }
 
-/** Said twice, a rollback must not bring the left version back: undoing a rollback needs its name. */
+/** Running the command twice must not reinstall the newer version, so undoing a rollback requires its id. */
 function latestStanding(records: readonly AttemptRecord[]): AttemptRecord {
   const latest = records.find(({ outcome }) => outcome === 'completed');
   if (latest === undefined) {
-    throw new AgentError('nothing_to_roll_back', 'no upgrade of this component stands on this host: nothing to undo');
+    throw new AgentError(
+      'nothing_to_roll_back',
+      'no upgrade of this component is in effect on this host: nothing to undo',
+    );
   }
   if (latest.undoes === undefined) return latest;
   throw new AgentError(
     'rolled_back_already',
-    `attempt ${latest.undoes} was rolled back by hand already, by ${latest.attemptId}: to take that rollback back, say --attempt ${latest.attemptId}; for an earlier state, name the attempt before which you want to be`,
+    `attempt ${latest.undoes} was already rolled back manually, by ${latest.attemptId}: to undo that rollback, pass --attempt ${latest.attemptId}; to restore an earlier state, pass the attempt that followed it`,
   );
 }
 
@@ -70,7 +73,7 @@ function named(records: readonly AttemptRecord[], attemptId: string): AttemptRec
     throw new AgentError('unknown_attempt', `there is no attempt ${attemptId} here: see \`hoodcloud-agent history\``);
   }
   if (record.outcome === 'completed' && undoneByHand(records, attemptId) === undefined) return record;
-  throw new AgentError('nothing_to_roll_back', `attempt ${attemptId} was undone already: nothing of it stands`);
+  throw new AgentError('nothing_to_roll_back', `attempt ${attemptId} was already rolled back`);
 }
 
 /** Configs as they were before the attempt: each from the oldest backup since then that has it. */

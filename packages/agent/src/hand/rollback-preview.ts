@@ -6,29 +6,29 @@ import { payloadOf } from './rollback-order.ts';
 import type { RollbackPlan } from './rollback-plan.ts';
 import { versionNames } from './version-names.ts';
 
-/** What a rollback would do, for a person to agree to. */
+/** What a rollback would do, shown to the operator for confirmation. */
 export interface RollbackPreview {
   readonly binary_name: string;
   readonly service: string;
   readonly kind: RollbackPlan['kind'];
-  /** The attempt that is taken back, or that is finished. */
+  /** The attempt that will be rolled back or resumed. */
   readonly attempt_id: string;
   readonly began_at: string;
   readonly confirmed: boolean;
   readonly from: Version;
   readonly to: Version;
   readonly backup: string;
-  /** What will be done, in its order. */
+  /** The steps, in order. */
   readonly steps: readonly string[];
 }
 
 export interface Version {
-  /** Null when nobody named it. */
+  /** Null if no attempt recorded a name for it. */
   readonly version: string | null;
   readonly checksum: string | null;
 }
 
-/** Says in sentences what a plan does on this host. */
+/** Describes what a plan does on this host. */
 export async function describeRollback(
   plan: RollbackPlan,
   component: Component,
@@ -53,11 +53,11 @@ export async function describeRollback(
     to: version(target ?? null),
     backup: backupDirOf(component, record.attemptId),
     steps: [
-      ...(plan.kind === 'go_back' ? [`back up what is there now, so that this too can be undone`] : []),
-      `stop ${service} and wait until it has ended by itself: nothing kills it`,
-      `put ${component.binaryName} back as it was before the attempt`,
-      ...configs.map((path) => `put ${path} back as it was; remove it when it was not there`),
-      willRun ? `start ${service} and watch that it stays up` : `leave ${service} stopped, as its operator had it`,
+      ...(plan.kind === 'go_back' ? ['back up the current files, so that the rollback can be undone'] : []),
+      `stop ${service} and wait for it to exit; it is never killed`,
+      `restore ${component.binaryName} as it was before the attempt`,
+      ...configs.map((path) => `restore ${path}, or remove it if it did not exist`),
+      willRun ? `start ${service} and check that it stays up` : `leave ${service} stopped, as it was before`,
     ],
   };
 }

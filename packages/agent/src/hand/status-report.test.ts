@@ -16,13 +16,13 @@ beforeAll(async () => {
 });
 afterAll(() => host.dispose());
 
-it('a damaged record and a damaged note of the last contact keep no agent from starting', async () => {
+it('the agent starts despite a damaged record and a damaged contact file', async () => {
   await mkdir(join(host.config.state_dir, 'attempts'), { recursive: true });
   await writeFile(join(host.config.state_dir, 'attempts', 'torn.json'), '{"format":1,"attem');
   await writeFile(join(host.config.state_dir, 'contact.json'), '');
   await host.startAgent();
   const { unreadable_records } = await statusReport(host.config);
-  expect(unreadable_records).toEqual([]); // set aside by the agent
+  expect(unreadable_records).toEqual([]); // quarantined by the agent
 });
 
 it('the status names versions by checksum, and the last contact', async () => {
@@ -37,7 +37,7 @@ it('the status names versions by checksum, and the last contact', async () => {
   expect(statusText(report)).toMatch(/running {4}v2\.0\.0 {2}sha256:.*\n {2}installed {2}the same/);
 });
 
-it('the history tells how attempts ended and why, and gives the log of the version that failed', async () => {
+it('the history shows outcomes and reasons, and the log of the version that failed', async () => {
   expect(await host.upgrade('bad', 'crashes')).toMatchObject({ outcome: Outcome.ROLLED_BACK });
   const [bad, good] = await historyReport(host.config, null);
   expect(good).toMatchObject({ attempt_id: 'good', outcome: 'completed', reason: null, log: null });
@@ -49,7 +49,9 @@ it('the history tells how attempts ended and why, and gives the log of the versi
     backup: join(host.folder, 'data', '.upgrade-backup', 'bad'),
     log: join(host.folder, 'data', '.upgrade-backup', 'bad', 'failed-version.log'),
   });
-  expect(historyText(await historyReport(host.config, 'node'))).toMatch(/✗ failed, undone .*s\n {2}attempt {2}bad/);
+  expect(historyText(await historyReport(host.config, 'node'))).toMatch(
+    /✗ failed, rolled back .*s\n {2}attempt {2}bad/,
+  );
   expect(await failedVersionLog(host.config, 'bad')).toContain('panic: bad data');
   await rm(bad?.log ?? '');
   expect(await failedVersionLog(host.config, 'bad')).toContain('panic: bad data'); // the record has its last lines
@@ -57,7 +59,7 @@ it('the history tells how attempts ended and why, and gives the log of the versi
   await expect(failedVersionLog(host.config, 'none')).rejects.toMatchObject({ code: 'unknown_attempt' });
 });
 
-it('the status is told with the agent dead too', async () => {
+it('the status works while the agent is down', async () => {
   await host.stopAgent();
   const report = await statusReport(host.config);
   expect(report).toMatchObject({

@@ -11,7 +11,7 @@ import { AttemptStore } from '../upgrade/attempt-store.ts';
 import type { Version } from './rollback-preview.ts';
 import { versionNames } from './version-names.ts';
 
-/** What `hoodcloud-agent status` tells, and prints with `--json`. */
+/** What `hoodcloud-agent status` reports, and prints with `--json`. */
 export interface StatusReport {
   readonly agent_version: string;
   readonly agent_running: boolean;
@@ -19,7 +19,7 @@ export interface StatusReport {
   readonly node: { readonly id: string; readonly name: string } | null;
   readonly control_plane: Contact & { readonly address: string };
   readonly components: readonly ComponentStatus[];
-  /** Records of attempts that nobody can read. */
+  /** Paths of attempt records that can't be read. */
   readonly unreadable_records: readonly string[];
 }
 
@@ -27,9 +27,9 @@ export interface ComponentStatus {
   readonly binary_name: string;
   readonly service: string;
   readonly runtime: string;
-  /** Null when the runtime can't be asked: `error` says why. */
+  /** Null if the runtime does not respond; `error` has the reason. */
   readonly state: RuntimeStatus['state'] | null;
-  /** An upgrade keeps it down: it doesn't come up by itself. */
+  /** An upgrade prevents it from starting automatically. */
   readonly held: boolean;
   readonly main_pid: number | null;
   readonly restarts: number;
@@ -42,7 +42,7 @@ export interface ComponentStatus {
 export interface OpenAttempt {
   readonly attempt_id: string;
   readonly operation: string;
-  /** Null: it has not begun. */
+  /** Null if no step has started. */
   readonly step: string | null;
   readonly step_state: string | null;
   readonly direction: 'forward' | 'undo';
@@ -51,9 +51,9 @@ export interface OpenAttempt {
   readonly why_undone: string | null;
 }
 
-const NEVER: Contact = { connected: false, last_contact_at: null, reason: 'no agent has tried yet' };
+const NEVER: Contact = { connected: false, last_contact_at: null, reason: 'the agent has never tried to connect' };
 
-/** Looks at the host, the agent's records and its notes; asks nobody else, changes nothing. */
+/** Reads the status from the host and the agent's state files. Read-only and local. */
 export async function statusReport(config: AgentConfig): Promise<StatusReport> {
   const unreadable: string[] = [];
   const records = await AttemptStore.look(config.state_dir, (path) => unreadable.push(path)).list();
@@ -70,7 +70,7 @@ export async function statusReport(config: AgentConfig): Promise<StatusReport> {
     control_plane: {
       address: config.control_plane.address,
       ...(contact ?? NEVER),
-      ...(!running && { connected: false, reason: 'the agent does not run' }),
+      ...(!running && { connected: false, reason: 'the agent is not running' }),
     },
     components: await Promise.all(config.components.map((one) => componentStatus(config, one, shared, records))),
     unreadable_records: unreadable,
@@ -106,7 +106,7 @@ async function componentStatus(
   };
 }
 
-/** The attempt that is not settled, if one is: by rule there is at most one a component. */
+/** The unfinished attempt, if any. A component has at most one. */
 export function openAttempt(records: readonly AttemptRecord[]): OpenAttempt | null {
   const record = records.find((one) => openOperations(one).length > 0);
   if (record === undefined) return null;

@@ -1,7 +1,7 @@
 import type { Version } from './rollback-preview.ts';
 import type { ComponentStatus, StatusReport } from './status-report.ts';
 
-/** The status for people. */
+/** Formats the status for the terminal. */
 export function statusText(report: StatusReport): string {
   const { agent_version, agent_running, node, control_plane, components, unreadable_records } = report;
   const { address, connected, last_contact_at, reason } = control_plane;
@@ -20,7 +20,7 @@ function componentLines(component: ComponentStatus): string[] {
   const lines = [
     `${binary_name}  ${state ?? 'unknown'}${held ? ', held down by an upgrade' : ''}  (${runtime}: ${service})`,
   ];
-  if (error !== null) return [...lines, `  it can't be looked at: ${error}`, ...openLines(component)];
+  if (error !== null) return [...lines, `  its status can't be read: ${error}`, ...openLines(component)];
   lines.push(
     `  running    ${versionLine(running)}${main_pid === null ? '' : `, pid ${main_pid}, ${restarts} restarts`}`,
   );
@@ -31,9 +31,9 @@ function componentLines(component: ComponentStatus): string[] {
 function openLines({ open }: ComponentStatus): string[] {
   if (open === null) return [];
   const { operation, attempt_id, step, step_state, began_at, direction, why_undone } = open;
-  const where = step === null ? 'not begun' : `at ${step} (${step_state})`;
-  const lines = [`  open       ${operation} of attempt ${attempt_id}, of ${began_at}, ${where}`];
-  if (direction === 'undo') lines.push(`             it is being undone: ${why_undone}`);
+  const where = step === null ? 'not started' : `at ${step} (${step_state})`;
+  const lines = [`  open       ${operation} of attempt ${attempt_id}, started ${began_at}, ${where}`];
+  if (direction === 'undo') lines.push(`             rolling back: ${why_undone}`);
   return lines;
 }
 

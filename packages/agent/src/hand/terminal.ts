@@ -1,16 +1,16 @@
 import { createInterface } from 'node:readline/promises';
 
-/** Where a command of the agent speaks. */
+/** The input and output of a local command. */
 export interface Terminal {
-  /** The answer itself, for people or programs. */
+  /** Prints the result. */
   readonly out: (text: string) => void;
-  /** What goes on meanwhile. */
+  /** Prints progress. */
   readonly note: (text: string) => void;
-  /** A person's answer; null when there is nobody to ask. */
+  /** Prompts the operator; null if there is no terminal. */
   readonly ask: (question: string) => Promise<string | null>;
 }
 
-/** The terminal that the program was started in. */
+/** The terminal of this process. */
 export const processTerminal: Terminal = {
   out: (text) => console.log(text),
   note: (text) => console.error(text),

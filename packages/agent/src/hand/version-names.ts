@@ -2,8 +2,8 @@ import type { AttemptRecord } from '../upgrade/attempt-record.ts';
 import { payloadOf } from './rollback-order.ts';
 
 /**
- * Versions by checksum, as the attempts of this host named them: what an attempt installed is its target, what it found its
- * source. The newest attempt that names one is right.
+ * Maps checksums to version names, using this host's attempts: what an attempt installed is its target version, and
+ * what it found is its source version. The newest attempt wins.
  * @param records newest first
  */
 export function versionNames(records: readonly AttemptRecord[]): ReadonlyMap<string, string> {

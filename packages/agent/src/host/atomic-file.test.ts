@@ -15,7 +15,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-/** Observes every fsync of this process: what the file held under its name when it was called. */
+/** Records, at every fsync of this process, the content at the file's final path. */
 async function observeSyncs(): Promise<{ what: 'file' | 'folder'; content: string | null }[]> {
   const seen: { what: 'file' | 'folder'; content: string | null }[] = [];
   const handle = await open(folder, 'r');
@@ -30,7 +30,7 @@ async function observeSyncs(): Promise<{ what: 'file' | 'folder'; content: strin
   return seen;
 }
 
-it('is on the disk before it gets its name, and the name is on the disk when it resolves', async () => {
+it('fsyncs the content before the rename, and the directory before it resolves', async () => {
   await writeFile(path, 'old');
   const syncs = await observeSyncs();
   await replaceFile(path, 'new');
@@ -62,7 +62,7 @@ it('gives a new file 0644', async () => {
   expect(await attributesOf(path)).toMatchObject({ mode: 0o644 });
 });
 
-it('replaces what a link leads to, never the link', async () => {
+it('replaces the target of a symlink, never the symlink', async () => {
   const real = join(folder, 'real.toml');
   await writeFile(real, 'old');
   await symlink(real, path);
@@ -71,7 +71,7 @@ it('replaces what a link leads to, never the link', async () => {
   expect(await readFile(real, 'utf8')).toBe('new');
 });
 
-it('never opens the old file for writing: who reads it goes on reading it', async () => {
+it('never opens the old file for writing, so its readers are unaffected', async () => {
   await writeFile(path, 'old');
   const before = (await stat(path)).ino;
   const reader = await open(path, 'r');
@@ -81,7 +81,7 @@ it('never opens the old file for writing: who reads it goes on reading it', asyn
   expect((await stat(path)).ino).not.toBe(before);
 });
 
-it('takes what a crash left of an earlier try, and leaves nothing beside the file', async () => {
+it('replaces a temporary file left by a crash, and leaves none behind', async () => {
   await writeFile(tempBeside(path), 'half of someth');
   await replaceFile(path, 'new');
   expect(await readdir(folder)).toEqual(['config.toml']);
@@ -94,7 +94,7 @@ it('leaves nothing beside the file when it fails', async () => {
   expect(await readFile(path, 'utf8')).toBe('old');
 });
 
-it('refuses a link that leads nowhere, with a sentence that says so', async () => {
+it('refuses a dangling symlink with a clear message', async () => {
   await symlink(join(folder, 'gone'), path);
   await expect(replaceFile(path, 'new')).rejects.toMatchObject({ code: 'dangling_link' });
 });

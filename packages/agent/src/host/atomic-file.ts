@@ -4,7 +4,7 @@ import { errnoOf } from '../agent-error.ts';
 import { copyAttributes } from './extended-attributes.ts';
 import { explainingHostErrors, HostError } from './host-error.ts';
 
-/** What a replaced file keeps. `mtimeMs` only where a restore puts an old file back. */
+/** The attributes that a replaced file keeps. `mtimeMs` is set only when a backup is restored. */
 export interface FileAttributes {
   readonly mode: number;
   readonly uid: number;
@@ -12,14 +12,14 @@ export interface FileAttributes {
   readonly mtimeMs?: number;
 }
 
-/** Mode of a file that wasn't there before (spec "Systemd Adapter": 0644). */
+/** The mode of a new file (spec "Systemd Adapter"). */
 const NEW_FILE_MODE = 0o644;
 
 /**
- * Replaces or creates a file so that every reader, and the disk after a power cut, has the old or the new content whole:
- * temp file beside it, fsync, owner and mode, rename, fsync of the folder. A link is followed, never replaced.
- * @param attributes owner and mode to give; by default those of the file that is replaced; `all_of_replaced`: its ACL and
- *   extended attributes too
+ * Replaces or creates a file atomically, even across a power loss: it writes a temporary file, sets owner and mode,
+ * fsyncs, renames, and fsyncs the directory. A symlink is followed, never replaced.
+ * @param attributes the owner and mode to set, by default those of the replaced file; `all_of_replaced` also keeps its
+ *   ACL and extended attributes
  */
 export async function replaceFile(
   path: string,
@@ -49,7 +49,7 @@ export async function replaceFile(
   });
 }
 
-/** What a crash left under this name is taken away first. */
+/** Replaces a file of this name that a crash left behind. */
 async function openNew(temp: string): Promise<FileHandle> {
   try {
     return await open(temp, 'wx', 0o600);
@@ -71,7 +71,7 @@ export async function attributesOf(path: string): Promise<Required<FileAttribute
   }
 }
 
-/** Sets owner, then mode (a change of owner clears set-uid bits, field-case 48), then times. */
+/** Sets the owner first, because changing it clears the setuid bits, then the mode and times. */
 export async function applyAttributes(
   file: FileHandle,
   wanted: Partial<FileAttributes> & Pick<FileAttributes, 'mode'>,
@@ -84,19 +84,19 @@ export async function applyAttributes(
   if (wanted.mtimeMs !== undefined) await file.utimes(now.atimeMs / 1000, wanted.mtimeMs / 1000);
 }
 
-/** Renames within one folder and makes the rename itself survive a power cut. */
+/** Renames within one directory, durably across a power loss. */
 export async function renameDurably(from: string, to: string): Promise<void> {
   await rename(from, to);
   await syncFolder(dirname(to));
 }
 
-/** Removes a file, if it is there, and makes the removal survive a power cut. */
+/** Removes a file if it exists, durably across a power loss. */
 export async function removeDurably(path: string): Promise<void> {
   await rm(path, { force: true });
   await syncFolder(dirname(path));
 }
 
-/** Removes a folder that nothing is in any more; one that isn't empty, or isn't there, stays as it is. */
+/** Removes a directory if it exists and is empty. */
 export async function removeFolderIfEmpty(folder: string): Promise<void> {
   try {
     await rmdir(folder);
@@ -105,7 +105,7 @@ export async function removeFolderIfEmpty(folder: string): Promise<void> {
   }
 }
 
-/** Flushes a folder's entries (names) to the disk. */
+/** Flushes a directory's entries to disk. */
 export async function syncFolder(folder: string): Promise<void> {
   const handle = await open(folder, 'r');
   try {
@@ -115,19 +115,19 @@ export async function syncFolder(folder: string): Promise<void> {
   }
 }
 
-/** Where a replacement of `path` is written first; one fixed name, so that what a crash left is found and removed. */
+/** The temporary path for replacing `path`. The name is fixed, so that a crash's leftover is found and removed. */
 export function tempBeside(path: string): string {
   return join(dirname(path), `.${basename(path)}.hoodcloud-tmp`);
 }
 
-/** The file that a path stands for: links followed, a path that doesn't exist yet as it is. */
+/** Resolves symlinks. A path that doesn't exist yet is returned unchanged. */
 export async function followLinks(path: string): Promise<string> {
   try {
     return await realpath(path);
   } catch (error) {
     if (errnoOf(error) !== 'ENOENT') throw error;
     if (await isLink(path)) {
-      throw new HostError('dangling_link', `${path} is a link that leads nowhere: repair or remove it`, {
+      throw new HostError('dangling_link', `${path} is a dangling symlink: fix or remove it`, {
         cause: error,
       });
     }

@@ -18,13 +18,13 @@ afterEach(() => rm(folder, { recursive: true, force: true }));
 const refused = { code: 'path_refused' };
 
 it.each(['config.toml', 'deep/app.toml'])(
-  '%s inside a root is taken, also when it does not exist yet',
+  '%s inside a root is accepted, even if it does not exist yet',
   async (name) => {
     expect(await confinePath(join(root, name), [root])).toBe(join(root, name));
   },
 );
 
-it('a link inside the roots is taken as what it leads to', async () => {
+it('a symlink inside the roots resolves to its target', async () => {
   await writeFile(join(root, 'deep/real.toml'), '');
   await symlink(join(root, 'deep/real.toml'), join(root, 'link.toml'));
   expect(await confinePath(join(root, 'link.toml'), [root])).toBe(join(root, 'deep/real.toml'));
@@ -49,7 +49,7 @@ describe('is refused before anything is touched:', () => {
     await expect(confinePath(join(root, 'x'), [root])).rejects.toMatchObject(refused);
   });
 
-  it('a folder that is a link leading outside', async () => {
+  it('a directory that is a symlink to outside', async () => {
     await symlink(join(folder, 'outside'), join(root, 'out'));
     await expect(confinePath(join(root, 'out/x'), [root])).rejects.toMatchObject(refused);
   });

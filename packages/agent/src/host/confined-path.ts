@@ -4,7 +4,7 @@ import { errnoOf } from '../agent-error.ts';
 import { followLinks } from './atomic-file.ts';
 import { HostError } from './host-error.ts';
 
-/** Restoring an old signing state double-signs, and keys are nobody's configuration. */
+/** Restoring an old signing state causes double signing, and keys are not configuration. */
 const REFUSED_NAMES = [
   /^priv_validator_(state|key)\.json$/,
   /^(node_key|keystore.*|.*_keystore)\.json$/,
@@ -16,12 +16,12 @@ const REFUSED_FOLDERS = /^(keystores?|keyring-.*|slashing[-_]?protection|validat
 
 /**
  * Checks that an upgrade may write a config path, and returns the real file behind it.
- * @param roots absolute folders from the agent's own config
+ * @param roots absolute directories from the agent's configuration
  * @throws HostError `path_refused`
  */
 export async function confinePath(path: string, roots: readonly string[]): Promise<string> {
   if (!isAbsolute(path) || normalize(path) !== path || path.endsWith(sep)) {
-    throw refused(path, 'it must be absolute, name a file and hold no "..", "." or double slash');
+    throw refused(path, 'it must be absolute, name a file and contain no "..", "." or double slash');
   }
   refuseByName(path);
   const target = await followLinks(path);
@@ -29,7 +29,7 @@ export async function confinePath(path: string, roots: readonly string[]): Promi
   const folder = await realFolder(path, target);
   for (const root of roots) if (isInside(folder, await realRoot(root))) return target;
   const allowed = roots.length > 0 ? roots.join(', ') : 'none';
-  throw refused(path, `it leads outside the config_roots of the agent's configuration (${allowed})`);
+  throw refused(path, `it resolves to a path outside the config_roots of the agent's configuration (${allowed})`);
 }
 
 function refuseByName(path: string): void {
@@ -43,7 +43,7 @@ async function realFolder(path: string, target: string): Promise<string> {
   try {
     return await realpath(dirname(target));
   } catch (error) {
-    if (errnoOf(error) === 'ENOENT') throw refused(path, `its folder ${dirname(path)} doesn't exist`);
+    if (errnoOf(error) === 'ENOENT') throw refused(path, `its directory ${dirname(path)} doesn't exist`);
     throw error;
   }
 }

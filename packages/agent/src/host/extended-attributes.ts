@@ -6,7 +6,7 @@ import { type Called, callProgram, plainEnvironment } from './program-call.ts';
 
 const TIMEOUT_MS = 20_000;
 const BLOCK = 512;
-/** Signatures over the old content: carried to new content they would keep the kernel from running it. */
+/** Signatures of the file's content. Copied to a new binary, they would make the kernel refuse to run it. */
 const SEALS = ['security.ima', 'security.evm'];
 
 /** What a file has besides owner, mode and times: POSIX ACL, file capabilities, security label, user attributes. */
@@ -18,9 +18,9 @@ export interface ExtendedAttributes {
 }
 
 /**
- * Gives `to` the owner, the mode, the ACL and all extended attributes of `from`, in this order: a change of the owner
- * drops capabilities. Neither content nor times change; the caller fsyncs. Node has no call for
- * extended attributes, GNU `cp` has.
+ * Copies the owner, mode, ACL and extended attributes of `from` to `to`, in that order, because changing the owner
+ * drops capabilities. Content and times are unchanged, and the caller fsyncs. It uses GNU `cp`, because Node has no API
+ * for extended attributes.
  * @throws HostError `attributes_unsupported` when one of them can't be kept
  */
 export async function copyAttributes(from: string, to: string): Promise<void> {
@@ -28,7 +28,7 @@ export async function copyAttributes(from: string, to: string): Promise<void> {
   const { code, stderr } = await callGnu('cp', args, 'coreutils');
   if (code === 0) return;
   if (/unrecognized option/.test(stderr)) throw notGnu('cp', 'coreutils');
-  throw unsupported(`owner, mode and extended attributes of ${from} can't be given to ${to}: ${firstLine(stderr)}`);
+  throw unsupported(`owner, mode and extended attributes of ${from} can't be copied to ${to}: ${firstLine(stderr)}`);
 }
 
 /**
@@ -43,18 +43,18 @@ export async function extendedAttributesOf(path: string): Promise<ExtendedAttrib
 }
 
 /**
- * Makes sure that what a file has can be carried to a file with other content.
+ * Checks that a file's attributes can be copied to a file with different content.
  * @throws HostError `attributes_unsupported` naming the seal
  */
 export function refuseSeals(path: string, { names }: ExtendedAttributes): void {
   const seal = SEALS.find((name) => names.includes(name));
   if (seal === undefined) return;
   throw unsupported(
-    `${path} is sealed by ${seal}, which fits its present content only: have the new file signed by hand`,
+    `${path} is sealed by ${seal}, which is valid only for its current content: sign the new file manually`,
   );
 }
 
-/** The records of the extended header that `tar` writes before the file itself; the file's content is not read on. */
+/** Reads the pax header that `tar` writes before the file, and stops before the file's content. */
 function paxRecords(path: string): Promise<Map<string, string>> {
   const args = ['--create', '--format=pax', '--xattrs', '--xattrs-include=*', '--file=-'];
   return new Promise((resolve, reject) => {
@@ -82,7 +82,7 @@ function paxRecords(path: string): Promise<Map<string, string>> {
   });
 }
 
-/** Where the extended header ends; null while it isn't there whole. A file without one has an empty one. */
+/** The end of the pax header; null until all of it has arrived. A missing header counts as empty. */
 function headerEnd(archive: Buffer): number | null {
   if (archive.length < BLOCK) return null;
   if (archive.toString('latin1', 156, 157) !== 'x') return BLOCK;
@@ -118,7 +118,7 @@ function isMissing(error: unknown): boolean {
 
 function notGnu(program: string, packageName: string): HostError {
   return unsupported(
-    `this host's ${program} is not GNU's, and no other keeps ACLs, capabilities and labels of files: install the package ${packageName}`,
+    `GNU ${program} is required to preserve ACLs, capabilities and labels of files: install the package ${packageName}`,
   );
 }
 

@@ -20,7 +20,7 @@ const PROGRAM = `
   console.log('went on');
 `;
 
-it('stops its process at the named point after telling it, and passes it when it goes on and in the next life', async () => {
+it('records the named point and stops there, and passes it after a resume or restart', async () => {
   const file = join(folder, 'reached');
   const fault = { HOODCLOUD_FAULT: 'before:stop_node', HOODCLOUD_FAULT_FILE: file };
   const child = spawn(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', PROGRAM], {

@@ -4,17 +4,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 /** Marks a crash window by name (`before:install_artifact`); nothing happens there outside crash tests. */
 export type FaultPoint = (name: string) => Promise<void>;
 
-/** The point of a process that nobody tests. */
+/** The no-op used outside crash tests. */
 export const noFaultPoint: FaultPoint = async () => undefined;
 
 /**
- * For crash tests from outside: at the point that `HOODCLOUD_FAULT` names, one line `<point> <pid>` is appended to the
- * file `HOODCLOUD_FAULT_FILE`, and the process stops itself (SIGSTOP), timers and threads included. The test can kill it
- * exactly in that window, cut the host's power, or do something to its disk or network and let it go on (SIGCONT). A
- * point whose line is in the file already is passed: an agent started again with the same environment isn't caught twice.
+ * Lets an external crash test pause the agent. At the point named by `HOODCLOUD_FAULT`, the process appends `<point>
+ * <pid>` to `HOODCLOUD_FAULT_FILE` and sends itself SIGSTOP. The test can then kill it, cut the host's power, or break
+ * its disk or network and send SIGCONT. A point that is already in the file is skipped, so a restarted agent does not
+ * stop there again.
  *
- * `HOODCLOUD_FAULT_AFTER_MS` (0) is the time between point and stop. Nobody waits for a `during:` point, so that with it
- * the process stops in the middle of what goes on there.
+ * `HOODCLOUD_FAULT_AFTER_MS` (default 0) delays the stop. `during:` points are not awaited, so with a delay the process
+ * stops in the middle of the action.
  */
 export function faultPointFromEnvironment(env: NodeJS.ProcessEnv): FaultPoint {
   const { HOODCLOUD_FAULT: wanted, HOODCLOUD_FAULT_FILE: file, HOODCLOUD_FAULT_AFTER_MS: afterMs } = env;

@@ -17,7 +17,7 @@ it('is the SHA-256 of the content', async () => {
   expect(await hashFileIfThere(join(folder, 'b'))).toBeNull();
 });
 
-it('knows a file again after a rename, so that nothing is hashed while the node is down', async () => {
+it('recognizes a renamed file, so that nothing is hashed while the node is down', async () => {
   const hashes = new FileHashes();
   await writeFile(join(folder, 'a'), 'abc');
   await hashes.learn(join(folder, 'a'), 'sha256:told');

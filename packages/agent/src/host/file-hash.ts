@@ -11,7 +11,7 @@ export function checksumOf(content: Uint8Array | string): string {
   return `sha256:${createHash('sha256').update(content).digest('hex')}`;
 }
 
-/** `sha256:<hex>` of a file, read now and whole. */
+/** `sha256:<hex>` of a file, always read from disk. */
 export async function hashFile(path: string, signal?: AbortSignal): Promise<string> {
   const hash = createHash('sha256');
   const stream = createReadStream(path, { highWaterMark: CHUNK_BYTES, ...(signal ? { signal } : {}) });
@@ -30,11 +30,11 @@ export async function hashFileIfThere(path: string): Promise<string | null> {
 }
 
 /**
- * Hashes of files that have not changed since they were hashed, told by device, inode, size and modification time.
+ * Caches file hashes by device, inode, size and modification time.
  *
- * A rename keeps all four, so what was hashed beside the install path before the stop needs no hashing after the swap,
- * and `/proc/<pid>/exe` of the process that runs it needs none either: no hashing inside the downtime.
- * Never used where a checksum guards against damage (three-way check, A12): that reads the disk.
+ * A rename preserves all four, so a binary that was hashed before the stop is not hashed again after the swap or as
+ * `/proc/<pid>/exe`. This keeps hashing out of the downtime. Checks for corruption, such as the three-way check of a
+ * backup, always read the disk instead.
  */
 export class FileHashes {
   readonly #known = new Map<string, string>();
@@ -54,7 +54,7 @@ export class FileHashes {
     }
   }
 
-  /** Takes over a hash that was computed while the file was written. */
+  /** Stores a hash that was computed while the file was written. */
   async learn(path: string, hash: string): Promise<void> {
     this.#remember(await identityOf(path), hash);
   }

@@ -30,19 +30,19 @@ afterEach(async () => {
 
 const full = (message: RegExp) => ({ code: 'disk_full', message: expect.stringMatching(message) });
 
-describe('the room on a file system', () => {
-  it('is asked in bytes, with a reserve for the node itself', async () => {
+describe('the free space of a file system', () => {
+  it('is checked in bytes, with a reserve for the node itself', async () => {
     const at = await small('one', 'size=40m');
     await requireFreeSpace(at, 20 * MB);
     await expect(requireFreeSpace(at, 30 * MB)).rejects.toMatchObject(full(/40\.0 MB free, 46\.0 MB are needed/));
   });
 
-  it('is asked in inodes', async () => {
+  it('is checked in inodes', async () => {
     const at = await small('few', 'size=40m,nr_inodes=8');
     await expect(requireFreeSpace(at, 0, 8)).rejects.toMatchObject(full(/inodes free, 8 are needed/));
   });
 
-  it('is added up for what goes to the same one, and judged apart for others', async () => {
+  it('is added up for one file system, and checked separately for others', async () => {
     const one = await small('one', 'size=40m');
     const other = await small('other', 'size=40m');
     const need = (at: string) => ({ folder: join(at, 'not', 'there', 'yet'), bytes: 20 * MB, files: 1 });
@@ -51,7 +51,7 @@ describe('the room on a file system', () => {
   });
 });
 
-it('a backup is not begun when the new version would find no room after it', async () => {
+it('a backup does not start if it would leave no space for the new version', async () => {
   const disk = await small('disk', 'size=50m');
   const artifactPath = join(disk, 'node');
   await writeFile(artifactPath, Buffer.alloc(14 * MB));

@@ -3,10 +3,10 @@ import { dirname } from 'node:path';
 import { errnoOf } from '../agent-error.ts';
 import { HostError } from './host-error.ts';
 
-/** Left free beyond what is asked for: a full disk stops the node itself. */
+/** Extra space to keep free, because a full disk stops the node. */
 const RESERVE_BYTES = 16 * 1024 * 1024;
 
-/** What is about to be written below a folder, which need not be there yet. */
+/** What is about to be written under a directory, which may not exist yet. */
 export interface RoomNeeded {
   readonly folder: string;
   readonly bytes: number;
@@ -14,7 +14,7 @@ export interface RoomNeeded {
 }
 
 /**
- * Makes sure that so many bytes and files fit on the file system of `folder`.
+ * Checks that the bytes and files fit on the file system of `folder`.
  * @throws HostError `disk_full` with what is free and what is needed
  */
 export async function requireFreeSpace(folder: string, bytes: number, files = 1): Promise<void> {
@@ -22,8 +22,8 @@ export async function requireFreeSpace(folder: string, bytes: number, files = 1)
 }
 
 /**
- * The same for several folders at once: what goes to one file system is added up, so that two things that fit one by one
- * are refused together before either is written.
+ * Checks several directories at once. Needs on the same file system are added up, so that writes that fit only one at a
+ * time are refused before either starts.
  * @throws HostError `disk_full`
  */
 export async function requireRoom(needs: readonly RoomNeeded[]): Promise<void> {
@@ -46,13 +46,13 @@ async function requireOn({ folder, bytes, files }: RoomNeeded): Promise<void> {
       `${folder} has ${megabytes(free)} MB free, ${megabytes(bytes + RESERVE_BYTES)} MB are needed: free some space and try again`,
     );
   }
-  // file systems without inodes of a fixed number (btrfs) report none at all
+  // File systems with dynamic inodes, such as btrfs, report a total of 0.
   if (fs.files > 0 && fs.ffree < files) {
     throw new HostError('disk_full', `${folder} has ${fs.ffree} inodes free, ${files} are needed: remove some files`);
   }
 }
 
-/** The folder, or the nearest one above it that is there. */
+/** The directory, or its nearest existing ancestor. */
 async function existing(folder: string): Promise<string> {
   try {
     await stat(folder);

@@ -1,15 +1,15 @@
 import type { AgentErrorCode } from '@hoodcloud/domain/failure-class';
 import { AgentError, errnoOf } from '../agent-error.ts';
 
-/** The host refused something: a path, a disk, a file system. */
+/** A path, disk or file system operation failed. */
 export class HostError extends AgentError {}
 
 const MEANINGS: Readonly<Record<string, [code: AgentErrorCode, sentence: string]>> = {
   ENOSPC: ['disk_full', 'the disk is full: free some space and try again'],
   EDQUOT: ['disk_full', 'the disk quota is used up: raise it and try again'],
   EROFS: ['read_only', 'the file system is mounted read-only: mount it writable and try again'],
-  EACCES: ['permission_denied', 'the agent is not allowed to: run it as a user who may'],
-  EPERM: ['permission_denied', 'the agent is not allowed to: run it as a user who may'],
+  EACCES: ['permission_denied', 'permission denied: run the agent as a user with access'],
+  EPERM: ['permission_denied', 'permission denied: run the agent as a user with access'],
   EIO: ['io_error', 'the disk reported an I/O error: check its health'],
 };
 

@@ -8,7 +8,7 @@ import { diffLines } from './line-diff.ts';
 
 const OLD = 'a = 1\nb = 2\nc = 3\nd = 4\ne = 5\nf = 6\ng = 7\nh = 8\ni = 9\nj = 10\n';
 
-it('shows what was changed, added and taken away, with three lines around it', () => {
+it('shows changed, added and removed lines, with three lines of context', () => {
   const now = OLD.replace('b = 2', 'b = 20\nb2 = 21').replace('i = 9\n', '');
   expect(diffLines(OLD, now)).toEqual({
     places: '2-3, after 9 (1 gone)',

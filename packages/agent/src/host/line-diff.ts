@@ -1,12 +1,12 @@
 const CONTEXT_LINES = 3;
-/** Cells of the comparison's table; above it what differs is shown as one block. */
+/** The largest comparison table. Beyond it, the whole difference is shown as one block. */
 const MAX_CELLS = 4_000_000;
 
 /** How one text became another, by lines. */
 export interface LineDiff {
-  /** Ranges of the new text that the old one doesn't have, and places where it lost lines: `3-4, 10, after 12 (2 gone)`. */
+  /** Added or changed lines of the new text, and where lines were removed: `3-4, 10, after 12 (2 gone)`. */
   readonly places: string;
-  /** Unified diff without the two lines of file names; a line each. */
+  /** The lines of the unified diff, without the two file name headers. */
   readonly unified: readonly string[];
 }
 
@@ -35,7 +35,7 @@ function linesOf(text: string): string[] {
   return lines;
 }
 
-/** What both ends share is taken off; in between the longest common subsequence is kept. */
+/** Strips the common prefix and suffix, then finds the longest common subsequence of the rest. */
 function stepsBetween(old: readonly string[], now: readonly string[]): Step[] {
   let head = 0;
   while (head < old.length && head < now.length && old[head] === now[head]) head++;

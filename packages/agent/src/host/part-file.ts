@@ -2,9 +2,9 @@ import { type FileHandle, open, rm } from 'node:fs/promises';
 import { applyAttributes, type FileAttributes, renameDurably } from './atomic-file.ts';
 
 /**
- * A file that is made over a long time: its bytes go to `{target}.part`, which gets the name, on the disk and with its
- * attributes, when `fill` resolves. Nothing is left behind by a failure; what a crash left is taken away first.
- * @returns what `fill` answered
+ * Writes a large file to `{target}.part`, then sets its attributes, fsyncs and renames it once `fill` resolves. A
+ * failure leaves nothing behind, and a crash's leftover is removed first.
+ * @returns the result of `fill`
  */
 export async function writePartFile<T>(
   target: string,
@@ -29,7 +29,7 @@ export async function writePartFile<T>(
   return filled;
 }
 
-/** Where the bytes are until the file is whole. */
+/** The path of the file until it is complete. */
 export function partBeside(target: string): string {
   return `${target}.part`;
 }

@@ -2,9 +2,9 @@ import { createHash } from 'node:crypto';
 import { connect, createServer, type Server } from 'node:net';
 
 /**
- * Makes sure that one process at a time holds a name. The lock is a socket in the kernel's abstract namespace: it goes
- * with its process however that ends, so there is no stale lock file to judge.
- * @param name usually a folder; two names never collide
+ * Takes an exclusive lock on a name. The lock is an abstract Unix socket, which the kernel releases when the process
+ * exits, so there are no stale lock files.
+ * @param name usually a directory; different names never collide
  * @returns null when another process holds it
  */
 export function lockProcess(name: string): Promise<Server | null> {
@@ -19,7 +19,7 @@ export function lockProcess(name: string): Promise<Server | null> {
   });
 }
 
-/** Whether a process holds the name at this moment; doesn't take it, so that a starting agent is never in the way. */
+/** Whether a process holds the lock. It does not take the lock, so it cannot block an agent that is starting. */
 export function isProcessLocked(name: string): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const socket = connect(addressOf(name));

@@ -29,14 +29,14 @@ it('reads a process whose name has spaces and parentheses', async () => {
   expect(await ageMs({ pid, startedAt: entry?.startedAt ?? 0 })).toBeLessThan(60_000);
 });
 
-it('takes another start time for another process: pids are used again', async () => {
+it('treats a different start time as a different process, because pids are reused', async () => {
   const entry = await readProcess(pid);
   expect(await isAlive({ pid, startedAt: entry?.startedAt ?? 0 })).toBe(true);
   expect(await isAlive({ pid, startedAt: (entry?.startedAt ?? 0) + 1 })).toBe(false);
 });
 
-it('takes a zombie for dead', async () => {
-  // a parent that never takes note of its child's end
+it('treats a zombie as dead', async () => {
+  // A parent that never reaps its child.
   const parent = spawn('sh', ['-c', 'sleep 0 & echo $!; exec sleep 600'], { stdio: ['ignore', 'pipe', 'ignore'] });
   const [line] = (await once(parent.stdout, 'data')) as [Buffer];
   const zombie = Number(line.toString());

@@ -1,7 +1,7 @@
 import { readFileSync, readlinkSync } from 'node:fs';
 import { errnoOf } from '../agent-error.ts';
 
-/** A process for good: pids are used again, start times are not. */
+/** Identifies a process uniquely: a pid can be reused, but not with the same start time. */
 export interface ProcessIdentity {
   readonly pid: number;
   /** Clock ticks since boot, /proc/<pid>/stat field 22. */
@@ -9,7 +9,7 @@ export interface ProcessIdentity {
 }
 
 export interface ProcessEntry extends ProcessIdentity {
-  /** Ended, but its parent has not taken note yet: dead for every purpose of ours. */
+  /** Exited but not yet reaped. The agent treats it as dead. */
   readonly zombie: boolean;
 }
 
@@ -17,13 +17,13 @@ export interface ProcessEntry extends ProcessIdentity {
 const TICKS_PER_SECOND = 100;
 
 /**
- * The process as /proc shows it now; null when there is none. Read at once: the kernel answers from memory, and the way
- * through the thread pool would take longer than the answer, in the middle of downtime too.
+ * Reads a process from /proc; null if there is none. The read is synchronous, because the kernel answers from memory
+ * and the thread pool would only add to the downtime.
  */
 export async function readProcess(pid: number): Promise<ProcessEntry | null> {
   const stat = readProcFile(`/proc/${pid}/stat`);
   if (stat === null) return null;
-  // the name in parentheses may hold spaces and parentheses itself: count from the last one
+  // The name in parentheses may itself contain spaces and parentheses, so count from the last one.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   const [state] = fields;
   return {
@@ -38,7 +38,7 @@ export function isSameProcess(one: ProcessIdentity, other: ProcessIdentity): boo
   return one.pid === other.pid && one.startedAt === other.startedAt;
 }
 
-/** Whether exactly this process still lives; a zombie doesn't, another process with its pid isn't it. */
+/** Whether this exact process is alive. A zombie or a new process with the same pid does not count. */
 export async function isAlive(process: ProcessIdentity): Promise<boolean> {
   const entry = await readProcess(process.pid);
   return entry !== null && !entry.zombie && entry.startedAt === process.startedAt;
@@ -79,7 +79,7 @@ function readProcFile(path: string): string | null {
   }
 }
 
-/** A process may end between two looks at it. */
+/** A process may exit between two reads. */
 function isGone(error: unknown): boolean {
   return errnoOf(error) === 'ENOENT' || errnoOf(error) === 'ESRCH';
 }

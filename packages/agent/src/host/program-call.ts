@@ -1,24 +1,24 @@
 import { execFile } from 'node:child_process';
 
-/** What a call of a program gave. */
+/** The result of running a binary. */
 export interface Called {
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** As whom and where a program runs; by default as this process does. */
+/** The user and directory to run as; by default those of this process. */
 export interface CallAs {
   readonly uid?: number;
   readonly gid?: number;
   readonly cwd?: string;
-  /** Beside the plain environment. */
+  /** Added to `plainEnvironment()`. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
 /**
- * Runs a program of the host with an argument array to its end; its exit code is a value.
- * Rejects when it can't be run (`ENOENT`), and with the signal's reason.
+ * Runs a binary with an argument array and returns its exit code and output. Rejects if it can't be run (`ENOENT`) or
+ * the signal aborts.
  */
 export function callProgram(
   program: string,
@@ -37,7 +37,7 @@ export function callProgram(
   });
 }
 
-/** Answers are parsed, so they must come without colours and translations. */
+/** The output is parsed, so colours and translations are turned off. */
 export function plainEnvironment(): NodeJS.ProcessEnv {
   return { ...process.env, LC_ALL: 'C.UTF-8', SYSTEMD_COLORS: '0', SYSTEMD_PAGER: '' };
 }

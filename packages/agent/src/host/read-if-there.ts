@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { errnoOf } from '../agent-error.ts';
 
-/** A file's text; null when nothing is there. @throws the system's error when it is there and can't be read */
+/** A file's text; null if it doesn't exist. @throws the system error if it exists but can't be read */
 export async function readTextIfThere(path: string): Promise<string | null> {
   try {
     return await readFile(path, 'utf8');
@@ -11,7 +11,7 @@ export async function readTextIfThere(path: string): Promise<string | null> {
   }
 }
 
-/** Names in a folder; none when there is no such folder. @throws the system's error when it can't be read */
+/** The names in a directory; empty if it doesn't exist. @throws the system error if it can't be read */
 export async function namesInFolder(folder: string): Promise<string[]> {
   try {
     return await readdir(folder);
@@ -21,7 +21,7 @@ export async function namesInFolder(folder: string): Promise<string[]> {
   }
 }
 
-/** A file where a folder of the path should be leaves no place for what is asked for either. */
+/** ENOTDIR means that a parent of the path is a file, so the path cannot exist either. */
 function isNothingThere(error: unknown): boolean {
   return errnoOf(error) === 'ENOENT' || errnoOf(error) === 'ENOTDIR';
 }

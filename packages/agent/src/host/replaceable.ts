@@ -5,22 +5,25 @@ import { errnoOf } from '../agent-error.ts';
 import { explainingHostErrors, HostError } from './host-error.ts';
 
 /**
- * Makes sure that a rename over `path` will work, before the node is stopped: its folder can be written, and the
- * file is neither immutable nor a mount point. Touches nothing.
+ * Checks, before the node is stopped, that a rename over `path` will work: its directory is writable, and the file is
+ * neither immutable nor a mount point. Changes nothing.
  * @param path links followed; it may not exist
  * @throws HostError `immutable` | `is_mount_point` | `read_only` | `permission_denied`
  */
 export async function requireReplaceable(path: string): Promise<void> {
   for (const looked of [dirname(path), path]) {
     if (!(await isImmutable(looked))) continue;
-    throw new HostError('immutable', `${path} can't be replaced, ${looked} is immutable: take that away by chattr -i`);
+    throw new HostError(
+      'immutable',
+      `${path} can't be replaced, ${looked} is immutable: clear the flag with chattr -i`,
+    );
   }
   await explainingHostErrors(`replace ${path}`, () => access(dirname(path), constants.W_OK | constants.X_OK));
   if (!(await mountPoints()).has(path)) return;
-  throw new HostError('is_mount_point', `${path} can't be replaced, it is a mount point: mount its folder instead`);
+  throw new HostError('is_mount_point', `${path} can't be replaced, it is a mount point: mount its directory instead`);
 }
 
-/** The kernel denies everybody, root too, to write what is immutable, and says EPERM; all else is no matter of a rename. */
+/** Writing to an immutable file fails with EPERM, even for root. Other errors do not affect a rename. */
 async function isImmutable(path: string): Promise<boolean> {
   try {
     await access(path, constants.W_OK);

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 
-/** A program to run to its end, as an argument array: no shell reads it. */
+/** A binary and its arguments, run without a shell. */
 export interface CommandCall {
   readonly program: string;
   readonly args: readonly string[];
@@ -9,27 +9,27 @@ export interface CommandCall {
   readonly cwd: string;
   readonly uid?: number;
   readonly gid?: number;
-  /** Milliseconds; then it and all that it started is ended by SIGKILL. */
+  /** After this many milliseconds, it and all its children get SIGKILL. */
   readonly timeoutMs: number;
 }
 
-/** How a program ended; 127 and a sentence in `output` when it could not be run. */
+/** How a command exited. If it could not be run, `code` is 127 and `output` has the error. */
 export interface CommandEnd {
   readonly code: number | null;
   readonly killedBy: NodeJS.Signals | null;
   readonly timedOut: boolean;
-  /** The last part of what it wrote to stdout and stderr, as it came. */
+  /** The end of its combined stdout and stderr. */
   readonly output: string;
 }
 
-/** What is kept of a program's words: the end of them, where programs say why they failed. */
+/** Only the end of the output is kept, because that is where the reason for a failure usually is. */
 const KEPT_OUTPUT = 64 * 1024;
-/** So long its last words may take to be read; what still holds its output by then was left behind by it. */
+/** How long to keep reading after the exit. Anything that still has the pipes open then is a leftover child. */
 const LAST_WORDS_MS = 2_000;
 
 /**
- * Runs one program in a process group of its own, so that nothing it starts outlives it, with a limit of time and of
- * kept output. How it ended is a value; an abort of the signal ends it as its time limit does.
+ * Runs a command in its own process group, so that its children do not outlive it, with limits on time and output.
+ * Failures are returned, not thrown. Aborting the signal has the same effect as a timeout.
  */
 export function runCommand(call: CommandCall, signal: AbortSignal): Promise<CommandEnd> {
   const { program, args, timeoutMs, ...options } = call;
@@ -60,7 +60,7 @@ export function runCommand(call: CommandCall, signal: AbortSignal): Promise<Comm
       output = error.message;
       settle({ code: 127, killedBy: null });
     });
-    // a child in a session of its own keeps the output open for as long as it likes: `close` may never come
+    // A child in its own session can keep the pipes open indefinitely, so `close` may never fire.
     child.on('exit', (code, killedBy) => {
       lastWordsTimer = setTimeout(() => {
         endGroup(child);
@@ -73,7 +73,7 @@ export function runCommand(call: CommandCall, signal: AbortSignal): Promise<Comm
   });
 }
 
-/** The line that says what is wrong, in brackets: the last one, as programs write it; '' when there is none. */
+/** The last line of the output in parentheses, which usually names the error; '' if there is none. */
 export function lastWords(output: string): string {
   const line =
     output
@@ -90,6 +90,6 @@ function endGroup({ pid }: ChildProcess): void {
   try {
     process.kill(-pid, 'SIGKILL');
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error; // it has ended meanwhile
+    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error; // it has already exited
   }
 }

@@ -51,7 +51,7 @@ it('knows the parts of a histogram by their own names', () => {
   expect(parseSamples(PAGE, ['rpc_seconds_count'])).toEqual([{ name: 'rpc_seconds_count', labels: {}, value: 7 }]);
 });
 
-it('leaves out what is no number: an absent metric is never true', () => {
+it('skips values that are not numbers, because an absent metric is never true', () => {
   expect(parseSamples(PAGE, ['broken_metric', 'endless_metric', 'no_such_metric'])).toEqual([
     { name: 'endless_metric', labels: {}, value: Number.POSITIVE_INFINITY },
   ]);
@@ -128,7 +128,7 @@ it('reads the height of the series that the labels select, and none where series
   expect(await readHeight(url, 'h')).toBeNull();
 });
 
-it('gives up on an endpoint that answers and then says nothing more', async () => {
+it('times out on an endpoint that stalls after its headers', async () => {
   server = createServer((_, response) => response.writeHead(200).write('x 1\n'));
   const url = await listening(server);
   expect((await scrapeMetrics(url, ['x'], 200)).error).toBe(`${url} timed out after 0.2 s`);

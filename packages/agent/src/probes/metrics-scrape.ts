@@ -10,10 +10,10 @@ const MAX_PAGE_MIB = 128;
 const MAX_LINE_BYTES = 64 * 1024;
 const NEWLINE = 0x0a;
 
-/** What was read, or why nothing was. */
+/** The samples, or the reason that the scrape failed. */
 export interface Scrape {
   readonly samples: readonly MetricSample[];
-  /** One sentence; empty when it was read. */
+  /** Empty on success. */
   readonly error: string;
 }
 

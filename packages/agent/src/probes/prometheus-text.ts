@@ -10,7 +10,8 @@ const SAMPLE = /^\s*([^\s{]+\s*\{(?:[^"}]|"(?:[^"\\]|\\.)*")*\}|[^\s{]+)\s*(\S+)
 
 /**
  * One line of the Prometheus text format, if it is a sample of a wanted metric. Lines are parsed one by one, so that a
- * malformed one costs only its own value. A value that is not a number is left out: an absent metric is never true.
+ * One line of the Prometheus text format, if it is a sample of a wanted metric. Lines are parsed one by one, so a
+ * malformed line loses only its own value. NaN is skipped, because a condition on an absent metric is never true.
  */
 export function parseSample(line: string, wanted: ReadonlySet<string>): MetricSample | null {
   if (!wanted.has(NAME.exec(line)?.[1] ?? '')) return null;

@@ -93,7 +93,7 @@ it('gives a replaced config all that the old one had', async () => {
   expect(await readFile(config, 'utf8')).toBe('peers = 100\n');
 });
 
-it('brings all of it back by the undo, whatever became of it meanwhile', async () => {
+it('restores all attributes in the undo, however they have changed', async () => {
   const before = [await looksOf(binary), await looksOf(config)];
   await upgrade();
   for (const path of [binary, config]) {
@@ -105,7 +105,7 @@ it('brings all of it back by the undo, whatever became of it meanwhile', async (
   expect([await looksOf(binary), await looksOf(config)]).toEqual(before);
 });
 
-it('puts a file back whose content is as before and whose attributes are not', async () => {
+it('restores a file whose content is unchanged but whose attributes are not', async () => {
   const before = await looksOf(binary);
   await files.backupState(backupDir, [], signal);
   await chmod(binary, 0o700);
@@ -123,7 +123,7 @@ it('takes what the binary has at the moment of the swap, when it was changed aft
   expect(await looksOf(binary)).toEqual(before);
 });
 
-it('lets no ACL of the folder open a config that had none', async () => {
+it("does not let the directory's default ACL open up a config that had no ACL", async () => {
   const plain = join(folder, 'etc', 'secret.toml');
   await writeFile(plain, 'key\n');
   await chmod(plain, 0o640);
@@ -153,14 +153,14 @@ describe('is refused before the stop, with the package to install, when the host
   };
 
   it.each([
-    ['no cp', 'tar', 'exit 0', /cp is not GNU's.*install the package coreutils/],
+    ['no cp', 'tar', 'exit 0', /GNU cp is required.*install the package coreutils/],
     [
       'a cp that is not GNU’s',
       'cp',
       'echo "cp: unrecognized option: attributes-only" >&2; exit 1',
       /package coreutils/,
     ],
-    ['no tar', 'cp', 'exit 0', /tar is not GNU's.*install the package tar/],
+    ['no tar', 'cp', 'exit 0', /GNU tar is required.*install the package tar/],
   ])('%s', async (_, name, script, sentence) => {
     await shim(name, script);
     const backup = files.backupState(backupDir, [config], signal);
@@ -180,7 +180,7 @@ describe('is refused before the stop, with the package to install, when the host
     const backup = files.backupState(backupDir, [], signal);
     await expect(backup).rejects.toMatchObject({
       code: 'attributes_unsupported',
-      message: expect.stringMatching(/user\.origin.* can't be kept in/),
+      message: expect.stringMatching(/user\.origin.* can't be preserved in/),
     });
   });
 });

@@ -4,14 +4,14 @@ import { copyAttributes, extendedAttributesOf, refuseSeals } from '../host/exten
 import { requireSameAttributes } from './file-backup.ts';
 
 /**
- * Gives an acquired binary all that the installed one has. Done before the stop, where a refusal costs nothing; the
- * swap repeats it only when one of the two files has changed since, so that it costs no downtime.
+ * Copies the installed binary's attributes to a downloaded one. This happens before the stop, when a failure is
+ * harmless. The swap repeats it only if either file has changed, so it adds no downtime.
  */
 export class ArtifactAttributes {
   #given: string | null = null;
 
   /**
-   * On the disk when it resolves. Where nothing is installed, the acquired file becomes an executable of our own.
+   * Durable when it resolves. If nothing is installed, the file gets mode 0755 and the agent's user.
    * @throws HostError `attributes_unsupported` when something can't be carried over
    */
   async give(installed: string, acquired: string): Promise<void> {
@@ -34,7 +34,7 @@ export class ArtifactAttributes {
   }
 }
 
-/** Changes with every change of content or attributes of either file; empty when there is no installed one. */
+/** A fingerprint of both files that changes with their content or attributes; null if nothing is installed. */
 async function look(installed: string, acquired: string): Promise<string | null> {
   if ((await attributesOf(installed)) === null) return null;
   const looks = await Promise.all([installed, acquired].map((path) => stat(path, { bigint: true })));

@@ -50,41 +50,41 @@ it('brings the file with its mode under its final name, and nothing else', async
 });
 
 describe('an interrupted transfer', () => {
-  it('goes on where it stopped when the server proves that it can', async () => {
+  it('resumes when the server supports ranges', async () => {
     await download(publish({ kind: 'cut_short', afterBytes: 100_000 }, { kind: 'serve', ranges: true }));
     expect(checksumOf(await readFile(target))).toBe(checksumOf(CONTENT));
     expect(ranges()).toEqual([undefined, expect.stringMatching(/^bytes=[1-9]\d*-$/)]);
   });
 
-  it('begins anew when the server sends the whole file instead of the rest', async () => {
+  it('starts over when the server sends the whole file instead of the rest', async () => {
     await download(publish({ kind: 'cut_short', afterBytes: 100_000 }, { kind: 'serve' }));
     expect(checksumOf(await readFile(target))).toBe(checksumOf(CONTENT));
-    expect(ranges()).toEqual([undefined, expect.stringMatching(/^bytes=/)]); // and takes that for the file at once
+    expect(ranges()).toEqual([undefined, expect.stringMatching(/^bytes=/)]); // and uses that response as the whole file
   });
 
   it.each([
-    ['a strong mark', '"v2"', '"v2"'],
-    ['a weak mark, which proves nothing', 'W/"v2"', undefined],
+    ['a strong ETag', '"v2"', '"v2"'],
+    ['a weak ETag, which proves nothing', 'W/"v2"', undefined],
   ])('asks by %s of the file for the rest of the same one', async (_, etag, ifRange) => {
     await download(publish({ kind: 'cut_short', afterBytes: 100_000, etag }, { kind: 'serve', ranges: true }));
     expect(server.requestsFor('node').map((request) => request.ifRange)).toEqual([undefined, ifRange]);
   });
 
-  it('begins anew when the rest is of another file by its mark', async () => {
+  it('starts over when the ETag shows that the file has changed', async () => {
     const first = { kind: 'cut_short', afterBytes: 100_000, etag: '"v2"' } as const;
     await download(publish(first, { kind: 'wrong_part', etag: '"v3"' }, { kind: 'serve', ranges: true }));
     expect(checksumOf(await readFile(target))).toBe(checksumOf(CONTENT));
     expect(ranges()).toEqual([undefined, expect.stringMatching(/^bytes=/), undefined]);
   });
 
-  it('begins anew when the file has become shorter than what is here', async () => {
+  it('starts over when the file is now shorter than the part received', async () => {
     const gone = { kind: 'status', status: 416 } as const;
     await download(publish({ kind: 'cut_short', afterBytes: 100_000 }, gone, { kind: 'serve', ranges: true }));
     expect(ranges()).toEqual([undefined, expect.stringMatching(/^bytes=/), undefined]);
     expect(checksumOf(await readFile(target))).toBe(checksumOf(CONTENT));
   });
 
-  it('is fetched whole once more when its parts make something else of the right size', async () => {
+  it('is downloaded again in full when the parts have the right size but the wrong checksum', async () => {
     const parts = [{ kind: 'cut_short', afterBytes: 100_000 }, { kind: 'wrong_part' }] as const;
     await download(publish(...parts, { kind: 'serve', ranges: true }));
     expect(checksumOf(await readFile(target))).toBe(checksumOf(CONTENT));
@@ -94,7 +94,7 @@ describe('an interrupted transfer', () => {
     expect(await readdir(folder)).toEqual(['.download-node']);
   });
 
-  it('is given up after some tries that bring nothing', async () => {
+  it('fails after several tries without progress', async () => {
     const url = publish({ kind: 'cut_short', afterBytes: 0 });
     await expect(download(url)).rejects.toMatchObject({
       code: 'download_failed',
@@ -103,7 +103,7 @@ describe('an interrupted transfer', () => {
     expect(await readdir(folder)).toEqual([]);
   });
 
-  it('ends with its budget, and says what the trouble was', async () => {
+  it('fails at its timeout, and reports the last error', async () => {
     const url = publish({ kind: 'stall', afterBytes: 1000 });
     await expect(download(url, { signal: AbortSignal.timeout(200) })).rejects.toMatchObject({
       code: 'download_failed',
@@ -124,7 +124,7 @@ it('waits as long as a server asks for', async () => {
 });
 
 it.each([{ 'retry-after': '0' }, { 'x-ratelimit-remaining': '0' }])(
-  'takes a 403 with %o for a rate limit',
+  'treats a 403 with %o as a rate limit',
   async (headers) => {
     await download(publish({ kind: 'status', status: 403, headers }, { kind: 'serve' }));
     expect(server.requestsFor('node')).toHaveLength(2);
@@ -177,12 +177,12 @@ describe('fails at once and leaves nothing that could be taken for complete:', (
     expect(await readdir(folder)).toEqual([]);
   });
 
-  it('a folder that is not there', async () => {
+  it('a missing directory', async () => {
     await expect(download(publish(), { target: join(folder, 'no', 'node') })).rejects.toThrow();
   });
 });
 
-it('asks the disk while a body of unknown length comes', async () => {
+it('checks free space while a body of unknown length arrives', async () => {
   const asked: number[] = [];
   await download(publish({ kind: 'chunked' }), { requireSpace: async (bytes) => void asked.push(bytes) });
   expect(asked).toEqual([16 * 1024 * 1024]);

@@ -12,9 +12,9 @@ import { RuntimeError } from './runtime-adapter.ts';
 
 export interface Download {
   readonly url: string;
-  /** `sha256:<hex>` of the bytes as they travel. */
+  /** `sha256:<hex>` of the downloaded bytes. */
   readonly checksum: string;
-  /** Gets its name only when the checksum is right; until then the bytes are in `{target}.part`. */
+  /** Written as `{target}.part`, and renamed once the checksum matches. */
   readonly target: string;
   readonly attributes: FileAttributes;
   /** Hosts from which plain http is allowed by the agent's configuration. */
@@ -30,30 +30,30 @@ export interface Download {
 interface Arrived {
   hash: Hash;
   bytes: number;
-  /** Joined from more than one answer: then a wrong checksum may be the fault of the joining. */
+  /** Assembled from several responses, so a wrong checksum may be caused by the resume. */
   joined: boolean;
   total: number | null;
-  /** Proves on resume that the rest belongs to the same file. */
+  /** Shows on resume that the rest belongs to the same file. */
   etag: string | null;
 }
 
 /**
- * Downloads a file, hashing it while it arrives. Interrupted transfers go on where they stopped when the server
- * proves that it can; what is refused for good fails at once; nothing is left behind by a failure.
+ * Downloads and hashes a file. An interrupted transfer resumes if the server supports ranges. Permanent errors fail
+ * immediately, and a failure leaves nothing behind.
  * @throws RuntimeError `download_refused` | `download_failed` | `checksum_mismatch`
  */
 export async function downloadArtifact(download: Download): Promise<void> {
   await explainingHostErrors(`download to ${partBeside(download.target)}`, () =>
     writePartFile(download.target, download.attributes, async (file) => {
       let arrived = await receive(download, file);
-      // a proxy that closes a body early may count right and still send something else
+      // A proxy may resume with the right length but the wrong bytes, so try once more without resuming.
       if (arrived.joined && !isWanted(download, arrived)) arrived = await receive(download, file, false);
       requireChecksum(download, arrived);
     }),
   );
 }
 
-/** @param mayJoin whether an interrupted transfer may go on; otherwise every try is the whole file */
+/** @param mayJoin whether an interrupted transfer may resume; otherwise every try starts from the beginning */
 async function receive(download: Download, file: FileHandle, mayJoin = true): Promise<Arrived> {
   const backoff = download.backoff ?? DEFAULT_BACKOFF;
   let arrived = nothingArrived();
@@ -115,7 +115,7 @@ function nothingArrived(): Arrived {
   return { hash: createHash('sha256'), bytes: 0, joined: false, total: null, etag: null };
 }
 
-/** A body of unknown length may go on for ever: the disk is asked again and again while it comes. */
+/** A body of unknown length may never end, so the free space is checked repeatedly while it arrives. */
 async function requireSpaceNow(download: Download, arrived: number, next: number): Promise<void> {
   const step = 16 * 1024 * 1024;
   if (arrived === 0 || Math.floor((arrived + next) / step) > Math.floor(arrived / step)) {
@@ -132,14 +132,14 @@ function requireChecksum(download: Download, arrived: Arrived): void {
   const checksum = `sha256:${arrived.hash.digest('hex')}`;
   throw new RuntimeError(
     'checksum_mismatch',
-    `${download.url} delivered ${arrived.bytes} bytes with ${checksum}, the manifest wants ${download.checksum}: correct the manifest or the file behind the address`,
+    `${download.url} delivered ${arrived.bytes} bytes with ${checksum}, but the manifest expects ${download.checksum}: correct the manifest or the file at that URL`,
   );
 }
 
 function tooLate(download: Download, last: Error): RuntimeError {
   return new RuntimeError(
     'download_failed',
-    `${basename(download.target)} could not be downloaded from ${download.url} in time; the last trouble: ${troubleOf(last)}`,
+    `${basename(download.target)} could not be downloaded from ${download.url} in time; last error: ${troubleOf(last)}`,
     { cause: last },
   );
 }
@@ -147,12 +147,12 @@ function tooLate(download: Download, last: Error): RuntimeError {
 function givenUp(download: Download, tries: number, last: Error): RuntimeError {
   return new RuntimeError(
     'download_failed',
-    `${download.url} could not be downloaded in ${tries} tries; the last trouble: ${troubleOf(last)}`,
+    `${download.url} could not be downloaded in ${tries} tries; last error: ${troubleOf(last)}`,
     { cause: last },
   );
 }
 
-/** ENOSPC and its kind come from our own file, not from the network: trying again doesn't help. */
+/** Errors such as ENOSPC come from the local disk and not the network, so a retry does not help. */
 function isDiskError(error: Error): boolean {
   return 'code' in error && ['ENOSPC', 'EDQUOT', 'EROFS', 'EIO', 'EACCES', 'EPERM'].includes(String(error.code));
 }

@@ -8,23 +8,23 @@ import { requireBackup, restoreFile } from './file-backup.ts';
 import { RuntimeError } from './runtime-adapter.ts';
 
 /**
- * What every adapter does with the node's config files, whatever its artifact is: the base of `FileAdapter`, and of an
- * adapter whose artifact is an image. The contract of the methods is `RuntimeAdapter`'s.
+ * The config file handling that all adapters share, whether their artifact is a binary or an image. `RuntimeAdapter`
+ * documents the methods.
  */
 export abstract class ConfigFileAdapter {
   readonly #configRoots: readonly string[];
 
-  /** @param configRoots folders of this host in which configs may be written */
+  /** @param configRoots the directories in which configs may be written */
   constructor(configRoots: readonly string[]) {
     this.#configRoots = configRoots;
   }
 
-  /** Unless a runtime knows more, nothing stands in the way. */
+  /** By default there is nothing to check. */
   async requireReady(): Promise<void> {
     return;
   }
 
-  /** Unless a runtime knows more, nothing surprises. */
+  /** By default there are no warnings. */
   async warnings(): Promise<readonly string[]> {
     return [];
   }
@@ -57,7 +57,7 @@ export abstract class ConfigFileAdapter {
   async restoreConfig(backupDir: string, path: string): Promise<void> {
     const file = (await requireBackup(backupDir)).configs.find((config) => config.path === path);
     if (file === undefined) {
-      throw new RuntimeError('backup_corrupt', `the backup ${backupDir} knows nothing of ${path}`);
+      throw new RuntimeError('backup_corrupt', `the backup ${backupDir} does not contain ${path}`);
     }
     await restoreFile(backupDir, file);
   }

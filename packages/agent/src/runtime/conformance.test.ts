@@ -6,7 +6,7 @@ import { FakeRuntime } from './fake/fake-runtime.ts';
 import { type RuntimeAdapter, RuntimeError, type RuntimeStatus } from './runtime-adapter.ts';
 import { makeFakeService } from './testing/fake-service.ts';
 
-/** How much an adapter may do wrong: methods in place of the right ones. */
+/** Faulty methods that replace an adapter's correct ones. */
 type Wrong = (host: FakeHost, right: FakeRuntime) => Partial<RuntimeAdapter>;
 
 const PATIENCE_MS = 150;
@@ -14,7 +14,7 @@ const SENTENCES = Object.entries(RUNTIME_CONTRACT).flatMap(([subject, sentences]
   sentences.map(({ says, holds }) => ({ says: `${subject} ${says}`, holds })),
 );
 
-/** `status()` with something said wrong. */
+/** A `status()` with wrong fields. */
 const saying =
   (wrong: (status: RuntimeStatus, host: FakeHost) => Partial<RuntimeStatus>): Wrong =>
   (host, right) => ({
@@ -25,7 +25,7 @@ const saying =
   });
 const nothing = async () => undefined;
 
-/** Each row breaks one thing that the contract says, and names a sentence that must find it. */
+/** Each row breaks one part of the contract, and names the requirement that must catch it. */
 const BREAKS: readonly (readonly [what: string, found: string, wrong: Wrong])[] = [
   ['a service is always wanted', 'the service is stopped and not wanted', saying(() => ({ wantedRunning: true }))],
   [
@@ -168,7 +168,7 @@ const BREAKS: readonly (readonly [what: string, found: string, wrong: Wrong])[] 
     'the hold keeps a service down',
     (host) => ({
       hold: async () => {
-        host.log.push('held'); // the service manager never hears of it
+        host.log.push('held'); // the service manager does not see this
       },
       ...saying(() => ({ held: host.log.includes('held') }))(host, new FakeRuntime(host)),
     }),
@@ -299,12 +299,12 @@ describe('an adapter is caught', () => {
   });
 
   afterAll(() => {
-    // a sentence that no break turns red would be one that judges nothing
+    // A requirement that catches no break would be testing nothing.
     expect(SENTENCES.map(({ says }) => says).filter((says) => !everFound.has(says))).toEqual([]);
   });
 });
 
-/** The sentences that an adapter breaks. */
+/** The requirements that an adapter fails. */
 async function redSentences(adapterOn: (host: FakeHost) => RuntimeAdapter): Promise<string[]> {
   const judged = SENTENCES.map(async ({ says, holds }) => {
     try {

@@ -9,9 +9,9 @@ import type { ConformanceService, ContractScene, ContractSentence } from './cont
 import { HOLD_SENTENCES } from './contract/hold-sentences.ts';
 import { SERVICE_SENTENCES } from './contract/service-sentences.ts';
 
-const PATIENCE_MS = 60_000; // a busy machine breaks no contract
+const PATIENCE_MS = 60_000; // generous, so that a busy machine does not fail the suite
 
-/** The contract in `runtime-adapter.ts`, sentence by sentence; `it` reads on from the title. */
+/** The requirements of the contract in `runtime-adapter.ts`, by subject. Each test title continues its subject. */
 export const RUNTIME_CONTRACT: Readonly<Record<string, readonly ContractSentence[]>> = {
   'the service': SERVICE_SENTENCES,
   'the hold': HOLD_SENTENCES,
@@ -20,7 +20,7 @@ export const RUNTIME_CONTRACT: Readonly<Record<string, readonly ContractSentence
   'a config': CONFIG_SENTENCES,
 };
 
-/** Each sentence of the contract as a test; every adapter must pass all of them. */
+/** Defines a test for each requirement of the contract. Every adapter must pass all of them. */
 export function describeRuntimeContract(name: string, makeService: () => Promise<ConformanceService>): void {
   describe(`the contract of a runtime adapter, kept by ${name}`, () => {
     let scene: ContractScene;
@@ -38,7 +38,7 @@ export function describeRuntimeContract(name: string, makeService: () => Promise
   });
 }
 
-/** Writes a file and the folders above it. */
+/** Writes a file and creates its parent directories. */
 export async function writeWithFolders(path: string, content: string | Buffer, mode: number): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
   await writeFile(path, content, { mode });

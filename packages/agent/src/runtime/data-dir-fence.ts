@@ -5,7 +5,7 @@ import { followLinks } from '../host/atomic-file.ts';
 import { executableOf, type ProcessIdentity, readProcess } from '../host/process-table.ts';
 import { RuntimeError } from './runtime-adapter.ts';
 
-/** Backups lie inside the data folder; whoever writes one runs no node. */
+/** Backups are inside the data directory, but a process that writes there is not a node. */
 const NOT_THE_NODES = '/.upgrade-backup/';
 /** Access mode of open(2) in `flags:` of /proc/<pid>/fdinfo, octal: O_RDONLY. */
 const READ_ONLY = 0;
@@ -17,10 +17,10 @@ export interface NodeFiles {
 }
 
 /**
- * Instances of a node that run outside its service: somebody started the binary by hand, a `.bak` of it, or one that
- * left the service. Both must be seen, so that no start is refused for a mere suspicion: it runs the installed program or
- * one named after it (`node.bak`, `node-v1`), and it has a file of the node's data folder open for writing. A query by the
- * same program, a backup tool or a second node with data of its own are none.
+ * Finds instances of a node that run outside its service, such as a manually started binary or a `.bak` copy. To avoid
+ * refusing a start by mistake, a process must meet two conditions: it runs the installed binary or one named after it
+ * (`node.bak`, `node-v1`), and it has a file in the data directory open for writing. This excludes a query with the
+ * same binary, a backup tool, and a second node with its own data.
  * @param own processes that belong to the service
  */
 export async function instancesOutside(files: NodeFiles, own: readonly ProcessIdentity[]): Promise<ProcessIdentity[]> {
@@ -46,7 +46,7 @@ export async function requireNoInstanceOutside(
   const pids = outside.map(({ pid }) => pid).join(', ');
   throw new RuntimeError(
     'fence_violated',
-    `another instance of ${service} runs outside it (pid ${pids}) and writes in ${files.dataDir}: two would sign twice; end it, then try again`,
+    `another instance of ${service} runs outside the service (pid ${pids}) and writes in ${files.dataDir}, which risks double signing: stop it, then try again`,
   );
 }
 
@@ -55,12 +55,12 @@ async function runsOneOf(pid: number, programs: readonly string[]): Promise<bool
   return executable !== null && programs.some((program) => isNamedAfter(basename(executable), program));
 }
 
-/** Whether a file name is that of the program, or one such as `node.bak` or `node-v1`. */
+/** Whether a file name is the binary's, or a variant such as `node.bak` or `node-v1`. */
 export function isNamedAfter(name: string, program: string): boolean {
   return name === program || (name.startsWith(program) && /^[.\-_]/.test(name.slice(program.length)));
 }
 
-/** Whether the process has a file below the folder, whose name ends in a slash, open for writing. */
+/** Whether the process has a file under the directory open for writing. `folder` must end in a slash. */
 export async function writesIn(pid: number, folder: string): Promise<boolean> {
   const fds = (await readdir(`/proc/${pid}/fd`).catch(unlessForeign)) ?? [];
   const written = await Promise.all(fds.map((fd) => isWritten(pid, fd, folder)));
@@ -75,7 +75,7 @@ async function isWritten(pid: number, fd: string, folder: string): Promise<boole
   return (flags & 3) !== READ_ONLY;
 }
 
-/** It ended between two looks, or belongs to a user whose processes this agent may not look into. */
+/** The process exited between two reads, or belongs to a user whose processes the agent cannot inspect. */
 function unlessForeign(error: unknown): null {
   if (['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes(errnoOf(error) ?? '')) return null;
   throw error;

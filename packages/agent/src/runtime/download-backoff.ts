@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DownloadRefused } from './download-request.ts';
 
-/** Milliseconds. A try that brought no new byte counts; the waiting is doubled up to the cap, with jitter. */
+/** In milliseconds. Only tries that received no new bytes count. The delay doubles up to the cap, with jitter. */
 export interface Backoff {
   readonly firstMs: number;
   readonly capMs: number;
@@ -11,9 +11,9 @@ export interface Backoff {
 export const DEFAULT_BACKOFF: Backoff = { firstMs: 500, capMs: 30_000, fruitlessTries: 8 };
 
 /**
- * Waits before the next try: capped exponential with full jitter above its half; a server's Retry-After
- * is honoured when longer.
- * @returns false when the signal ended the waiting
+ * Waits before the next try, with capped exponential backoff and jitter in the upper half. A longer Retry-After from
+ * the server takes precedence.
+ * @returns false if the signal aborted the wait
  */
 export async function waitBeforeTry(
   fruitless: number,
@@ -32,7 +32,7 @@ export async function waitBeforeTry(
   }
 }
 
-/** Node calls a body that ends before its time just "aborted". */
+/** Node reports a truncated body only as "aborted". */
 export function troubleOf(error: Error): string {
-  return error.message === 'aborted' ? 'the server broke the connection off' : error.message;
+  return error.message === 'aborted' ? 'the server closed the connection' : error.message;
 }

@@ -5,14 +5,14 @@ import { isPermanentHttpStatus } from '@hoodcloud/domain/attempt/permanent-error
 import { RuntimeError } from './runtime-adapter.ts';
 
 const MAX_REDIRECTS = 5;
-/** A transfer in which nothing arrives for so long is broken off and tried again. */
+/** A transfer that receives nothing for this long is aborted and retried. */
 const SILENCE_MS = 30_000;
 
 interface DownloadRequest {
   readonly url: string;
   readonly allowHttpHosts: readonly string[];
   readonly signal: AbortSignal;
-  /** Bytes that are here already; with `total` and `etag` as the earlier answer gave them. */
+  /** The bytes already received. `total` and `etag` come from the earlier response. */
   readonly from: number;
   readonly total: number | null;
   readonly etag: string | null;
@@ -20,14 +20,14 @@ interface DownloadRequest {
 
 interface DownloadAnswer {
   readonly body: Readable;
-  /** The body goes on at `from`; otherwise it is the file from its beginning. */
+  /** The body continues at `from`. Otherwise it is the whole file. */
   readonly resumed: boolean;
   /** Size of the whole file, null when the server doesn't say. */
   readonly total: number | null;
   readonly etag: string | null;
 }
 
-/** The server may answer better later: an outage or a rate limit. */
+/** A temporary refusal, such as an outage or a rate limit. */
 export class DownloadRefused extends Error {
   readonly retryAfterMs: number | null;
 
@@ -38,7 +38,7 @@ export class DownloadRefused extends Error {
   }
 }
 
-/** What has arrived is no beginning of what the server has now: nothing of it may be kept. */
+/** The received bytes are not a prefix of the server's current file, and must be discarded. */
 export class RangeRefused extends Error {
   constructor(message: string) {
     super(message);
@@ -47,7 +47,7 @@ export class RangeRefused extends Error {
 }
 
 const MEANINGS: Readonly<Record<number, string>> = {
-  401: 'it wants credentials',
+  401: 'authentication is required',
   403: 'access is forbidden',
   404: 'there is no such file',
   410: 'the file was removed',
@@ -55,7 +55,7 @@ const MEANINGS: Readonly<Record<number, string>> = {
 
 /**
  * Asks for a file, or for the rest of one, following at most five redirects and checking the scheme at each.
- * @throws RuntimeError `download_refused` for what no repetition cures; DownloadRefused or a network error otherwise
+ * @throws RuntimeError `download_refused` for a permanent error; DownloadRefused or a network error otherwise
  */
 export async function openDownload(wanted: DownloadRequest): Promise<DownloadAnswer> {
   let url = parseUrl(wanted.url);
@@ -65,10 +65,10 @@ export async function openDownload(wanted: DownloadRequest): Promise<DownloadAns
     const status = response.statusCode ?? 0;
     if (status >= 200 && status < 300) return readAnswer(url, response, wanted);
     response.destroy();
-    if (status === 416 && wanted.from > 0) throw new RangeRefused(`${url.host} has no such part of the file`);
+    if (status === 416 && wanted.from > 0) throw new RangeRefused(`${url.host} rejected the requested byte range`);
     if (![301, 302, 303, 307, 308].includes(status)) throw statusError(url, status, response);
     if (redirects === MAX_REDIRECTS) {
-      throw refused(`${wanted.url} redirects more than ${MAX_REDIRECTS} times: give the final address`);
+      throw refused(`${wanted.url} redirects more than ${MAX_REDIRECTS} times: use the final URL`);
     }
     url = parseUrl(response.headers.location ?? '', url);
   }
@@ -78,19 +78,19 @@ function ask(url: URL, wanted: DownloadRequest): Promise<IncomingMessage> {
   const headers: Record<string, string> = { 'user-agent': 'hoodcloud-agent', 'accept-encoding': 'identity' };
   if (wanted.from > 0 && wanted.total !== null) {
     headers.range = `bytes=${wanted.from}-`;
-    // a weak one doesn't prove the same bytes (RFC 9110 §13.1.5); without one the total and the digest decide
+    // A weak ETag does not guarantee the same bytes (RFC 9110 §13.1.5), so only the size and checksum are used.
     if (wanted.etag !== null && !wanted.etag.startsWith('W/')) headers['if-range'] = wanted.etag;
   }
   return new Promise((resolve, reject) => {
     const send = url.protocol === 'https:' ? httpsRequest : httpRequest;
     const request = send(url, { headers, signal: wanted.signal, timeout: SILENCE_MS }, resolve);
-    request.on('timeout', () => request.destroy(new Error(`${url.host} was silent for ${SILENCE_MS / 1000} s`)));
+    request.on('timeout', () => request.destroy(new Error(`${url.host} sent no data for ${SILENCE_MS / 1000} s`)));
     request.on('error', (error) => reject(isCertificateError(error) ? badCertificate(url, error) : error));
     request.end();
   });
 }
 
-/** A rest is taken only when the server proves that it is one: 206, our offset, the same total. */
+/** Accepts a resumed body only with status 206, the requested offset and the same total size. */
 function readAnswer(url: URL, response: IncomingMessage, wanted: DownloadRequest): DownloadAnswer {
   const etag = response.headers.etag ?? null;
   if (response.statusCode === 206) {
@@ -100,7 +100,7 @@ function readAnswer(url: URL, response: IncomingMessage, wanted: DownloadRequest
       return { body: response, resumed: true, total: wanted.total, etag };
     }
     response.destroy();
-    throw new RangeRefused(`${url.host} sent another part of the file than was asked for`);
+    throw new RangeRefused(`${url.host} sent a different byte range than requested`);
   }
   const length = response.headers['content-length'];
   return { body: response, resumed: false, total: length === undefined ? null : Number(length), etag };
@@ -111,7 +111,7 @@ function statusError(url: URL, status: number, response: IncomingMessage): Error
   const waitMs = retryAfter(response.headers['retry-after']);
   const rateLimited = waitMs !== null || response.headers['x-ratelimit-remaining'] === '0';
   return isPermanentHttpStatus(status, rateLimited)
-    ? refused(`${sentence}. Correct the address or the server`)
+    ? refused(`${sentence}. Correct the URL or the server`)
     : new DownloadRefused(sentence, waitMs);
 }
 
@@ -126,7 +126,7 @@ function parseUrl(text: string, base?: URL): URL {
   try {
     return new URL(text, base);
   } catch (error) {
-    throw new RuntimeError('download_refused', `"${text}" is not an address`, { cause: error });
+    throw new RuntimeError('download_refused', `"${text}" is not a valid URL`, { cause: error });
   }
 }
 
@@ -137,7 +137,7 @@ export function requireAllowedScheme(url: URL, allowHttpHosts: readonly string[]
     url.protocol === 'http:' && (allowHttpHosts.includes(url.hostname) || allowHttpHosts.includes(url.host));
   if (allowed) return;
   throw refused(
-    `${url.href} is not https: use an https address, or name ${url.hostname} in allow_http_hosts of the agent's configuration`,
+    `${url.href} is not https: use an https URL, or add ${url.hostname} to allow_http_hosts in the agent's configuration`,
   );
 }
 
@@ -149,7 +149,7 @@ function isCertificateError(error: Error): boolean {
 function badCertificate(url: URL, cause: Error): RuntimeError {
   return new RuntimeError(
     'download_refused',
-    `the certificate of ${url.host} can't be trusted (${cause.message}): repair it, or give the agent its CA by NODE_EXTRA_CA_CERTS`,
+    `the certificate of ${url.host} can't be trusted (${cause.message}): fix it, or give the agent its CA with NODE_EXTRA_CA_CERTS`,
     { cause },
   );
 }

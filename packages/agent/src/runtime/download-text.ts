@@ -13,7 +13,7 @@ export interface TextDownload {
 }
 
 /**
- * Downloads a small text such as a signature, by the rules of every download.
+ * Downloads a small text such as a signature, with the same rules as other downloads.
  * @throws RuntimeError `download_refused` | `download_failed`
  */
 export async function downloadText(download: TextDownload): Promise<string> {
@@ -26,7 +26,7 @@ export async function downloadText(download: TextDownload): Promise<string> {
       const goOn =
         tries < backoff.fruitlessTries && !signal.aborted && (await waitBeforeTry(tries, backoff, error, signal));
       if (goOn) continue;
-      const sentence = `${url} could not be downloaded in ${tries} tries; the last trouble: ${troubleOf(error)}`;
+      const sentence = `${url} could not be downloaded in ${tries} tries; last error: ${troubleOf(error)}`;
       throw new RuntimeError('download_failed', sentence, { cause: error });
     }
   }
@@ -39,7 +39,7 @@ async function transfer({ url, allowHttpHosts, signal }: TextDownload): Promise<
   try {
     for await (const chunk of body) {
       bytes += (chunk as Buffer).length;
-      if (bytes > MAX_BYTES) throw new RuntimeError('download_refused', `${url} is larger than a signature ever is`);
+      if (bytes > MAX_BYTES) throw new RuntimeError('download_refused', `${url} is too large to be a signature`);
       chunks.push(chunk as Buffer);
     }
   } finally {

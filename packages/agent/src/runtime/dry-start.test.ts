@@ -26,16 +26,16 @@ const tried = async (args: string[] | null, changes: { identity?: ServiceIdentit
 const asRoot = process.getuid?.() === 0;
 const SERVICE: ServiceIdentity = { uid: 65534, gid: 65533, groups: [4], loaderEnv: {}, guessed: false };
 
-it('takes any answer to --version for a proof that the binary runs here', async () => {
+it('accepts any response to --version as evidence that the binary runs', async () => {
   await tried(null); // this shell knows no --version
 });
 
-it('refuses a binary whose libraries this host lacks, in the words of its loader', async () => {
+it("refuses a binary whose libraries are missing, with the loader's message", async () => {
   const content = await readFile(path, 'latin1');
   await writeFile(path, content.replaceAll('libc.so.6', 'libq.so.6'), 'latin1');
   await expect(tried(null)).rejects.toMatchObject({
     code: 'not_executable',
-    message: expect.stringMatching(/libq\.so\.6: cannot open shared object file.*: install what it misses/),
+    message: expect.stringMatching(/libq\.so\.6: cannot open shared object file.*: install its missing dependencies/),
   });
 });
 
@@ -46,27 +46,27 @@ it('refuses a binary that dies at once', async () => {
   });
 });
 
-it('wants the answer that the chain says, and tells what came instead', async () => {
+it("requires the chain's dry start to succeed, and reports its output otherwise", async () => {
   await tried(['-c', 'exit 0']);
   await expect(tried(['-c', 'echo "unknown command start" >&2; exit 3'])).rejects.toMatchObject({
     code: 'dry_start_failed',
-    message: expect.stringMatching(/exit status 3 when it was tried with "-c .*unknown command start.*dry_start/),
+    message: expect.stringMatching(/exited with status 3 when run with "-c .*unknown command start.*dry_start/),
   });
 });
 
-it('ends what goes on for too long, with all that it started', async () => {
+it('kills a binary that runs too long, with its children', async () => {
   const pidFile = join(folder, 'pid');
   const started = tried(['-c', `sleep 600 & echo $! > ${pidFile}; wait`], { timeoutMs: 1000 });
   await expect(started).rejects.toMatchObject({
     code: 'dry_start_failed',
-    message: expect.stringContaining('no answer'),
+    message: expect.stringContaining('did not exit within'),
   });
   const child = Number(await readFile(pidFile, 'utf8'));
-  // one that nobody reaps stays as a zombie, which runs no more
+  // An unreaped process remains as a zombie, which no longer runs.
   await vi.waitFor(async () => expect(await stateOf(child)).toMatch(/^(gone|Z)/), { timeout: 30_000 });
 });
 
-/** Letter of the kernel, or `gone`. */
+/** The kernel's state letter, or `gone`. */
 async function stateOf(pid: number): Promise<string> {
   const status = await readTextIfThere(`/proc/${pid}/status`);
   return /^State:\s+(\S)/m.exec(status ?? '')?.[1] ?? 'gone';
@@ -93,12 +93,12 @@ it.runIf(asRoot)('finds before the stop that the service may not read its new bi
     code: 'not_executable',
     message: expect.stringContaining('Permission denied'),
   });
-  // while the service is stopped nobody knows its user for sure
+  // While the service is stopped, its user is only a guess.
   await tried(null, { identity: { ...SERVICE, guessed: true } });
 });
 
 it.runIf(asRoot)(
-  'tries a binary with file capabilities, which the kernel refuses to whoever may never have them',
+  'runs a binary with file capabilities, which the kernel refuses under an empty bounding set',
   async () => {
     await setExtendedAttributes(path, { 'security.capability': BINDS_LOW_PORTS });
     await tried(['-c', 'exit 0'], { identity: SERVICE });
@@ -106,7 +106,7 @@ it.runIf(asRoot)(
   },
 );
 
-it('does without the folder for temporary files when that is gone', async () => {
+it('works without the temporary directory', async () => {
   vi.stubEnv('TMPDIR', join(folder, 'nowhere'));
   await tried(['-c', 'exit 0']).finally(() => vi.unstubAllEnvs());
 });

@@ -6,34 +6,34 @@ import { RuntimeError } from './runtime-adapter.ts';
 import type { ServiceIdentity } from './service-identity.ts';
 
 export interface DryStart {
-  /** The new binary, where it lies before it is installed. */
+  /** The path of the new binary before it is installed. */
   readonly path: string;
-  /** What the chain gives it to answer with exit status 0; null: `--version`, and any answer shows that it runs. */
+  /** The chain's arguments, which must exit with 0. Null: `--version`, where any response shows that it runs. */
   readonly wanted: { readonly args: readonly string[]; readonly timeoutMs: number } | null;
-  /** Whom the service runs as, without any privilege. */
+  /** The service's user. The binary gets no privileges. */
   readonly identity: ServiceIdentity;
   readonly signal: AbortSignal;
 }
 
-/** How an artifact is tried when its chain does not say. */
+/** The dry start for a chain that configures none. */
 export const DEFAULT_DRY_START = { args: ['--version'], timeoutMs: 5_000 };
 /** What the loaders of glibc and musl say when a library, or a version of one, is missing. */
 const LOADER_TROUBLE =
   /error while loading shared libraries|version `[^']+' not found|symbol lookup error|Error (?:loading shared library|relocating)/;
 
-/** Rights to go without, the fewest first. */
+/** The `setpriv` options for dropping capabilities, strictest first. */
 const DROPS = [['--inh-caps=-all', '--bounding-set=-all'], ['--inh-caps=-all']] as const;
 /**
- * It could not drop that much, or the kernel refuses a file with capabilities (`=ep`) to whoever is bound not to have them
- * (EPERM); the binary itself may be good.
+ * Matches a failure of `setpriv` and not of the binary: it could not drop the capabilities, or the kernel refused
+ * (EPERM) to run a file whose capabilities (`=ep`) are outside the bounding set.
  */
 const SETPRIV_TROUBLE =
   /^setpriv: (?!failed to execute)|^setpriv: failed to execute.*Operation not permitted|^spawn setpriv/;
 
 /**
- * Runs the new binary for a moment before the node is stopped: as the service's user, without
- * privileges, in an empty home, so that it finds neither data nor keys. It is a trial of ours and is ended when its time is up.
- * @throws RuntimeError `not_executable` with the binary's own words; `dry_start_failed` when it doesn't answer as the chain says
+ * Runs the new binary briefly before the node is stopped. It runs as the service's user, without privileges and in an
+ * empty home directory, so it finds no data or keys. It is killed at the timeout.
+ * @throws RuntimeError `not_executable` with the binary's output; `dry_start_failed` if the chain's dry start fails
  */
 export async function requireStarts(dryStart: DryStart): Promise<void> {
   const { wanted, signal } = dryStart;
@@ -42,7 +42,7 @@ export async function requireStarts(dryStart: DryStart): Promise<void> {
     if (process.getuid?.() === 0) await chown(home, dryStart.identity.uid, dryStart.identity.gid);
     const answer = await answerOf(dryStart, home);
     signal.throwIfAborted();
-    if (dryStart.identity.guessed && answer.code === 126) return; // only the real user's rights would say something
+    if (dryStart.identity.guessed && answer.code === 126) return; // a guessed user may simply lack permission
     const error = dryStartError(answer, wanted);
     if (error !== null) throw error;
   } finally {
@@ -50,13 +50,13 @@ export async function requireStarts(dryStart: DryStart): Promise<void> {
   }
 }
 
-/** The folder for temporary files may be gone or full: that is no fault of the new binary. */
+/** The temporary directory may be missing or full, which must not count against the new binary. */
 async function emptyHome(): Promise<string> {
   const name = 'hoodcloud-dry-start-';
   return mkdtemp(join(tmpdir(), name)).catch(() => mkdtemp(join('/run', name)));
 }
 
-/** With as few rights as this agent can leave it: one in a container, or hardened by its unit, may not give up all of them. */
+/** Drops as many privileges as possible. An agent in a container or a hardened unit may be unable to drop all. */
 async function answerOf(dryStart: DryStart, home: string): Promise<CommandEnd> {
   const { path, identity } = dryStart;
   if (process.getuid?.() !== 0) return run([path], dryStart, home);
@@ -67,7 +67,7 @@ async function answerOf(dryStart: DryStart, home: string): Promise<CommandEnd> {
   return run([path], dryStart, home);
 }
 
-/** Twice: the first one still may do everything when it executes, so that the right of the user would not be checked. */
+/** Runs `setpriv` twice, because the first is still privileged at its exec and would bypass the user's permissions. */
 function withoutPrivileges({ uid, gid, groups }: ServiceIdentity, drop: readonly string[]): string[] {
   const group = groups.length === 0 ? '--clear-groups' : `--groups=${groups.join(',')}`;
   return ['setpriv', `--reuid=${uid}`, `--regid=${gid}`, group, ...drop, 'setpriv', '--no-new-privs'];
@@ -82,7 +82,7 @@ function run(program: readonly string[], { wanted, identity, signal }: DryStart,
   return runCommand({ program: file, args: [...before, ...args], env, cwd: home, timeoutMs, ...user }, signal);
 }
 
-/** What speaks against the artifact in the result of its trial run; null when nothing does. */
+/** The error for a failed dry start; null if it passed. */
 export function dryStartError(answer: CommandEnd, wanted: DryStart['wanted']): RuntimeError | null {
   return cannotRun(answer) ?? (wanted === null ? null : wrongAnswer(answer, wanted));
 }
@@ -93,13 +93,13 @@ function cannotRun({ output, code, killedBy, timedOut }: CommandEnd): RuntimeErr
   if (killedBy !== null) {
     return new RuntimeError(
       'not_executable',
-      `the new binary can't run on this host: it was ended by ${killedBy} at once${words}; was it built for another processor?`,
+      `the new binary can't run on this host: it was killed by ${killedBy} immediately${words}; was it built for another processor?`,
     );
   }
   if (code !== 126 && code !== 127 && !LOADER_TROUBLE.test(output)) return null;
   return new RuntimeError(
     'not_executable',
-    `the new binary can't run on this host${words}: install what it misses, or take a build for this system`,
+    `the new binary can't run on this host${words}: install its missing dependencies, or use a build for this system`,
   );
 }
 
@@ -108,9 +108,9 @@ function wrongAnswer(
   { args, timeoutMs }: NonNullable<DryStart['wanted']>,
 ): RuntimeError | null {
   if (code === 0 && !timedOut) return null;
-  const how = timedOut ? `gave no answer within ${timeoutMs} ms` : `ended with exit status ${code}`;
+  const how = timedOut ? `did not exit within ${timeoutMs} ms` : `exited with status ${code}`;
   return new RuntimeError(
     'dry_start_failed',
-    `the new binary ${how} when it was tried with "${args.join(' ')}"${lastWords(output)}: correct the binary, or dry_start in the chain's runtime.yaml`,
+    `the new binary ${how} when run with "${args.join(' ')}"${lastWords(output)}: correct the binary, or dry_start in the chain's runtime.yaml`,
   );
 }

@@ -14,7 +14,7 @@ afterEach(() => rm(folder, { recursive: true, force: true }));
 
 const make = (content: Buffer | string, mode = 0o755) => writeFile(path, content, { mode });
 
-it('takes an executable of this machine', async () => {
+it('accepts an executable for this machine', async () => {
   await copyFile('/bin/sh', path);
   await requireExecutable(path);
 });

@@ -18,7 +18,7 @@ const PT_INTERP = 3;
  * Checks, without running it, that this host can run the file: a Linux executable for this processor whose
  * dynamic loader is installed, on a file system that allows execution.
  *
- * Scripts are refused: what runs then is the interpreter, so that nothing could prove which version runs.
+ * Scripts are refused, because the running process is then the interpreter and its version cannot be verified.
  * @throws RuntimeError `wrong_platform`, `not_executable`
  */
 export async function requireExecutable(path: string, architecture: string = process.arch): Promise<void> {
@@ -48,7 +48,7 @@ function requireElf(header: Buffer, architecture: string): void {
   if (header.subarray(0, 2).toString('latin1') === '#!') {
     throw new RuntimeError(
       'not_executable',
-      'the new artifact is a script: it must be a binary, since nothing proves which version an interpreter runs',
+      "the new artifact is a script: it must be a binary, because the running version of a script can't be verified",
     );
   }
   const foreign = foreignPlatform(header);
@@ -57,7 +57,7 @@ function requireElf(header: Buffer, architecture: string): void {
   if (header.length < 64 || header.readUInt32BE(0) !== 0x7f454c46) {
     throw new RuntimeError(
       'not_executable',
-      'the new artifact is not an executable (no ELF header): is the address that of a web page or of an archive?',
+      'the new artifact is not an executable (no ELF header): does the URL point to a web page or an archive?',
     );
   }
   const machine = isLittleEndian(header) ? header.readUInt16LE(18) : header.readUInt16BE(18);
@@ -113,7 +113,7 @@ async function requireExecutableMount(path: string): Promise<void> {
     if (errnoOf(error) !== 'EACCES') throw error;
     throw new RuntimeError(
       'not_executable',
-      `${path} may not be executed: its mode has no x bit or its file system is mounted noexec`,
+      `${path} can't be executed: its mode has no x bit or its file system is mounted noexec`,
       { cause: error },
     );
   }

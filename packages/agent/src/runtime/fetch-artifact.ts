@@ -15,23 +15,23 @@ import {
 
 export interface Fetching {
   readonly artifact: WantedArtifact;
-  /** Where the file to install lies in the end, beside the install path. */
+  /** The final path of the download, next to the install path. */
   readonly target: string;
   readonly attributes: FileAttributes;
   readonly allowHttpHosts: readonly string[];
-  /** Keys of the agent's own file; absent: the chain's decide. */
+  /** The keys from the agent's configuration. If absent, the chain's keys apply. */
   readonly signedBy?: readonly string[];
   readonly options: Pick<AcquireOptions, 'signal' | 'onProgress'>;
 }
 
-/** Where a download lies that can't be installed yet; beside the target, so that it fills no other file system. */
+/** The path of a download that is not yet verified or unpacked. It is on the target's file system. */
 export function fetchedPath(target: string): string {
   return `${target}.fetched`;
 }
 
 /**
- * Downloads an artifact, checks its signature when one is demanded and, when it is an archive, unpacks its member; only
- * what is right gets the target's name.
+ * Downloads an artifact, verifies its signature if one is required, and unpacks the member of an archive. Only a
+ * verified file is renamed to the target.
  * @returns `sha256:<hex>` of the file to install
  * @throws RuntimeError `artifact_unavailable` without an address, `checksum_mismatch`, `signature_missing`,
  * `signature_invalid`, and those of download and unpacking
@@ -41,7 +41,7 @@ export async function fetchArtifact(fetching: Fetching): Promise<string> {
   if (artifact.url === '') {
     throw new RuntimeError(
       'artifact_unavailable',
-      `no kept backup holds ${artifact.installedChecksum ?? artifact.checksum} and no address is known for it: give the address of that version`,
+      `no backup contains ${artifact.installedChecksum ?? artifact.checksum} and no URL is known for it: provide the URL of that version`,
     );
   }
   const demand = signatureDemand(artifact, signedBy);
@@ -62,14 +62,14 @@ export async function fetchArtifact(fetching: Fetching): Promise<string> {
   }
 }
 
-/** The small file first: without it nothing large is fetched. */
+/** Fetched first, so that a missing signature fails before the large download. */
 async function fetchSignature({ artifact, allowHttpHosts, options }: Fetching, demand: SignatureDemand) {
   const { format, url } = requireSigned(artifact, demand);
   return { format, content: await downloadText({ url, allowHttpHosts, signal: options.signal }) };
 }
 
 async function download({ artifact, attributes, allowHttpHosts, options }: Fetching, target: string): Promise<void> {
-  // room for the download, and for putting the old binary back beside it
+  // Space for the download, and for restoring the old binary next to it.
   const requireSpace = (bytes: number) => requireFreeSpace(dirname(target), 2 * bytes, 4);
   const { url, checksum } = artifact;
   await downloadArtifact({ url, checksum, target, attributes, allowHttpHosts, ...options, requireSpace });
@@ -91,6 +91,6 @@ async function unpack({ artifact, target, attributes, options }: Fetching, archi
   await rm(target, { force: true });
   throw new RuntimeError(
     'checksum_mismatch',
-    `"${member}" of ${url} is ${checksum}, and this node had ${artifact.installedChecksum} of it: the archive is right, so what is recorded of the node is not`,
+    `"${member}" of ${url} is ${checksum}, but this node recorded ${artifact.installedChecksum}: the archive is correct, so the node's record is wrong`,
   );
 }

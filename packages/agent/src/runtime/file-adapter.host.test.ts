@@ -88,7 +88,7 @@ it('a binary that may bind low ports may so after the upgrade and after the undo
   expect((await stat(binary)).uid).toBe(NOBODY);
 });
 
-it('a binary that runs is replaced and put back, and goes on running', async () => {
+it('a running binary is replaced and restored, and keeps running', async () => {
   const service = spawn(binary, ['-c', 'read line'], { stdio: ['pipe', 'ignore', 'ignore'] });
   await once(service, 'spawn');
   await upgrade();
@@ -98,7 +98,7 @@ it('a binary that runs is replaced and put back, and goes on running', async () 
   expect(await once(service, 'exit')).toEqual([0, null]);
 });
 
-it('backup, binary, config and temporary folder on four file systems: all is staged beside its target', async () => {
+it('backup, binary, config and temporary directory on four file systems: files are staged beside their targets', async () => {
   for (const dir of ['etc', 'data']) mount('-t', 'tmpfs', 'tmpfs', join(folder, dir));
   await writeFile(config, 'peers = 10\n', { mode: 0o600 });
   vi.stubEnv('TMPDIR', join(folder, 'nowhere'));

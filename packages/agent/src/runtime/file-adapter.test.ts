@@ -186,7 +186,7 @@ describe('an archive', () => {
     expect(await snapshot()).toEqual(before);
   });
 
-  it('that a crash left half unpacked is cleared away by the undo', async () => {
+  it('that a crash left half unpacked is removed by the undo', async () => {
     const { artifact } = await offerArchive();
     const before = await snapshot();
     for (const leftover of ['', '.part', '.fetched', '.fetched.part']) {
@@ -197,12 +197,12 @@ describe('an archive', () => {
   });
 });
 
-describe('a demanded signature', () => {
+describe('a required signature', () => {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
   const key = publicKey.export({ type: 'spki', format: 'pem' }).toString();
   const url = () => `${server.origin}/new.sigstore.json`;
 
-  /** @param signed content of which the bundle is; null: there is no bundle at its address */
+  /** @param signed the content that the bundle signs; null: there is no bundle at its URL */
   async function offerSigned(signed: 'this one' | 'another' | null): Promise<WantedArtifact> {
     const artifact = await offer();
     const content = signed === 'this one' ? server.contentOf('new') : 'another';
@@ -213,7 +213,7 @@ describe('a demanded signature', () => {
   const fetchIt = (artifact: WantedArtifact, backupDirs: string[] = []) =>
     files.acquireArtifact(artifact, { signal, backupDirs, onProgress: () => undefined });
 
-  it('lets the artifact of its publisher in, and leaves nothing beside it', async () => {
+  it("accepts the publisher's artifact, and leaves no other files", async () => {
     const artifact = await offerSigned('this one');
     expect((await fetchIt(artifact)).installedChecksum).toBe(artifact.checksum);
     expect((await readdir(join(folder, 'bin'))).sort()).toEqual(['.download-node', 'node']);
@@ -230,21 +230,21 @@ describe('a demanded signature', () => {
   it.each([
     ['names none', (artifact: WantedArtifact) => ({ ...artifact, signature: undefined }), 'signature_missing'],
     ['names one that is not there', (artifact: WantedArtifact) => artifact, 'download_refused'],
-  ])('keeps the large file away when the manifest %s', async (_, change, code) => {
+  ])('skips the large download when the manifest %s', async (_, change, code) => {
     const { signature, ...rest } = change(await offerSigned(null));
     const artifact = signature === undefined ? rest : { ...rest, signature };
     await expect(fetchIt(artifact)).rejects.toMatchObject({ code });
     expect(server.requestsFor('new')).toEqual([]);
   });
 
-  it("is the agent's own file's before the chain's", async () => {
+  it("uses the agent's keys over the chain's", async () => {
     const other = generateKeyPairSync('ec', { namedCurve: 'prime256v1' }).publicKey;
     files = artifactAt(binary, [other.export({ type: 'spki', format: 'pem' }).toString()]);
     const refused = { code: 'signature_invalid', message: expect.stringContaining("agent's own configuration") };
     await expect(fetchIt(await offerSigned('this one'))).rejects.toMatchObject(refused);
   });
 
-  it('is not asked of what this host ran before: a way back needs no network', async () => {
+  it('is not required for a version from a backup, because a rollback needs no network', async () => {
     await files.backupState(backupDir, [], signal);
     const checksum = checksumOf(await readFile(binary));
     const back = { name: 'node', url: '', checksum, member: null, signedBy: [key] };
@@ -252,7 +252,7 @@ describe('a demanded signature', () => {
   });
 });
 
-it('says that it has no address and no backup, when a way back is nowhere to be found', async () => {
+it('reports that it has neither a URL nor a backup for a rollback', async () => {
   const artifact = { ...(await offer()), url: '' };
   const acquired = files.acquireArtifact(artifact, { signal, backupDirs: [], onProgress: () => undefined });
   await expect(acquired).rejects.toMatchObject({ code: 'artifact_unavailable' });

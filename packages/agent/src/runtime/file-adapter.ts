@@ -21,19 +21,19 @@ import { identityOfProcess, ownerOf } from './service-identity.ts';
 export interface FileAdapterSettings {
   /** Absolute path of the binary; a link is followed, or replaced where a command asks for it. */
   readonly installPath: string;
-  /** Folder of the releases that a replaced link leads to; by default that of the present one. */
+  /** Directory of the releases for a replaced symlink; by default that of the current release. */
   readonly releasesDir?: string | null;
   readonly configRoots: readonly string[];
   readonly allowHttpHosts: readonly string[];
-  /** Keys of which one must have signed every download; absent: the chain decides. */
+  /** Keys, one of which must have signed every download. If absent, the chain's keys apply. */
   readonly signedBy?: readonly string[] | undefined;
-  /** One for the whole agent: what the download learned, `status()` needs not hash again. */
+  /** Shared by the whole agent, so that `status()` reuses the hash from the download. */
   readonly hashes: FileHashes;
 }
 
 /**
- * The file half of a `RuntimeAdapter` whose artifact is a binary: the same under systemd and under our own supervisor,
- * which add the service (spec "Systemd Adapter"). The contract of the methods is `RuntimeAdapter`'s.
+ * The file handling of a `RuntimeAdapter` whose artifact is a binary. The systemd and process adapters extend it with
+ * service management (spec "Systemd Adapter"). `RuntimeAdapter` documents the methods.
  */
 export abstract class FileAdapter extends ConfigFileAdapter {
   readonly artifactKind = 'file';
@@ -63,7 +63,7 @@ export abstract class FileAdapter extends ConfigFileAdapter {
   override async warnings(): Promise<readonly string[]> {
     const path = await this.target();
     const owner = await packageOf(path);
-    const sentence = `${path} belongs to the package ${owner}: the next upgrade of that package writes another version there`;
+    const sentence = `${path} belongs to the package ${owner}: the next upgrade of that package overwrites it`;
     return owner === null ? [] : [sentence];
   }
 
@@ -108,7 +108,7 @@ export abstract class FileAdapter extends ConfigFileAdapter {
     if (checksum !== handle.installedChecksum) {
       throw new RuntimeError(
         'checksum_mismatch',
-        `${handle.location} is ${checksum ?? 'gone'}, wanted is ${handle.installedChecksum}: the disk is faulty or somebody changed it`,
+        `${handle.location} is ${checksum ?? 'missing'}, expected ${handle.installedChecksum}: the disk is faulty or the file was modified`,
       );
     }
     await this.#settings.hashes.learn(handle.location, checksum);
@@ -138,10 +138,7 @@ export abstract class FileAdapter extends ConfigFileAdapter {
     await explainingHostErrors(`install ${target}`, async () => {
       if ((await attributesOf(handle.location)) === null) {
         if ((await this.installedChecksum()) === handle.installedChecksum) return;
-        throw new RuntimeError(
-          'artifact_missing',
-          `${handle.location} is gone: somebody removed it; try the upgrade again`,
-        );
+        throw new RuntimeError('artifact_missing', `${handle.location} was removed: try the upgrade again`);
       }
       const place = await this.#place(handle.artifact);
       if (handle.location !== place?.binary) await this.#attributes.give(target, handle.location);
@@ -160,9 +157,9 @@ export abstract class FileAdapter extends ConfigFileAdapter {
 
   async restoreArtifact(backupDir: string): Promise<void> {
     const { artifact } = await requireBackup(backupDir);
-    if (artifact === null) throw new RuntimeError('backup_corrupt', `the backup ${backupDir} holds no binary`);
+    if (artifact === null) throw new RuntimeError('backup_corrupt', `the backup ${backupDir} contains no binary`);
     await restoreFile(backupDir, artifact);
-    await undoRelease(backupDir); // the old file first: the link never leads to something doubtful
+    await undoRelease(backupDir); // after the file, so that the link never points to an unverified binary
   }
 
   /** Beside the binary, so that the swap is a rename (spec: `{InstallTarget}/.download-{name}`). */
@@ -171,7 +168,7 @@ export abstract class FileAdapter extends ConfigFileAdapter {
     return join(folder, downloadName(artifact.name));
   }
 
-  /** Where a version goes whose link is replaced; null when links are followed. */
+  /** The path for a release whose symlink is replaced; null if symlinks are followed. */
   async #place(artifact: WantedArtifact): Promise<ReleasePlace | null> {
     const { release } = artifact;
     if (release === undefined) return null;
@@ -186,7 +183,7 @@ export abstract class FileAdapter extends ConfigFileAdapter {
   }
 
   /**
-   * @param installedChecksum null: not known yet, so that what is in the place already is judged by the next call
+   * @param installedChecksum null if not yet known; an existing binary at the path is then checked by the next call
    * @throws RuntimeError when the link can't be replaced for this artifact
    */
   async #requirePlace(artifact: WantedArtifact, installedChecksum: string | null): Promise<ReleasePlace | null> {
@@ -197,7 +194,7 @@ export abstract class FileAdapter extends ConfigFileAdapter {
     return place;
   }
 
-  /** Owner and mode of the binary that is replaced; an executable of our own where there is none. */
+  /** The owner and mode of the replaced binary, or the agent's user and 0755 if there is none. */
   async #attributesToGive(): Promise<FileAttributes> {
     const old = await attributesOf(await this.target());
     if (old !== null) return { mode: old.mode, uid: old.uid, gid: old.gid };
@@ -218,7 +215,7 @@ async function copyKept(kept: string, target: string, attributes: FileAttributes
   return checksum;
 }
 
-/** Of the file to install; null while nobody knows it: a member of an archive not yet unpacked. */
+/** The checksum of the file to install; null for an archive member that has not been unpacked yet. */
 function knownChecksum({ checksum, member, installedChecksum }: WantedArtifact): string | null {
   return installedChecksum ?? (member === null ? checksum : null);
 }

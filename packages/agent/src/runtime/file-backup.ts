@@ -29,7 +29,7 @@ import {
 
 interface FilesToBackUp {
   readonly backupDir: string;
-  /** Null when the artifact is no file of its own. */
+  /** Null if the artifact is not a file. */
   readonly artifactPath: string | null;
   readonly configPaths: readonly string[];
   readonly hashes: FileHashes;
@@ -38,7 +38,7 @@ interface FilesToBackUp {
 
 const FOLDERS = ['binaries', 'configs', 'attributes/binaries', 'attributes/configs'];
 
-/** Copies the artifact and the configs to `backupDir`; every copy is read back, the manifest comes last. Idempotent. */
+/** Copies the artifact and configs to `backupDir`, verifies each copy, and writes the manifest last. Idempotent. */
 export async function backUpFiles(wanted: FilesToBackUp): Promise<void> {
   const { backupDir, artifactPath } = wanted;
   const paths = artifactPath === null ? wanted.configPaths : [artifactPath, ...wanted.configPaths];
@@ -61,8 +61,8 @@ export async function backUpFiles(wanted: FilesToBackUp): Promise<void> {
 }
 
 /**
- * Puts one backed-up file back as it was: content, owner, mode, ACL, extended attributes and time; one that didn't exist is removed. Does nothing
- * when the file is as it was already. Safe to repeat at any point.
+ * Restores one file's content, owner, mode, ACL, extended attributes and time, or removes it if it did not exist. Does
+ * nothing if the file is unchanged. Safe to repeat at any point.
  * @throws HostError `backup_corrupt`
  */
 export async function restoreFile(backupDir: string, file: BackedUpFile): Promise<void> {
@@ -88,11 +88,14 @@ export async function restoreFile(backupDir: string, file: BackedUpFile): Promis
   });
 }
 
-/** @throws HostError `backup_corrupt` when there is no whole backup in `backupDir` */
+/** @throws HostError `backup_corrupt` if there is no complete backup in `backupDir` */
 export async function requireBackup(backupDir: string): Promise<BackupManifest> {
   const manifest = await readBackupManifest(backupDir);
   if (manifest !== null) return manifest;
-  throw new HostError('backup_corrupt', `there is no whole backup in ${backupDir}, so nothing can be restored from it`);
+  throw new HostError(
+    'backup_corrupt',
+    `there is no complete backup in ${backupDir}, so nothing can be restored from it`,
+  );
 }
 
 /** Path of the copy with this checksum in one of the backups, newest first; null when none has it. */
@@ -106,12 +109,12 @@ export async function findInBackups(backupDirs: readonly string[], checksum: str
   return null;
 }
 
-/** `allOf`: a file whose ACL and extended attributes are given too, with owner and mode. */
+/** `allOf`: a file whose owner, mode, ACL and extended attributes are also copied. */
 interface CopyAttributes extends FileAttributes {
   readonly allOf?: string;
 }
 
-/** Copies to a file that must not exist yet; on the disk, attributes included, when it resolves. */
+/** Copies a file, replacing `to`. Content and attributes are durable when it resolves. */
 export async function copyDurably(from: string, to: string, attributes: CopyAttributes): Promise<void> {
   await rm(to, { force: true });
   try {
@@ -147,8 +150,8 @@ async function backUp(wanted: FilesToBackUp, path: string, copy: string): Promis
 }
 
 /**
- * Keeps owner, mode, ACL and extended attributes in an empty file beside the copies, which are the agent's own: what the
- * file system of the backup can't keep is noticed here, long before the stop.
+ * Stores the owner, mode, ACL and extended attributes on an empty file, because the copies belong to the agent. If the
+ * backup's file system can't store them, this fails well before the stop.
  */
 async function keepAttributes(
   { backupDir }: FilesToBackUp,
@@ -170,18 +173,18 @@ async function keepAttributes(
   return { attributesCopy, extended };
 }
 
-/** @throws HostError `attributes_unsupported` when `path` shows others than the original's */
+/** @throws HostError `attributes_unsupported` if the attributes of `path` differ from the original's */
 export async function requireSameAttributes(original: string, path: string, wanted: ExtendedAttributes): Promise<void> {
   const { names, checksum } = await extendedAttributesOf(path);
   if (checksum === wanted.checksum) return;
   const has = (list: readonly string[]) => (list.length === 0 ? 'none' : list.join(', '));
   throw new HostError(
     'attributes_unsupported',
-    `the extended attributes of ${original} (${has(wanted.names)}) can't be kept in ${path} (${has(names)}): its file system or the security policy of this host keeps others`,
+    `the extended attributes of ${original} (${has(wanted.names)}) can't be preserved in ${path} (${has(names)}): its file system or this host's security policy changes them`,
   );
 }
 
-/** A backup that can't be read is no place to look for an artifact; the others are, and so is the network. */
+/** An unreadable backup is skipped, because another backup or the network may have the artifact. */
 async function artifactOfBackup(backupDir: string): Promise<BackedUpContent | null> {
   try {
     return (await readBackupManifest(backupDir))?.artifact?.content ?? null;
@@ -207,8 +210,8 @@ function distinctName(paths: readonly string[], index: number): string {
 }
 
 /**
- * What the new version will need beside the old one, as far as it can be known before anything is fetched: as much as
- * the old one. The download and the unpacking ask again with what the server and the archive say.
+ * Estimates that the new version needs as much space as the old one. Downloading and unpacking check again with the
+ * real sizes.
  */
 async function roomForNext(artifactPath: string): Promise<RoomNeeded> {
   const realPath = await followLinks(artifactPath);

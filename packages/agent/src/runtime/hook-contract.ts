@@ -1,6 +1,6 @@
 import type { CommandEnd } from '../host/run-command.ts';
 
-/** A step of the vendor as a runtime gets it: `{binary}` and `{data_dir}` are still for it to fill in. */
+/** A hook as the runtime receives it, with `{binary}` and `{data_dir}` not yet substituted. */
 export interface HookCall {
   /** Unique in the attempt. */
   readonly name: string;
@@ -8,15 +8,15 @@ export interface HookCall {
   readonly timeoutMs: number;
 }
 
-/** Runs steps of the vendor as the node itself would run: its user, its environment, its sandbox. */
+/** Runs hooks with the node's own user, environment and sandbox. */
 export interface HookRunner {
   /**
-   * Why a command can't be run on this host, asked before anything is begun.
+   * Checks that a command can run on this host, before anything is started.
    * @throws RuntimeError `hook_not_allowed` | `hooks_not_supported`
    */
   check(command: readonly string[]): void;
-  /** Runs it to its end, which is a value; ended, with all that it started, when its time is up or the signal aborts. */
+  /** Runs a hook and returns how it exited. It is killed with its children on timeout or when the signal aborts. */
   run(call: HookCall, signal: AbortSignal): Promise<CommandEnd>;
-  /** Ends what an agent that died may have left running of it. Idempotent. */
+  /** Kills any processes of the hook that a crashed agent left running. Idempotent. */
   end(name: string): Promise<void>;
 }

@@ -5,25 +5,25 @@ import { RuntimeError } from './runtime-adapter.ts';
 export interface HookPlaces {
   readonly installPath: string;
   readonly dataDir: string;
-  /** Programs beside the node's own binary that its operator lets steps of the vendor run. */
+  /** Binaries that the operator allows hooks to run, in addition to the node's own. */
   readonly hookPrograms: readonly string[];
 }
 
-/** The command with this host's places in it. */
+/** Substitutes this host's paths into the command. */
 export function withPlaces(command: readonly string[], { installPath, dataDir }: HookPlaces): string[] {
   return command.map((word) => word.replaceAll('{binary}', installPath).replaceAll('{data_dir}', dataDir));
 }
 
-/** The control plane names no program to execute: the node's own binary, or what the host's operator listed. */
+/** The control plane cannot choose what runs: only the node's binary and those in `hook_programs` are allowed. */
 export function requireAllowed([program = '']: readonly string[], { hookPrograms }: HookPlaces): void {
   if (program === '{binary}' || hookPrograms.includes(program)) return;
   throw new RuntimeError(
     'hook_not_allowed',
-    `the vendor's step runs ${program}, which this host doesn't allow: list it in hook_programs of the agent's configuration, or let the step run {binary}`,
+    `the hook runs ${program}, which this host doesn't allow: list it in hook_programs of the agent's configuration, or make the hook run {binary}`,
   );
 }
 
-/** For what runs no steps of the vendor: says so before anything is begun. */
+/** A runner for runtimes without hooks. It refuses them before anything is started. */
 export function noHooks(sentence: string): HookRunner {
   const refuse = (): never => {
     throw new RuntimeError('hooks_not_supported', sentence);

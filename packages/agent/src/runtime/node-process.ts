@@ -51,7 +51,7 @@ export class NodeProcessTracker {
     this.#hashes = hashes;
   }
 
-  /** Calls take turns: a heartbeat and an upgrade may ask at once, and each respawn must count once. */
+  /** Calls are serialized, because a heartbeat and an upgrade may call at once and each respawn must count once. */
   observe(service: ServiceProcesses, installedChecksum: string | null): Promise<NodeProcessStatus> {
     if (installedChecksum !== null) this.#releases.add(installedChecksum);
     const observed = this.#turn.then(() => this.#observe(service));
@@ -59,7 +59,7 @@ export class NodeProcessTracker {
     return observed;
   }
 
-  /** A deliberate start begins a new count, as it does for the service manager's restarts. */
+  /** A deliberate start resets the count, as it does for the service manager's restarts. */
   reset(): void {
     this.#last = null;
     this.#respawns = 0;
@@ -98,7 +98,7 @@ export class NodeProcessTracker {
     return null;
   }
 
-  /** Whether a process runs the node from another file than the install path. A similar name alone may be a wrapper's. */
+  /** Whether a process runs the node from a file other than the install path. A similar name may be just a wrapper. */
   async #isCopy(pid: number, name: string, names: readonly string[], isMain: boolean): Promise<boolean> {
     // The first argument keeps the name that it was started by, also after `mv node node.old`.
     const [startedAs = ''] = commandLineOf(pid)?.split('\0') ?? [];

@@ -5,27 +5,27 @@ import { errnoOf } from '../agent-error.ts';
 import { followLinks } from '../host/atomic-file.ts';
 import { RuntimeError } from './runtime-adapter.ts';
 
-/** Where a new version goes when the link is replaced instead of followed. Absolute paths. */
+/** Where a new version is installed when the symlink is replaced instead of followed. Paths are absolute. */
 export interface ReleasePlace {
-  /** The last link on the way from the install path to the binary: Cosmovisor's `current`, `gaiad -> gaiad-v1`. */
+  /** The last symlink between the install path and the binary: Cosmovisor's `current`, or `gaiad -> gaiad-v1`. */
   readonly link: string;
-  /** What the link is to say: relative when it is now. */
+  /** The symlink's new target. It is relative if the current one is. */
   readonly linkText: string;
-  /** What the link leads to now, and is to lead to: a folder, or the binary itself. */
+  /** The symlink's current and new targets: a directory, or the binary itself. */
   readonly oldRoot: string;
   readonly newRoot: string;
   /** From the root to the binary; empty when the link leads to the binary itself. */
   readonly inside: string;
-  /** The binary in the new place. */
+  /** The path of the new binary. */
   readonly binary: string;
-  /** Holds all releases and, until the swap, the download: one file system with the new place. */
+  /** Contains all releases, and the download until the swap. It is on the same file system as the new binary. */
   readonly folder: string;
 }
 
 /**
- * The place of a release by its name.
- * A link to a folder: a folder of that name beside the present one. A link to the binary: a file `{link}-{name}` beside
- * the present one. `releasesDir` of the agent's configuration says another folder in which each release has its own.
+ * The paths for a named release. If the symlink points to a directory, the release is a sibling directory with that
+ * name. If it points to the binary, the release is a sibling file `{link}-{name}`. With `releasesDir`, each release
+ * gets its own directory there.
  * @throws RuntimeError `no_link` when there is none to replace
  */
 export async function releasePlace(
@@ -46,7 +46,7 @@ export async function releasePlace(
   return { link, linkText, oldRoot, newRoot, inside, binary, folder };
 }
 
-/** Names of the releases beside the present one that hold a binary, for a search by content. */
+/** The names of the other releases that have a binary, for a search by checksum. */
 export async function otherReleases(place: ReleasePlace): Promise<string[]> {
   const prefix = place.newRoot === place.binary ? `${basename(place.link)}-` : '';
   const found: string[] = [];
@@ -61,8 +61,8 @@ export async function otherReleases(place: ReleasePlace): Promise<string[]> {
 }
 
 /**
- * Everything that can be known of the place before the stop.
- * @param occupiedBy checksum of the binary that is in the new place already; null when there is none
+ * Checks the release's paths as far as possible before the stop.
+ * @param occupiedBy the checksum of a binary that is already at the new path; null if there is none
  * @throws RuntimeError `release_in_use` | `release_exists` | `release_has_more` | `other_file_system`
  */
 export async function checkPlace(place: ReleasePlace, occupiedBy: string | null, wanted: string): Promise<void> {
@@ -71,35 +71,35 @@ export async function checkPlace(place: ReleasePlace, occupiedBy: string | null,
   if (newRoot === oldRoot) {
     throw new RuntimeError(
       'release_in_use',
-      `${link} leads to ${newRoot} already, with another binary: give the manifest another release name, or link: follow`,
+      `${link} already points to ${newRoot}, which has another binary: give the manifest another release name, or use link: follow`,
     );
   }
   if (occupiedBy !== null && occupiedBy !== wanted) {
     throw new RuntimeError(
       'release_exists',
-      `${binary} is there already as ${occupiedBy}, wanted is ${wanted}: remove it, or give the manifest another release name`,
+      `${binary} already exists with ${occupiedBy}, expected ${wanted}: remove it, or give the manifest another release name`,
     );
   }
   const prepared = await statIfThere(newRoot);
   if (prepared === null) return refuseCompany(place);
   if (prepared.dev !== (await stat(folder)).dev) {
-    throw new RuntimeError('other_file_system', `${newRoot} is a file system of its own: a rename can't reach it`);
+    throw new RuntimeError('other_file_system', `${newRoot} is on a separate file system: a rename can't reach it`);
   }
 }
 
-/** What lies beside the binary would be missing in a folder that holds nothing but the new one. */
+/** Other files next to the old binary would be missing from a new directory that has only the binary. */
 async function refuseCompany({ oldRoot, newRoot, inside }: ReleasePlace): Promise<void> {
   if (inside === '') return;
   const entries = await readdir(oldRoot, { recursive: true, withFileTypes: true });
   const files = entries
     .filter((entry) => !entry.isDirectory())
     .map((entry) => relative(oldRoot, join(entry.parentPath, entry.name)))
-    // Cosmovisor writes its own into the folder of the upgrade
+    // Cosmovisor writes its own copy into the upgrade's directory.
     .filter((path) => path !== inside && path !== 'upgrade-info.json');
   if (files.length === 0) return;
   throw new RuntimeError(
     'release_has_more',
-    `${oldRoot} holds more than the binary (${files.slice(0, 3).join(', ')}), which ${newRoot} would lack: prepare that folder with what it needs, or use link: follow`,
+    `${oldRoot} contains more than the binary (${files.slice(0, 3).join(', ')}), which ${newRoot} would lack: create that directory with the files it needs, or use link: follow`,
   );
 }
 
@@ -122,7 +122,7 @@ async function lastLink(path: string): Promise<{ link: string; inside: string }>
     if (isAbsolute(text)) at = sep;
   }
   if (last !== null) return last;
-  throw new RuntimeError('no_link', `there is no link on the way to ${path} that could be replaced: use link: follow`);
+  throw new RuntimeError('no_link', `${path} contains no symlink that could be replaced: use link: follow`);
 }
 
 async function isLink(path: string): Promise<boolean> {
@@ -141,7 +141,7 @@ async function existingFolder(path: string): Promise<string> {
     if (errnoOf(error) !== 'ENOENT') throw error;
     throw new RuntimeError(
       'no_releases_dir',
-      `releases_dir ${path} doesn't exist: make it, on the node's file system`,
+      `releases_dir ${path} doesn't exist: create it on the node's file system`,
       {
         cause: error,
       },

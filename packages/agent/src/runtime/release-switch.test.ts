@@ -76,7 +76,7 @@ async function undo(files: BinaryOnly, artifact = wanted()): Promise<void> {
   await files.discardArtifact(artifact);
 }
 
-/** Every folder, file and link: kind, owner, mode, time, content or text. */
+/** Every directory, file and symlink: kind, owner, mode, time, and content or target. */
 async function snapshot(): Promise<string[]> {
   const found: string[] = [];
   for (const path of (await readdir(join(folder, 'opt'), { recursive: true })).sort()) {
@@ -84,7 +84,7 @@ async function snapshot(): Promise<string[]> {
     const kind = mode & 0o170000;
     const content =
       kind === 0o120000 ? await readlink(at(path)) : kind === 0o100000 ? checksumOf(await readFile(at(path))) : '';
-    const time = kind === 0o040000 ? '' : Math.floor(mtimeMs); // a folder's changes with every name in it
+    const time = kind === 0o040000 ? '' : Math.floor(mtimeMs); // a directory's mtime changes with its entries
     found.push(`${path} ${mode.toString(8)} ${uid}:${gid} ${time} ${content}`);
   }
   return found;
@@ -146,7 +146,7 @@ const STYLES = [
 describe.each(STYLES)('$style', ({ binary, links, install, releasesDir, link, text, lands }) => {
   beforeEach(() => layOut(binary, links));
 
-  it('points the link to the new place and leaves the old binary where it is', async () => {
+  it('points the link to the new release and leaves the old binary where it is', async () => {
     const files = adapterAt(install, releasesDir);
     await upgrade(files);
     expect(await readlink(at(link))).toBe(linkText(text));
@@ -156,7 +156,7 @@ describe.each(STYLES)('$style', ({ binary, links, install, releasesDir, link, te
     expect(await files.isArtifactInstalled(checksumOf(fresh))).toBe(true);
   });
 
-  it('has the exact link back after the undo, and nothing of ours is left', async () => {
+  it('restores the exact link in the undo, and leaves nothing behind', async () => {
     const before = await snapshot();
     await upgrade(adapterAt(install, releasesDir));
     await undo(adapterAt(install, releasesDir));
@@ -164,7 +164,7 @@ describe.each(STYLES)('$style', ({ binary, links, install, releasesDir, link, te
     expect(await snapshot()).toEqual(before);
   });
 
-  it('goes on after a crash between the new file and the link, and back too', async () => {
+  it('can resume or undo after a crash between placing the file and switching the link', async () => {
     const before = await snapshot();
     await upgrade(adapterAt(install, releasesDir));
     await rm(at(link));
@@ -179,7 +179,7 @@ describe.each(STYLES)('$style', ({ binary, links, install, releasesDir, link, te
   });
 });
 
-it('goes back to the place that holds the earlier version, whatever its name, by the link alone', async () => {
+it('rolls back to the release with the earlier version, whatever its name, by the link alone', async () => {
   await layOut('app/releases/genesis/node', { 'app/current': 'releases/genesis' });
   const files = adapterAt('app/current/node');
   await upgrade(files);
@@ -189,7 +189,7 @@ it('goes back to the place that holds the earlier version, whatever its name, by
   expect((await readdir(at('app/releases'))).sort()).toEqual(['genesis', 'v2']);
 });
 
-it('takes a release that was prepared, with what lies beside the binary, and an undo leaves it there', async () => {
+it('uses a prepared release with its other files, and an undo leaves it there', async () => {
   await layOut('app/releases/v1/node', { 'app/current': 'releases/v1' });
   await put('app/releases/v1/lib.so', 'one');
   await put('app/releases/v2/lib.so', 'two');
@@ -232,12 +232,12 @@ describe('is refused before anything is touched:', () => {
     expect(failure).toMatchObject({ code: 'release_in_use' });
   });
 
-  it('a place that holds another binary', async () => {
+  it('a release path that has another binary', async () => {
     await put('app/releases/v2/node', 'other');
     expect(await refusal(adapterAt('app/current/node'))).toMatchObject({ code: 'release_exists' });
   });
 
-  it('a release folder that holds more than the binary: a system folder behind a link above all', async () => {
+  it('a release directory with more than the binary, such as a system directory behind a link', async () => {
     await put('app/releases/v1/lib/wasm.so', 'lib');
     expect(await refusal(adapterAt('app/current/node'))).toMatchObject({
       code: 'release_has_more',
@@ -250,7 +250,7 @@ describe('is refused before anything is touched:', () => {
   });
 });
 
-it('keeps what somebody put into the new folder meanwhile', async () => {
+it('keeps files that someone added to the new directory', async () => {
   await layOut('app/releases/v1/node', { 'app/current': 'releases/v1' });
   await upgrade(adapterAt('app/current/node'));
   await put('app/releases/v2/notes.txt', 'mine');

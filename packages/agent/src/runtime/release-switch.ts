@@ -16,13 +16,13 @@ import { BACKUP_FILE_MODE } from '../upgrade/backup-manifest.ts';
 import { readPlanRecord, writePlanRecord } from './cosmovisor/plan-record.ts';
 import type { ReleasePlace } from './release-place.ts';
 
-/** What `release.json` in a backup says: written before the first change, so that an undo knows what was ours. */
+/** The `release.json` of a backup. It is written before the first change, so that an undo knows what to remove. */
 export interface ReleaseRecord {
   readonly format: 1;
   readonly link: LinkAsFound;
-  /** The binary's new place; null when it was there before. */
+  /** The binary's new path; null if it already existed. */
   readonly binary: string | null;
-  /** Folders that weren't there before, the outermost first. */
+  /** The directories that did not exist before, outermost first. */
   readonly folders: readonly string[];
   /** Under Cosmovisor: the `upgrade-info.json` that an undo leaves in each directory; null removes it. */
   readonly plans?: readonly { readonly directory: string; readonly text: string | null }[];
@@ -39,10 +39,10 @@ interface LinkAsFound {
 const NAME = 'release.json';
 
 /**
- * Brings an acquired binary to its place and points the link there; every step by a rename, the link last. Safe to
- * repeat at any point.
- * @param acquired where the binary lies: the download, or the new place itself
- * @param plan under Cosmovisor, the `upgrade-info.json` that the new place must have before the link leads there
+ * Moves a downloaded binary to its release path, then points the symlink there. Each step is a rename, and it is safe
+ * to repeat at any point.
+ * @param acquired the binary's current path: the download, or the release path itself
+ * @param plan under Cosmovisor, the `upgrade-info.json` that the release needs before the symlink points to it
  */
 export async function switchRelease(
   place: ReleasePlace,
@@ -57,7 +57,7 @@ export async function switchRelease(
   await pointLink({ path, text: place.linkText, uid, gid, mtimeMs: Date.now() });
 }
 
-/** Brings an acquired binary to its place and leaves the link as it is. */
+/** Moves a downloaded binary to its release path without changing the symlink. */
 export async function placeRelease(place: ReleasePlace, { folders }: ReleaseRecord, acquired: string): Promise<void> {
   for (const folder of folders) await makeFolderLike(folder, place);
   if (acquired === place.binary) return;
@@ -65,7 +65,7 @@ export async function placeRelease(place: ReleasePlace, { folders }: ReleaseReco
   await syncFolder(dirname(acquired));
 }
 
-/** Puts the link back as it was found, and removes what the switch has made. Does nothing when there was no switch. */
+/** Restores the symlink and removes what the switch created. Does nothing if there was no switch. */
 export async function undoRelease(backupDir: string): Promise<void> {
   const record = await readRecord(backupDir);
   if (record === null) return;
@@ -85,7 +85,7 @@ async function writeRecord(place: ReleasePlace, backupDir: string, writesPlan: b
   return record;
 }
 
-/** The link as it is now, and what a switch to this place would create. */
+/** The current symlink, and what a switch to this release would create. */
 export async function surveyRelease(place: ReleasePlace): Promise<ReleaseRecord> {
   const { uid, gid, mtimeMs } = await lstat(place.link);
   const link = { path: place.link, text: await readlink(place.link), uid, gid, mtimeMs };
@@ -97,7 +97,7 @@ export async function surveyRelease(place: ReleasePlace): Promise<ReleaseRecord>
   return { format: 1, link, binary, folders };
 }
 
-/** Writes what `undoRelease` goes by. */
+/** Writes the record that `undoRelease` uses. */
 export async function keepReleaseRecord(backupDir: string, record: ReleaseRecord): Promise<void> {
   const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
   await replaceFile(join(backupDir, NAME), `${JSON.stringify(record, null, 2)}\n`, {
@@ -119,7 +119,7 @@ async function readRecord(backupDir: string): Promise<ReleaseRecord | null> {
   throw unreadable(path);
 }
 
-/** With the owner and mode of the folder that has its place in the present release. */
+/** Creates a directory with the owner and mode of its counterpart in the current release. */
 async function makeFolderLike(folder: string, { oldRoot, newRoot, inside }: ReleasePlace): Promise<void> {
   try {
     await mkdir(folder, { mode: 0o700 });
@@ -141,7 +141,7 @@ async function makeFolderLike(folder: string, { oldRoot, newRoot, inside }: Rele
   await syncFolder(dirname(folder));
 }
 
-/** A link can't be changed, only replaced: the new one beside it, then a rename. */
+/** A symlink can't be edited, so a new one is created next to it and renamed over it. */
 export async function pointLink({ path, text, uid, gid, mtimeMs }: LinkAsFound): Promise<void> {
   const temp = tempBeside(path);
   await rm(temp, { force: true });
@@ -152,7 +152,7 @@ export async function pointLink({ path, text, uid, gid, mtimeMs }: LinkAsFound):
   await rename(temp, path);
   await syncFolder(dirname(path));
   if ((await textOf(path)) === text) return;
-  throw new HostError('link_not_replaced', `${path} was pointed to ${text} but says something else: check the disk`);
+  throw new HostError('link_not_replaced', `${path} was pointed to ${text} but reads back differently: check the disk`);
 }
 
 async function textOf(path: string): Promise<string | null> {
@@ -164,7 +164,7 @@ async function textOf(path: string): Promise<string | null> {
   }
 }
 
-/** What somebody put there meanwhile stays. */
+/** Keeps a directory that someone has added files to. */
 export async function removeIfEmpty(folder: string): Promise<void> {
   try {
     await rmdir(folder);
@@ -176,6 +176,6 @@ export async function removeIfEmpty(folder: string): Promise<void> {
 }
 
 function unreadable(path: string, cause?: unknown): HostError {
-  const sentence = `${path} can't be understood, so the link is not touched: put it back by hand`;
+  const sentence = `${path} can't be parsed, so the symlink was not changed: restore it manually`;
   return new HostError('backup_corrupt', sentence, cause === undefined ? undefined : { cause });
 }

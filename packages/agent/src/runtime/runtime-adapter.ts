@@ -3,85 +3,82 @@ import type { Cosmovisor } from './cosmovisor/cosmovisor.ts';
 import type { HookRunner } from './hook-contract.ts';
 
 /**
- * How one runtime (systemd, Docker, plain processes) does what the actions ask for (spec "RuntimeAdapter Interface").
+ * How one runtime (systemd, Docker or plain processes) performs the actions (spec "RuntimeAdapter Interface").
  *
- * Contract of every method, proved by one conformance suite over every adapter:
- * - Idempotent: run twice, or again after a crash in the middle, it ends in the same state.
- * - Atomic where it replaces something: a reader sees the old or the new, never a mixture; after a power cut too.
- * - Honest: it resolves only when the host shows the result, and rejects with a `RuntimeError` whose sentence says what
- *   to do. It never swallows an error and never reports from memory.
- * - Stops early when `signal` aborts, leaving a state that the undo of its action copes with.
+ * The conformance suite checks that every method of every adapter is:
+ * - Idempotent: it reaches the same state when repeated, also after a crash in the middle.
+ * - Atomic when it replaces something: a reader sees the old or the new state, even after a power loss.
+ * - Verified: it resolves only when the host shows the result, and otherwise rejects with a `RuntimeError` that says
+ *   what to do. It never swallows an error or reports from memory.
+ * - Cancelable: it stops early when `signal` aborts, in a state that its action's undo can handle.
  */
 export interface RuntimeAdapter {
   readonly runtimeType: 'systemd' | 'docker' | 'process';
   readonly artifactKind: 'file' | 'image';
-  /** Runs steps of the vendor as this runtime runs the node. */
+  /** Runs hooks the way this runtime runs the node. */
   readonly hooks: HookRunner;
 
   /** The node's Cosmovisor directories; null, or absent, when it is not laid out for Cosmovisor. */
   cosmovisor?(): Promise<Cosmovisor | null>;
 
-  /** Unit, container or process name, for people. */
+  /** The unit, container or process name, for messages. */
   serviceName(): string;
 
   /**
-   * Lays what the hold needs on this host (systemd: the drop-in; process: the supervisor), when the agent joins and at
-   * each of its starts. Idempotent; never starts, stops or restarts a service that an operator has stopped.
+   * Installs what the hold needs (the systemd drop-in, or the process supervisor). Called when the agent joins and at
+   * every start. Idempotent; never starts, stops or restarts a service that an operator has stopped.
    */
   prepare(): Promise<void>;
-  /** Takes away what `prepare` laid, the hold included; the service goes on as it is. Idempotent. */
+  /** Removes what `prepare` installed, including the hold. The service is unaffected. Idempotent. */
   leave(): Promise<void>;
 
   /**
-   * Everything but the artifact that would stand in the way only after the stop: a service that can't be started or
-   * stopped, another instance that writes in the node's data folder. Looks, changes nothing.
+   * Checks for problems, other than with the artifact, that would otherwise appear only after the stop: a service that
+   * can't be started or stopped, or another instance writing to the data directory. Changes nothing.
    * @throws RuntimeError with the reason
    */
   requireReady(): Promise<void>;
-  /** What about this host's set-up may surprise an upgrade, or bring an old version back; sentences for the operator. */
+  /** Warnings for the operator about anything that could interfere with an upgrade or reinstall an old version. */
   warnings(): Promise<readonly string[]>;
 
   /** What the host shows now. Never cached. */
   status(): Promise<RuntimeStatus>;
 
   /**
-   * Starts the service and resolves when its main process has been the same for `stableMs` without a restart;
-   * `toleratedRestarts` may come before that.
-   * Proves first that no earlier instance is alive, clears what refuses a start (failed counters), removes the hold.
-   * Idempotent: a service that runs already is not started again, only watched until it is stable; whether it runs the
-   * wanted artifact is for the caller to ask.
+   * Starts the service and resolves once its main process has run for `stableMs`, after at most `toleratedRestarts`
+   * restarts. It first checks that no earlier instance is alive, resets failure counters and removes the hold.
+   * Idempotent: a running service is only watched until it is stable. The caller checks which artifact runs.
    * @throws RuntimeError `start_failed` with the cause, `fence_violated` when an earlier instance still lives
    */
   start(options: StartOptions): Promise<void>;
 
   /**
-   * Asks the service to stop and waits until its processes (pid and start time) are gone. Never kills.
-   * Idempotent: resolves at once when it is stopped. After it returns the service doesn't come back by itself: the
-   * caller has written the hold before.
-   * @throws RuntimeError `stop_overrun` when the budget (the signal) ends first; the stop then goes on by itself
+   * Asks the service to stop and waits until its processes (by pid and start time) are gone. Never kills. Idempotent:
+   * resolves immediately if it is stopped. The caller sets the hold first, so that the service does not restart.
+   * @throws RuntimeError `stop_overrun` if the signal aborts first; the stop then continues in the background
    */
   stop(signal: AbortSignal): Promise<void>;
 
   /**
-   * Waits until every process of the service has ended by itself; used after a `stop_overrun`.
-   * The signal ends the waiting, never the process.
+   * Waits until every process of the service has exited, after a `stop_overrun`. The signal aborts only the wait, never
+   * the process.
    */
   waitUntilGone(signal: AbortSignal): Promise<void>;
 
-  /** Writes the mark that keeps the service down through a power cut, fsynced. Idempotent. */
+  /** Writes and fsyncs the marker that keeps the service stopped, even across a power loss. Idempotent. */
   hold(): Promise<void>;
-  /** Removes the mark; done just before a deliberate start. Idempotent. */
+  /** Removes the marker, just before a deliberate start. Idempotent. */
   release(): Promise<void>;
 
-  /** Fetches the artifact to where it can be installed by a rename; hashed while it arrives. */
+  /** Downloads and hashes the artifact, to a location from which a rename can install it. */
   acquireArtifact(artifact: WantedArtifact, options: AcquireOptions): Promise<ArtifactHandle>;
-  /** Whether the wanted artifact is already here and its checksum is right; null when not. */
+  /** The artifact, if it is already downloaded with the right checksum; otherwise null. */
   findAcquiredArtifact(artifact: WantedArtifact): Promise<ArtifactHandle | null>;
   /** Removes an acquired artifact that was not installed. Idempotent. */
   discardArtifact(artifact: WantedArtifact): Promise<void>;
 
   /**
-   * Checksum, platform, executable: everything that can be known before the stop. Safe to repeat.
+   * Checks the checksum, the platform and that it can run, before the stop. Safe to repeat.
    * @throws RuntimeError `checksum_mismatch`, `wrong_platform`, `not_executable`
    */
   verifyArtifact(handle: ArtifactHandle, signal: AbortSignal): Promise<void>;
@@ -89,22 +86,22 @@ export interface RuntimeAdapter {
   /** Whether the installed artifact has this checksum. */
   isArtifactInstalled(installedChecksum: string): Promise<boolean>;
   /**
-   * Swaps the installed artifact for the acquired one, by rename; owner and mode of the old one kept.
-   * @param backupDir the attempt's whole backup: its folder's name is the attempt's id
+   * Replaces the installed artifact with the acquired one by a rename, and keeps the owner and mode.
+   * @param backupDir the attempt's complete backup; the directory is named after the attempt's id
    */
   installArtifact(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void>;
 
-  /** Copies what an undo needs into `backupDir`; `manifest.json` is written last and fsynced (spec "Backup Directory"). */
+  /** Copies what an undo needs to `backupDir`, and fsyncs `manifest.json` last (spec "Backup Directory"). */
   backupState(backupDir: string, configPaths: readonly string[], signal: AbortSignal): Promise<void>;
-  /** Whether the backup is whole: manifest there, every checksum right. */
+  /** Whether the backup is complete: it has a manifest and every checksum matches. */
   isBackedUp(backupDir: string): Promise<boolean>;
   /**
-   * Removes a backup that nothing needs any more, and before it what only a restore from it would use.
-   * The service stays as it is. Idempotent.
+   * Removes a backup that is no longer needed, after anything that only its restore would use. The service is
+   * unaffected. Idempotent.
    */
   removeBackup(backupDir: string): Promise<void>;
   /**
-   * Puts the artifact (not the configs) of the backup back, by rename, after the three-way check, and hashes again.
+   * Restores the artifact, but not the configs, by a rename. It runs the three-way check first and hashes the result.
    * @throws RuntimeError `backup_corrupt`
    */
   restoreArtifact(backupDir: string, signal: AbortSignal): Promise<void>;
@@ -117,13 +114,13 @@ export interface RuntimeAdapter {
   configChecksum(path: string): Promise<string | null>;
   /** A config file as it is now; null when it isn't there or is larger than `maxBytes`. */
   readConfig(path: string, maxBytes: number): Promise<Uint8Array | null>;
-  /** Puts a config back as the backup has it; one that didn't exist before is removed. */
+  /** Restores a config from the backup, or removes it if it did not exist before. */
   restoreConfig(backupDir: string, path: string): Promise<void>;
 
   /** Makes the runtime read changed definitions (`systemctl daemon-reload`); a no-op where there are none. */
   reloadDaemon(signal: AbortSignal): Promise<void>;
 
-  /** The attempt is proved good: leftovers that only an undo needs may go (Docker's unused images). */
+  /** The attempt passed its health check, so anything that only an undo needs may go (Docker's unused images). */
   confirm(backupDir: string): Promise<void>;
 
   /** Last lines of the service's log since its latest start, oldest first. */
@@ -131,27 +128,33 @@ export interface RuntimeAdapter {
 }
 
 export interface RuntimeStatus {
-  /** `waiting_restart`: it ended and the runtime will start it again (systemd's auto-restart): wanted running. */
+  /** `waiting_restart`: it exited and the runtime will restart it (systemd's auto-restart), so it is meant to run. */
   readonly state: 'running' | 'starting' | 'stopping' | 'waiting_restart' | 'stopped';
   /** The operator wants it to run: running, starting or waiting for a restart. */
   readonly wantedRunning: boolean;
   readonly mainPid: number | null;
-  /** The mark of `hold()` is there: the service can't come up by itself. */
+  /** The marker of `hold()` exists, so the service can't start automatically. */
   readonly held: boolean;
-  /** Clock ticks since boot, /proc/<pid>/stat field 22; with the pid it names a process for good. */
+  /** Clock ticks since boot, /proc/<pid>/stat field 22. With the pid, it identifies a process uniquely. */
   readonly mainPidStartedAt: number | null;
   readonly restarts: number;
   /** `sha256:<hex>` of /proc/<pid>/exe of a process of the service, or the image digest; null when nothing runs. */
   readonly runningChecksum: string | null;
   /** `sha256:<hex>` of the installed file or digest of the container's image; null when nothing is installed. */
   readonly installedChecksum: string | null;
-  /** The node exited by itself and nobody has stopped or started it since, also behind a wrapper that lives on. An upgrade starts it again. */
+  /**
+   * The node exited on its own, even if its wrapper lives on, and has not been stopped or started since. An upgrade
+   * starts it again.
+   */
   readonly crashed?: boolean;
-  /** The node's own process, which under a wrapper is not the main one; null while only a wrapper runs. Absent where the runtime cannot tell. */
+  /**
+   * The node's own process, which under a wrapper is not the main one. Null while only a wrapper runs, and absent if
+   * the runtime cannot identify it.
+   */
   readonly nodeProcess?: { readonly pid: number; readonly startedAt: number } | null;
-  /** Its start is at work and has not reported readiness yet (systemd's `activating`): it may be migrating its data. */
+  /** It is starting and has not reported readiness yet (systemd's `activating`). It may be migrating its data. */
   readonly activating?: boolean;
-  /** Names of further instances of the service that are running, such as a backup container that somebody started. */
+  /** Other running instances of the service, such as a backup container that someone started. */
   readonly otherInstances?: readonly string[];
   /** The runtime's own health check; absent when the service has none. */
   readonly healthCheck?: { readonly status: 'starting' | 'healthy' | 'unhealthy'; readonly startPeriodMs: number };
@@ -159,20 +162,20 @@ export interface RuntimeStatus {
 
 export interface StartOptions {
   readonly signal: AbortSignal;
-  /** The main process must stay the same for so long. */
+  /** How long the main process must stay the same. */
   readonly stableMs: number;
   /**
-   * Restarts by the runtime that the start may use up before it has failed; the stable time begins anew after each. None
-   * when left out. For nodes that exit until a condition of their chain holds (CometBFT's `double_sign_check_height`).
+   * How many restarts by the runtime are allowed before the start fails; default 0. The stable time restarts after
+   * each. For nodes that exit until a chain condition holds (CometBFT's `double_sign_check_height`).
    */
   readonly toleratedRestarts?: number;
-  /** When the signal ends while the service is `activating`, resolve and leave it at work instead of failing. */
+  /** If the signal aborts while the service is `activating`, resolve and leave it running instead of failing. */
   readonly leaveActivating?: boolean;
 }
 
 export interface WantedArtifact {
   readonly name: string;
-  /** Empty when nobody knows one: then only a kept backup can hold it, as in a rollback. */
+  /** Empty if unknown, as in a rollback. The artifact can then come only from a backup. */
   readonly url: string;
   /** `sha256:<hex>` of the downloaded file, or the image digest. */
   readonly checksum: string;
@@ -182,39 +185,39 @@ export interface WantedArtifact {
   readonly installedChecksum?: string;
   /** Where a detached signature of the downloaded file is. */
   readonly signature?: { readonly format: 'minisign' | 'cosign_bundle'; readonly url: string };
-  /** Keys of which one must have signed it; absent: nobody asks. The agent's own file wins over them. */
+  /** Keys, one of which must have signed it; absent if none is required. The agent's configuration overrides them. */
   readonly signedBy?: readonly string[];
-  /** How the new binary is tried before the stop; absent: `--version`, and any answer counts. */
+  /** How the new binary is tested before the stop. If absent, `--version` is run and any response passes. */
   readonly dryStart?: { readonly args: readonly string[]; readonly timeoutMs: number };
-  /** The link at the install path is pointed to a place of its own for this version; absent: it is followed. */
+  /** Installs this version at its own path and points the symlink to it. If absent, the symlink is followed. */
   readonly release?: WantedRelease;
 }
 
 export interface WantedRelease {
   /** Safe as the name of a file, e.g. `v1.2.0`, or the name of a Cosmos upgrade. */
   readonly name: string;
-  /** A place that holds the wanted content already is taken, whatever its name: the way back to it. */
+  /** Reuses any existing release with the right checksum, whatever its name. Used for rollbacks. */
   readonly anyWithContent: boolean;
   /** Holds the releases, instead of `releases_dir`. Never from the wire. */
   readonly directory?: string;
-  /** Another binary in the place is no obstacle: it is that of a failed fork. */
+  /** Allows replacing a different binary at the release path, left by a failed fork. */
   readonly replacesOther?: boolean;
 }
 
 export interface AcquireOptions {
   readonly signal: AbortSignal;
-  /** Looked at before the network: kept backups that may hold the wanted content. */
+  /** Backups that may contain the artifact. They are searched before the network. */
   readonly backupDirs: readonly string[];
   readonly onProgress: (progress: { receivedBytes: number; totalBytes: number | null }) => void;
 }
 
 export interface ArtifactHandle {
   readonly artifact: WantedArtifact;
-  /** Where it lies: a file beside the install path, or an image reference. */
+  /** A file next to the install path, or an image reference. */
   readonly location: string;
   /** Checksum of what gets installed; differs from `artifact.checksum` for a member of an archive. */
   readonly installedChecksum: string;
 }
 
-/** A runtime could not do what it was asked; `message` is the sentence that the operator reads. */
+/** A runtime operation failed; `message` is shown to the operator. */
 export class RuntimeError extends AgentError {}

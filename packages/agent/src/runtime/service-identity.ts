@@ -1,26 +1,26 @@
 import { readFile, stat } from 'node:fs/promises';
 import { errnoOf } from '../agent-error.ts';
 
-/** As whom a service runs, as its main process shows it: the same for every runtime. */
+/** The user that a service runs as, read from its main process. The same for every runtime. */
 export interface ServiceIdentity {
   readonly uid: number;
   readonly gid: number;
   readonly groups: readonly number[];
-  /** What tells the dynamic loader where to look; a new binary of the service needs it too. */
+  /** The dynamic loader's variables, which a new binary of the service also needs. */
   readonly loaderEnv: Readonly<Record<string, string>>;
-  /** Nothing runs that would show it: taken from the owner of the binary. */
+  /** The service is not running, so the user was taken from the binary's owner. */
   readonly guessed: boolean;
 }
 
 const LOADER_VARIABLES = ['LD_LIBRARY_PATH', 'LD_PRELOAD'];
 
-/** Whom a binary belongs to: the nearest to the service's user while the service is stopped. */
+/** The binary's owner, the best guess for the service's user while it is stopped. */
 export async function ownerOf(path: string): Promise<ServiceIdentity> {
   const { uid, gid } = await stat(path);
   return { uid, gid, groups: [], loaderEnv: {}, guessed: true };
 }
 
-/** Null when the process has gone, or may not be looked at. */
+/** Null if the process has exited or cannot be inspected. */
 export async function identityOfProcess(pid: number): Promise<ServiceIdentity | null> {
   try {
     const status = await readFile(`/proc/${pid}/status`, 'utf8');

@@ -6,11 +6,11 @@ it.each([
   [['INF starting', 'ERROR: While parsing config: toml: expected =', 'bye'], 1],
   [['panic: bad data', 'node starts'], 0],
   [['one', 'two'], 1],
-])('of %o tells most', (lines, index) => {
+])('picks the most useful line of %o', (lines, index) => {
   expect(tellingLine(lines)).toBe(lines[index]);
 });
 
-it('is nothing for a program that wrote nothing', () => {
+it('is undefined for empty output', () => {
   expect(tellingLine([])).toBeUndefined();
 });
 
@@ -22,6 +22,6 @@ it.each([
   ['the last lines where no panic is', ['one', 'two', 'three'], 2, ['two', 'three']],
   ['all where a panic is among the last', ['one', 'panic: x', 'bye'], 20, ['one', 'panic: x', 'bye']],
   ['nothing of an empty log', [], 20, []],
-])('of a log are told %s', (_, lines, most, told) => {
+])('selects from a log %s', (_, lines, most, told) => {
   expect(tellingLines(lines, most)).toEqual(told);
 });

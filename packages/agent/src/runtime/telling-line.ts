@@ -1,11 +1,11 @@
-/** What programs write when they give up; Go's panic is followed by a page of stack trace. */
+/** Words that signal a fatal error. A Go panic is followed by a long stack trace. */
 const GIVING_UP = /\b(panic|fatal|error|failed|cannot|refus\w+)\b/i;
 const PANIC = /^panic:|^fatal error:/i;
 const LONGEST = 500;
 
 /**
- * The line that tells an operator most about why a program ended: the last one that speaks of a failure, else the last
- * one. Undefined when it wrote nothing.
+ * The line that best explains why a process exited: the last panic, else the last error, else the last line. Undefined
+ * if there is no output.
  */
 export function tellingLine(lines: readonly string[]): string | undefined {
   const panic = lines.findLast((line) => PANIC.test(line));
@@ -13,8 +13,8 @@ export function tellingLine(lines: readonly string[]): string | undefined {
 }
 
 /**
- * The lines of a log that tell why a program ended: the last ones or, where a panic stands further up, above its
- * long stack, those from the panic on.
+ * The log lines that explain why a process exited: the last ones, or those starting at a panic that a long stack trace
+ * has pushed further up.
  */
 export function tellingLines(lines: readonly string[], most: number): string[] {
   const panic = lines.findLastIndex((line) => PANIC.test(line));

@@ -3,16 +3,16 @@ import { readFile } from 'node:fs/promises';
 import type { ArtifactBehaviour } from './contract/contract-sentence.ts';
 
 /**
- * A real executable that behaves as told: the machine's shell with a last line that says how, so that every one has a
- * SHA-256 of its own and `/proc/<pid>/exe` is the artifact itself. It runs `TEST_NODE_SCRIPT`.
+ * A real executable for tests: a copy of the shell with its behaviour appended as the last line. Each one has a unique
+ * SHA-256, and `/proc/<pid>/exe` is the artifact itself. It runs `TEST_NODE_SCRIPT`.
  */
 export async function testArtifact(behaviour: ArtifactBehaviour): Promise<Buffer> {
   return Buffer.concat([await readFile('/bin/sh'), Buffer.from(`\n${randomUUID()}\n${behaviour}\n`)]);
 }
 
 /**
- * What a test artifact is given to run; an image says by BEHAVIOUR how it behaves, a file by its own last line. One that is
- * slow to stop ends once there is a file MAY_STOP, by default `may-stop` beside the script.
+ * The script that a test artifact runs. An image takes its behaviour from BEHAVIOUR, and a file from its last line. A
+ * `slow_to_stop` artifact exits once the file MAY_STOP exists, by default `may-stop` next to the script.
  */
 export const TEST_NODE_SCRIPT = `
 echo "node starts"

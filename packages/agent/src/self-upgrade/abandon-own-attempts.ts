@@ -2,9 +2,8 @@ import { openOperations } from '../upgrade/attempt-record.ts';
 import type { AttemptStore } from '../upgrade/attempt-store.ts';
 
 /**
- * Closes what is open on the agent itself when its installation goes: nobody goes on with it, and a later installation
- * must not.
- * @param binaryName that of the agent
+ * Drops open attempts on the agent itself when it is uninstalled, so that a later installation does not resume them.
+ * @param binaryName the agent's own `binary_name`
  */
 export async function abandonOwnAttempts(store: AttemptStore, binaryName: string): Promise<void> {
   for (const record of await store.list()) {

@@ -9,9 +9,8 @@ import { hadSession } from './session-mark.ts';
 const POLL_MS = 200;
 
 /**
- * The agent as a component of its host. Its unit's other processes are supervisors of nodes, which outlive it; and a new
- * agent that merely stays up is no proof: it has to come back to its control plane, or nobody could ever order anything
- * on this host again.
+ * The agent as a component of its own host. The other processes in its unit are node supervisors, which outlive it. A
+ * new agent must reconnect to the control plane, not just stay up, or the host could never be managed again.
  */
 export class AgentAdapter extends SystemdAdapter {
   readonly #stateDir: string;
@@ -21,13 +20,13 @@ export class AgentAdapter extends SystemdAdapter {
     this.#stateDir = stateDir;
   }
 
-  /** @throws RuntimeError `agent_not_back` too, when a new agent has no session by the end of the budget */
+  /** @throws RuntimeError also `agent_not_back`, if the new agent has no session before the timeout */
   override async start(options: StartOptions): Promise<void> {
     await super.start(options);
     if (await this.#mustProveItself()) await this.#untilBack(options.signal);
   }
 
-  /** On the way back the old agent only has to run: that its control plane is away is no reason to give up on it. */
+  /** In a rollback the old agent only has to run. An unreachable control plane must not fail the rollback. */
   async #mustProveItself(): Promise<boolean> {
     const attemptId = (await new HandedOrders(this.#stateDir).order())?.command.upgrade?.attemptId;
     if (attemptId === undefined) return false; // an operator's own start
@@ -42,7 +41,7 @@ export class AgentAdapter extends SystemdAdapter {
       if (state !== 'running' || signal.aborted) {
         throw new RuntimeError(
           'agent_not_back',
-          `the new agent was started (it is ${state}) but did not come back to its control plane within its start budget; see its log`,
+          `the new agent was started (it is ${state}) but did not reconnect to the control plane within its start timeout; see its log`,
         );
       }
       await sleep(POLL_MS);

@@ -12,16 +12,16 @@ import { replaceFile, syncFolder } from '../host/atomic-file.ts';
 import { readTextIfThere } from '../host/read-if-there.ts';
 import { selfUpgradeFolder } from './own-component.ts';
 
-/** A command for the agent itself, as it is handed to the process that carries it out. */
+/** A command to upgrade the agent itself, as it is passed to the upgrade process. */
 export interface HandedOrder {
   readonly command: Command;
   /** Host's clock, milliseconds since the epoch. */
   readonly deadlineAtMs: number;
-  /** The installation that took the command: another one is none of its business. */
+  /** The installation that received the command. Any other installation ignores it. */
   readonly installId: string;
 }
 
-/** Order and result of an upgrade of the agent, on disk: who wrote one may be gone when the other is read. */
+/** Stores the request and result of an agent upgrade on disk, because the writer may exit before they are read. */
 export class HandedOrders {
   readonly #stateDir: string;
   readonly #folder: string;
@@ -31,18 +31,18 @@ export class HandedOrders {
     this.#folder = selfUpgradeFolder(stateDir);
   }
 
-  /** Copy of the agent that took the order: it carries the order out, whatever becomes of the installed one. */
+  /** A copy of the agent that received the request. It performs the upgrade, whatever happens to the installed one. */
   get program(): string {
     return join(this.#folder, 'hoodcloud-agent');
   }
 
-  /** The folder in which everything about one order lies. */
+  /** Creates the directory for the request's files. */
   async create(): Promise<void> {
     await mkdir(this.#folder, { recursive: true, mode: 0o700 });
     await syncFolder(this.#stateDir);
   }
 
-  /** Null when there is none; one that can't be understood is set aside: records tell what was begun by it. */
+  /** Null if there is none. An unreadable file is quarantined, and the attempt records show what it started. */
   async order(): Promise<HandedOrder | null> {
     const read = await this.#read('order.json');
     if (read === null) return null;
@@ -58,7 +58,7 @@ export class HandedOrders {
     await this.#write('order.json', { command: toJson(CommandSchema, command), deadlineAtMs, installId });
   }
 
-  /** Null while the order isn't settled. */
+  /** Null until the upgrade has finished. */
   async result(): Promise<CommandResult | null> {
     const read = await this.#read('result.json');
     return read === null ? null : fromJson(CommandResultSchema, read);
@@ -69,13 +69,13 @@ export class HandedOrders {
     await this.#write('result.json', toJson(CommandResultSchema, result));
   }
 
-  /** Order, result and the copy of the agent are gone when it resolves. */
+  /** Removes the request, the result and the copy of the agent. */
   async clear(): Promise<void> {
     await rm(this.#folder, { recursive: true, force: true });
     await syncFolder(this.#stateDir);
   }
 
-  /** Names this installation of the agent; made by the package, or now. */
+  /** Identifies this installation of the agent. The package creates the id, or else this method does. */
   async installId(): Promise<string> {
     const path = join(this.#stateDir, 'install-id');
     const known = (await readTextIfThere(path))?.trim();
@@ -93,7 +93,7 @@ export class HandedOrders {
       return JSON.parse(text);
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
-      await rename(path, `${path}.unreadable`); // a faulty disk: never fatal
+      await rename(path, `${path}.unreadable`); // disk corruption must not be fatal
       return null;
     }
   }

@@ -1,22 +1,22 @@
 import { join } from 'node:path';
 import type { AgentConfig, ComponentConfig } from '../agent-config.ts';
 
-/** The agent's unit as the package lays it: a component that runs in it is the agent itself. */
+/** The agent's unit, as the package installs it. A component that runs in it is the agent itself. */
 const AGENT_UNIT = 'hoodcloud-agent.service';
-/** Carries out an upgrade of the agent from a copy of it; laid by the package, started by the agent and at boot. */
+/** Upgrades the agent from a copy of it. The package installs it, and it is started by the agent and at boot. */
 export const UPGRADE_UNIT = 'hoodcloud-agent-upgrade.service';
 
-/** Whether this component is the agent itself: what stops it stops who would go on with the upgrade. */
+/** Whether this component is the agent itself, which cannot continue an upgrade after stopping itself. */
 export function isOwnComponent({ runtime }: ComponentConfig): boolean {
   return runtime.type === 'systemd' && runtime.unit === AGENT_UNIT;
 }
 
-/** The agent as a component of its own host; undefined when its operator doesn't want it upgraded by rollouts. */
+/** The agent's own component; undefined if the operator has not enabled agent upgrades by rollouts. */
 export function ownComponent(config: AgentConfig): ComponentConfig | undefined {
   return config.components.find(isOwnComponent);
 }
 
-/** What passes between the agent and whoever upgrades it. */
+/** The directory that the agent shares with its upgrade process. */
 export function selfUpgradeFolder(stateDir: string): string {
   return join(stateDir, 'self-upgrade');
 }

@@ -15,12 +15,12 @@ import { HandedOrders } from './handed-order.ts';
 import { UPGRADE_UNIT } from './own-component.ts';
 
 const POLL_MS = 500;
-/** Milliseconds within which systemd starts the unit that upgrades the agent. */
+/** The timeout for starting the unit that upgrades the agent. */
 const START_MS = 30_000;
 
 export interface SelfUpgradeParts {
   readonly stateDir: string;
-  /** `binary_name` of the agent itself; null when it is no component of this host. */
+  /** The agent's own `binary_name`; null if it is not a component of this host. */
   readonly binaryName: string | null;
   readonly store: AttemptStore;
   readonly systemctl: Systemctl;
@@ -30,9 +30,9 @@ export interface SelfUpgradeParts {
 }
 
 /**
- * The agent's side of its own upgrade: an UPGRADE or COMPENSATE of the agent itself is handed to a process that outlives it,
- * and what that process did is told, by whichever agent is there then. Who owns such an attempt is never in question: the
- * handed order names it, and no agent resumes it itself.
+ * The agent's side of its own upgrade. An UPGRADE or COMPENSATE of the agent is passed to a process that outlives it,
+ * and whichever agent is running afterwards reports the result. That process always owns the attempt: the stored
+ * request names it, and no agent resumes it.
  */
 export class SelfUpgrade {
   readonly #parts: SelfUpgradeParts;
@@ -44,7 +44,7 @@ export class SelfUpgrade {
     this.#orders = new HandedOrders(parts.stateDir);
   }
 
-  /** Whether a command is for the process that upgrades the agent; a CONFIRM stops nothing, the agent does it itself. */
+  /** Whether a command is for the upgrade process. A CONFIRM stops nothing, so the agent handles it itself. */
   takes({ upgrade }: Command): boolean {
     return this.owns(upgrade?.binaryName) && upgrade?.operation !== Operation.CONFIRM;
   }
@@ -54,7 +54,7 @@ export class SelfUpgrade {
     if (!this.owns(binaryName)) return;
     throw new AgentError(
       'self_upgrade_unavailable',
-      "the agent can't be rolled back by itself while it runs: `systemctl stop hoodcloud-agent`, the same command again, `systemctl start hoodcloud-agent`",
+      "the agent can't roll itself back while it runs: run `systemctl stop hoodcloud-agent`, repeat this command, then run `systemctl start hoodcloud-agent`",
     );
   }
 
@@ -63,15 +63,15 @@ export class SelfUpgrade {
     return binaryName !== undefined && binaryName === this.#parts.binaryName;
   }
 
-  /** At the agent's start: goes on watching what was handed over, and sees to it that somebody carries it out. */
+  /** At startup, resumes watching a pending agent upgrade and makes sure that its unit is running. */
   async resume(signal: AbortSignal): Promise<void> {
     if ((await this.#orders.order()) === null) return;
     if ((await this.#orders.result()) === null) {
       await this.#startUnit().catch((error: unknown) => {
-        this.#parts.log.error({ err: error }, 'the upgrade of the agent is not under way: see the unit of that name');
+        this.#parts.log.error({ err: error }, `could not start the agent upgrade: see ${UPGRADE_UNIT}`);
       });
     }
-    this.#watch(signal); // last: it clears away what the unit runs
+    this.#watch(signal); // last, because it removes the binary that the unit runs
   }
 
   /** Whether another process is writing the record of this attempt. */
@@ -79,7 +79,7 @@ export class SelfUpgrade {
     return (await this.#orders.order())?.command.upgrade?.attemptId === attemptId;
   }
 
-  /** Hands a command over; what stands in the way is its result, nothing was touched then. */
+  /** Passes a command to the upgrade process. If that fails, nothing has changed and the error is the result. */
   async handle(command: Command, signal: AbortSignal): Promise<void> {
     const { reports, log, now } = this.#parts;
     try {
@@ -99,11 +99,11 @@ export class SelfUpgrade {
     if (!isSea()) {
       throw new AgentError(
         'self_upgrade_unavailable',
-        "this agent is a script of this host's Node, which can't be upgraded by a rollout: install the package hoodcloud-agent",
+        "this agent runs as a Node.js script, which a rollout can't upgrade: install the package hoodcloud-agent",
       );
     }
     await this.#orders.create();
-    // not from the install path: what lies there may be another version than the one that has proved itself
+    // Not from the install path, which may hold a different version than the one known to work.
     await copyDurably('/proc/self/exe', this.#orders.program, { mode: 0o755, uid: 0, gid: 0 });
     await this.#orders.give({ command, deadlineAtMs, installId: await this.#orders.installId() });
   }
@@ -113,11 +113,11 @@ export class SelfUpgrade {
     if (called.code === 0) return;
     const order = await this.#orders.order();
     if (order !== null && (await this.#parts.store.load(order.command.upgrade?.attemptId ?? '')) === null) {
-      await this.#orders.clear(); // nothing was begun: the refusal is the end of it
+      await this.#orders.clear(); // nothing was started, so nothing is left to resume
     }
     throw new AgentError(
       'self_upgrade_unavailable',
-      `${UPGRADE_UNIT} can't be started: ${called.stderr.trim()}; install the package hoodcloud-agent anew`,
+      `${UPGRADE_UNIT} can't be started: ${called.stderr.trim()}; reinstall the package hoodcloud-agent`,
     );
   }
 
@@ -140,13 +140,13 @@ export class SelfUpgrade {
         const progress = record === null ? null : progressOf(record);
         if (record !== null && progress !== null) reports.onProgress(commandId, record.attemptId, progress);
       } catch (error) {
-        log.error({ err: error }, "the upgrade of the agent can't be followed; trying again");
+        log.error({ err: error }, 'could not read the progress of the agent upgrade; trying again');
       }
       await sleep(POLL_MS, undefined, { signal }).catch(() => undefined); // only the signal ends it early
     }
   }
 
-  /** The record keeps the result until the control plane has it; a refusal left no record, and the command comes again. */
+  /** The record keeps the result until it is acknowledged. A refusal has no record, but its command is redelivered. */
   async #tell(result: CommandResult): Promise<void> {
     await this.#orders.clear();
     this.#parts.reports.onResult(result);
@@ -156,11 +156,11 @@ export class SelfUpgrade {
 function underWay({ upgrade }: Command): AgentError {
   return new AgentError(
     'self_upgrade_under_way',
-    `attempt ${upgrade?.attemptId} is upgrading the agent of this host: wait until it has ended`,
+    `attempt ${upgrade?.attemptId} is upgrading the agent of this host: wait until it has finished`,
   );
 }
 
-/** Where the other process is, as its record says. */
+/** The upgrade process's progress, from its record. */
 function progressOf({ progress }: AttemptRecord): ExecutionProgress | null {
   const undoing = progress.direction === 'undo';
   const step = undoing ? progress.steps.find(({ state }) => state === 'undo_intended') : progress.steps.at(-1);

@@ -3,7 +3,7 @@ import { replaceFile } from '../host/atomic-file.ts';
 import { bootId, readProcess } from '../host/process-table.ts';
 import { readTextIfThere } from '../host/read-if-there.ts';
 
-/** Which process of the agent the gateway has welcomed last: the proof that an upgraded agent came back. */
+/** The agent process that most recently had a session. It shows that an upgraded agent has reconnected. */
 interface SessionMark {
   readonly pid: number;
   readonly startedAt: number;
@@ -27,7 +27,7 @@ export async function hadSession(stateDir: string, pid: number, startedAt: numbe
   return mark !== null && mark.pid === pid && mark.startedAt === startedAt && mark.bootId === (await bootId());
 }
 
-/** Null when nobody was ever welcomed; a mark that can't be understood proves nothing either. */
+/** Null if there has never been a session, or if the file can't be parsed. */
 async function read(stateDir: string): Promise<SessionMark | null> {
   try {
     return JSON.parse((await readTextIfThere(pathIn(stateDir))) ?? 'null');

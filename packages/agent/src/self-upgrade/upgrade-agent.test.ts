@@ -80,7 +80,7 @@ const openRecord = (): AttemptRecord => ({
   createdAtMs: 1,
 });
 
-it('drops the order of an earlier installation and touches nothing', async () => {
+it('drops the request of an earlier installation and touches nothing', async () => {
   const store = await AttemptStore.open(folder, () => undefined);
   await store.save(openRecord());
   await orders.give({ command: command(), deadlineAtMs: Date.now() + 60_000, installId: 'the one before' });
@@ -91,7 +91,7 @@ it('drops the order of an earlier installation and touches nothing', async () =>
   expect(await readFile(join(folder, 'installed'), 'utf8')).toBe('the agent that is installed');
 });
 
-it('answers an order whose deadline has passed before it was begun with a refusal, for whichever agent is there', async () => {
+it('stores a refusal for a request that expired before it started', async () => {
   await orders.give({ command: command(), deadlineAtMs: Date.now() - 1, installId: await orders.installId() });
   await upgradeAgent(config, log);
   expect(await orders.result()).toMatchObject({
@@ -104,7 +104,7 @@ it('answers an order whose deadline has passed before it was begun with a refusa
   expect(await orders.result()).toEqual(answered);
 });
 
-it('sets an order aside that a faulty disk made unreadable, and ends', async () => {
+it('quarantines a corrupted request, and exits', async () => {
   await writeFile(join(folder, 'self-upgrade', 'order.json'), '\0\0\0');
   await upgradeAgent(config, log);
   expect(await orders.order()).toBeNull();
@@ -118,7 +118,7 @@ it('is done once at a time, whoever starts it', async () => {
   expect(both.find((one) => one.status === 'rejected')).toMatchObject({ reason: { code: 'already_running' } });
 });
 
-it('takes only the session of the very process as proof that it came back', async () => {
+it('accepts only a session of the same process as evidence that it reconnected', async () => {
   expect(await hadSession(folder, process.pid, 1)).toBe(false);
   await markSession(folder);
   const { startedAt } = JSON.parse(await readFile(join(folder, 'session.json'), 'utf8'));

@@ -13,20 +13,23 @@ import { HandedOrders } from './handed-order.ts';
 import { ownComponent } from './own-component.ts';
 
 /**
- * Carries out the command for the agent that lies on this host, from the beginning or from where a crash left it, and
- * leaves its result for whichever agent comes back. Runs in a unit of its own from a copy of the agent that took the
- * command, so that it outlives the one and doesn't depend on the other. Idempotent.
+ * Performs or resumes the pending upgrade of the agent, and stores the result for whichever agent runs afterwards. It
+ * runs in its own unit from a copy of the old agent, so it outlives the old one and does not depend on the new one.
+ * Idempotent.
  */
 export async function upgradeAgent(config: AgentConfig, log: Logger): Promise<void> {
   const own = ownComponent(config);
   if (own === undefined) {
-    throw new AgentError('unknown_component', 'the agent is no component of its own file any more: put it back there');
+    throw new AgentError(
+      'unknown_component',
+      'the agent is no longer listed under components in its configuration: add it again',
+    );
   }
   const lock = await lockProcess(`self-upgrade ${config.state_dir}`);
-  if (lock === null) throw new AgentError('already_running', 'the agent of this host is being upgraded already');
+  if (lock === null) throw new AgentError('already_running', 'the agent of this host is already being upgraded');
   try {
     const store = await AttemptStore.open(config.state_dir, (path, error) =>
-      log.error({ err: error, path }, 'the record of an attempt could not be read; it was set aside'),
+      log.error({ err: error, path }, 'could not read an attempt record; it was quarantined'),
     );
     const runtime = adapterFor(config, own, sharedByAdapters());
     const component = { binaryName: own.binary_name, dataDir: own.data_dir, runtime };
@@ -40,7 +43,7 @@ async function carryOut(orders: HandedOrders, store: AttemptStore, component: Co
   const order = await orders.order();
   if ((await orders.result()) !== null) return;
   if (order !== null && order.installId !== (await orders.installId())) {
-    log.warn({ attempt: order.command.upgrade?.attemptId }, 'the order is of an earlier installation: it is dropped');
+    log.warn({ attempt: order.command.upgrade?.attemptId }, 'dropping a request from an earlier installation');
     await abandonOwnAttempts(store, component.binaryName);
     return orders.clear();
   }
@@ -50,7 +53,7 @@ async function carryOut(orders: HandedOrders, store: AttemptStore, component: Co
     onProgress: () => undefined, // the agent reads it from the record
     onResult: (result) => results.set(result.commandId, result),
   });
-  await handler.resume(); // what a crash interrupted; of a lost order too
+  await handler.resume(); // also resumes an attempt whose request file was lost
   await handler.idle();
   if (order === null) return;
   const { command, deadlineAtMs } = order;
@@ -58,8 +61,7 @@ async function carryOut(orders: HandedOrders, store: AttemptStore, component: Co
     await handler.handle({ ...command, expiresInMs: Math.max(0, deadlineAtMs - Date.now()) });
   }
   const result = results.get(command.commandId);
-  if (result === undefined)
-    throw new AgentError('not_settled', 'the upgrade of the agent is not settled: trying again');
-  log.info({ outcome: result.outcome, error: result.errorMessage }, 'the upgrade of the agent has ended');
+  if (result === undefined) throw new AgentError('not_settled', 'the agent upgrade has not finished: trying again');
+  log.info({ outcome: result.outcome, error: result.errorMessage }, 'agent upgrade finished');
   await orders.answer(result);
 }

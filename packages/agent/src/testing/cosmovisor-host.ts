@@ -124,7 +124,7 @@ export class CosmovisorHost {
     return this.send(Operation.STAGE, version, { activation, ...more });
   }
 
-  /** The result of the upgrade that the agent carried out by itself. */
+  /** The result of the upgrade that the agent started at the fork height. */
   swapOf(version: string): Promise<CommandResult> {
     return this.#result(({ attemptId, operation }) => attemptId === version && operation === Operation.UPGRADE);
   }

@@ -1,8 +1,8 @@
 /**
  * A stand-in for Cosmovisor v1, for tests: `tsx cosmovisor-stand-in.ts run ARGS...`. It shares no code with the agent.
  * It reads DAEMON_HOME, DAEMON_NAME, DAEMON_RESTART_AFTER_UPGRADE, UNSAFE_SKIP_BACKUP and COSMOVISOR_DISABLE_RECASE.
- * Its backup lasts for as long as the file `DAEMON_HOME/slow-backup` exists, and it writes what it does to
- * `DAEMON_HOME/events`. Downloads, batches, custom scripts and the shutdown grace period are left out.
+ * Its backup lasts while the file `DAEMON_HOME/slow-backup` exists, and it logs to `DAEMON_HOME/events`. It does not
+ * implement downloads, batches, custom scripts or the shutdown grace period.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';

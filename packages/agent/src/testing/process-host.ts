@@ -16,7 +16,7 @@ import { TestGateway } from './test-gateway.ts';
 
 const PATIENT = { timeout: 60_000, interval: 50 };
 
-/** A host in a folder: one component under our own supervisor, an agent in this process, a gateway and releases. */
+/** A test host in a directory: one supervised component, an in-process agent, a gateway and a release server. */
 export class ProcessHost {
   readonly folder: string;
   readonly config: AgentConfig;
@@ -58,7 +58,7 @@ export class ProcessHost {
     return new ProcessHost(folder, parsed, gateway, await ArtifactServer.listen());
   }
 
-  /** Joins when it hasn't, and runs the agent until its node is seen to be up. */
+  /** Joins if necessary, starts the agent, and waits until it reports the node as running. */
   async startAgent(): Promise<void> {
     if (this.gateway.tokens.has('good-token')) await joinHost(this.config, 'good-token', () => undefined);
     const ending = new AbortController();
@@ -102,7 +102,7 @@ export class ProcessHost {
     return this.resultOf(attemptId);
   }
 
-  /** The result of an attempt, as the gateway hears it. */
+  /** Waits for the gateway to receive an attempt's result, and acknowledges it. */
   async resultOf(attemptId: string): Promise<CommandResult> {
     const result = await vi.waitFor(() => {
       const found = this.gateway.all('commandResult').find((one) => one.attemptId.startsWith(attemptId));

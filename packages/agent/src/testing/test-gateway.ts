@@ -19,10 +19,10 @@ import {
 } from '@hoodcloud/contracts/wire/agent-v1';
 
 type Call = ServerDuplexStream<ConnectRequest, ConnectResponse>;
-/** What a gateway may say. */
+/** A message from the gateway. */
 export type GatewayMessage = NonNullable<MessageInitShape<typeof ConnectResponseSchema>['message']>;
 
-/** A gateway that welcomes everyone and keeps what it is told. */
+/** A gateway that accepts every session and records what it receives. */
 export class TestGateway {
   readonly server = new Server();
   readonly received: ConnectRequest['message'][] = [];
@@ -43,7 +43,7 @@ export class TestGateway {
     };
     const connect: handleBidiStreamingCall<ConnectRequest, ConnectResponse> = (call) => {
       this.credentials.push(String(call.metadata.get('authorization')[0]));
-      call.on('error', () => undefined); // the agent goes as it likes
+      call.on('error', () => undefined); // the agent may disconnect at any time
       call.on('data', ({ message }: ConnectRequest) => {
         this.received.push(message);
         if (message.case !== 'hello') return;
@@ -63,7 +63,7 @@ export class TestGateway {
     });
   }
 
-  /** Gives a command, and again in each new session until its result has come: at least once. */
+  /** Sends a command, and resends it in each new session until its result arrives. */
   command(command: MessageInitShape<typeof CommandSchema>): void {
     this.#commands.push(command);
     this.say({ case: 'command', value: command });

@@ -23,21 +23,21 @@ export const UPGRADE_ACTIONS: readonly UpgradeAction[] = [
   startNode,
 ];
 
-/** The steps of the vendor that a confirmation runs. */
+/** The hooks that a confirmation runs. */
 export function actionsOfConfirmation(hooks: readonly VendorHook[]): readonly UpgradeAction[] {
   return hooks.filter(({ at }) => at === 'after_health').map(vendorHookAction);
 }
 
-/** All that an attempt may have begun, for its undo. */
+/** Every action that an attempt may have started, for its undo. */
 export function undoableActions(hooks: readonly VendorHook[]): readonly UpgradeAction[] {
   return [...actionsWith(hooks), ...actionsOfConfirmation(hooks)];
 }
 
-/** The primitives of an attempt with its steps of the vendor between them. */
+/** The actions of an attempt, with its hooks in between. */
 export function actionsWith(hooks: readonly VendorHook[]): readonly UpgradeAction[] {
   if (hooks.length === 0) return UPGRADE_ACTIONS;
   const at = (point: VendorHook['at']) => hooks.filter((hook) => hook.at === point).map(vendorHookAction);
-  // the stop follows the answer at once
+  // Duty checks run last, so that the stop follows immediately.
   const questions = hooks.filter((hook) => hook.at === 'duty').map(dutyQuestion);
   return UPGRADE_ACTIONS.flatMap((action) => {
     if (action === stopNode) return [...at('before_stop'), ...questions, action];

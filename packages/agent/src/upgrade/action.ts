@@ -5,28 +5,28 @@ import type { DriftReporting } from './drift-reporting.ts';
 /** One primitive of an upgrade (spec "UpgradeAction Interface"): what happens; the adapter knows how. */
 export interface UpgradeAction {
   readonly name: UpgradeStepName;
-  /** Time budget in milliseconds, from the chain's budgets. */
+  /** The timeout in milliseconds, from the chain's settings. */
   readonly timeoutMs: (params: Pick<ActionParams, 'budgets'>) => number;
   /** Whether the host already shows the result; then it is not executed, and not undone either. */
   readonly isAlreadyDone: (params: ActionParams) => Promise<boolean>;
   /**
-   * True when a crash in the middle leaves nothing that an undo would take back. Its intent is then written with the next
-   * action's: a write of its own would be downtime and tell nobody anything.
+   * True if a crash during the action leaves nothing to undo. Its intent is then saved with the next action's, because
+   * a separate write would only add downtime.
    */
   readonly leavesNothingInDoubt?: (params: Pick<ActionParams, 'configFiles'>) => boolean;
   readonly execute: (params: ActionParams) => Promise<void>;
   /** Safe when `execute` ran fully, partly, twice or not at all. A no-op says why. */
   readonly compensate: (params: ActionParams) => Promise<void>;
   /**
-   * Time budget of the undo in milliseconds, by default that of the action; `null` when it waits for something that
-   * nobody may cut short: a process that is still stopping. It must then bound its other work itself.
+   * The undo's timeout in milliseconds, by default the action's. It is `null` for an undo that waits for a stopping
+   * process, which must not be cut short. That undo must set its own timeouts for its other work.
    */
   readonly undoTimeoutMs?: (params: Pick<ActionParams, 'budgets'>) => number | null;
-  /** Undone after everything else, whatever its place: the service starts when all is as it was. */
+  /** Undone after all other actions, so that the service starts only once everything is restored. */
   readonly undoneLast?: boolean;
 }
 
-/** What an action gets. Everything that it learned before is in the attempt's record or on the host, never in memory. */
+/** An action's input. Earlier state comes from the attempt's record or the host, never from memory. */
 export interface ActionParams {
   readonly runtime: RuntimeAdapter;
   readonly artifact: WantedArtifact;
@@ -38,18 +38,18 @@ export interface ActionParams {
   /** Backups of earlier attempts, newest first. */
   readonly earlierBackupDirs: readonly string[];
   readonly budgets: ActionBudgets;
-  /** How the service was found before the upgrade began; recorded first. */
+  /** The service's state before the upgrade, recorded first. */
   readonly before: BeforeState;
   /** Checksum of what gets installed, as soon as it is known: an archive's member differs from the archive. */
   readonly installedChecksum: string | null;
   /**
-   * This action's intent was found on disk without its result: the agent died in the middle. What the host shows may be
-   * our own half-done work, and somebody may have started the node meanwhile.
+   * The record has this action's intent but no result, so the agent died during it. The host may show half-done work,
+   * and someone may have started the node since.
    */
   readonly inDoubt: boolean;
   /** Keeps what an action learned in the attempt's record, written with the action's result. */
   readonly learn: (learned: Pick<ActionParams, 'installedChecksum'>) => void;
-  /** Aborts when the action's budget ends. */
+  /** Aborts at the action's timeout. */
   readonly signal: AbortSignal;
   readonly onProgress: (progressPct: number, note: string) => void;
   /** Adds a fact about the undo to the attempt's error message. */
@@ -58,12 +58,12 @@ export interface ActionParams {
 
 export interface ConfigFileToWrite {
   readonly path: string;
-  /** Backup folder from which the file is put back, instead of writing `content`. */
+  /** The backup directory to restore the file from, instead of writing `content`. */
   readonly restoreFrom?: string;
   readonly content: Uint8Array;
   /** `sha256:<hex>` of `content`. */
   readonly checksum: string;
-  /** What we last wrote there; null when we never did. */
+  /** The checksum of what the agent last wrote there; null if it never did. */
   readonly lastWrittenChecksum: string | null;
 }
 
@@ -78,7 +78,7 @@ export interface ActionBudgets {
   readonly reloadMs: number;
   readonly startMs: number;
   readonly stableMs: number;
-  /** Restarts that a start, the undo's too, may use up before it has failed. */
+  /** The restarts allowed before a start fails, also in an undo. */
   readonly toleratedRestarts: number;
 }
 

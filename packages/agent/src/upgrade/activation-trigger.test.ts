@@ -62,7 +62,7 @@ describe('a node without a plan is swapped', () => {
   });
 });
 
-test('an order that lapsed is never carried out, whatever the node shows', () => {
+test('an expired request is never acted on, whatever the node shows', () => {
   const lapsing = { ...halt, lapsesAtMs: 1_000 };
   expect(verdictOf(lapsing, { height: 501 }, 999).kind).toBe('swap');
   expect(verdictOf(lapsing, { height: 501 }, 1_000).kind).toBe('lapsed');
@@ -88,7 +88,7 @@ describe('a node with a plan', () => {
     expect(verdictOf(planned, seen).kind).toBe(verdict);
   });
 
-  test('that is another one is told, with both names, and not swapped', () => {
+  test('that differs is reported, with both names, and not swapped', () => {
     const verdict = verdictOf(planned, { height: 499, ...plan({ name: 'v20' }) });
     expect(verdict).toMatchObject({ kind: 'other_plan', message: expect.stringMatching(/"v20".*500.*"V19"/) });
   });

@@ -1,7 +1,7 @@
 import type { HaltMessage } from './fork/halt-message.ts';
 import { isSamePlanName, type PlanFile } from './fork/plan-file.ts';
 
-/** A service that nobody restarts within this time has exited for good. */
+/** A service that is not restarted within this time has exited permanently. */
 export const EXIT_GRACE_MS = 3_000;
 /** A slow block is also stored and not applied for a while. */
 export const UNAPPLIED_MS = 15_000;
@@ -10,13 +10,13 @@ export const QUIET_MS = 10_000;
 
 /** A height at which the old version is to be swapped, as the host can see it. */
 export interface Activation {
-  /** The height as announced. Orders that give the last block of the old version, one less, work too. */
+  /** The announced height. The last block of the old version, which is one less, also works. */
   readonly height: number;
   /** Upgrade's name in the node's plan file; null: the node stops by itself, or goes on past the height. */
   readonly planName: string | null;
   /** Metric that has the node's height; null: none is known. */
   readonly heightMetric: string | null;
-  /** Milliseconds since the epoch, the host's clock, after which nothing is swapped any more; null: never. */
+  /** The expiry, in milliseconds since the epoch on the host's clock; null: never. */
   readonly lapsesAtMs: number | null;
 }
 
@@ -30,7 +30,7 @@ export interface NodeSight {
   readonly haltMessage: HaltMessage | null;
   /** How long the block after `height` has been in the block store without being applied; 0: it is not. */
   readonly unappliedForMs: number;
-  /** An earlier attempt has swapped this node for the same fork, so this order carries a fixed binary. */
+  /** An earlier attempt has swapped this node for the same fork, so this request carries a fixed binary. */
   readonly swappedBefore: boolean;
   /** Cosmovisor has switched to the staged release, and only the check of the result is left. */
   readonly switched: boolean;
@@ -56,15 +56,15 @@ export interface SeenPlan extends PlanFile {
 
 export type Verdict =
   | { readonly kind: 'wait' }
-  /** Nobody has renewed the order for too long: it is never acted on. */
+  /** The request was not renewed in time, and is never acted on. */
   | { readonly kind: 'lapsed' }
   | { readonly kind: 'swap'; readonly why: string }
-  /** The node names another plan or height than the order: reported, not acted on. */
+  /** The node names a different plan or height than the request. This is reported, not acted on. */
   | { readonly kind: 'other_plan'; readonly message: string };
 
 /**
- * Whether to swap now. That takes positive evidence that the old binary has stopped for this fork, or is past it. A
- * height that stands still is no evidence, because a new binary that starts one block early crashes.
+ * Whether to swap now. That requires positive evidence that the old binary has stopped for this fork, or is past it. A
+ * stalled height is not evidence, because a new binary that starts one block early crashes.
  */
 export function judgeActivation(activation: Activation, seen: NodeSight, nowMs: number): Verdict {
   const { planName, lapsesAtMs } = activation;
@@ -78,7 +78,7 @@ export function judgeActivation(activation: Activation, seen: NodeSight, nowMs: 
   return message === null ? { kind: 'wait' } : { kind: 'other_plan', message };
 }
 
-/** Whether a height that the node names is the one of the order, given as announced or as the block before. */
+/** Whether the node's height matches the request, which may give the announced height or the block before. */
 export function isHeightOf({ height }: Pick<Activation, 'height'>, named: number): boolean {
   return named === height || named === height + 1;
 }
@@ -89,7 +89,7 @@ function failedForkEvidence({ height }: Activation, seen: NodeSight): string | n
   return isThere ? `an earlier upgrade for height ${height} has failed on this node` : null;
 }
 
-/** The name identifies a plan. If the node stops for it at another height than the order's, the order was mistaken. */
+/** The name identifies a plan. If the node stops for it at a different height, the request's height was wrong. */
 function planEvidence(planName: string, activation: Activation, seen: NodeSight, nowMs: number): string | null {
   const message = currentMessage(seen);
   if (message !== null && isSamePlanName(message.planName, planName)) {

@@ -12,35 +12,35 @@ import { activationOf } from './staging.ts';
 const FAR_MS = 2_000;
 const UNKNOWN_MS = 250;
 const NEAR_MS = 100;
-/** So many blocks before the height every block counts. */
+/** Within this many blocks of the height, the node is polled at the fastest rate. */
 const NEAR_BLOCKS = 30;
 
 export interface ActivationWatchParts {
   readonly orders: StagedOrders;
   readonly components: readonly WatchedComponent[];
-  /** Carries the staged order out, unless it was taken back meanwhile. */
+  /** Performs the staged upgrade, unless it was canceled in the meantime. */
   readonly activate: (order: StagedOrder) => Promise<void>;
-  /** Tells the control plane of a plan that is not ours; once for each. */
+  /** Reports to the control plane that the node has a different plan; once per plan. */
   readonly tellOtherPlan: (order: StagedOrder, message: string) => void;
-  /** Reports that the height has come and the swap could not begin; once for each cause. */
+  /** Reports that the height was reached but the swap could not start; once per cause. */
   readonly reportRefusal?: (order: StagedOrder, error: { code: string; message: string }) => void;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
   readonly log: Logger;
 }
 
-/** What is remembered of a component between polls. It outlives the renewal of an order for the same fork. */
+/** A component's state between polls. It survives the renewal of a request for the same fork. */
 interface Remembered {
   readonly fork: string;
   readonly observer: NodeObserver;
   reported: string | null;
-  /** Why the order that was staged at this time could not be carried out. */
+  /** The reason that the request staged at this time could not be performed. */
   refused: { readonly stagedAtMs: number; readonly code: string } | null;
 }
 
 /**
- * Watches the nodes of armed orders and swaps at once when their height has come: on the host alone, since a chain that
- * stands must not wait for a control plane that may be out of reach.
+ * Watches the nodes with armed upgrades and swaps as soon as the height is reached. It needs only the host, because a
+ * halted chain must not wait for a control plane that may be unreachable.
  */
 export class ActivationWatch {
   readonly #parts: ActivationWatchParts;
@@ -50,7 +50,7 @@ export class ActivationWatch {
     this.#parts = parts;
   }
 
-  /** Until the signal aborts; trouble with one look is logged and looked at again. */
+  /** Runs until the signal aborts. A failed poll is logged and retried. */
   async run(signal: AbortSignal): Promise<void> {
     if (signal.aborted) return;
     // A swap can wait hours for Cosmovisor's backup. The agent's next start resumes it, so a shutdown does not wait.
@@ -61,7 +61,8 @@ export class ActivationWatch {
   /** Each component has its own loop, so that one slow probe or swap delays no other. */
   async #watch(component: WatchedComponent, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await sleep(await this.#lookSafely(component, signal), undefined, { signal }).catch(() => undefined); // only the signal ends it early
+      // Only the signal ends it early.
+      await sleep(await this.#lookSafely(component, signal), undefined, { signal }).catch(() => undefined);
     }
   }
 
@@ -69,12 +70,15 @@ export class ActivationWatch {
     try {
       return await this.#look(component, signal);
     } catch (error) {
-      this.#parts.log.warn({ err: error, component: component.binaryName }, 'an armed upgrade could not be looked at');
+      this.#parts.log.warn(
+        { err: error, component: component.binaryName },
+        'could not poll the node of an armed upgrade',
+      );
       return FAR_MS;
     }
   }
 
-  /** @returns milliseconds until it is worth looking again */
+  /** @returns the milliseconds until the next poll */
   async #look(component: WatchedComponent, signal: AbortSignal): Promise<number> {
     const { orders, tellOtherPlan, now, log } = this.#parts;
     const order = await orders.of(component.binaryName);
@@ -98,21 +102,21 @@ export class ActivationWatch {
     return FAR_MS;
   }
 
-  /** After a permanent error only a new order tries again. */
+  /** After a permanent error, only a new request triggers another try. */
   async #swap(order: StagedOrder, why: string, memory: Remembered): Promise<void> {
     const { activate, reportRefusal, log } = this.#parts;
     const { binaryName: component, attemptId: attempt, stagedAtMs } = order;
     const refusedFor = memory.refused?.stagedAtMs === stagedAtMs ? memory.refused.code : null;
     if (isPermanentError(refusedFor)) return;
-    if (refusedFor === null) log.info({ component, attempt, why }, 'the height has come');
+    if (refusedFor === null) log.info({ component, attempt, why }, 'activation height reached');
     try {
       await activate(order);
     } catch (error) {
       const { code, message } = describeError(error);
       memory.refused = { stagedAtMs, code };
       if (code === refusedFor) return;
-      log.error({ err: error, component, attempt }, 'the swap could not begin');
-      reportRefusal?.(order, { code, message: `the height has come, but the swap could not begin: ${message}` });
+      log.error({ err: error, component, attempt }, 'could not start the swap');
+      reportRefusal?.(order, { code, message: `the height was reached, but the swap could not start: ${message}` });
     }
   }
 

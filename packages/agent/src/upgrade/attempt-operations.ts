@@ -24,7 +24,7 @@ import type { ExecutionProgress } from './executor.ts';
 import { rebuildLostRecord } from './lost-record.ts';
 import { recordedRequest, type UpgradeRequest } from './upgrade-request.ts';
 
-/** Code of an undo that an operator ordered on the host. */
+/** The code for an undo that an operator requested on the host. */
 const BY_HAND = 'rolled_back_by_hand';
 
 /** A command that passed its checks, with the component that it is for. */
@@ -34,9 +34,9 @@ export interface Order {
   readonly request: UpgradeRequest;
   readonly payload: JsonValue;
   readonly component: Component;
-  /** A rollback by hand: the attempt that it takes back. */
+  /** For a manual rollback: the attempt that it rolls back. */
   readonly undoes?: string;
-  /** The node stopped by itself for this upgrade: how it was found before that. */
+  /** Whether the node was meant to run before it stopped by itself for this upgrade. */
   readonly wantedRunning?: boolean;
   /** What staging found under Cosmovisor, which may have switched since. */
   readonly stagedFork?: CosmovisorFork | null;
@@ -44,7 +44,7 @@ export interface Order {
 
 type OnProgress = (commandId: string, attemptId: string, progress: ExecutionProgress) => void;
 
-/** UPGRADE, COMPENSATE and CONFIRM of an attempt, each once. Whoever calls sees to it that one goes at a time. */
+/** Performs each UPGRADE, COMPENSATE and CONFIRM of an attempt once. The caller must serialize the calls. */
 export class AttemptOperations {
   readonly #environment: RunEnvironment;
   readonly #onProgress: OnProgress;
@@ -55,7 +55,7 @@ export class AttemptOperations {
     this.#onProgress = onProgress;
   }
 
-  /** @throws AgentError when the order is refused; nothing was touched then */
+  /** @throws AgentError if the request is refused; nothing has changed then */
   async perform(order: Order): Promise<CommandResult> {
     const found = await this.#environment.store.load(order.request.attemptId);
     const again = found?.operations[order.request.operation];
@@ -67,7 +67,7 @@ export class AttemptOperations {
       return this.#answerAgain(found, order);
     }
     if (this.#environment.now() >= order.deadlineAtMs) {
-      throw new AgentError('expired', 'the command reached this host after its deadline: nothing was begun');
+      throw new AgentError('expired', 'the command reached this host after its deadline: nothing was started');
     }
     switch (order.request.operation) {
       case 'UPGRADE':
@@ -79,7 +79,7 @@ export class AttemptOperations {
     }
   }
 
-  /** A result is given again only while the host still shows it; a failed undo may be tried again. */
+  /** A stored result is reused only while it still matches the host. A failed undo may be retried. */
   async #stands(record: AttemptRecord, { request, component }: Order): Promise<boolean> {
     if (record.outcome === 'failed_rollback') return request.operation !== 'COMPENSATE';
     if (request.operation === 'UPGRADE' && record.operations.COMPENSATE !== undefined) return false;
@@ -110,7 +110,7 @@ export class AttemptOperations {
       (await rebuildLostRecord(component, request.attemptId, payload, now)) ??
       (await withCosmovisorFork(await beginAttempt(order, now), order));
     if (record.operations.COMPENSATE !== undefined) {
-      throw new AgentError('attempt_undone', `attempt ${record.attemptId} was undone: upgrade again by a new attempt`);
+      throw new AgentError('attempt_undone', `attempt ${record.attemptId} was rolled back: upgrade with a new attempt`);
     }
     if (record.outcome === 'completed') {
       await this.#requireLatest(record);
@@ -126,7 +126,7 @@ export class AttemptOperations {
     if (record === null) throw unknownAttempt(request.attemptId);
     const byHand = undoneByHand(await this.#environment.store.list(), record.attemptId);
     if (byHand !== undefined) {
-      goBackFromHere(record, BY_HAND, `an operator rolled it back on the host by ${byHand.attemptId}`);
+      goBackFromHere(record, BY_HAND, `an operator rolled it back on the host with ${byHand.attemptId}`);
       record.outcome = 'rolled_back';
       return this.#run(record, order);
     }
@@ -136,19 +136,19 @@ export class AttemptOperations {
   }
 
   /**
-   * Undoes an attempt that is open, or whose undo had failed, because an operator on the host says so. The operation that
-   * the control plane had commanded is answered with it: its workflow learns what happened.
+   * Undoes an open attempt, or one whose undo failed, at a local operator's request. The result answers the control
+   * plane's original command, so that its workflow learns what happened.
    */
   async takeBack(record: AttemptRecord, component: Component): Promise<CommandResult> {
     const operation = record.operations.COMPENSATE === undefined ? 'UPGRADE' : 'COMPENSATE';
     const commanded = record.operations[operation];
     if (commanded === undefined) throw unknownAttempt(record.attemptId);
-    goBackFromHere(record, BY_HAND, 'an operator ordered the undo on the host');
+    goBackFromHere(record, BY_HAND, 'an operator requested the rollback on the host');
     const request = { ...recordedRequest(record), operation } as const;
     return this.#run(record, { ...commanded, request, payload: record.payload, component });
   }
 
-  /** Goes on with an attempt that was interrupted, in its direction. */
+  /** Resumes an interrupted attempt in its recorded direction. */
   async goOn(record: AttemptRecord, component: Component): Promise<CommandResult> {
     const [open] = openOperations(record);
     if (open === undefined) throw unknownAttempt(record.attemptId);
@@ -157,12 +157,12 @@ export class AttemptOperations {
     return this.resume(record, { ...commanded, request, payload: record.payload, component });
   }
 
-  /** Whether an operation of the attempt is being done at this moment. */
+  /** Whether an operation of the attempt is running right now. */
   isUnderWay(attemptId: string): boolean {
     return this.#underWay.has(attemptId);
   }
 
-  /** Undoing an attempt that a later one has built on would bring back what nobody expects. */
+  /** Undoing an attempt that a later one builds on would restore an unexpected state. */
   async #requireLatest(record: AttemptRecord): Promise<void> {
     const later = (await this.#environment.store.list()).find(
       (other) =>
@@ -171,7 +171,10 @@ export class AttemptOperations {
         other.outcome !== 'rolled_back',
     );
     if (later === undefined) return;
-    throw new AgentError('superseded', `attempt ${later.attemptId} came after it: undo that one, or roll back`);
+    throw new AgentError(
+      'superseded',
+      `attempt ${later.attemptId} is newer than this one: undo that one, or roll back`,
+    );
   }
 
   async #confirm(order: Order, record: AttemptRecord | null): Promise<CommandResult> {
@@ -181,7 +184,7 @@ export class AttemptOperations {
       throw new AgentError('not_completed', `attempt ${record.attemptId} ended ${record.outcome}: nothing to confirm`);
     }
     const upgrade = recordedRequest(record);
-    // a node that was found stopped, and is stopped, has no proof of health for a step to follow
+    // A node that was left stopped has had no health check, so its `after_health` hooks do not run.
     if (record.before.wantedRunning && confirmationRunsSteps(upgrade.hooks)) {
       const told = await this.#runStepsOfConfirmation(record, order, upgrade);
       if (told !== null) return told;
@@ -192,9 +195,9 @@ export class AttemptOperations {
   }
 
   /**
-   * The vendor's steps after the proof of health. One that fails undoes the attempt here and now, as one that fails in the
-   * upgrade does; the confirmation is answered with that.
-   * @returns null when all are done
+   * Runs the `after_health` hooks. As during the upgrade, a failing hook undoes the attempt immediately, and that
+   * becomes the result of the confirmation.
+   * @returns null if all succeed
    */
   async #runStepsOfConfirmation(
     record: AttemptRecord,
@@ -216,8 +219,8 @@ export class AttemptOperations {
   }
 
   /**
-   * An upgrade whose end could not be written down, on a full disk for one, was told all the same, and who confirms it has
-   * heard so: every step is found done, whatever time it is by now.
+   * An upgrade's result is reported even if it could not be saved, for example on a full disk. A confirmation implies
+   * that it was received, so the record is completed now, regardless of the deadline.
    */
   async #finishUnwritten(record: AttemptRecord, component: Component): Promise<void> {
     const commanded = record.operations.UPGRADE;
@@ -247,7 +250,7 @@ export class AttemptOperations {
     return this.#settle(record, { ...order, request: { ...upgrade, operation: request.operation } }, record.outcome);
   }
 
-  /** What was done is told, whatever stands in the way of writing it down: a restart would find it done. */
+  /** Reports the result even if it cannot be saved, because after a restart the work would be found done anyway. */
   async #settle(record: AttemptRecord, order: Order, outcome: OperationOutcome): Promise<CommandResult> {
     const { commandId, deadlineAtMs, request, component } = order;
     const { store, log, faultPoint, now } = this.#environment;
@@ -266,7 +269,7 @@ export class AttemptOperations {
     return result;
   }
 
-  /** Old backups and records go; never what an open attempt, a way back or the last good version needs. */
+  /** Prunes old backups and records, except those needed by an open attempt, a rollback or the last good version. */
   async #forgetOld(component: Component): Promise<void> {
     const { store, log } = this.#environment;
     const records = (await store.list()).filter(({ binaryName }) => binaryName === component.binaryName);
@@ -279,20 +282,20 @@ export class AttemptOperations {
   }
 
   /**
-   * Goes on with what a crash interrupted, forward or back. A way forward that had reached its end in time is only
-   * told: who heard of it, and what confirms it, must not find it undone.
+   * Resumes an upgrade or undo after a crash. An upgrade that had completed in time is only reported, because the
+   * control plane may already have its result and be about to confirm it.
    */
   async resume(record: AttemptRecord, order: Order): Promise<CommandResult> {
     const { operation } = order.request;
     if (operation === 'CONFIRM') return this.#confirm(order, record);
-    if (record.cosmovisor !== undefined) return this.#run(record, order); // Cosmovisor goes on whatever the deadline
+    if (record.cosmovisor !== undefined) return this.#run(record, order); // Cosmovisor ignores the deadline
     const { direction } = record.progress;
     const unfinished = direction === 'forward' && !wentAllTheWay(record.progress, actionsWith(order.request.hooks));
     if (operation === 'UPGRADE' && unfinished && this.#environment.now() > order.deadlineAtMs) {
       goBackFromHere(
         record,
         'expired',
-        'the command expired while the agent was away, so what it had begun was undone',
+        'the command expired while the agent was down, so its changes were rolled back',
       );
     }
     return this.#run(record, order);

@@ -1,20 +1,20 @@
 import type { UpgradeStepName } from '@hoodcloud/domain/upgrade-phase';
 
-/** How far an attempt is, as its record on disk says; all that the executor remembers through a crash. */
+/** An attempt's progress as recorded on disk. It is all the state that the executor has after a crash. */
 export interface AttemptProgress {
-  /** `undo` from the moment on that a failure, or a COMPENSATE, decided to go back: never forward again. */
+  /** Becomes `undo` after a failure or a COMPENSATE, and never changes back. */
   direction: 'forward' | 'undo';
-  /** In the order in which they were begun. */
+  /** In the order in which they started. */
   steps: StepEntry[];
   /** What `acquire_artifact` learned. */
   installedChecksum: string | null;
-  /** Why the attempt goes back; null while it goes forward. */
+  /** The reason for the undo; null while the attempt goes forward. */
   failure: AttemptFailure | null;
 }
 
 /**
- * `intended` and `undo_intended` are written before the work, the others after it: found on disk, the first two say that
- * the agent died in the middle.
+ * `intended` and `undo_intended` are written before the work, and the others after it. Finding one of the first two on
+ * disk means that the agent died during the step.
  */
 export type StepState =
   | 'intended'
@@ -36,18 +36,18 @@ export interface StepEntry {
 
 export interface AttemptFailure {
   readonly code: string;
-  /** The sentence that the operator reads. */
+  /** Shown to the operator. */
   readonly message: string;
-  /** Null when no action failed: the command expired, or a COMPENSATE ordered the undo. */
+  /** Null if no action failed: the command expired, or a COMPENSATE requested the undo. */
   readonly action: UpgradeStepName | null;
 }
 
-/** The progress of an attempt that has not begun. */
+/** The progress of an attempt that has not started. */
 export function newProgress(): AttemptProgress {
   return { direction: 'forward', steps: [], installedChecksum: null, failure: null };
 }
 
-/** Whether every one of the actions is done: of a record from the disk, all that is left of the way forward is to tell it. */
+/** Whether every action is done, so that only reporting the result remains. */
 export function wentAllTheWay({ steps }: AttemptProgress, actions: readonly Pick<StepEntry, 'name'>[]): boolean {
   const done = steps.filter(({ state }) => state === 'executed' || state === 'already_done').map(({ name }) => name);
   return actions.every(({ name }) => done.includes(name));

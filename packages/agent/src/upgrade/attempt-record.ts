@@ -7,27 +7,27 @@ import type { AttemptProgress } from './attempt-progress.ts';
 import type { ConfigDrift } from './drift-reporting.ts';
 import type { ExecutionOutcome } from './executor.ts';
 
-/** All that the host remembers of one attempt: one file, replaced atomically. */
+/** The host's record of one attempt: a single file, replaced atomically. */
 export interface AttemptRecord {
   readonly format: 1;
   readonly attemptId: string;
   readonly binaryName: string;
-  /** The UPGRADE's payload as protobuf JSON: a restarted agent goes on without its control plane. */
+  /** The UPGRADE payload as protobuf JSON, so that a restarted agent can resume without the control plane. */
   readonly payload: JsonValue;
-  /** How the service was found, written before anything was done. */
+  /** The service's state before the attempt changed anything. */
   readonly before: BeforeState;
   readonly progress: AttemptProgress;
-  /** How the last execution ended; null while one is under way. */
+  /** The outcome of the last execution; null while one is in progress. */
   outcome: ExecutionOutcome | null;
   readonly operations: Partial<Record<AgentOperation, OperationRecord>>;
   /** Last lines of the failed version's log, oldest first. */
   logTail: string[];
   /** Configs that were found edited on the host; absent when none was. */
   configDrifts?: ConfigDrift[];
-  /** Proved good by a CONFIRM. */
+  /** A CONFIRM has marked it as healthy. */
   confirmed: boolean;
   readonly createdAtMs: number;
-  /** Of a rollback that an operator ordered on the host: the attempt as before which everything is put back. */
+  /** For a manual rollback: the attempt that it rolls back. */
   readonly undoes?: string;
   /** Of an upgrade for a plan on a node under Cosmovisor. */
   readonly cosmovisor?: CosmovisorFork;
@@ -36,27 +36,27 @@ export interface AttemptRecord {
 /** One operation that was commanded for the attempt. */
 export interface OperationRecord {
   commandId: string;
-  /** Host's clock, milliseconds since the epoch; past it the way goes back, not forward. */
+  /** Milliseconds since the epoch on the host's clock. After it, an interrupted upgrade is undone, not resumed. */
   deadlineAtMs: number;
-  /** CommandResult as protobuf JSON; null while it is under way. */
+  /** CommandResult as protobuf JSON; null while it is in progress. */
   result: JsonValue | null;
   /** The control plane has stored the result. */
   acknowledged: boolean;
 }
 
-/** Operations that were begun and have no result. */
+/** Operations that have started and have no result. */
 export function openOperations(record: AttemptRecord): [AgentOperation, OperationRecord][] {
   return operationsOf(record).filter(([, { result }]) => result === null);
 }
 
-/** Operations whose result the control plane has not confirmed to have. */
+/** Operations whose result the control plane has not acknowledged. */
 export function unacknowledged(record: AttemptRecord): [AgentOperation, OperationRecord][] {
   return operationsOf(record).filter(([, { result, acknowledged }]) => result !== null && !acknowledged);
 }
 
 /**
- * The rollback by hand that took an attempt back, if one did and was not taken back itself: then the attempt no longer
- * stands on the host, whatever its own record says.
+ * The manual rollback that reverted an attempt, unless it was itself reverted. If there is one, the attempt is no
+ * longer in effect, whatever its own record says.
  */
 export function undoneByHand(records: readonly AttemptRecord[], attemptId: string): AttemptRecord | undefined {
   return records.find(
@@ -67,26 +67,26 @@ export function undoneByHand(records: readonly AttemptRecord[], attemptId: strin
   );
 }
 
-/** Every step is in doubt again: the host is asked, and what was ours stays ours to undo. */
+/** Marks executed steps as in doubt, so that they are checked against the host again and can still be undone. */
 export function reopen(record: AttemptRecord): void {
   record.outcome = null;
   for (const step of record.progress.steps) if (step.state === 'executed') step.state = 'intended';
 }
 
-/** From now on the attempt is undone; an earlier reason stays. */
+/** Switches the attempt to its undo. An earlier failure reason is kept. */
 export function goBackFromHere(
   record: AttemptRecord,
   code = 'compensate_ordered',
-  message = 'the control plane ordered the undo',
+  message = 'the control plane requested the rollback',
 ): void {
   record.outcome = null;
   record.progress.direction = 'undo';
   record.progress.failure ??= { code, message, action: null };
 }
 
-/** The answer to whoever names an attempt that this host knows nothing of. */
+/** The error for an attempt that this host has no record of. */
 export function unknownAttempt(attemptId: string): AgentError {
-  return new AgentError('unknown_attempt', `this host knows nothing of attempt ${attemptId}: it never began here`);
+  return new AgentError('unknown_attempt', `attempt ${attemptId} is unknown on this host: it never started here`);
 }
 
 function operationsOf({ operations }: AttemptRecord): [AgentOperation, OperationRecord][] {

@@ -19,7 +19,7 @@ interface Told {
   readonly outcome: OperationOutcome;
 }
 
-/** What an operation that ran is answered with: its outcome, and what the host shows now. */
+/** The result of an operation that ran: its outcome, and the host's current state. */
 export async function resultOf(
   told: Told,
   record: AttemptRecord,
@@ -54,7 +54,7 @@ export async function resultOf(
   });
 }
 
-/** A command that was not carried out: nothing was touched. */
+/** The result of a refused command, which changed nothing. */
 export function refusal(
   command: { readonly commandId: string; readonly attemptId: string; readonly operation: Operation },
   error: { readonly code: string; readonly message: string },
@@ -67,7 +67,7 @@ export function refusal(
   });
 }
 
-/** A host that can't be looked at any more doesn't change what was done; the empty checksums say that nothing is proved. */
+/** An unreadable status does not change the outcome. The empty checksums show that nothing was verified. */
 async function statusIfKnown(runtime: RuntimeAdapter): Promise<RuntimeStatus | null> {
   try {
     return await runtime.status();
@@ -77,7 +77,7 @@ async function statusIfKnown(runtime: RuntimeAdapter): Promise<RuntimeStatus | n
   }
 }
 
-/** Why it was undone and, when the undo failed too, what stands in its way. */
+/** The reason for the undo and, if the undo also failed, the reason for that. */
 function errorMessageOf({ progress, outcome }: AttemptRecord): string {
   const cause = progress.failure?.message ?? '';
   if (outcome !== 'failed_rollback') return cause;
@@ -85,13 +85,13 @@ function errorMessageOf({ progress, outcome }: AttemptRecord): string {
   return stuck === undefined ? cause : `${cause}; then the undo of ${stuck.name} failed: ${stuck.errorMessage}`;
 }
 
-/** `sha256:<hex>` per config that is there and may be read; of the others nothing is known, which is no trouble. */
+/** `sha256:<hex>` of each config. Missing and unreadable ones are skipped. */
 export async function checksumsOf(runtime: RuntimeAdapter, paths: readonly string[]): Promise<Record<string, string>> {
   const found = await Promise.all(paths.map(async (path) => [path, await checksumIfKnown(runtime, path)] as const));
   return Object.fromEntries(found.filter((entry): entry is [string, string] => entry[1] !== null));
 }
 
-/** A refused upgrade may have named any path; its record must not darken every heartbeat after it. */
+/** A refused upgrade may have named any path, and its record must not break every later heartbeat. */
 async function checksumIfKnown(runtime: RuntimeAdapter, path: string): Promise<string | null> {
   try {
     return await runtime.configChecksum(path);
@@ -101,7 +101,7 @@ async function checksumIfKnown(runtime: RuntimeAdapter, path: string): Promise<s
   }
 }
 
-/** From the order to stop until the process that runs now began; 0 when it wasn't stopped, or doesn't run. */
+/** The time from the stop request until the current process started; 0 if it wasn't stopped or isn't running. */
 async function downtimeMs(
   { progress, before }: AttemptRecord,
   status: RuntimeStatus | null,
@@ -114,7 +114,7 @@ async function downtimeMs(
   return asUint32(now - (await ageMs({ pid, startedAt })) - stop.startedAtMs);
 }
 
-/** The host's clock may be set in the middle of an upgrade; the wire takes no negative number, and none too large. */
+/** Clamps to the wire format's range, because the host's clock may be changed during an upgrade. */
 function asUint32(ms: number): number {
   return Math.min(0xffff_ffff, Math.max(0, Math.round(ms)));
 }

@@ -36,8 +36,8 @@ export interface RunEnvironment {
 }
 
 /**
- * Runs an attempt from where its record stands, in the record's direction, and leaves every step in the record.
- * @param way what lies ahead; the way back is the same for both
+ * Runs an attempt from its recorded position and direction, and records every step.
+ * @param way which actions to run going forward; the undo is the same for both
  */
 export async function runAttempt(
   environment: RunEnvironment,
@@ -81,7 +81,7 @@ export async function runAttempt(
   });
 }
 
-/** What the actions of an attempt get: from its command, from the host's records, and how the service was found. */
+/** Builds the actions' input from the command, the host's records and the service's earlier state. */
 export async function paramsOfAttempt(
   { store }: RunEnvironment,
   component: Component,
@@ -116,8 +116,8 @@ export async function paramsOfAttempt(
 }
 
 /**
- * What a rollback by hand put back was written by us, and the control plane doesn't know of it: without this the next
- * upgrade would take it for an operator's edit. Null: the file was removed.
+ * The checksums of configs restored by manual rollbacks; null for a removed file. The control plane does not know about
+ * these writes, so the next upgrade would otherwise report them as drift.
  */
 async function putBackByHand(store: AttemptStore, record: AttemptRecord): Promise<Map<string, string | null>> {
   const earlier = (await store.list()).filter(
@@ -136,7 +136,7 @@ async function putBackByHand(store: AttemptStore, record: AttemptRecord): Promis
   return putBack;
 }
 
-/** `{data_dir}/.upgrade-backup/{attempt_id}` (spec "Backup Directory", A5). */
+/** `{data_dir}/.upgrade-backup/{attempt_id}` (spec "Backup Directory"). */
 export function backupDirOf(component: Component, attemptId: string): string {
   return join(backupRoot(component.dataDir), attemptId);
 }
@@ -156,7 +156,7 @@ async function lastWritten(
   return null;
 }
 
-/** The failed version's log, before the undo starts another one: kept beside the backup and told in the result. */
+/** Saves the failed version's log with the backup and in the result, before the undo starts another version. */
 async function keepLog({ log }: RunEnvironment, component: Component, record: AttemptRecord): Promise<void> {
   if (await keepHookWords(record, component)) return;
   const wasStarted = record.progress.steps.some(({ name, state }) => name === 'start_node' && state !== 'already_done');
@@ -174,7 +174,7 @@ async function keepLog({ log }: RunEnvironment, component: Component, record: At
   }
 }
 
-/** Of a vendor's step that failed: its own last lines, which lie beside the backup already. */
+/** If a hook failed, uses the end of its output instead, which is already stored with the backup. */
 async function keepHookWords(record: AttemptRecord, component: Component): Promise<boolean> {
   const step = record.progress.failure?.action ?? null;
   if (step === null || hookPointOf(step) === null) return false;

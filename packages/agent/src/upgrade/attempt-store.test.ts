@@ -33,7 +33,7 @@ function record(attemptId: string, changes: Partial<AttemptRecord> = {}): Attemp
   };
 }
 
-it('gives back what was saved, to a later life of the agent too', async () => {
+it('returns what was saved, also after an agent restart', async () => {
   await store.save(record('a'));
   expect(await store.load('a')).toEqual(record('a'));
   expect(await (await AttemptStore.open(folder, () => undefined)).load('a')).toEqual(record('a'));
@@ -53,7 +53,7 @@ it('writes one record at a time, the last one last', async () => {
 });
 
 it.each(['', '{"format":1,"attempt', '{"format":2}', 'null', '[]'])(
-  'sets aside a record that reads %j, keeps it, and goes on',
+  'quarantines a record that reads %j, and continues',
   async (content) => {
     await store.save(record('good'));
     await writeFile(join(folder, 'attempts', 'bad.json'), content);
@@ -71,7 +71,7 @@ it('leaves no tail of a longer record behind a shorter one', async () => {
   expect(unreadable).toEqual([]);
 });
 
-it('lets one who only looks see a damaged record, and moves nothing', async () => {
+it('reports a damaged record in read-only mode, and moves nothing', async () => {
   await store.save(record('good'));
   await writeFile(join(folder, 'attempts', 'bad.json'), '{');
   const seen: string[] = [];
@@ -82,7 +82,7 @@ it('lets one who only looks see a damaged record, and moves nothing', async () =
   expect(await AttemptStore.look(join(folder, 'nowhere'), () => undefined).list()).toEqual([]);
 });
 
-it('goes on with nothing that an earlier membership left open', async () => {
+it('resumes nothing that an earlier membership left open', async () => {
   const operation = { commandId: 'x', deadlineAtMs: 1, result: null, acknowledged: false };
   await store.save(record('open', { outcome: null, operations: { UPGRADE: operation } }));
   await store.save(record('ended'));

@@ -4,19 +4,19 @@ import { errnoOf } from '../agent-error.ts';
 import { replaceFile, syncFolder } from '../host/atomic-file.ts';
 import { type AttemptRecord, openOperations, unacknowledged } from './attempt-record.ts';
 
-/** Records of a component that are kept beyond those that are still needed. */
+/** The number of records kept per component, in addition to those that are still needed. */
 const KEPT_PER_COMPONENT = 20;
 const SUFFIX = '.json';
 
 /**
- * The attempts of this host, one file each in `{state_dir}/attempts`. Files are replaced whole and fsynced; one
- * that can't be read is set aside under another name, reported, and never stops the agent.
+ * This host's attempts, one file each in `{state_dir}/attempts`. Files are replaced atomically and fsynced. An
+ * unreadable file is quarantined under another name and reported, and never stops the agent.
  */
 export class AttemptStore {
   readonly #folder: string;
   readonly #onUnreadable: (path: string, error: unknown) => void;
-  /** Writers of one file wait for each other; the last write wins. */
   #looksOnly = false;
+  /** Writes to one file are serialized, and the last one wins. */
   readonly #writes = new Map<string, Promise<void>>();
 
   private constructor(folder: string, onUnreadable: (path: string, error: unknown) => void) {
@@ -24,7 +24,7 @@ export class AttemptStore {
     this.#onUnreadable = onUnreadable;
   }
 
-  /** @param onUnreadable told where the unreadable record's copy is kept, and why it couldn't be read */
+  /** @param onUnreadable receives the path of a quarantined record, and the error */
   static async open(stateDir: string, onUnreadable: (path: string, error: unknown) => void): Promise<AttemptStore> {
     const folder = join(stateDir, 'attempts');
     await mkdir(folder, { recursive: true, mode: 0o700 });
@@ -32,14 +32,14 @@ export class AttemptStore {
     return new AttemptStore(folder, onUnreadable);
   }
 
-  /** For those who only look, beside a running agent: nothing is made, set aside or written. */
+  /** Opens the store read-only, for use next to a running agent. It creates and quarantines nothing. */
   static look(stateDir: string, onUnreadable: (path: string, error: unknown) => void): AttemptStore {
     const store = new AttemptStore(join(stateDir, 'attempts'), onUnreadable);
     store.#looksOnly = true;
     return store;
   }
 
-  /** Null when there is no such attempt, or its record had to be set aside. */
+  /** Null if there is no such attempt, or if its record was unreadable. */
   async load(attemptId: string): Promise<AttemptRecord | null> {
     const path = this.#pathOf(attemptId);
     try {
@@ -77,8 +77,8 @@ export class AttemptStore {
   }
 
   /**
-   * Puts the records of open attempts where nobody goes on with them: they belong to an earlier membership, and what is
-   * installed now is not theirs to undo. They are kept for whoever wants to know.
+   * Quarantines the records of open attempts so that they are not resumed. They belong to an earlier membership, and
+   * must not undo what is installed now. The files are kept for inspection.
    * @returns their ids
    */
   async setOpenAside(): Promise<string[]> {
@@ -90,7 +90,7 @@ export class AttemptStore {
     return open.map(({ attemptId }) => attemptId);
   }
 
-  /** Forgets old attempts of a component; never one that is open, not acknowledged, or the last confirmed one. */
+  /** Removes a component's old records, except open and unacknowledged ones and the last confirmed one. */
   async prune(binaryName: string): Promise<void> {
     const records = (await this.list()).filter((record) => record.binaryName === binaryName);
     const lastGood = records.find(({ confirmed }) => confirmed);

@@ -5,10 +5,10 @@ import { hashFileIfThere } from '../host/file-hash.ts';
 import { HostError } from '../host/host-error.ts';
 import { readTextIfThere } from '../host/read-if-there.ts';
 
-/** What `{data_dir}/.upgrade-backup/{attempt_id}/manifest.json` says; written last, so that a backup with it is whole. */
+/** `{data_dir}/.upgrade-backup/{attempt_id}/manifest.json`. It is written last, so it marks a complete backup. */
 export interface BackupManifest {
   readonly format: 1;
-  /** Null when the artifact is no file: an image, which stays in its engine. */
+  /** Null if the artifact is an image, which Docker stores. */
   readonly artifact: BackedUpFile | null;
   readonly configs: readonly BackedUpFile[];
 }
@@ -24,20 +24,20 @@ export interface BackedUpFile {
 }
 
 export interface BackedUpContent {
-  /** Where the copy lies, relative to the backup folder. */
+  /** The copy's path, relative to the backup directory. */
   readonly copy: string;
   /** `sha256:<hex>` of the original when it was backed up, and of the copy as it was read back from the disk. */
   readonly originalChecksum: string;
   readonly copyChecksum: string;
   readonly attributes: Required<FileAttributes>;
-  /** An empty file that keeps owner, mode, ACL and extended attributes; relative to the backup folder. */
+  /** An empty file that stores the owner, mode, ACL and extended attributes; relative to the backup directory. */
   readonly attributesCopy: string;
-  /** ACL and extended attributes of the original: what the empty file must show, and the restored file too. */
+  /** The original's ACL and extended attributes, which the empty file and the restored file must both match. */
   readonly extended: ExtendedAttributes;
 }
 
 const NAME = 'manifest.json';
-/** Copies hold configurations, some of them secret: nobody else reads them. */
+/** Only the agent can read the copies, because configs may contain secrets. */
 export const BACKUP_FILE_MODE = 0o600;
 
 /** Writes the manifest: the last step of a backup. */
@@ -51,7 +51,7 @@ export async function writeBackupManifest(backupDir: string, manifest: BackupMan
 
 /**
  * Reads a backup's manifest; null when there is none (the backup was never finished).
- * @throws HostError `backup_corrupt` when it can't be understood
+ * @throws HostError `backup_corrupt` if it can't be parsed
  */
 export async function readBackupManifest(backupDir: string): Promise<BackupManifest | null> {
   const path = join(backupDir, NAME);
@@ -67,14 +67,14 @@ export async function readBackupManifest(backupDir: string): Promise<BackupManif
 }
 
 /**
- * The three-way check: the original's checksum as recorded, the copy's as recorded, and the copy's as it is now;
- * and that the kept attributes are those recorded.
+ * The three-way check: the original's recorded checksum, the copy's recorded checksum and the copy's current checksum
+ * must be equal. The stored attributes must also match the recorded ones.
  * @throws HostError `backup_corrupt`: nothing may be restored from it
  */
 export async function checkThreeWay(backupDir: string, content: BackedUpContent): Promise<void> {
   const path = join(backupDir, content.copy);
   const now = await hashFileIfThere(path);
-  if (now === null) throw corrupt(path, 'the copy is gone');
+  if (now === null) throw corrupt(path, 'the copy is missing');
   if (content.originalChecksum !== content.copyChecksum || content.copyChecksum !== now) {
     throw corrupt(
       path,
@@ -86,13 +86,13 @@ export async function checkThreeWay(backupDir: string, content: BackedUpContent)
 
 async function checkKeptAttributes(path: string, { attributes, extended }: BackedUpContent): Promise<void> {
   const now = await attributesOf(path);
-  if (now === null) throw corrupt(path, 'the file that keeps owner, mode and attributes is gone');
+  if (now === null) throw corrupt(path, 'the file that stores owner, mode and attributes is missing');
   const same = now.mode === attributes.mode && now.uid === attributes.uid && now.gid === attributes.gid;
   if (same && (await extendedAttributesOf(path)).checksum === extended.checksum) return;
-  throw corrupt(path, 'it no longer has the owner, mode and attributes that were kept in it');
+  throw corrupt(path, 'its owner, mode or attributes have changed');
 }
 
-/** Whether the backup is whole: manifest there, every copy as recorded. */
+/** Whether the backup is complete: it has a manifest and every copy matches it. */
 export async function isBackupWhole(backupDir: string): Promise<boolean> {
   try {
     const manifest = await readBackupManifest(backupDir);

@@ -16,14 +16,14 @@ beforeEach(async () => {
 });
 afterEach(() => rm(root, { recursive: true, force: true }));
 
-/** Backups of which only some are whole. */
+/** Backups of which only some are complete. */
 const whole = (...names: string[]) => ({
   isBackedUp: async (dir: string) => names.includes(dir.slice(-1)),
   removeBackup: (dir: string) => rm(dir, { recursive: true }),
 });
 const ALL = whole('a', 'b', 'c', 'd', 'e');
 
-it('lists the newest first, and folders only', async () => {
+it('lists the newest first, and directories only', async () => {
   await writeFile(join(root, 'z'), 'somebody wrote this here');
   await symlink('/', join(root, 'y'));
   expect((await listBackups(root)).map((path) => path.slice(-1))).toEqual(['e', 'd', 'c', 'b', 'a']);
@@ -40,17 +40,17 @@ it('never removes one that is still needed', async () => {
   expect((await readdir(root)).sort()).toEqual(['a', 'c', 'd', 'e']);
 });
 
-it('keeps the newest whole one when none of the last three is whole', async () => {
+it('keeps the newest complete one when none of the last three is complete', async () => {
   await pruneBackups(root, new Set(), whole('a', 'b'));
   expect((await readdir(root)).sort()).toEqual(['b', 'c', 'd', 'e']);
 });
 
-it('keeps a whole one though the records name a folder that is gone', async () => {
+it('keeps a complete one although the records name a missing directory', async () => {
   await pruneBackups(root, new Set([join(root, 'vanished')]), whole('a'), 2);
   expect((await readdir(root)).sort()).toEqual(['a', 'd', 'e']);
 });
 
-it('leaves one that can’t be removed now for the next time, and goes on', async () => {
+it('skips one that can’t be removed now, and continues', async () => {
   const refusal = new Error('the engine is away');
   const stubborn = {
     ...ALL,
@@ -63,7 +63,7 @@ it('leaves one that can’t be removed now for the next time, and goes on', asyn
   expect((await readdir(root)).sort()).toEqual(['b', 'c', 'd', 'e']);
 });
 
-it('needs the way back, what is open, the last good one and who has a copy of its version', () => {
+it('needs the latest, the open ones, the last good one and the one with a copy of its version', () => {
   const needed = neededBackups([
     attempt('n7', 7, { before: 'v3', installed: 'v7', outcome: 'failed_rollback' }),
     attempt('n6', 6, { before: 'v3', installed: 'v6', outcome: 'rolled_back' }),

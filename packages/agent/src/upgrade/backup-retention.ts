@@ -5,12 +5,12 @@ import { namesInFolder } from '../host/read-if-there.ts';
 import type { RuntimeAdapter } from '../runtime/runtime-adapter.ts';
 import type { AttemptRecord } from './attempt-record.ts';
 
-/** Backups of a component, one folder an attempt (spec "Backup Directory"). */
+/** A component's backups, one directory per attempt (spec "Backup Directory"). */
 export function backupRoot(dataDir: string): string {
   return join(dataDir, '.upgrade-backup');
 }
 
-/** Backup folders under `root`, newest first. */
+/** The backup directories under `root`, newest first. */
 export async function listBackups(root: string): Promise<string[]> {
   const names = await namesInFolder(root);
   const dated = await Promise.all(names.map(async (name) => ({ name, at: await folderTime(join(root, name)) })));
@@ -20,14 +20,14 @@ export async function listBackups(root: string): Promise<string[]> {
     .map(({ name }) => join(root, name));
 }
 
-/** Whether a folder, not a link to one, is there. */
+/** Whether the path is a directory, and not a symlink to one. */
 export async function isFolder(path: string): Promise<boolean> {
   return (await folderTime(path)) !== null;
 }
 
 /**
- * Attempts whose backups are needed whatever their age: those that are not settled; the latest that stands, which is
- * the way back; the last good one; and the first after it that found the last good version installed and so has a copy of it.
+ * The attempts whose backups are never pruned: unfinished ones, the latest completed one (for a rollback), the last
+ * confirmed one, and the first later attempt whose backup has a copy of that confirmed version.
  * @param records of one component, newest first
  */
 export function neededBackups(records: readonly AttemptRecord[]): readonly string[] {
@@ -39,7 +39,7 @@ export function neededBackups(records: readonly AttemptRecord[]): readonly strin
   return needed.map(({ attemptId }) => attemptId);
 }
 
-/** What became of the backups that nothing needs. */
+/** The result of pruning. */
 interface PrunedBackups {
   readonly removed: readonly string[];
   readonly stayed: readonly StayedBackup[];
@@ -56,9 +56,9 @@ function holdsVersionOf(record: AttemptRecord, good: AttemptRecord): boolean {
 }
 
 /**
- * Removes all but the newest backups. When none of those that would be left is whole, the newest whole one stays too:
- * records may be lost or name folders that are gone, and a host without any way back is never made.
- * One that can't be removed at the moment is left for the next time.
+ * Removes all but the newest backups. If none of the remaining ones is complete, the newest complete one is kept too,
+ * because records can be lost or stale and a host must always be able to roll back. A backup that can't be removed now
+ * is tried again next time.
  * @param protectedDirs never removed, whatever their age
  */
 export async function pruneBackups(
@@ -91,7 +91,7 @@ async function firstOf(dirs: readonly string[], isWhole: (dir: string) => Promis
   return null;
 }
 
-/** Time of the folder's last change; null when there is no folder. */
+/** The directory's modification time; null if it is not a directory. */
 async function folderTime(path: string): Promise<number | null> {
   try {
     const found = await lstat(path);

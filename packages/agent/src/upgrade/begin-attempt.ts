@@ -7,7 +7,7 @@ import { newProgress } from './attempt-progress.ts';
 import type { AttemptRecord } from './attempt-record.ts';
 
 /**
- * The record of an attempt that begins now, not yet on the disk: how the service was found comes first.
+ * Creates the record of a new attempt, with the service's current state. It is not saved yet.
  * @throws AgentError `host_unsettled` while an earlier attempt holds the service down
  */
 export async function beginAttempt(
@@ -32,7 +32,7 @@ export async function beginAttempt(
 }
 
 /**
- * How the service is found, for the undo and for the decision whether to start it.
+ * The service's state before the upgrade, used for the undo and to decide whether to start it.
  * @throws AgentError `host_unsettled`
  */
 export async function findBeforeState(runtime: RuntimeAdapter, stableMs: number): Promise<BeforeState> {
@@ -40,7 +40,7 @@ export async function findBeforeState(runtime: RuntimeAdapter, stableMs: number)
   if (status.held) {
     throw new AgentError(
       'host_unsettled',
-      `${runtime.serviceName()} is still held down by an earlier attempt that could not be undone: repair it, start it, then try again`,
+      `${runtime.serviceName()} is still held down by an earlier attempt that could not be undone: fix it, start it, then try again`,
     );
   }
   const { mainPid, mainPidStartedAt, installedChecksum, runningChecksum } = status;

@@ -6,7 +6,7 @@ import { diffLines } from '../host/line-diff.ts';
 import type { ActionParams, ConfigFileToWrite } from './action.ts';
 import { BACKUP_FILE_MODE } from './backup-manifest.ts';
 
-/** Larger files, and more lines of a diff, are nothing that a person reads in a terminal. */
+/** Larger files and longer diffs are too much to read in a terminal. */
 const MAX_COMPARED_BYTES = 512 * 1024;
 const MAX_DIFF_LINES = 200;
 const MAX_LINE_CHARACTERS = 500;
@@ -17,8 +17,8 @@ interface Compared {
 }
 
 /**
- * Finds local edits before anything is stopped. With policy `overwrite` they are told and stay in the
- * backup that follows; a diff of each is kept beside the backup, for root only.
+ * Detects local edits before anything is stopped. With the policy `overwrite` they are reported, and preserved in the
+ * backup that follows. A diff of each is stored with the backup, readable only by root.
  * @throws AgentError `config_drift` that says which lines of which files were edited
  */
 export async function reportDrift(params: ActionParams): Promise<void> {
@@ -36,12 +36,12 @@ export async function reportDrift(params: ActionParams): Promise<void> {
     const where = places === '' ? '' : `, lines ${places}`;
     const look = kept === null ? '' : `; the diff is in ${kept} on the host`;
     sentences.push(
-      `${path} was changed on the host since it was last written (${now ?? 'it is gone'}, expected ${lastWrittenChecksum})${where}${look}`,
+      `${path} was changed on the host since it was last written (${now ?? 'it is missing'}, expected ${lastWrittenChecksum})${where}${look}`,
     );
   }
   if (sentences.length === 0) return;
   if (overwritten) return params.onProgress(0, `overwritten, kept in the backup: ${sentences.join('; ')}`);
-  const help = 'take the change into the template, or upgrade with drift policy "overwrite"';
+  const help = 'add the change to the template, or upgrade with drift policy "overwrite"';
   throw new AgentError('config_drift', `${sentences.join('; ')}: ${help}`);
 }
 
@@ -55,7 +55,7 @@ async function compare(params: ActionParams, file: ConfigFileToWrite): Promise<C
   return oldText === null || nowText === null ? nothing : diffLines(oldText, nowText);
 }
 
-/** Null for what is no text. */
+/** Null if the content is not text. */
 function textOf(content: Uint8Array): string | null {
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(content);

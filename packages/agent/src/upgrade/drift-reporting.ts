@@ -1,18 +1,18 @@
-/** A config that somebody edited on the host since we last wrote it. */
+/** A config that was edited on the host since the agent last wrote it. */
 export interface ConfigDrift {
   readonly path: string;
-  /** Lines of the host's file that differ, e.g. `3-4, 10`; empty when it can't be told. */
+  /** The lines of the host's file that differ, e.g. `3-4, 10`; empty if unknown. */
   readonly places: string;
-  /** Unified diff from what we wrote to what is there; empty unless the chain allows it to travel. */
+  /** Unified diff from the last written content to the current one; empty unless the chain allows reporting it. */
   readonly diff: readonly string[];
-  /** The upgrade went on over it. */
+  /** The upgrade overwrote the edit. */
   readonly overwritten: boolean;
 }
 
-/** How edited configs are told of. */
+/** How config drift is reported. */
 export interface DriftReporting {
   readonly showDiff: boolean;
-  /** What we last wrote, as long as an attempt's record has it; null when none does. */
+  /** The content that the agent last wrote; null if no attempt record has it any more. */
   readonly lastWritten: (path: string, checksum: string) => Promise<Uint8Array | null>;
   readonly tell: (drift: ConfigDrift) => void;
 }

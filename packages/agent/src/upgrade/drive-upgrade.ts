@@ -10,12 +10,12 @@ import { AttemptStore } from './attempt-store.ts';
 import { UpgradeHandler } from './upgrade-handler.ts';
 
 /**
- * For host tests and benches: the agent's own handler, executor, records and adapters in a process inside a lab host;
- * only the stream that would bring the command is left out. As at the agent's start, what an earlier process left open
- * is finished first. Argument: JSON of `UpgradeOrder`; prints one JSON `CommandResult` a line.
+ * For host tests and benchmarks: runs the agent's real handler, executor, records and adapters inside a lab host,
+ * without the gateway stream. Like the agent, it first finishes any open attempts. It takes an `UpgradeOrder` as a JSON
+ * argument and prints one JSON `CommandResult` per line.
  */
 export interface UpgradeOrder {
-  /** The agent's own file on this host. */
+  /** The agent's configuration file on this host. */
   readonly configFile: string;
   /** A `Command` of the wire as JSON; null only finishes what is open. */
   readonly command: JsonValue;

@@ -5,12 +5,12 @@ import { runVendorCommand, type VendorRun } from './actions/vendor-hook.ts';
 import type { AttemptProgress, StepEntry } from './attempt-progress.ts';
 import { withinBudget } from './time-budget.ts';
 
-/** What the steps of the vendor after a failure get; a part of what an execution has. */
+/** The parts of an execution that `on_error` hooks need. */
 export interface ErrorSteps {
   readonly hooks: readonly VendorHook[];
   readonly progress: AttemptProgress;
   readonly run: Omit<VendorRun, 'signal' | 'onProgress'>;
-  /** On the disk when it resolves; a record that can't be written stops nothing on the way back. Must not reject. */
+  /** Saves the record durably. Must not reject, because a failed write must not block the undo. */
   readonly save: () => Promise<void>;
   readonly onProgress: (step: StepEntry['name'], note: string) => void;
   readonly faultPoint: (name: string) => Promise<void>;
@@ -18,9 +18,8 @@ export interface ErrorSteps {
 }
 
 /**
- * Runs the steps of the vendor that follow a failure, each once in an attempt, in their order, before the undo begins
- *. Whatever becomes of one, of the next too, the undo goes on: the result stands with the step. Never rejects
- * for a step's sake.
+ * Runs the `on_error` hooks before the undo, in order and once per attempt. A failing hook is recorded with its step,
+ * and stops neither the other hooks nor the undo.
  */
 export async function runErrorSteps(steps: ErrorSteps): Promise<void> {
   for (const hook of steps.hooks.filter(({ at }) => at === 'on_error')) await runOnce(steps, hook);
@@ -39,7 +38,7 @@ async function runOnce(steps: ErrorSteps, hook: VendorHook): Promise<void> {
     await perform(steps, hook, found !== undefined);
     entry.state = 'executed';
   } catch (error) {
-    // of whatever kind: nothing that a vendor's step does, or that runs it, may keep a node down
+    // No error from a hook or its runner may keep the node down.
     Object.assign(entry, { state: 'failed', errorMessage: describeError(error).message });
   }
   entry.durationMs = now() - entry.startedAtMs;
@@ -53,7 +52,7 @@ async function perform({ run, onProgress, faultPoint }: ErrorSteps, hook: Vendor
   await withinBudget(name, hook.timeoutMs + HOOK_END_MS, async (signal) => {
     if (inDoubt) await run.runtime.hooks.end(hook.name);
     if (inDoubt && !hook.repeatable)
-      throw new Error(`the agent ended while ${name} ran, and it isn't said to be repeatable`);
+      throw new Error(`the agent exited while ${name} was running, and the hook is not marked repeatable`);
     void faultPoint(`during:${name}`);
     const report = (_: number, note: string) => onProgress(name, note);
     await runVendorCommand(hook, hook.command, { ...run, signal, onProgress: report }, 'step');

@@ -155,7 +155,7 @@ describe.each(FAILURES)('a failure of %s in %s', (action, call) => {
     const { host, disk, run, failAt } = scene();
     const before = host.snapshot();
     failAt(call);
-    // stop fails as an order; the undo's own wait and start use other calls
+    // Only the stop request fails; the undo's wait and start use other calls.
     expect(await run()).toBe('rolled_back');
     expect(host.snapshot()).toBe(before);
     expect(host.process).toMatchObject({ checksum: OLD, configs: '/etc/node/config.toml=peers = 10' });
@@ -244,7 +244,7 @@ it('starts no node that its operator had stopped, neither forward nor back', asy
   expect(back.host).toMatchObject({ process: null, wanted: false, held: false, installed: OLD });
 });
 
-it('waits for an old process that stops longer than its budget, then starts the old version', async () => {
+it('waits for an old process that outlasts its stop timeout, then starts the old version', async () => {
   const { host, disk, run } = scene({ budgets: { stopMs: 20 } });
   host.behaviours.set(OLD, 'slow_to_stop');
   expect(await run()).toBe('rolled_back');
@@ -253,7 +253,7 @@ it('waits for an old process that stops longer than its budget, then starts the 
   expect(host.journal.filter((entry) => entry === 'stop')).toHaveLength(1);
 });
 
-it('stops going forward when its record cannot be written, and undoes all the same', async () => {
+it('stops going forward when its record cannot be written, and still undoes', async () => {
   const { host, run } = scene();
   const before = host.snapshot();
   const failures: unknown[] = [];
@@ -273,7 +273,7 @@ it('stops going forward when its record cannot be written, and undoes all the sa
 const CRASH_POINTS = UPGRADE_ACTION_NAMES.flatMap((name) => [`before:${name}`, `after:${name}`]);
 
 describe.each(CRASH_POINTS)('an agent killed at %s', (point) => {
-  it('goes on when it is back: the new version runs, stopped once', async () => {
+  it('resumes after a restart: the new version runs, stopped once', async () => {
     const { host, checksum, run, killAt } = scene();
     expect(await killAt(point)).toBe(true);
     expect(await run()).toBe('completed');

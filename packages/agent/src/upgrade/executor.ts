@@ -13,7 +13,7 @@ import { withinBudget } from './time-budget.ts';
 
 export type ExecutionOutcome = 'completed' | 'rolled_back' | 'failed_rollback';
 
-/** Where an execution is, for people: position in the list, share of it that is done, one line. */
+/** The progress of an execution, for display: the current action, the percentage done and a one-line note. */
 export interface ExecutionProgress {
   readonly actionIndex: number;
   readonly action: UpgradeAction['name'];
@@ -28,14 +28,14 @@ export type ExecutionParams = Omit<ActionParams, 'signal' | 'onProgress' | 'lear
 
 export interface Execution {
   readonly actions: readonly UpgradeAction[];
-  /** All that may be undone in their order, when that is more than `actions`. */
+  /** All actions that may need an undo, in order, if there are more than `actions`. */
   readonly undo?: readonly UpgradeAction[];
   readonly params: ExecutionParams;
-  /** As the record has it; changed while the execution goes on. */
+  /** The record's progress, which the execution updates in place. */
   readonly progress: AttemptProgress;
   /** Writes the record; on the disk when it resolves. */
   readonly save: () => Promise<void>;
-  /** A record that can't be written stops a way forward, never a way back. */
+  /** A failed write stops an upgrade, but never an undo. */
   readonly onSaveFailed: (error: unknown) => void;
   /** Before the first undo: the failed version's log is still there. Must not reject. */
   readonly beforeUndo: () => Promise<void>;
@@ -45,9 +45,9 @@ export interface Execution {
 }
 
 /**
- * Runs a list of actions, or undoes what was done of it: from the beginning, or from wherever a crash left the record.
- * The only place that sequences, times out, records and compensates; it knows neither which actions nor which runtime.
- * Expected ends are values; it throws nothing.
+ * Runs a list of actions or undoes them, from the start or from where a crash left the record. This is the only code
+ * that sequences, times out, records and compensates actions, and it knows no specific action or runtime. It returns
+ * every expected outcome and does not throw.
  */
 export async function execute(execution: Execution): Promise<ExecutionOutcome> {
   const { progress } = execution;
@@ -63,17 +63,17 @@ export async function execute(execution: Execution): Promise<ExecutionOutcome> {
   return goBack(execution);
 }
 
-/** @returns why it can't go on; null when the last action is done */
+/** @returns the failure; null when the last action is done */
 async function goForward(execution: Execution): Promise<AttemptFailure | null> {
-  if (wentAllTheWay(execution.progress, execution.actions)) return null; // it was told: no full disk may undo it now
+  if (wentAllTheWay(execution.progress, execution.actions)) return null; // may be reported already, so never undo it
   for (const action of execution.actions) {
     const found = entryOf(execution, action)?.state;
     if (found === 'executed' || found === 'already_done') continue;
     const inDoubt = found === 'intended';
     const entry = begin(execution, action, 'intended');
     try {
-      // the result of the action before and the intent of this one: one write. The look changes nothing and needs
-      // not wait for the disk: between stop and start this is downtime
+      // One write saves the previous action's result and this action's intent. The read-only check runs concurrently
+      // with it, because between stop and start every wait is downtime.
       const intentWritten = action.leavesNothingInDoubt?.(execution.params) ? undefined : execution.save();
       const [isDone] = await Promise.all([look(execution, action, inDoubt), intentWritten]);
       await execution.faultPoint(`before:${action.name}`);
@@ -89,7 +89,7 @@ async function goForward(execution: Execution): Promise<AttemptFailure | null> {
   return lastSave(execution);
 }
 
-/** A completion that isn't on the disk would be forgotten by a crash, and must not be told to anyone. */
+/** A completion is reported only once it is on disk, because a crash would otherwise lose it. */
 async function lastSave({ save }: Execution): Promise<AttemptFailure | null> {
   try {
     await save();
@@ -107,7 +107,7 @@ function look(execution: Execution, action: UpgradeAction, inDoubt: boolean): Pr
   });
 }
 
-/** What an interrupted try of ours did is ours to undo, though the host shows it already. */
+/** Work done by an interrupted run counts as executed, so that it is undone if the attempt fails. */
 function foundDone(inDoubt: boolean): StepState {
   return inDoubt ? 'executed' : 'already_done';
 }
@@ -120,7 +120,7 @@ async function run(execution: Execution, action: UpgradeAction, inDoubt: boolean
   });
 }
 
-/** Undoes in reverse what was begun: the failing action too, it is in doubt; what was found done not. */
+/** Undoes the started actions in reverse, including the one that failed, but not those that were already done. */
 async function goBack(execution: Execution): Promise<ExecutionOutcome> {
   for (const action of inUndoOrder(execution.undo ?? execution.actions)) {
     const found = entryOf(execution, action)?.state;
@@ -137,7 +137,7 @@ async function goBack(execution: Execution): Promise<ExecutionOutcome> {
         await action.compensate(full);
       });
     } catch (error) {
-      // no further: an old binary with a new config is worse than a node that stands (spec "Per-Action Compensation")
+      // Stop here: an old binary with a new config is worse than a stopped node (spec "Per-Action Compensation").
       end(execution, entry, 'compensate_failed', describeError(error).message);
       await saveOnTheWayBack(execution);
       return 'failed_rollback';
@@ -149,7 +149,7 @@ async function goBack(execution: Execution): Promise<ExecutionOutcome> {
   return 'rolled_back';
 }
 
-/** Reverse order, and after it what must find everything as it was: the start. */
+/** Reverse order, except that the start comes last, once everything is restored. */
 function inUndoOrder(actions: readonly UpgradeAction[]): UpgradeAction[] {
   const reversed = actions.toReversed();
   return [...reversed.filter(({ undoneLast }) => !undoneLast), ...reversed.filter(({ undoneLast }) => undoneLast)];
@@ -183,7 +183,7 @@ async function saveOnTheWayBack({ save, onSaveFailed }: Execution): Promise<void
   try {
     await save();
   } catch (error) {
-    onSaveFailed(error); // a full disk must not keep a node down: undoing twice is safe, not undoing isn't
+    onSaveFailed(error); // a full disk must not keep a node down, and repeating an undo is safe
   }
 }
 
@@ -191,7 +191,7 @@ function entryOf({ progress }: Execution, action: UpgradeAction): StepEntry | un
   return progress.steps.find(({ name }) => name === action.name);
 }
 
-/** Marks an action as begun; its first beginning keeps its time, the undo doesn't rewrite history. */
+/** Marks an action as started. A retry or undo keeps the original start time. */
 function begin(execution: Execution, action: UpgradeAction, state: StepState): StepEntry {
   const known = entryOf(execution, action);
   if (known !== undefined) return Object.assign(known, { state });

@@ -9,9 +9,9 @@ import type { Component } from './component.ts';
 import { readPayload } from './upgrade-request.ts';
 
 /**
- * When an attempt's record was lost (set aside as unreadable) but its backup stands, nothing tells how far it came: a
- * fresh start could take a backup of a half-changed host. So it is undone, every step being in doubt.
- * @returns a record that can only go back; null when the attempt never began on this host
+ * Rebuilds the record of an attempt that has a backup but whose record was quarantined as unreadable. Its progress is
+ * unknown, and starting over could back up a half-upgraded host, so it is undone with every step in doubt.
+ * @returns a record that can only be undone; null if the attempt never started on this host
  */
 export async function rebuildLostRecord(
   component: Component,
@@ -47,7 +47,7 @@ export async function rebuildLostRecord(
       installedChecksum: null,
       failure: {
         code: 'record_lost',
-        message: 'the record of this attempt could not be read any more, so everything was put back from its backup',
+        message: 'the record of this attempt was unreadable, so everything was restored from its backup',
         action: null,
       },
     },

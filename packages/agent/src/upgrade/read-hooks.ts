@@ -12,8 +12,7 @@ const POINTS: Readonly<Partial<Record<HookPoint, VendorHook['at']>>> = {
 };
 
 /**
- * Checks the steps of the vendor as they came from the wire. The control plane has checked them too; this host believes
- * nobody.
+ * Validates the hooks of a command. The control plane validates them too, but the agent does not rely on that.
  * @throws AgentError `invalid_payload` that names the field; nothing was touched then
  */
 export function readHooks(hooks: readonly Hook[]): VendorHook[] {
@@ -21,18 +20,18 @@ export function readHooks(hooks: readonly Hook[]): VendorHook[] {
   return hooks.map(({ name, point, command, timeoutMs, undo, repeatable, askAgain, acceptedExitCodes }, index) => {
     const field = `hooks[${index}]`;
     const at = POINTS[point];
-    if (!NAME.test(name)) throw invalid(`${field}.name`, `"${name.slice(0, 80)}" isn't safe as the name of a file`);
-    if (names.has(name)) throw invalid(`${field}.name`, `${name} is there twice`);
+    if (!NAME.test(name)) throw invalid(`${field}.name`, `"${name.slice(0, 80)}" isn't a safe file name`);
+    if (names.has(name)) throw invalid(`${field}.name`, `${name} is listed twice`);
     names.add(name);
-    if (at === undefined) throw invalid(`${field}.point`, `${point} is none that this agent knows: upgrade the agent`);
-    if (timeoutMs === 0) throw invalid(`${field}.timeout_ms`, 'a step without an end is not run');
+    if (at === undefined) throw invalid(`${field}.point`, `${point} is not supported by this agent: upgrade the agent`);
+    if (timeoutMs === 0) throw invalid(`${field}.timeout_ms`, 'a hook must have a timeout');
     if (!isCommand(command)) throw invalid(`${field}.command`, 'it must begin with {binary} or an absolute path');
     if (undo.length > 0 && !isCommand(undo)) {
       throw invalid(`${field}.undo`, 'it must begin with {binary} or an absolute path');
     }
-    if (at === 'on_error' && undo.length > 0) throw invalid(`${field}.undo`, 'it runs on the way back itself');
+    if (at === 'on_error' && undo.length > 0) throw invalid(`${field}.undo`, 'an on_error hook cannot have an undo');
     if ((at === 'duty') !== (askAgain !== undefined)) {
-      throw invalid(`${field}.ask_again`, 'it belongs to a question about a duty, and to nothing else');
+      throw invalid(`${field}.ask_again`, 'it is required for a duty check and not allowed for other hooks');
     }
     if (acceptedExitCodes.some((code) => code > 255)) {
       throw invalid(`${field}.accepted_exit_codes`, 'an exit status is at most 255');

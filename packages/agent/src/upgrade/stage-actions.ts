@@ -4,8 +4,8 @@ import { backupState, checkBeforeBackup } from './actions/backup-state.ts';
 import { verifyArtifact } from './actions/verify-artifact.ts';
 
 /**
- * What stands in the way of a backup is known ahead. The backup itself is not made ahead: a config that its operator
- * edits until the upgrade would be lost by an undo.
+ * Staging runs the checks for a backup, but does not make one. Otherwise an undo would lose config edits made between
+ * staging and the upgrade.
  */
 const checkConfigs: UpgradeAction = {
   ...backupState,
@@ -13,5 +13,5 @@ const checkConfigs: UpgradeAction = {
   execute: checkBeforeBackup,
 };
 
-/** The part of an upgrade that a node need not be stopped for, in the order of the upgrade. */
+/** The actions that do not need a stopped node, in upgrade order. */
 export const STAGE_ACTIONS: readonly UpgradeAction[] = [checkConfigs, acquireArtifact, verifyArtifact];

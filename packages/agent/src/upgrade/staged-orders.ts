@@ -7,17 +7,17 @@ import type { CosmovisorFork } from '../runtime/cosmovisor/cosmovisor.ts';
 
 const SUFFIX = '.json';
 
-/** What is kept of an UPGRADE that was made ready ahead: one a component, the newest counts. */
+/** A staged UPGRADE. Each component has at most one, and the newest wins. */
 export interface StagedOrder {
   readonly format: 1;
-  /** The attempt that the UPGRADE will be of. */
+  /** The id of the future UPGRADE's attempt. */
   readonly attemptId: string;
   readonly binaryName: string;
   /** The UPGRADE's payload as protobuf JSON, with the activation. */
   readonly payload: JsonValue;
   /** `sha256:<hex>` of what was acquired: an archive's member is found again by it. */
   readonly installedChecksum: string;
-  /** How the node was found when it was staged: one that stops by itself at the height is to run again. */
+  /** Whether the node was running when it was staged. If so, it is started again after it stops at the height. */
   readonly wantedRunning: boolean;
   /** An earlier attempt has swapped the node for the same fork. */
   readonly swappedBefore?: boolean;
@@ -27,7 +27,7 @@ export interface StagedOrder {
   readonly stagedAtMs: number;
 }
 
-/** The staged orders of this host, a file each in `{state_dir}/staged`, replaced whole and fsynced. */
+/** This host's staged upgrades, one file each in `{state_dir}/staged`, replaced atomically and fsynced. */
 export class StagedOrders {
   readonly #folder: string;
 
@@ -42,7 +42,7 @@ export class StagedOrders {
     return new StagedOrders(folder);
   }
 
-  /** Null: nothing is staged for the component, or its file is none of ours (then it is staged again). */
+  /** Null if nothing is staged for the component, or if its file is invalid and it must be staged again. */
   async of(binaryName: string): Promise<StagedOrder | null> {
     try {
       return parseOrder(await readFile(this.#pathOf(binaryName), 'utf8'));
@@ -73,7 +73,7 @@ export class StagedOrders {
   }
 }
 
-/** A file that a crash of the disk or a person spoiled is no order: what it staged is staged again. */
+/** A corrupted file is ignored, and its upgrade is staged again. */
 function parseOrder(text: string): StagedOrder | null {
   try {
     const order = JSON.parse(text) as StagedOrder;

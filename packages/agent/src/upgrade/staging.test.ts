@@ -46,8 +46,8 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-/** A new life of the agent on the same host and disk. */
-/** `at`: the hour that the watch of armed orders reads. */
+/** A new agent process on the same host and disk. */
+/** `at`: the time that the activation watch sees. */
 async function agent(metricsUrl: string | null = null, at: () => number = Date.now) {
   const store = await AttemptStore.open(folder, () => undefined);
   const log = pino({ level: 'silent' });
@@ -109,7 +109,7 @@ const last = () => results.at(-1);
 const staged = () => readdir(join(folder, 'staged'));
 const changes = () => host.journal.filter((line) => /^(stop|install|start|hold)/.test(line));
 
-test('staging leaves the node as it is, and the upgrade then acquires nothing anew', async () => {
+test('staging leaves the node as it is, and the upgrade then downloads nothing', async () => {
   const handler = await agent();
   await handler.handle(command(Operation.STAGE));
   expect(last()).toMatchObject({ outcome: Outcome.COMPLETED, operation: Operation.STAGE, installedChecksum: target });
@@ -139,7 +139,7 @@ test('a node that is not ready says why, and keeps nothing', async () => {
   expect(changes()).toEqual([]);
 });
 
-test('what is taken back is gone from the disk, and taking back twice is no trouble', async () => {
+test('unstaging removes the files, and is safe to repeat', async () => {
   const handler = await agent();
   await handler.handle(command(Operation.STAGE));
   await handler.handle(command(Operation.UNSTAGE));
@@ -149,7 +149,7 @@ test('what is taken back is gone from the disk, and taking back twice is no trou
   expect(await staged()).toEqual([]);
 });
 
-test('what was staged for another attempt makes room, and is not taken back by the earlier one', async () => {
+test('staging replaces an earlier attempt, whose unstage then removes nothing', async () => {
   const handler = await agent();
   await handler.handle(command(Operation.STAGE, 'earlier.node.1'));
   await handler.handle(command(Operation.STAGE));
@@ -158,7 +158,7 @@ test('what was staged for another attempt makes room, and is not taken back by t
   expect(await staged()).toHaveLength(1);
 });
 
-test('an attempt that has begun is neither staged nor taken back any more', async () => {
+test('an attempt that has started can no longer be staged or unstaged', async () => {
   const handler = await agent();
   await handler.handle(command(Operation.UPGRADE));
   for (const operation of [Operation.STAGE, Operation.UNSTAGE]) {
@@ -216,7 +216,7 @@ test('a swap that cannot begin is reported once, and happens when the cause is g
   expect(results.map(({ errorCode }) => errorCode)).toEqual(['', 'host_unsettled', '']);
 });
 
-test('a plan of another name is told once and not acted on', async () => {
+test('a plan of another name is reported once and not acted on', async () => {
   const { handle, watch } = await agent();
   await handle(command(Operation.STAGE, ATTEMPT, '', PLANNED));
   await writePlan('v20');
@@ -225,7 +225,7 @@ test('a plan of another name is told once and not acted on', async () => {
   expect(changes()).toEqual([]);
 });
 
-test('an armed order outlives the agent; one that was disarmed or taken back is carried out by nobody', async () => {
+test('an armed upgrade survives an agent restart; a disarmed or unstaged one never runs', async () => {
   await (await agent()).handle(command(Operation.STAGE, ATTEMPT, '', PLANNED));
   const { handle, watch, handler } = await agent();
   const [order] = await (await StagedOrders.open(folder)).list();
@@ -241,7 +241,7 @@ test('an armed order outlives the agent; one that was disarmed or taken back is 
   expect(last()).toMatchObject({ outcome: Outcome.COMPLETED });
 });
 
-test('an armed order that nobody renewed lapses: its plan swaps nothing any more, until it is armed anew', async () => {
+test('an armed upgrade that is not renewed expires, and swaps nothing until it is armed again', async () => {
   let later = 0;
   const { handle, watch } = await agent(null, () => Date.now() + later);
   await handle(command(Operation.STAGE, ATTEMPT, '', { ...PLANNED, lapseAfterSeconds: 3_600 }));
@@ -271,7 +271,7 @@ test('an armed node is swapped once its own metrics say that it is past the heig
   const { handle, watch } = await agent(`http://127.0.0.1:${port}/metrics`);
   const activation = { height: 500n, planName: '', heightMetric: 'height' };
   await handle(command(Operation.STAGE, ATTEMPT, '', activation));
-  Object.assign(host.process, { pid: self.pid, startedAt: self.startedAt }); // one that the look at /proc finds alive
+  Object.assign(host.process, { pid: self.pid, startedAt: self.startedAt }); // a process that /proc shows as alive
   const ending = new AbortController();
   const ended = watch.run(ending.signal);
   const asked = vi.fn();

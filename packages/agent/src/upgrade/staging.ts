@@ -32,8 +32,8 @@ export type StageOrder = Omit<Order, 'undoes' | 'wantedRunning'>;
 type OnProgress = (commandId: string, attemptId: string, progress: ExecutionProgress) => void;
 
 /**
- * Does ahead what an upgrade needs no stop for, and keeps it on the disk for the UPGRADE to find: it acquires nothing
- * anew then. Nothing of the node is touched. Whoever calls sees to it that one thing goes at a time on a component.
+ * Runs the part of an upgrade that needs no stop, and keeps the result on disk so that the UPGRADE downloads nothing.
+ * It does not touch the node. The caller must serialize the calls for a component.
  */
 export class Staging {
   readonly #environment: RunEnvironment;
@@ -47,8 +47,8 @@ export class Staging {
   }
 
   /**
-   * Said twice it looks again, which is cheap. What was staged before for another attempt is removed. Why the node is not
-   * ready is the result; nothing is left of it on the disk then.
+   * Stages an upgrade, replacing one for another attempt. Repeating it only verifies again, which is cheap. On failure,
+   * the result has the reason and nothing is left on disk.
    * @throws AgentError `already_begun`, `host_unsettled`
    */
   async stage(order: StageOrder): Promise<CommandResult> {
@@ -58,7 +58,8 @@ export class Staging {
     const found = await this.#orders.of(binaryName);
     const renewed = found?.attemptId === attemptId ? found : null;
     if (found !== null && renewed === null) await this.#discard(found, component);
-    // Until it is verified again nothing is staged. Only the order knows which of Cosmovisor's files are ours, so that one stays.
+    // Nothing counts as staged until it is verified again. Under Cosmovisor the request is kept, because only it
+    // records which files are the agent's.
     if (!renewed?.cosmovisor) await this.#orders.forget(binaryName);
     const begun = await beginAttempt(order, this.#environment.now());
     const record = await withCosmovisorFork(begun, { ...order, stagedFork: renewed?.cosmovisor ?? null });
@@ -67,7 +68,7 @@ export class Staging {
       actions: STAGE_ACTIONS,
       params,
       progress: record.progress,
-      save: async () => undefined, // after a crash it is done again from its beginning
+      save: async () => undefined, // after a crash, staging starts over
       onSaveFailed: () => undefined,
       beforeUndo: async () => undefined,
       onProgress: (progress) => this.#onProgress(commandId, attemptId, progress),
@@ -77,7 +78,7 @@ export class Staging {
     const { failure, installedChecksum } = record.progress;
     if (outcome !== 'completed' || installedChecksum === null) {
       if (renewed?.cosmovisor) await this.#discard(renewed, component);
-      const why = failure ?? describeError(new Error('what was acquired has no checksum'));
+      const why = failure ?? describeError(new Error('the downloaded artifact has no checksum'));
       return refusal({ commandId, attemptId, operation: Operation.STAGE }, why);
     }
     const stagedAtMs = this.#environment.now();
@@ -104,7 +105,7 @@ export class Staging {
     return { ...result, installedChecksum };
   }
 
-  /** Forgets it first, so that nothing can carry it out any more. Done when nothing is staged for the attempt. */
+  /** Removes a staged upgrade so that it cannot activate. Also succeeds if nothing is staged for the attempt. */
   async unstage({ commandId, request, component }: StageOrder): Promise<CommandResult> {
     const { attemptId } = request;
     await this.#refuseBegun(attemptId);
@@ -114,7 +115,7 @@ export class Staging {
     return create(CommandResultSchema, told);
   }
 
-  /** The payload of an UPGRADE with what staging learned of its artifact: a member of an archive is found by that. */
+  /** Adds the installed checksum from staging to an UPGRADE payload, so that an archive member is found again. */
   async withLearned(payload: UpgradePayload): Promise<UpgradePayload> {
     const staged = await this.#orders.of(payload.binaryName);
     if (staged === null || payload.artifact === undefined || payload.artifact.installedChecksum !== '') return payload;
@@ -124,13 +125,13 @@ export class Staging {
     return { ...payload, artifact: { ...payload.artifact, installedChecksum: staged.installedChecksum } };
   }
 
-  /** Whether an order still stands as it was read: it may have been taken back, or disarmed, a moment ago. */
+  /** Whether the request is unchanged and still armed. It may have just been canceled or disarmed. */
   async stillArmed(order: StagedOrder): Promise<boolean> {
     const now = await this.#orders.of(order.binaryName);
     return now?.attemptId === order.attemptId && now.stagedAtMs === order.stagedAtMs && activationOf(now) !== null;
   }
 
-  /** An upgrade of the component has ended: what was staged is installed, or of no use any more. */
+  /** Cleans up after an upgrade: the staged release is either installed or no longer useful. */
   async used(component: Component): Promise<void> {
     const staged = await this.#orders.of(component.binaryName);
     if (staged === null) return;
@@ -139,7 +140,7 @@ export class Staging {
     await this.#orders.forget(component.binaryName);
   }
 
-  /** What staging found under Cosmovisor for the release of this UPGRADE. Another staged release is taken out of its way. */
+  /** The Cosmovisor state that staging found for this UPGRADE's release. A different staged release is discarded. */
   async forkFor({ artifact }: UpgradeRequest, component: Component): Promise<CosmovisorFork | null> {
     const staged = await this.#orders.of(component.binaryName);
     if (!staged?.cosmovisor) return null;
@@ -148,7 +149,7 @@ export class Staging {
     return null;
   }
 
-  /** What earlier orders and attempts say about a node that is being staged. */
+  /** What earlier requests and attempts show about a node that is being staged. */
   async #history(
     { binaryName, payload, before, cosmovisor }: AttemptRecord,
     renewed: StagedOrder | null,
@@ -173,10 +174,7 @@ export class Staging {
 
   async #refuseBegun(attemptId: string): Promise<void> {
     if ((await this.#environment.store.load(attemptId)) === null) return;
-    throw new AgentError(
-      'already_begun',
-      `attempt ${attemptId} has begun on this host already: its own result says how it ends`,
-    );
+    throw new AgentError('already_begun', `attempt ${attemptId} has already started on this host: see its result`);
   }
 }
 
@@ -184,7 +182,7 @@ function stagedArtifact({ payload, cosmovisor }: StagedOrder): WantedArtifact {
   return artifactFor(readPayload(fromJson(UpgradePayloadSchema, payload)).artifact, cosmovisor);
 }
 
-/** When the agent is to carry a staged order out by itself; null: it waits for its command. */
+/** When the agent should perform a staged upgrade by itself; null if it waits for a command. */
 export function activationOf({ payload, stagedAtMs }: StagedOrder): Activation | null {
   const { activation } = fromJson(UpgradePayloadSchema, payload);
   if (activation === undefined) return null;
@@ -198,7 +196,7 @@ export function upgradeOf(payload: UpgradePayload): JsonValue {
   return toJson(UpgradePayloadSchema, { ...payload, operation: Operation.UPGRADE });
 }
 
-/** Tells, unasked, that a node stopped for another plan than the one it is armed for. */
+/** Reports, without a command, that a node stopped for a different plan than the one it is armed for. */
 export function otherPlan(order: StagedOrder, message: string): CommandResult {
   return notSwapped(order, { code: 'other_plan', message });
 }

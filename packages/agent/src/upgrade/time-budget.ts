@@ -1,13 +1,13 @@
 import { AgentError } from '../agent-error.ts';
 
-/** What still doesn't answer so long after its budget is given up on: a system call may hang for ever (dead NFS). */
+/** How long after its timeout work is abandoned, because a system call can hang forever (on dead NFS, say). */
 const GRACE_MS = 10_000;
 
 /**
- * Runs `work` within a budget: its signal aborts when the budget ends, and what it rejects with then is the result, so
- * that an adapter's own words (`stop_overrun`) reach the operator.
+ * Runs `work` with a timeout. The signal aborts at the timeout, and the error that `work` then throws is passed on, so
+ * that an adapter's own error (`stop_overrun`) reaches the operator.
  * @param budgetMs null for no limit
- * @throws AgentError `action_timeout` when the work only says that it was aborted, or doesn't even say that
+ * @throws AgentError `action_timeout` if the work throws only an AbortError, or does not respond
  */
 export async function withinBudget<T>(
   name: string,
@@ -17,7 +17,7 @@ export async function withinBudget<T>(
 ): Promise<T> {
   const controller = new AbortController();
   if (budgetMs === null) return work(controller.signal);
-  const late = new AgentError('action_timeout', `${name} didn't finish within its ${budgetMs} ms`);
+  const late = new AgentError('action_timeout', `${name} timed out after ${budgetMs} ms`);
   const timers: NodeJS.Timeout[] = [];
   const givenUp = new Promise<never>((_, reject) => {
     timers.push(setTimeout(() => controller.abort(late), budgetMs));

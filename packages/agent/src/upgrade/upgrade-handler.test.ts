@@ -46,7 +46,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-/** A new life of the agent on the same host and disk. */
+/** A new agent process on the same host and disk. */
 async function agent(
   faultPoint: (name: string) => Promise<void> = async () => undefined,
   beforeCall: (method: string) => void = () => undefined,
@@ -61,7 +61,7 @@ async function agent(
   return { handler, store };
 }
 
-/** An agent that is killed at a fault point: resolves when it stands still there. */
+/** An agent that is killed at a fault point. Resolves when it gets there. */
 async function agentKilledAt(point: string, commandToRun: ReturnType<typeof command>): Promise<void> {
   await new Promise<void>((reached, failed) => {
     const faultPoint = async (name: string) => {
@@ -131,7 +131,7 @@ describe('a member of an archive', () => {
     'before:install_artifact',
     'after:install_artifact',
     'before:start_node',
-  ])('is gone on with by a restarted agent: killed %s', async (point) => {
+  ])('is resumed by a restarted agent: killed %s', async (point) => {
     await agentKilledAt(point, upgrade());
     const { handler } = await agent();
     await handler.resume();
@@ -139,7 +139,7 @@ describe('a member of an archive', () => {
     expect(last()).toMatchObject({ installedChecksum: installed(), runningChecksum: installed() });
   });
 
-  it('is found in a backup by its own checksum: a way back needs no network', async () => {
+  it('is found in a backup by its own checksum, so a rollback needs no network', async () => {
     const { handler } = await agent();
     await handler.handle(upgrade());
     const next = host.publish('https://releases/next', 'next binary');
@@ -189,7 +189,7 @@ describe('a rollback', () => {
       { commandId: 'command-back' },
     );
 
-  it('puts configs back as the attempt found them, removes what was not there', async () => {
+  it('restores configs as the attempt found them, and removes new ones', async () => {
     const { handler } = await agent();
     host.publish('https://releases/old', 'old binary');
     const configFiles = ['config', 'new'].map((name) => ({
@@ -216,7 +216,7 @@ describe('a rollback', () => {
 });
 
 describe('UPGRADE', () => {
-  it('is told with what the host proves, and is on the disk before it is told', async () => {
+  it('reports what the host shows, and saves the result first', async () => {
     const { handler, store } = await agent();
     await handler.handle(command(Operation.UPGRADE));
     expect(last()).toMatchObject({
@@ -263,7 +263,7 @@ describe('UPGRADE', () => {
     expect(host.process).toMatchObject({ checksum: target });
   });
 
-  it('that fails is told with the cause, the failed action and the log of the failed version', async () => {
+  it('that fails reports the cause, the failed action and the log of the failed version', async () => {
     host.behaviours.set(target, 'crashes');
     const { handler } = await agent();
     await handler.handle(command(Operation.UPGRADE));
@@ -278,7 +278,7 @@ describe('UPGRADE', () => {
     expect(await readFile(kept, 'utf8')).toContain('panic');
   });
 
-  it('that was undone is told so by what runs, though a helper failed on the way', async () => {
+  it('that was undone is reported as rolled back, based on what runs, although a helper failed', async () => {
     host.behaviours.set(target, 'crashes');
     const { handler } = await agent(undefined, (method) => {
       if (method === 'logTail') throw new Error('journalctl is not there any more');
@@ -332,13 +332,13 @@ describe('UPGRADE', () => {
       expect((await stat(kept)).mode & 0o777).toBe(0o600);
     });
 
-    it('the diff travels when the chain allows it', async () => {
+    it('the diff is reported when the chain allows it', async () => {
       const handler = await edited();
       await handler.handle(command(Operation.UPGRADE, edit({ showDrift: true }), { commandId: 'next' }));
       expect(last()?.configDrifts[0]?.diff.slice(-2)).toEqual(['-private = "x"', '+private = "secret"']);
     });
 
-    it('unless told to, and says so then', async () => {
+    it('unless the drift policy allows it, and then it reports that', async () => {
       const handler = await edited();
       await handler.handle(command(Operation.UPGRADE, edit({ driftPolicy: 2 }), { commandId: 'next' }));
       expect(last()).toMatchObject({
@@ -348,7 +348,7 @@ describe('UPGRADE', () => {
       expect(host.configs.get(path)).toBe('peers = 100\n');
     });
 
-    it('what was last written is no longer known here: it says that the file was changed', async () => {
+    it('if the last written content is unknown, it reports only that the file was changed', async () => {
       const { handler } = await agent();
       await handler.handle(command(Operation.UPGRADE, edit()));
       expect(last()).toMatchObject({ errorCode: 'config_drift', configDrifts: [{ path, places: '', diff: [] }] });
@@ -356,7 +356,7 @@ describe('UPGRADE', () => {
     });
   });
 
-  it('with a config outside the roots touches nothing, and darkens no later look at the node', async () => {
+  it('with a config outside the roots touches nothing, and breaks no later status report', async () => {
     const { handler } = await agent();
     await handler.handle(command(Operation.UPGRADE, { configFiles: [{ path: '/srv/x', content: new Uint8Array() }] }));
     expect(last()).toMatchObject({ outcome: Outcome.ROLLED_BACK, errorCode: 'path_refused', configChecksums: {} });
@@ -364,7 +364,7 @@ describe('UPGRADE', () => {
     expect(await checksumsOf(new FakeRuntime(host), handler.configPathsOf('node'))).toEqual({});
   });
 
-  it('is told as it ended, though its record can no longer be written', async () => {
+  it('reports its real outcome, although its record can no longer be written', async () => {
     const { handler, store } = await agent();
     const save = store.save.bind(store);
     store.save = async (record) => {
@@ -373,13 +373,13 @@ describe('UPGRADE', () => {
     };
     await handler.handle(command(Operation.UPGRADE));
     expect(last()).toMatchObject({ outcome: Outcome.COMPLETED, runningChecksum: target });
-    await (await agent()).handler.resume(); // the next life finds it done and tells it again
+    await (await agent()).handler.resume(); // the restarted agent finds it done and reports it again
     await expect.poll(() => results.length).toBe(2);
     expect(last()).toMatchObject({ outcome: Outcome.COMPLETED });
     expect(host.journal.filter((entry) => entry === 'stop')).toHaveLength(1);
   });
 
-  it('keeps the backups that a way back needs, and no more than three others', async () => {
+  it('keeps the backups that a rollback needs, and no more than three others', async () => {
     host.behaviours.set(target, 'crashes');
     const { handler } = await agent();
     for (let attempt = 1; attempt <= 6; attempt++) {
@@ -468,7 +468,7 @@ describe('CONFIRM', () => {
   });
 
   it.each(['empty again', 'full still'])(
-    'finds the upgrade done whose end a full disk kept from the record, and was told all the same; it is %s',
+    'completes an upgrade that was reported but not saved because of a full disk; it is %s',
     async (disk) => {
       const { handler, store } = await agent(async (name) => {
         if (name === 'before-outcome' && results.length === 0) await fillDisk();
@@ -505,7 +505,7 @@ describe('a command is refused with nothing touched', () => {
     ],
     ['without an operation', () => command(Operation.UNSPECIFIED), 'invalid_payload', /operation/],
     [
-      'whose attempt is no folder name',
+      'whose attempt is not a directory name',
       () => command(Operation.UPGRADE, { attemptId: '../x' }),
       'invalid_payload',
       /attempt_id/,
@@ -538,10 +538,10 @@ describe('a command is refused with nothing touched', () => {
       'with configs that no message carries',
       () => command(Operation.UPGRADE, { configFiles: [{ path: '/etc/node/a', content: new Uint8Array(5 << 20) }] }),
       'invalid_payload',
-      /config_files: they have 5242880 bytes together/,
+      /config_files: they total 5242880 bytes/,
     ],
     [
-      'with a life sign longer than its budget',
+      'with a stable time longer than its start timeout',
       () => command(Operation.UPGRADE, { budgets: { stableMs: 40_000 } }),
       'invalid_payload',
       /stable_ms/,
@@ -578,7 +578,7 @@ describe('a command is refused with nothing touched', () => {
 
 describe('an agent that comes back after a crash', () => {
   it.each(['before:install_artifact', 'after:start_node', 'before-outcome'])(
-    'at %s finishes the upgrade and tells it',
+    'at %s finishes the upgrade and reports it',
     async (point) => {
       await agentKilledAt(point, command(Operation.UPGRADE));
       expect(results).toEqual([]);
@@ -604,7 +604,7 @@ describe('an agent that comes back after a crash', () => {
   });
 
   it.each(['empty again', 'full still'])(
-    'past its deadline tells the upgrade that was told before, and whose end a full disk kept from the record; it is %s',
+    'past its deadline reports again an upgrade that was not saved because of a full disk; it is %s',
     async (disk) => {
       await agentKilledAt('before-outcome', command(Operation.UPGRADE));
       if (disk === 'full still') await fillDisk();
@@ -627,7 +627,7 @@ describe('an agent that comes back after a crash', () => {
     expect(host.snapshot()).toBe(before);
   });
 
-  it('takes no command before it has settled what was open', async () => {
+  it('takes no command before it has finished the open attempts', async () => {
     await agentKilledAt('before:install_artifact', command(Operation.UPGRADE));
     const { handler } = await agent();
     await handler.resume();
@@ -635,11 +635,11 @@ describe('an agent that comes back after a crash', () => {
     expect(results.map(({ commandId }) => commandId)).toEqual(['command-UPGRADE', 'second']);
   });
 
-  it('puts everything back when it finds the record unreadable, and keeps the damaged one', async () => {
+  it('restores everything when it finds the record unreadable, and keeps the damaged one', async () => {
     const before = host.snapshot();
     await agentKilledAt('before:start_node', command(Operation.UPGRADE));
     await writeFile(join(folder, 'attempts', `${ATTEMPT}.json`), '{"format":1,');
-    // the fake keeps its backup in memory; its manifest on the disk is what tells that there is one
+    // The fake keeps its backup in memory, but the manifest on disk is what shows that one exists.
     await writeBackupManifestOf(ATTEMPT);
     const { handler } = await agent();
     await handler.resume();

@@ -12,25 +12,25 @@ import type { StagedOrder } from './staged-orders.ts';
 import { type Staging, upgradeOf } from './staging.ts';
 import { readCommand, readPayload, recordedRequest, type UpgradeRequest } from './upgrade-request.ts';
 
-/** Past it, what a crash interrupted of a swap at a height goes back, not forward. */
+/** After this time, an interrupted swap at a height is undone instead of resumed. */
 const ACTIVATION_MS = 3_600_000;
 
-/** What the handler tells while it works; results are on the disk before they are told. */
+/** The handler's callbacks. Results are saved before they are reported. */
 export interface HandlerReports {
   readonly onProgress: (commandId: string, attemptId: string, progress: ExecutionProgress) => void;
   readonly onResult: (result: CommandResult) => void;
 }
 
 /**
- * Carries out UPGRADE, COMPENSATE and CONFIRM, each once per attempt, one at a time per component, and after a
- * restart goes on with what the records say was under way.
+ * Performs each UPGRADE, COMPENSATE and CONFIRM once per attempt, one at a time per component. After a restart it
+ * resumes the attempts that the records show as open.
  */
 export class UpgradeHandler {
   readonly #environment: RunEnvironment;
   readonly #components: ReadonlyMap<string, Component>;
   readonly #operations: AttemptOperations;
   readonly #reports: HandlerReports;
-  /** Null: this process makes nothing ready ahead. */
+  /** Null if this process does not support staging. */
   readonly #staging: Staging | null;
   /** End of each component's queue. */
   readonly #queues = new Map<string, Promise<unknown>>();
@@ -49,16 +49,16 @@ export class UpgradeHandler {
     this.#staging = staging;
   }
 
-  /** Carries a command out, or refuses it, and reports its result. Expected trouble is a result; it rejects for bugs only. */
+  /** Performs or refuses a command, and reports its result. It rejects only on a bug. */
   async handle(command: Command): Promise<void> {
     const deadlineAtMs = this.#environment.now() + command.expiresInMs;
     this.#reports.onResult(await this.#answer(command, deadlineAtMs));
   }
 
   /**
-   * At start-up, before any command: puts what a crash interrupted at the head of each component's queue, and resolves
-   * when that is done; the work itself goes on, and its results are reported.
-   * @param isOurs false for attempts that another process carries out
+   * Call at startup, before any command. It queues the interrupted attempts and resolves without waiting for them.
+   * Their results are reported as usual.
+   * @param isOurs false for attempts that another process owns
    */
   async resume(isOurs: (record: AttemptRecord) => boolean = () => true): Promise<void> {
     const records = await this.#environment.store.list();
@@ -69,8 +69,8 @@ export class UpgradeHandler {
   }
 
   /**
-   * Carries a staged order out because its height has come; a result is reported like any other, though no command asked for
-   * it: the UPGRADE that follows finds it done. Does nothing when the order was taken back meanwhile.
+   * Performs a staged upgrade whose height was reached, unless it was canceled. The result is reported although no
+   * command asked for it, and a later UPGRADE finds the work done.
    */
   async activate(order: StagedOrder): Promise<void> {
     const component = this.component(order.binaryName);
@@ -101,7 +101,7 @@ export class UpgradeHandler {
     await Promise.allSettled(this.#queues.values());
   }
 
-  /** The control plane has stored a result; waits for its turn, since another operation may be writing the record. */
+  /** Records that the control plane stored a result. It is queued, as another operation may be writing the record. */
   async acknowledge({ attemptId, operation, commandId }: CommandResult): Promise<void> {
     const record = await this.#environment.store.load(attemptId);
     const component = record === null ? undefined : this.#components.get(record.binaryName);
@@ -116,7 +116,7 @@ export class UpgradeHandler {
   }
 
   /**
-   * Does what an operator orders on the host itself, in the component's turn; its result is reported like any other.
+   * Runs a local operator's request in the component's queue, and reports its result as usual.
    * @throws AgentError `unknown_component`, and whatever `work` refuses
    */
   async byHand(
@@ -137,12 +137,12 @@ export class UpgradeHandler {
     throw new AgentError('unknown_component', `this host has no component "${binaryName}"; its agent knows: ${known}`);
   }
 
-  /** Whether an operation of the attempt is being done at this moment. */
+  /** Whether an operation of the attempt is running right now. */
   isUnderWay(attemptId: string): boolean {
     return this.#operations.isUnderWay(attemptId);
   }
 
-  /** Every config that an upgrade of this component ever wrote, or will write in the one under way. */
+  /** Every config that an upgrade of this component has written or is about to write. */
   configPathsOf(binaryName: string): readonly string[] {
     return [...(this.#configPaths.get(binaryName) ?? [])];
   }
@@ -186,7 +186,7 @@ export class UpgradeHandler {
     const { commandId, upgrade } = command;
     const staging = this.#staging;
     if (staging === null || upgrade === undefined) {
-      throw new AgentError('staging_unavailable', 'this process makes no upgrade ready ahead: send its UPGRADE');
+      throw new AgentError('staging_unavailable', 'this process does not support staging: send an UPGRADE instead');
     }
     const payload = upgradeOf(upgrade);
     const request = readPayload(fromJson(UpgradePayloadSchema, payload));
@@ -203,7 +203,7 @@ export class UpgradeHandler {
     if (runtime.artifactKind !== artifactKind) {
       throw new AgentError(
         'runtime_mismatch',
-        `${binaryName} runs under ${runtime.runtimeType} here and takes a ${runtime.artifactKind}, not a ${artifactKind}: the agent's file is right about its host`,
+        `${binaryName} runs under ${runtime.runtimeType} here and takes a ${runtime.artifactKind}, not a ${artifactKind}: the agent's configuration decides the runtime`,
       );
     }
     return component;
@@ -211,7 +211,7 @@ export class UpgradeHandler {
 
   async #inTurn<T>(component: Component, work: () => Promise<T>): Promise<T> {
     const before = this.#queues.get(component.binaryName) ?? Promise.resolve();
-    const turn = before.catch(() => undefined).then(work); // who asked earlier has been told of his own failure
+    const turn = before.catch(() => undefined).then(work); // an earlier failure went to its own caller
     this.#queues.set(component.binaryName, turn);
     return turn;
   }
@@ -223,13 +223,13 @@ export class UpgradeHandler {
     if (component === undefined) {
       log.error(
         { attempt, component: record.binaryName },
-        'an open attempt is of a component that is configured no more',
+        'an open attempt belongs to a component that is no longer configured',
       );
       return;
     }
     const resumed = this.#inTurn(component, async () => {
       for (const [operation, { commandId, deadlineAtMs }] of openOperations(record)) {
-        log.info({ attempt, operation }, 'going on after a restart');
+        log.info({ attempt, operation }, 'resuming after a restart');
         const request = { ...recordedRequest(record), operation };
         const order = { commandId, deadlineAtMs, request, payload: record.payload, component };
         const result = await this.#operations.resume(record, order);

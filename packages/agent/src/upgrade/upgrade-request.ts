@@ -23,11 +23,11 @@ import { readHooks } from './read-hooks.ts';
 
 /** A config file as a command asks for it. */
 export interface RequestedConfigFile extends Omit<ConfigFileToWrite, 'restoreFrom'> {
-  /** Attempt as whose backup has the file it is put back; null: `content` is written. */
+  /** The attempt whose backup the file is restored from; null if `content` is written. */
   readonly restoreAttemptId: string | null;
 }
 
-/** A command that passed every check that needs no look at the host. */
+/** A command that passed all checks that do not depend on the host. */
 export interface UpgradeRequest {
   readonly attemptId: string;
   readonly operation: AgentOperation;
@@ -41,13 +41,13 @@ export interface UpgradeRequest {
   /** The chain allows what was edited on the host to be shown, not only where. */
   readonly showDrift: boolean;
   readonly budgets: ActionBudgets;
-  /** Steps of the vendor, in their order. */
+  /** The hooks, in order. */
   readonly hooks: readonly VendorHook[];
   /** The upgrade plan of the chain that this upgrade is for; null when it is for none. */
   readonly planName: string | null;
 }
 
-/** The specification's time-outs of the actions, and ten seconds of life before a start counts. */
+/** The specification's action timeouts. A start succeeds after ten seconds of uptime. */
 export const DEFAULT_BUDGETS: ActionBudgets = {
   backupMs: 60_000,
   acquireMs: 300_000,
@@ -81,14 +81,14 @@ export function readCommand(command: Command): UpgradeRequest {
   if (command.type !== CommandType.UPGRADE && command.type !== CommandType.UPGRADE_WITH_HOOKS) {
     throw invalid(
       'type',
-      `this agent knows only COMMAND_TYPE_UPGRADE (${CommandType.UPGRADE}) and the one with hooks (${CommandType.UPGRADE_WITH_HOOKS}), not ${command.type}`,
+      `this agent supports only COMMAND_TYPE_UPGRADE (${CommandType.UPGRADE}) and the one with hooks (${CommandType.UPGRADE_WITH_HOOKS}), not ${command.type}`,
     );
   }
   if (command.upgrade === undefined) throw invalid('upgrade', 'the payload is missing');
   return readPayload(command.upgrade);
 }
 
-/** The UPGRADE that an attempt's record keeps: it was checked when it came. */
+/** The UPGRADE stored in an attempt's record, which was validated when it arrived. */
 export function recordedRequest({ payload }: AttemptRecord): UpgradeRequest {
   return readPayload(fromJson(UpgradePayloadSchema, payload));
 }
@@ -96,9 +96,9 @@ export function recordedRequest({ payload }: AttemptRecord): UpgradeRequest {
 /** @throws AgentError `invalid_payload` that names the field */
 export function readPayload(payload: UpgradePayload): UpgradeRequest {
   const operation = OPERATIONS[payload.operation];
-  if (operation === undefined) throw invalid('operation', `${payload.operation} is none that this agent knows`);
+  if (operation === undefined) throw invalid('operation', `${payload.operation} is not supported by this agent`);
   if (!ATTEMPT_ID.test(payload.attemptId)) {
-    throw invalid('attempt_id', `"${payload.attemptId.slice(0, 80)}" isn't safe as the name of a folder`);
+    throw invalid('attempt_id', `"${payload.attemptId.slice(0, 80)}" isn't a safe directory name`);
   }
   if (payload.binaryName === '') throw invalid('binary_name', 'it is empty');
   return {
@@ -143,21 +143,21 @@ function readArtifact({ artifact, binaryName, signaturePolicy, dryStart }: Upgra
   };
 }
 
-/** The control plane has checked it too; this host believes nobody. */
+/** The control plane validates this too, but the agent does not rely on that. */
 function readMember(member: string): string {
   if (!/[\\\0]/.test(member) && member.split('/').every((part) => !['', '.', '..'].includes(part))) return member;
-  throw invalid('artifact.member', `"${member.slice(0, 80)}" is no name of a file inside an archive`);
+  throw invalid('artifact.member', `"${member.slice(0, 80)}" is not a valid path inside an archive`);
 }
 
 function readSignatureFormat(format: SignatureFormat): 'minisign' | 'cosign_bundle' {
   if (format === SignatureFormat.MINISIGN) return 'minisign';
   if (format === SignatureFormat.COSIGN_BUNDLE) return 'cosign_bundle';
-  throw invalid('artifact.signature.format', `${format} is none that this agent knows`);
+  throw invalid('artifact.signature.format', `${format} is not supported by this agent`);
 }
 
 function readDryStart({ args, timeoutMs }: DryStart): NonNullable<WantedArtifact['dryStart']> {
   if (args.length > MAX_DRY_START_ARGS) {
-    throw invalid('dry_start.args', `${args.length} arguments are more than ${MAX_DRY_START_ARGS}`);
+    throw invalid('dry_start.args', `${args.length} arguments exceed the limit of ${MAX_DRY_START_ARGS}`);
   }
   return { args, timeoutMs: timeoutMs || DEFAULT_DRY_START_MS };
 }
@@ -165,11 +165,11 @@ function readDryStart({ args, timeoutMs }: DryStart): NonNullable<WantedArtifact
 /** Where a replaced link is to lead to; nothing when links are followed. */
 function readRelease({ linkPolicy, releaseName, targetVersion }: UpgradePayload): Pick<WantedArtifact, 'release'> {
   if (linkPolicy !== LinkPolicy.REPLACE) return {};
-  // a way back must not fail for a version that is no name of a folder
+  // A rollback must not fail because its version is not a valid directory name.
   if (releaseName === '') return { release: { name: safeName(targetVersion), anyWithContent: true } };
   if (RELEASE_NAME.test(releaseName)) return { release: { name: releaseName, anyWithContent: false } };
   const shown = releaseName.slice(0, 80);
-  throw invalid('release_name', `"${shown}" isn't safe as the name of a folder: give the manifest a release`);
+  throw invalid('release_name', `"${shown}" isn't a safe directory name: give the manifest a release`);
 }
 
 function safeName(version: string): string {
@@ -178,16 +178,16 @@ function safeName(version: string): string {
 
 function readConfigFiles({ configFiles }: UpgradePayload): RequestedConfigFile[] {
   if (configFiles.length > MAX_CONFIG_FILES) {
-    throw invalid('config_files', `${configFiles.length} files are more than ${MAX_CONFIG_FILES}`);
+    throw invalid('config_files', `${configFiles.length} files exceed the limit of ${MAX_CONFIG_FILES}`);
   }
   const total = configFiles.reduce((bytes, { content }) => bytes + content.length, 0);
   if (total > MAX_CONFIG_BYTES) {
-    throw invalid('config_files', `they have ${total} bytes together, ${MAX_CONFIG_BYTES} are the most`);
+    throw invalid('config_files', `they total ${total} bytes; the limit is ${MAX_CONFIG_BYTES}`);
   }
   const paths = new Set<string>();
   return configFiles.map(({ path, content, lastWrittenChecksum, restoreAttemptId }, index) => {
     const field = `config_files[${index}]`;
-    if (paths.has(path)) throw invalid(`${field}.path`, `${path} is there twice`);
+    if (paths.has(path)) throw invalid(`${field}.path`, `${path} is listed twice`);
     paths.add(path);
     if (lastWrittenChecksum !== '' && !CHECKSUM.test(lastWrittenChecksum)) {
       throw invalid(`${field}.last_written_checksum`, "it isn't sha256: and 64 lower-case hex digits");

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { backupRoot, listBackups, neededBackups } from '../../upgrade/backup-retention.ts';
 import { type Check, type ExaminedComponent, type Finding, ok, type Patient, trouble, warning } from './finding.ts';
 
-/** Whether every kept backup is whole by its checksums, and those that a way back needs are there. */
+/** Checks the checksums of every backup, and that the backups needed for a rollback exist. */
 export const checkBackups: Check = async (patient) =>
   (await Promise.all(patient.components.map((component) => backupsOf(patient, component)))).flat();
 
@@ -17,15 +17,19 @@ async function backupsOf({ records }: Patient, { config, adapter }: ExaminedComp
     .map((dir) => basename(dir))
     .filter((name) => !whole.has(name) && !needed.has(name))
     .map((name) =>
-      warning(check, `the backup of attempt ${name} is not whole`, 'nothing: it is not needed, and removed with age'),
+      warning(
+        check,
+        `the backup of attempt ${name} is incomplete`,
+        'no action needed: it is unused and will be pruned',
+      ),
     );
   for (const name of needed) {
     const begun = own
       .find(({ attemptId }) => attemptId === name)
       ?.progress.steps.some((step) => step.name === 'stop_node');
-    if (whole.has(name) || begun !== true) continue; // one that never came to its stop needs no way back
-    const todo = 'nothing can be put back from it: to go back, upgrade to the version that you want';
-    findings.push(trouble(check, `the backup of attempt ${name}, which a way back needs, is gone or not whole`, todo));
+    if (whole.has(name) || begun !== true) continue; // an attempt that never stopped the node needs no backup
+    const todo = "it can't be restored: to roll back, upgrade to the version that you want";
+    findings.push(trouble(check, `the backup of attempt ${name}, needed for a rollback, is missing or damaged`, todo));
   }
-  return findings.length > 0 ? findings : [ok(check, `${whole.size} kept, all whole`)];
+  return findings.length > 0 ? findings : [ok(check, `${whole.size} kept, all intact`)];
 }

@@ -3,16 +3,16 @@ import { type Check, ok, warning } from './finding.ts';
 
 const ASK_MS = 10_000;
 
-/** Whether something keeps the clock right. Certificates and deadlines are judged by it; liveness is not. */
+/** Checks that the clock is synchronized. Certificates and deadlines depend on it, but liveness does not. */
 export const checkClock: Check = async () => {
   const synchronized = await isSynchronized();
-  if (synchronized === true) return [ok('clock', 'the clock is kept by NTP')];
-  const found = synchronized === null ? 'nothing says whether the clock is kept' : 'the clock is not kept by NTP';
-  const todo = 'run chrony or systemd-timesyncd; `hoodctl node show` tells how far the clock is off';
-  return [warning('clock', `${found}; it is ${new Date().toISOString()} here`, todo)];
+  if (synchronized === true) return [ok('clock', 'the clock is synchronized by NTP')];
+  const found = synchronized === null ? 'the NTP status is unknown' : 'the clock is not synchronized by NTP';
+  const todo = 'run chrony or systemd-timesyncd; `hoodctl node show` reports the clock offset';
+  return [warning('clock', `${found}; the host's time is ${new Date().toISOString()}`, todo)];
 };
 
-/** Null when this host has nobody who knows. */
+/** Null if the host cannot report its NTP status. */
 async function isSynchronized(): Promise<boolean | null> {
   try {
     const args = ['show', '--property=NTPSynchronized', '--value'];

@@ -10,7 +10,7 @@ const CONNECT_MS = 10_000;
 const EXPIRES_SOON_MS = 14 * 86_400_000;
 const CHECK = 'gateway';
 
-/** Dials the gateway as the agent would, and looks at its certificate. Nothing is said to it. */
+/** Connects to the gateway as the agent would and checks its certificate, without sending a request. */
 export const checkGateway: Check = async ({ config }) => {
   const { address, tls } = config.control_plane;
   const last = (await readContact(config.state_dir))?.last_contact_at ?? 'never';
@@ -28,16 +28,16 @@ export const checkGateway: Check = async ({ config }) => {
 function plainText(address: string): Finding {
   return warning(
     CHECK,
-    `${address} is reached without TLS`,
-    'give control_plane.tls: without it, only for development',
+    `${address} is reachable without TLS`,
+    'set control_plane.tls: a connection without TLS is for development only',
   );
 }
 
 function certificate(address: string, socket: TLSSocket): Finding {
   const until = new Date(socket.getPeerCertificate().valid_to);
-  const found = `${address} is reached, its certificate is good until ${until.toISOString()}`;
+  const found = `${address} is reachable, and its certificate is valid until ${until.toISOString()}`;
   if (until.getTime() - Date.now() > EXPIRES_SOON_MS) return ok(CHECK, found);
-  return warning(CHECK, found, 'renew the certificate of the gateway: agents refuse it after that moment');
+  return warning(CHECK, found, "renew the gateway's certificate: agents reject it once it expires");
 }
 
 async function dial({ address, tls }: ControlPlaneConfig): Promise<Socket> {
@@ -45,7 +45,7 @@ async function dial({ address, tls }: ControlPlaneConfig): Promise<Socket> {
   const [host, port] = [address.slice(0, at).replace(/^\[|\]$/g, ''), Number(address.slice(at + 1))];
   if (tls === null) return connected(connectPlain({ host, port }), 'connect');
   const [ca, cert, key] = await Promise.all([tls.ca_file, tls.cert_file, tls.key_file].map(readPem));
-  const servername = tls.server_name ?? (isIP(host) === 0 ? host : ''); // an address is no server name
+  const servername = tls.server_name ?? (isIP(host) === 0 ? host : ''); // SNI does not allow an IP address
   const options = { host, port, servername, ALPNProtocols: ['h2'], ca, cert, key };
   return connected(connectTls(options), 'secureConnect');
 }
@@ -54,7 +54,7 @@ function connected(socket: Socket, event: 'connect' | 'secureConnect'): Promise<
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
       socket.destroy();
-      reject(new Error(`nothing answered within ${CONNECT_MS / 1000} s`));
+      reject(new Error(`no response within ${CONNECT_MS / 1000} s`));
     }, CONNECT_MS);
     socket.once('error', (error) => {
       clearTimeout(timer);
@@ -77,15 +77,15 @@ const HINTS: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'the gateway is down, or control_plane.address names another port',
   CERT_HAS_EXPIRED: 'renew the certificate of the gateway, or set the clock of this host',
   CERT_NOT_YET_VALID: 'set the clock of this host',
-  ERR_TLS_CERT_ALTNAME_INVALID: 'name the gateway as its certificate does, or give control_plane.tls.server_name',
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: 'give the CA of the gateway as control_plane.tls.ca_file',
-  DEPTH_ZERO_SELF_SIGNED_CERT: 'give the CA of the gateway as control_plane.tls.ca_file',
-  SELF_SIGNED_CERT_IN_CHAIN: 'give the CA of the gateway as control_plane.tls.ca_file',
-  ENOENT: 'a file named in control_plane.tls is not there',
+  ERR_TLS_CERT_ALTNAME_INVALID: "use the name in the gateway's certificate, or set control_plane.tls.server_name",
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: "set control_plane.tls.ca_file to the gateway's CA",
+  DEPTH_ZERO_SELF_SIGNED_CERT: "set control_plane.tls.ca_file to the gateway's CA",
+  SELF_SIGNED_CERT_IN_CHAIN: "set control_plane.tls.ca_file to the gateway's CA",
+  ENOENT: 'a file named in control_plane.tls does not exist',
 };
 
 function whatToDo(error: unknown, { address }: ControlPlaneConfig): string {
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
-  const hint = HINTS[code] ?? `see that this host may reach ${address}: firewall, route, gateway`;
-  return `${hint}. Nodes go on meanwhile, and so does \`hoodcloud-agent rollback\``;
+  const hint = HINTS[code] ?? `check that this host can reach ${address}: firewall, route, gateway`;
+  return `${hint}. Meanwhile nodes keep running, and \`hoodcloud-agent rollback\` still works`;
 }

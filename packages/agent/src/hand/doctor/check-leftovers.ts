@@ -5,7 +5,7 @@ import { stopGuardPath } from '../../runtime/systemd/stop-guard.ts';
 import { Systemctl } from '../../runtime/systemd/systemctl.ts';
 import { type Check, type ExaminedComponent, type Finding, ok, type Patient, trouble, warning } from './finding.ts';
 
-/** What crashes or people left: holds that belong to nobody, downloads, temporary files, drop-ins, unread records. */
+/** Finds leftovers: orphaned holds, downloads, temporary files, drop-ins and unreadable records. */
 export const checkLeftovers: Check = async (patient) => {
   const found = [
     ...patient.components.flatMap((component) => orphanHold(patient, component)),
@@ -15,10 +15,10 @@ export const checkLeftovers: Check = async (patient) => {
   ];
   return found.length > 0
     ? found
-    : [ok('leftovers', 'no holds, downloads, temporary files or damaged records lie about')];
+    : [ok('leftovers', 'no leftover holds, downloads, temporary files or damaged records')];
 };
 
-/** The attempt that may hold a component down or have files lying about; undefined when everything is settled. */
+/** The unfinished attempt that may own a hold or temporary files; undefined if there is none. */
 function unsettled({ records }: Patient, { config }: ExaminedComponent) {
   const latest = records.find((record) => record.binaryName === config.binary_name && record.outcome !== 'rolled_back');
   return latest?.outcome === 'completed' ? undefined : latest;
@@ -30,17 +30,21 @@ function orphanHold(patient: Patient, component: ExaminedComponent): Finding[] {
   const check = `${config.binary_name} hold`;
   const owner = unsettled(patient, component);
   if (owner === undefined) {
-    const found = `${adapter.serviceName()} is held down, and no attempt owns the hold: it will not come up by itself`;
+    const found = `${adapter.serviceName()} is held down, and no attempt owns the hold: it will not start automatically`;
     return [
-      trouble(check, found, `see that its files are whole, then: hoodcloud-agent start-node ${config.binary_name}`),
+      trouble(
+        check,
+        found,
+        `check that its files are intact, then run: hoodcloud-agent start-node ${config.binary_name}`,
+      ),
     ];
   }
   const { attemptId, outcome } = owner;
   if (outcome === 'failed_rollback') {
-    const todo = 'see `hoodcloud-agent history` for the reason, repair it, then: hoodcloud-agent rollback';
+    const todo = 'find the cause with `hoodcloud-agent history`, fix it, then run: hoodcloud-agent rollback';
     return [trouble(check, `${adapter.serviceName()} is held down: attempt ${attemptId} could not be undone`, todo)];
   }
-  const todo = 'a running agent goes on with it; without one: hoodcloud-agent rollback';
+  const todo = 'a running agent resumes it; otherwise run: hoodcloud-agent rollback';
   return [warning(check, `${adapter.serviceName()} is held down by attempt ${attemptId}, which is open`, todo)];
 }
 
@@ -54,19 +58,19 @@ async function leftFiles(patient: Patient, component: ExaminedComponent): Promis
     const path = join(dirname(target), file);
     return warning(
       `${name} files`,
-      `${path} is left of an earlier upgrade`,
+      `${path} is left over from an earlier upgrade`,
       `the next upgrade uses or replaces it; or: rm ${path}`,
     );
   });
 }
 
-/** Harmless, but a stop by the operator can't be ended by force while it lies there. */
+/** The drop-in is harmless, but while it exists systemd does not force an operator's stop. */
 async function leftDropIn(patient: Patient, component: ExaminedComponent): Promise<Finding[]> {
   const { runtime, binary_name: name } = component.config;
   if (runtime.type !== 'systemd' || unsettled(patient, component) !== undefined) return [];
   const path = stopGuardPath(runtime.unit, new Systemctl().forUser(runtime.user).scope);
   if (!(await namesInFolder(dirname(path))).includes(basename(path))) return [];
-  const found = `${path} is left of an earlier upgrade: until the next one nothing ends a stop of ${runtime.unit} by force`;
+  const found = `${path} is left over from an earlier upgrade: until the next one, a stop of ${runtime.unit} is never forced`;
   return [warning(`${name} drop-in`, found, `rm ${path}; systemctl daemon-reload`)];
 }
 
@@ -78,11 +82,11 @@ async function strangeRecords({ config, unreadableRecords }: Patient): Promise<F
       trouble(
         'records',
         `${path} can't be read`,
-        'the next start of the agent sets it aside and puts its attempt back',
+        'at its next start the agent quarantines it and rolls its attempt back',
       ),
     ),
     ...aside.map((name) =>
-      warning('records', `${join(folder, name)} was set aside`, 'keep it for a bug report, or remove it'),
+      warning('records', `${join(folder, name)} was quarantined`, 'keep it for a bug report, or remove it'),
     ),
   ];
 }

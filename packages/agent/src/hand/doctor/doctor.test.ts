@@ -25,15 +25,15 @@ function runtimeOf(config: AgentConfig) {
   return adapterFor(config, component, sharedByAdapters());
 }
 
-it('finds nothing to do on a host that is well', async () => {
+it('finds no problems on a healthy host', async () => {
   const findings = await examineHost(host.config);
   expect(findings.filter(({ verdict }) => verdict === 'trouble')).toEqual([]);
-  expect(findings).toContainEqual({ check: 'node backups', verdict: 'ok', found: '1 kept, all whole', todo: null });
-  expect(doctorText(findings)).toMatch(/, 0 to do$/);
+  expect(findings).toContainEqual({ check: 'node backups', verdict: 'ok', found: '1 kept, all intact', todo: null });
+  expect(doctorText(findings)).toMatch(/, 0 failed$/);
 });
 
 interface Harm {
-  /** @returns what makes the host whole again */
+  /** @returns a function that fixes the host again */
   readonly harm: () => Promise<() => Promise<unknown>>;
   readonly config?: () => AgentConfig;
   readonly check: string;
@@ -81,9 +81,9 @@ const HARMS: Readonly<Record<string, Harm>> = {
     check: 'gateway',
     verdict: 'trouble',
     found: /can't be reached/,
-    todo: /see that this host may reach/,
+    todo: /check that this host can reach/,
   },
-  'a folder of configs that is gone': {
+  'a missing config directory': {
     harm: () => moved(path('etc')),
     check: 'node folders',
     verdict: 'trouble',
@@ -101,11 +101,11 @@ const HARMS: Readonly<Record<string, Harm>> = {
     found: /runs sha256:.* while sha256:.* is installed/,
     todo: /restart/,
   },
-  'a backup that a way back needs and that is damaged': {
+  'a backup that a rollback needs and that is damaged': {
     harm: () => moved(join(backup(), 'binaries', 'node')),
     check: 'node backups',
     verdict: 'trouble',
-    found: /attempt-1, which a way back needs, is gone or not whole/,
+    found: /attempt-1, needed for a rollback, is missing or damaged/,
     todo: /upgrade to the version that you want/,
   },
   'a backup that nobody needs and that was never finished': {
@@ -116,8 +116,8 @@ const HARMS: Readonly<Record<string, Harm>> = {
     },
     check: 'node backups',
     verdict: 'warning',
-    found: /unfinished is not whole/,
-    todo: /not needed/,
+    found: /unfinished is incomplete/,
+    todo: /no action needed/,
   },
   'a hold that no attempt owns': {
     harm: async () => {
@@ -141,18 +141,18 @@ const HARMS: Readonly<Record<string, Harm>> = {
     check: 'records',
     verdict: 'trouble',
     found: /torn\.json can't be read/,
-    todo: /sets it aside/,
+    todo: /quarantines it/,
   },
-  'a record that was set aside': {
+  'a record that was quarantined': {
     harm: () => planted(join(host.config.state_dir, 'attempts', 'old.json.unreadable-17')),
     check: 'records',
     verdict: 'warning',
-    found: /was set aside/,
+    found: /was quarantined/,
     todo: /bug report/,
   },
 };
 
-it.each(Object.keys(HARMS))('names %s, and what to do', async (name) => {
+it.each(Object.keys(HARMS))('reports %s, with a fix', async (name) => {
   const harm = HARMS[name];
   if (harm === undefined) throw new Error(`no harm ${name}`);
   const heal = await harm.harm();
@@ -169,7 +169,7 @@ it.each(Object.keys(HARMS))('names %s, and what to do', async (name) => {
   }
 });
 
-it('says that the agent is dead', async () => {
+it('reports that the agent is not running', async () => {
   await host.stopAgent();
   expect(await examineHost(host.config)).toContainEqual(
     expect.objectContaining({ check: 'agent', verdict: 'trouble', todo: expect.stringMatching(/systemctl start/) }),

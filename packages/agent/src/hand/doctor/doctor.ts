@@ -21,7 +21,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   clock: checkClock,
 };
 
-/** Examines the host; changes nothing, and works with agent, runtime and control plane gone. */
+/** Runs all checks. It changes nothing, and works while the agent, runtime and control plane are down. */
 export async function examineHost(config: AgentConfig): Promise<Finding[]> {
   const unreadableRecords: string[] = [];
   const records = await AttemptStore.look(config.state_dir, (path) => unreadableRecords.push(path)).list();
@@ -41,18 +41,18 @@ export async function examineHost(config: AgentConfig): Promise<Finding[]> {
   return found.flat();
 }
 
-/** A check that can't be made is a finding: the others go on. */
+/** A check that throws becomes a finding, so that the other checks still run. */
 async function guarded(name: string, check: Check, patient: Patient): Promise<readonly Finding[]> {
   try {
     return await check(patient);
   } catch (error) {
-    return [trouble(name, `this could not be checked: ${describeError(error).message}`, 'run doctor as root')];
+    return [trouble(name, `the check could not run: ${describeError(error).message}`, 'run doctor as root')];
   }
 }
 
 const MARKS: Readonly<Record<Finding['verdict'], string>> = { ok: '✓', warning: '!', trouble: '✗' };
 
-/** The findings for people, what needs them last. */
+/** Formats the findings, with the most severe last. */
 export function doctorText(findings: readonly Finding[]): string {
   const order: readonly Finding['verdict'][] = ['ok', 'warning', 'trouble'];
   const sorted = order.flatMap((wanted) => findings.filter(({ verdict }) => verdict === wanted));
@@ -61,7 +61,7 @@ export function doctorText(findings: readonly Finding[]): string {
     ...(todo === null ? [] : [`    → ${todo}`]),
   ]);
   const count = (wanted: Finding['verdict']) => findings.filter(({ verdict }) => verdict === wanted).length;
-  return [...lines, '', `${count('ok')} fine, ${count('warning')} to think about, ${count('trouble')} to do`].join(
+  return [...lines, '', `${count('ok')} passed, ${count('warning')} with warnings, ${count('trouble')} failed`].join(
     '\n',
   );
 }

@@ -2,16 +2,16 @@ import type { AgentConfig, ComponentConfig } from '../../agent-config.ts';
 import type { RuntimeAdapter, RuntimeStatus } from '../../runtime/runtime-adapter.ts';
 import type { AttemptRecord } from '../../upgrade/attempt-record.ts';
 
-/** What one check found; `todo` names what to do about it. */
+/** The result of one check; `todo` is the suggested fix. */
 export interface Finding {
   readonly check: string;
-  /** `trouble`: an upgrade would fail, or something needs a person now. `warning`: it may one day. */
+  /** `trouble`: an upgrade would fail, or an operator must act now. `warning`: it may become a problem. */
   readonly verdict: 'ok' | 'warning' | 'trouble';
   readonly found: string;
   readonly todo: string | null;
 }
 
-/** What the checks look at: read once. */
+/** The state of the host, read once for all checks. */
 export interface Patient {
   readonly config: AgentConfig;
   /** Newest first, of all components. */
@@ -23,12 +23,12 @@ export interface Patient {
 export interface ExaminedComponent {
   readonly config: ComponentConfig;
   readonly adapter: RuntimeAdapter;
-  /** Null: the runtime doesn't answer; `statusError` says why. */
+  /** Null if the runtime does not respond; `statusError` has the reason. */
   readonly status: RuntimeStatus | null;
   readonly statusError: string | null;
 }
 
-/** One check; what it throws is a finding too. */
+/** One check. An error that it throws also becomes a finding. */
 export type Check = (patient: Patient) => Promise<readonly Finding[]>;
 
 export function ok(check: string, found: string): Finding {

@@ -22,7 +22,7 @@ it.each([
   expect(drives(unit, 'geth')).toBe(expected);
 });
 
-it('finds such units among the operator’s, links that lead nowhere aside', async () => {
+it('finds such units in the unit directory, ignoring dangling symlinks', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'hoodcloud-units-'));
   try {
     await writeFile(join(folder, 'geth.service'), GUIDE_UNIT);

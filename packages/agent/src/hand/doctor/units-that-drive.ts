@@ -2,12 +2,12 @@ import { join } from 'node:path';
 import { namesInFolder, readTextIfThere } from '../../host/read-if-there.ts';
 
 const UNIT_DIR = '/etc/systemd/system';
-/** Words of the clients that make, pull for or remove a container. */
+/** Client commands that create or remove a container, or pull its image. */
 const MAKES = /\b(?:docker|podman|nerdctl)\b.*\b(?:run|create|pull|rm|compose|up)\b/;
 
 /**
- * Units of the host's operator that make the container anew at their next start, most often by `ExecStartPre=docker pull`
- * and `docker run --name`: whatever version an upgrade has brought is gone then.
+ * Finds units that recreate the container at their next start, usually with `ExecStartPre=docker pull` and `docker run
+ * --name`. That would replace the version that an upgrade installed.
  */
 export async function unitsThatDrive(container: string, folder = UNIT_DIR): Promise<string[]> {
   const names = (await namesInFolder(folder)).filter((name) => name.endsWith('.service'));
@@ -15,7 +15,7 @@ export async function unitsThatDrive(container: string, folder = UNIT_DIR): Prom
   return names.filter((_, index) => drives(texts[index] ?? '', container));
 }
 
-/** Whether a unit file's commands make, pull for or remove the container. */
+/** Whether a unit file's commands create or remove the container, or pull its image. */
 export function drives(unitFile: string, container: string): boolean {
   const commands = unitFile
     .replaceAll(/\\\r?\n/g, ' ')

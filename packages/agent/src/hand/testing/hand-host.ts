@@ -7,7 +7,7 @@ import { CONFIG, configOf, type HandNode, type Version } from './hand-node.ts';
 
 const PATIENT = { timeout: 240_000, interval: 50 };
 
-/** A host with the agent as operators install it, a gateway that can go away, and an operator at its shell. */
+/** A host with an installed agent and a shell, and a gateway that can be disconnected. */
 export class HandHost {
   readonly node: HandNode;
   readonly #controlAddress: string;
@@ -32,12 +32,12 @@ export class HandHost {
     return made;
   }
 
-  /** By a command of the gateway; the config names the version afterwards. @returns the result */
+  /** Upgrades through the gateway, and writes a config that names the version. */
   upgrade(attemptId: string, from: Version, to: Version): Promise<CommandResult> {
     return this.#does(Operation.UPGRADE, attemptId, from, to);
   }
 
-  /** The node has proved healthy after `upgrade` with the same arguments. */
+  /** Confirms the `upgrade` with the same arguments, as after a passed health check. */
   confirm(attemptId: string, from: Version, to: Version): Promise<CommandResult> {
     return this.#does(Operation.CONFIRM, attemptId, from, to);
   }
@@ -48,17 +48,17 @@ export class HandHost {
     await this.node.host.cut('cable');
   }
 
-  /** Network and control plane are back; the agent, started anew, has said hello. */
+  /** Restores the network and the gateway, and restarts the agent. */
   async reconnect(): Promise<void> {
     const { port } = this.#gateway;
-    this.#gateway.server.forceShutdown(); // of a host that was never cut off it still listens
+    this.#gateway.server.forceShutdown(); // still listening if the host was never isolated
     this.#gateway = new TestGateway();
     await this.#gateway.listen(port, this.#controlAddress);
     await this.node.host.heal();
     await this.node.host.must('systemctl', 'restart', AGENT_ON_HOST.unit);
   }
 
-  /** The latest that the agent told the gateway of what runs. */
+  /** The running checksum in the agent's latest heartbeat. */
   async reported(): Promise<string | undefined> {
     return this.#gateway.all('heartbeat').at(-1)?.components[0]?.runningChecksum;
   }

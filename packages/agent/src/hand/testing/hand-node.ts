@@ -23,14 +23,14 @@ export interface HandNode {
   /** The agent's entry for it. */
   readonly component: object;
   readonly releases: Readonly<Record<Version, Release>>;
-  /** Checksum or digest of what runs, asked of the host and not of the agent. @throws when nothing does */
+  /** Checksum or digest of what runs, read from the host and not from the agent. @throws if nothing runs */
   runs(): Promise<string>;
-  /** Nothing can be fetched any more. */
+  /** Makes all further downloads fail. */
   closeReleases(): Promise<void>;
 }
 
 export const CONFIG = '/etc/app/config.toml';
-/** The second line is what `doctor` warns of: a program that may bring another version back at each start. */
+/** `doctor` warns about the second line: an `ExecStartPre` command could reinstall another version at each start. */
 const UNIT_FILE = `[Service]
 ExecStartPre=/bin/true /opt/app/node
 ExecStart=/opt/app/node /opt/app/node.sh
@@ -38,7 +38,7 @@ WorkingDirectory=/
 Restart=always
 `;
 
-/** What the config of a version says. */
+/** The content of a version's config. */
 export function configOf(version: Version): string {
   return `version = ${version}\n`;
 }
@@ -76,7 +76,7 @@ export async function unitNode(lab: DockerLab): Promise<HandNode> {
   };
 }
 
-/** The process as the machine sees it: its /proc is that of the host's own PID 1. */
+/** The process's /proc directory, reached from the test machine through the lab host's PID 1. */
 async function processFolder(host: Host, pid: number): Promise<string> {
   return `/proc/${await host.pid()}/root/proc/${pid}`;
 }

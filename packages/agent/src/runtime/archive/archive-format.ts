@@ -10,7 +10,7 @@ const SIGNATURES: readonly (readonly [ArchiveFormat, Buffer])[] = [
 ];
 
 /**
- * Tells the format by the first bytes: addresses end in anything, most of all after a redirect.
+ * Detects the format from the first bytes, because a URL's extension is unreliable, especially after a redirect.
  * @throws RuntimeError `archive_unsupported`
  */
 export async function archiveFormat(path: string, url: string): Promise<ArchiveFormat> {
@@ -25,6 +25,6 @@ export async function archiveFormat(path: string, url: string): Promise<ArchiveF
   }
   throw new RuntimeError(
     'archive_unsupported',
-    `${url} is no .tar.gz, .tar.xz or .zip: leave "member" out of the manifest when it is the binary itself`,
+    `${url} is not a .tar.gz, .tar.xz or .zip: if it is the binary itself, remove "member" from the manifest`,
   );
 }

@@ -3,7 +3,7 @@ import type { FileHandle } from 'node:fs/promises';
 import { writeWhole } from '../../host/write-whole.ts';
 import { archiveRefused } from './archive-refusal.ts';
 
-/** No binary of a node is larger; what claims to be is an archive that was made to fill the disk. */
+/** No node binary is this large, so a larger member is treated as an attempt to fill the disk. */
 const MAX_MEMBER_BYTES = 8 * 1024 ** 3;
 
 export interface MemberFileOptions {
@@ -14,7 +14,7 @@ export interface MemberFileOptions {
   readonly requireSpace: (bytes: number) => Promise<void>;
 }
 
-/** The member while it is unpacked: hashed as it is written, never longer than its archive says. */
+/** Writes and hashes the member while it is unpacked, up to the size that the archive declares. */
 export class MemberFile {
   readonly #file: FileHandle;
   readonly #options: MemberFileOptions;
@@ -27,17 +27,17 @@ export class MemberFile {
     this.#options = options;
   }
 
-  /** Whether the member was met. */
+  /** Whether the member was found. */
   get begun(): boolean {
     return this.#declared !== null;
   }
 
-  /** @throws RuntimeError `archive_refused` for a second member of the name, or a size that no binary has */
+  /** @throws RuntimeError `archive_refused` for a duplicate member, or one that is too large */
   async begin(declaredBytes: number): Promise<void> {
     const { url, member, requireSpace } = this.#options;
-    if (this.begun) throw archiveRefused(url, `it holds "${member}" twice, and nothing says which one is meant`);
+    if (this.begun) throw archiveRefused(url, `it contains "${member}" twice`);
     if (declaredBytes > MAX_MEMBER_BYTES) {
-      throw archiveRefused(url, `"${member}" would have ${declaredBytes} bytes, ${MAX_MEMBER_BYTES} are the most`);
+      throw archiveRefused(url, `"${member}" declares ${declaredBytes} bytes; the limit is ${MAX_MEMBER_BYTES}`);
     }
     this.#declared = declaredBytes;
     await requireSpace(declaredBytes);
@@ -48,7 +48,7 @@ export class MemberFile {
     for await (const chunk of content) {
       signal.throwIfAborted();
       if (this.#bytes + chunk.length > (this.#declared ?? 0)) {
-        throw archiveRefused(url, `"${member}" is longer than the ${this.#declared} bytes that the archive says`);
+        throw archiveRefused(url, `"${member}" is longer than the ${this.#declared} bytes that the archive declares`);
       }
       await writeWhole(this.#file, chunk, this.#bytes);
       this.#hash.update(chunk);

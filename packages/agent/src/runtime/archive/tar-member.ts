@@ -17,16 +17,16 @@ export interface ArchiveToRead {
 }
 
 const PLAIN_FILES = ['File', 'OldFile', 'ContiguousFile'];
-/** Releases shrink to a third or so; what grows a hundredfold was made to keep somebody busy. */
+/** Releases compress about threefold. An archive that expands a hundredfold is a decompression bomb. */
 const MAX_GROWTH = 100;
 const ALWAYS_ALLOWED_BYTES = 64 * 1024 * 1024;
 
 /**
- * Takes one member out of a compressed tar, in one pass and without holding it in memory. The archive is read to its end,
- * so that a second member of the name is seen.
+ * Extracts one member from a compressed tar in a single streaming pass. It reads to the end, to detect a duplicate
+ * member.
  */
 export async function readTarMember(archive: ArchiveToRead, compression: 'gz' | 'xz', into: MemberFile): Promise<void> {
-  const { Parser } = await import('tar'); // only when there is an archive: the agent carries as little as possible
+  const { Parser } = await import('tar'); // loaded on demand, to keep the agent's memory low
   const walk = new TarWalk(archive, into);
   const parser = new Parser({ strict: true, onReadEntry: (entry) => walk.meet(entry) });
   const content = compression === 'gz' ? gunzipped(archive) : await unxzed(archive);
@@ -38,7 +38,7 @@ export async function readTarMember(archive: ArchiveToRead, compression: 'gz' | 
   await walk.done();
 }
 
-/** What is done with each entry; at most one is written. */
+/** Handles each entry, and writes at most one. */
 class TarWalk {
   readonly #archive: ArchiveToRead;
   readonly #into: MemberFile;
@@ -61,12 +61,12 @@ class TarWalk {
       return;
     }
     this.#writing = this.#write(entry).catch((error: Error) => {
-      this.failure ??= error; // the reader of the archive stops at once and throws it
+      this.failure ??= error; // `feed` stops and throws it
       entry.resume();
     });
   }
 
-  /** @throws what went wrong while the member was written, or that it was never met */
+  /** @throws if writing the member failed, or if it was not found */
   async done(): Promise<void> {
     await this.#writing;
     if (this.failure !== null) throw this.failure;
@@ -80,14 +80,14 @@ class TarWalk {
 
   #refusal(entry: ReadEntry, name: string): Error | null {
     const { url, member } = this.#archive;
-    if (leavesFolder(entry.path)) return archiveRefused(url, `"${entry.path}" leads out of the folder`);
+    if (leavesFolder(entry.path)) return archiveRefused(url, `"${entry.path}" points outside the archive`);
     if (name !== member || PLAIN_FILES.includes(entry.type)) return null;
     const link = entry.linkpath ? ` to "${entry.linkpath}"` : '';
-    return archiveRefused(url, `"${name}" is no file but a ${entry.type}${link}: name the file itself`);
+    return archiveRefused(url, `"${name}" is a ${entry.type}${link}, not a regular file: name the file itself`);
   }
 }
 
-/** Writes everything to the parser as fast as it takes it; ends early when something failed. */
+/** Feeds the parser with backpressure, and stops at the first failure. */
 async function feed(
   parser: Parser,
   content: Readable,
@@ -96,7 +96,7 @@ async function feed(
 ): Promise<void> {
   const most = Math.max(ALWAYS_ALLOWED_BYTES, MAX_GROWTH * sizeBytes);
   const broken = new Promise<never>((_, reject) => parser.once('error', reject));
-  broken.catch(() => undefined); // heard at the next wait
+  broken.catch(() => undefined); // handled at the next await
   let bytes = 0;
   for await (const chunk of content as AsyncIterable<Buffer>) {
     signal.throwIfAborted();

@@ -28,7 +28,7 @@ const archive = () => join(folder, 'archive');
 const target = () => join(folder, 'out', 'node');
 const OUT = () => readdir(join(folder, 'out'));
 
-/** Packs the folder `in` by a program of the system. */
+/** Packs the directory `in` with a system tool. */
 function pack(program: string, ...args: string[]): void {
   execFileSync(program, args, { cwd: join(folder, 'in') });
 }
@@ -60,7 +60,7 @@ function tarGz(...entries: { path: string; type?: string; linkpath?: string; con
 
 describe.each([
   ['.tar.gz', () => pack('tar', '-czf', archive(), 'bin', 'README.md')],
-  ['.tar.gz of a whole folder', () => pack('tar', '-czf', archive(), '.')],
+  ['.tar.gz of a whole directory', () => pack('tar', '-czf', archive(), '.')],
   ['.tar.xz', () => pack('sh', '-c', `tar -c bin README.md | xz -0 > ${archive()}`)],
   [
     '.tar.xz of many blocks',
@@ -70,7 +70,7 @@ describe.each([
 ])('a %s', (_, packIt) => {
   beforeEach(packIt);
 
-  it('gives its member, with the checksum of the member and the owner and mode of ours', async () => {
+  it("yields its member, with the member's checksum and the given owner and mode", async () => {
     const asked: number[] = [];
     const checksum = await unpack('bin/node', { requireSpace: async (bytes) => void asked.push(bytes) });
     expect(checksum).toBe(checksumOf(BINARY));
@@ -80,7 +80,7 @@ describe.each([
     expect(asked).toEqual([BINARY.length]);
   });
 
-  it('says what it holds when it lacks the member, and leaves nothing', async () => {
+  it('lists its files when the member is missing, and leaves nothing', async () => {
     const refusal = { code: 'member_missing', message: expect.stringContaining('bin/node') };
     await expect(unpack('node')).rejects.toMatchObject(refusal);
     expect(await OUT()).toEqual([]);
@@ -99,7 +99,7 @@ describe.each([
     expect(await OUT()).toEqual([]);
   });
 
-  it('leaves nothing when the budget ends', async () => {
+  it('leaves nothing after a timeout', async () => {
     const controller = new AbortController();
     const requireSpace = async () => controller.abort();
     await expect(unpack('bin/node', { signal: controller.signal, requireSpace })).rejects.toThrow(/abort/i);
@@ -112,20 +112,28 @@ it.each([
   [
     'a path that leads up',
     tarGz(file, { path: '../../etc/cron.d/x', content: OTHER }),
-    /"\.\.\/\.\.\/etc\/cron\.d\/x" leads out/,
+    /"\.\.\/\.\.\/etc\/cron\.d\/x" points outside/,
   ],
-  ['an absolute path', tarGz({ path: '/etc/passwd', content: OTHER }, file), /"\/etc\/passwd" leads out/],
+  ['an absolute path', tarGz({ path: '/etc/passwd', content: OTHER }, file), /"\/etc\/passwd" points outside/],
   [
     'a link as the member',
     tarGz({ path: 'bin/node', type: 'SymbolicLink', linkpath: '/bin/sh' }),
     /SymbolicLink to "\/bin\/sh"/,
   ],
-  ['a hard link as the member', tarGz({ path: 'bin/node', type: 'Link', linkpath: 'x' }), /no file but a Link/],
-  ['a device as the member', tarGz({ path: 'bin/node', type: 'CharacterDevice' }), /no file but a CharacterDevice/],
-  ['a pipe as the member', tarGz({ path: 'bin/node', type: 'FIFO' }), /no file but a FIFO/],
-  ['a folder as the member', tarGz({ path: 'bin/node', type: 'Directory' }), /no file but a Directory/],
-  ['the member twice', tarGz(file, { ...file, content: OTHER }), /holds "bin\/node" twice/],
-  ['a member larger than any binary', tarGz({ ...file, size: 9 * 1024 ** 3 }), /would have 9663676416 bytes/],
+  [
+    'a hard link as the member',
+    tarGz({ path: 'bin/node', type: 'Link', linkpath: 'x' }),
+    /is a Link to "x", not a regular file/,
+  ],
+  [
+    'a device as the member',
+    tarGz({ path: 'bin/node', type: 'CharacterDevice' }),
+    /is a CharacterDevice, not a regular file/,
+  ],
+  ['a pipe as the member', tarGz({ path: 'bin/node', type: 'FIFO' }), /is a FIFO, not a regular file/],
+  ['a directory as the member', tarGz({ path: 'bin/node', type: 'Directory' }), /is a Directory, not a regular file/],
+  ['the member twice', tarGz(file, { ...file, content: OTHER }), /contains "bin\/node" twice/],
+  ['a member larger than any binary', tarGz({ ...file, size: 9 * 1024 ** 3 }), /declares 9663676416 bytes/],
 ])('refuses %s and leaves nothing', async (_, content, message) => {
   await writeFile(archive(), content);
   await expect(unpack('bin/node')).rejects.toMatchObject({
@@ -135,7 +143,7 @@ it.each([
   expect(await OUT()).toEqual([]);
 });
 
-it('refuses an archive that grows without measure before its member comes', async () => {
+it('refuses an archive that expands excessively before its member', async () => {
   const zeros = Buffer.alloc(80 * 1024 * 1024);
   await writeFile(archive(), tarGz({ path: 'zeros', content: zeros }, file));
   await expect(unpack('bin/node')).rejects.toThrow(/grows to more than/);
@@ -169,8 +177,8 @@ function zipOf(
 }
 
 it.each([
-  ['a path that leads up', zipOf('../node', {}), /"\.\.\/node" leads out/],
-  ['an absolute path', zipOf('/node', {}), /"\/node" leads out/],
+  ['a path that leads up', zipOf('../node', {}), /"\.\.\/node" points outside/],
+  ['an absolute path', zipOf('/node', {}), /"\/node" points outside/],
   ['a link as the member', zipOf('node', { attributes: (0o120777 << 16) >>> 0 }), /a link or a device/],
   ['an encrypted member', zipOf('node', { flags: 1 }), /is encrypted/],
   ['a compression that few can read', zipOf('node', { method: 14 }), /by method 14/],
@@ -189,7 +197,7 @@ it('takes a zip as made above when nothing is wrong with it', async () => {
   expect(await unpack('node')).toBe(checksumOf(OTHER));
 });
 
-it('refuses what is no archive at all', async () => {
+it('refuses a file that is not an archive', async () => {
   await writeFile(archive(), '<html>not found</html>');
   await expect(unpack('node')).rejects.toMatchObject({ code: 'archive_unsupported' });
   expect(await OUT()).toEqual([]);
@@ -200,7 +208,7 @@ it('says how to pack what it can not read', async () => {
   await expect(unpack('bin/node')).rejects.toThrow(/--check=crc64/);
 });
 
-it('follows no link that lies where it writes', async () => {
+it('does not follow a symlink at the path that it writes', async () => {
   pack('tar', '-czf', archive(), 'bin');
   await writeFile(join(folder, 'victim'), 'untouched');
   await symlink(join(folder, 'victim'), `${target()}.part`);

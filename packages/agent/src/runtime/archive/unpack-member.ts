@@ -12,7 +12,7 @@ export interface Unpacking {
   /** Where it came from, for messages. */
   readonly url: string;
   readonly member: string;
-  /** Gets its name only when the member is whole; until then its bytes are in `{target}.part`. */
+  /** Written as `{target}.part`, and renamed once the member is complete. */
   readonly target: string;
   readonly attributes: FileAttributes;
   readonly signal: AbortSignal;
@@ -20,8 +20,8 @@ export interface Unpacking {
 }
 
 /**
- * Unpacks the named member of a `.tar.gz`, `.tar.xz` or `.zip` and nothing else: to a path of ours, hashed while it
- * is written, with our owner and mode. Nothing is left behind by a failure.
+ * Unpacks only the named member of a `.tar.gz`, `.tar.xz` or `.zip` to the target path, with the given owner and mode,
+ * and hashes it on the way. A failure leaves nothing behind.
  * @returns `sha256:<hex>` of the member, which is what is compared from then on
  * @throws RuntimeError `archive_unsupported`, `archive_refused`, `member_missing`; HostError `disk_full`
  */

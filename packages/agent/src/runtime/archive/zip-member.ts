@@ -9,9 +9,9 @@ const MADE_BY_UNIX = 3;
 const FILE_TYPE = 0o170000;
 const REGULAR_FILE = 0o100000;
 
-/** Takes one member out of a zip; its directory is read whole first, so that a second member of the name is seen. */
+/** Extracts one member from a zip. It reads the whole directory first, to detect a duplicate member. */
 export async function readZipMember(archive: ArchiveToRead, into: MemberFile): Promise<void> {
-  const { openPromise } = await import('yauzl'); // only when there is an archive: the agent carries as little as possible
+  const { openPromise } = await import('yauzl'); // loaded on demand, to keep the agent's memory low
   const { path, url, member } = archive;
   try {
     const zip = await openPromise(path, { autoClose: false });
@@ -40,7 +40,7 @@ export async function readZipMember(archive: ArchiveToRead, into: MemberFile): P
 function requirePlainFile({ url, member }: ArchiveToRead, entry: Entry): void {
   const type = entry.versionMadeBy >>> 8 === MADE_BY_UNIX ? (entry.externalFileAttributes >>> 16) & FILE_TYPE : 0;
   if (type !== 0 && type !== REGULAR_FILE) {
-    throw archiveRefused(url, `"${member}" is no file but a link or a device: name the file itself`);
+    throw archiveRefused(url, `"${member}" is a link or a device, not a regular file: name the file itself`);
   }
   if (entry.isEncrypted()) throw archiveRefused(url, `"${member}" is encrypted: publish it without a password`);
   if (entry.compressionMethod !== STORED && entry.compressionMethod !== DEFLATED) {

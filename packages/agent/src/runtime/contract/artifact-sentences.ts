@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 import { checksumOf } from '../../host/file-hash.ts';
 import type { ContractSentence } from './contract-sentence.ts';
 
-/** How an artifact comes to the host and into its place. */
+/** Requirements for downloading and installing an artifact. */
 export const ARTIFACT_SENTENCES: readonly ContractSentence[] = [
   {
     says: 'is found again once acquired, also by a restarted agent, and is gone when discarded',
@@ -45,7 +45,7 @@ export const ARTIFACT_SENTENCES: readonly ContractSentence[] = [
     holds: async ({ service, adapter, soon, start, install }) => {
       await start();
       if (adapter.artifactKind === 'image') {
-        // a container is made from its image for good: another one beside it would be a second instance
+        // A container's image cannot change, and a second container would be a second instance.
         await expect(install('runs')).rejects.toMatchObject({ code: 'fence_violated' });
         expect((await adapter.status()).runningChecksum).toBe(service.installedChecksum);
         return;

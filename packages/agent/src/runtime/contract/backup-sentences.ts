@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { ContractSentence } from './contract-sentence.ts';
 
-/** What an undo needs and how it is used. */
+/** Requirements for backups and restores. */
 export const BACKUP_SENTENCES: readonly ContractSentence[] = [
   {
     says: 'is whole or not there',

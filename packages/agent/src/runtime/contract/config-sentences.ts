@@ -4,7 +4,7 @@ import type { ContractSentence } from './contract-sentence.ts';
 
 const CONFIG = Buffer.from('peers = 100\n');
 
-/** How config files are written and put back. */
+/** Requirements for writing and restoring config files. */
 export const CONFIG_SENTENCES: readonly ContractSentence[] = [
   {
     says: 'keeps its mode when it is replaced, and gets 0644 when it is new',

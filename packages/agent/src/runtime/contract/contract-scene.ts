@@ -3,7 +3,7 @@ import type { ConformanceService, ContractScene } from './contract-sentence.ts';
 
 const STABLE_MS = 300;
 
-/** The scene of one sentence: a service that nothing was done to yet, its adapter prepared. */
+/** Sets up one test: an untouched service and its prepared adapter. */
 export async function setScene(
   service: ConformanceService,
   adapter: RuntimeAdapter,

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import type { ContractSentence } from './contract-sentence.ts';
 
-/** How a service is kept down. */
+/** Requirements for the hold, which keeps a service stopped. */
 export const HOLD_SENTENCES: readonly ContractSentence[] = [
   {
     says: 'is shown, and is set and released any number of times',
@@ -27,7 +27,7 @@ export const HOLD_SENTENCES: readonly ContractSentence[] = [
 
       await adapter.hold();
       await service.crash();
-      await sleep(3 * restartMs); // nothing shows that a restart will not come but that it has not come
+      await sleep(3 * restartMs); // only waiting can show that no restart happens
       expect(await service.livePids()).toEqual([]);
       await adapter.stop(soon());
       await start();

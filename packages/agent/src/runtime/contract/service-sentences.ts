@@ -3,7 +3,7 @@ import type { ContractSentence } from './contract-sentence.ts';
 
 const STABLE_MS = 300;
 
-/** How a service is started, stopped and looked at. */
+/** Requirements for starting and stopping a service, and for its status. */
 export const SERVICE_SENTENCES: readonly ContractSentence[] = [
   {
     says: 'is stopped and not wanted before its first start',

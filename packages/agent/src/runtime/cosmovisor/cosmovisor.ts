@@ -33,7 +33,9 @@ export interface CosmovisorMove {
   /** The link as it was, and which file and directories are the agent's. */
   readonly found: ReleaseRecord;
   readonly previousChecksum: string | null;
-  /** An earlier attempt was undone. Cosmovisor takes the plan for applied, and the directory may hold the failed binary. */
+  /**
+   * An earlier attempt was undone. Cosmovisor considers the plan applied, and its directory may hold the failed binary.
+   */
   readonly followsFailure: boolean;
 }
 
@@ -75,7 +77,7 @@ export class Cosmovisor {
     return plan !== null && isNamedAfterPlan(releaseName, plan.name) ? plan.name : null;
   }
 
-  /** Whether Cosmovisor takes the plan for applied. */
+  /** Whether Cosmovisor considers the plan applied. */
   async hasApplied(planName: string): Promise<boolean> {
     return isSamePlanName((await readPlanRecord(this.layout.current))?.name ?? '', planName);
   }
@@ -136,7 +138,7 @@ export class Cosmovisor {
     await backUpFiles({ ...backup, artifactPath: join(place.oldRoot, place.inside), hashes: this.#hashes });
   }
 
-  /** Does Cosmovisor's switch in its place, or finishes one that a stop cut short. The service must be stopped. */
+  /** Switches the release as Cosmovisor would, or finishes an interrupted switch. The service must be stopped. */
   async switchTo({ planName, move }: CosmovisorFork): Promise<void> {
     const { current } = this.layout;
     const previous = await readPlanRecord(move?.place.oldRoot ?? current);

@@ -19,8 +19,8 @@ interface FakeBackup {
 }
 
 /**
- * A host in memory: what is installed, what runs, what is kept. It outlives the adapter and the executor on it, as a real
- * host outlives a killed agent, and writes down what happened to it.
+ * An in-memory host with an installed artifact, a process and backups. Like a real host after an agent crash, it
+ * outlives the adapter and executor. It logs every change in `journal`.
  */
 export class FakeHost {
   installed: string | null;
@@ -29,7 +29,7 @@ export class FakeHost {
   acquired: string | null = null;
   readonly backups = new Map<string, FakeBackup>();
   readonly behaviours = new Map<string, FakeBehaviour>();
-  /** How the next commands of the vendor end, one after the other; then they succeed. */
+  /** The results of the next hook commands, in order. Later ones succeed. */
   readonly commandEnds: Partial<CommandEnd>[] = [];
   held = false;
   wanted = false;
@@ -37,7 +37,7 @@ export class FakeHost {
   gaveUp = false;
   restarts = 0;
   process: FakeProcess | null = null;
-  /** A process that was asked to stop and hasn't ended yet. */
+  /** The process was asked to stop and has not exited yet. */
   stopping = false;
   log: string[] = [];
   /** What was done to the service and its files, in order. */
@@ -68,7 +68,7 @@ export class FakeHost {
     if (this.behaviours.get(this.installed) === 'crashes') this.crash();
   }
 
-  /** The process ends by itself; the service manager brings it back unless the service is held or not wanted. */
+  /** Crashes the process. The service manager restarts it unless the service is held or meant to be stopped. */
   crash(): void {
     this.log.push('panic: it crashed');
     this.process = null;
@@ -77,7 +77,7 @@ export class FakeHost {
     if (comesBack) this.spawn();
   }
 
-  /** Everything that an undo must bring back, as one value to compare. */
+  /** Everything that an undo must restore, as one value to compare. */
   snapshot(): string {
     return `${this.installed} | ${this.configText()}`;
   }

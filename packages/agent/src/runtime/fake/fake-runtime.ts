@@ -15,7 +15,7 @@ import type { FakeHost } from './fake-host.ts';
 /** Called before each method with its name; what it throws, the method rejects with. */
 export type BeforeCall = (method: string) => void;
 
-/** The adapter's contract over a host in memory; for tests of what stands above adapters. */
+/** A runtime adapter for an in-memory host, used to test the code above the adapters. */
 export class FakeRuntime implements RuntimeAdapter {
   readonly runtimeType = 'process';
   readonly artifactKind = 'file';
@@ -175,7 +175,7 @@ export class FakeRuntime implements RuntimeAdapter {
   async removeBackup(backupDir: string): Promise<void> {
     this.#beforeCall('removeBackup');
     this.#host.backups.delete(backupDir);
-    await rm(backupDir, { recursive: true, force: true }); // the log of a failed version lies there in truth
+    await rm(backupDir, { recursive: true, force: true }); // the failed version's log is on the real disk
   }
 
   async restoreArtifact(backupDir: string): Promise<void> {
@@ -245,12 +245,12 @@ function handleOf(artifact: WantedArtifact): ArtifactHandle {
   return { artifact, location: '.download', installedChecksum: installedChecksumOf(artifact) };
 }
 
-/** What a member hashes to: another checksum than its archive's, and always the same. */
+/** A member's fake checksum: deterministic, and different from its archive's. */
 export function installedChecksumOf({ checksum, member }: Pick<WantedArtifact, 'checksum' | 'member'>): string {
   return member === null ? checksum : checksumOf(`${member} of ${checksum}`);
 }
 
-/** Every command ends as the host says, or succeeds, unless `beforeCall` throws for it: then it ends with exit status 1. */
+/** A command returns the next of `host.commandEnds`, or succeeds. If `beforeCall` throws, it exits with status 1. */
 function fakeHooks(host: FakeHost, beforeCall: BeforeCall): HookRunner {
   return {
     check: () => undefined,

@@ -9,9 +9,9 @@ interface CosignBundle {
 }
 
 /**
- * Checks a cosign bundle against a file by the public key alone: neither the transparency log nor a certificate is asked,
- * so that no host needs anything but its release server.
- * @returns why it doesn't count; null when it does
+ * Verifies a cosign bundle with the public key alone. It uses no transparency log or certificate, so a host needs to
+ * reach only its release server.
+ * @returns the reason that the signature is invalid; null if it is valid
  */
 export async function whyNotCosigned(
   path: string,
@@ -19,14 +19,14 @@ export async function whyNotCosigned(
   keys: readonly SigningKey[],
 ): Promise<string | null> {
   const signature = signatureOf(bundleText);
-  if (signature === null) return 'its signature is no cosign bundle with a signature by a key';
+  if (signature === null) return 'its signature is not a cosign bundle signed with a key';
   for (const { kind, key } of keys) {
     if (kind !== 'cosign') continue;
     const verifier = createVerify('SHA256');
     for await (const chunk of createReadStream(path, { highWaterMark: 1 << 20 })) verifier.update(chunk);
     if (verifier.verify(key, signature)) return null;
   }
-  return 'none of the keys that count made the signature in its cosign bundle, or it is of another file';
+  return 'its cosign bundle was not signed by a trusted key, or belongs to another file';
 }
 
 function signatureOf(bundleText: string): Buffer | null {
@@ -34,7 +34,7 @@ function signatureOf(bundleText: string): Buffer | null {
   try {
     bundle = JSON.parse(bundleText) as CosignBundle | null;
   } catch {
-    return null; // the caller's sentence says what was expected
+    return null; // the caller's message says what was expected
   }
   const encoded = bundle?.messageSignature?.signature ?? bundle?.base64Signature;
   return typeof encoded === 'string' && encoded !== '' ? Buffer.from(encoded, 'base64') : null;

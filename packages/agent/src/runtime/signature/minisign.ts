@@ -5,7 +5,7 @@ import type { SigningKey } from './public-key.ts';
 
 /**
  * Checks a `.minisig` against a file of any size.
- * @returns why it doesn't count; null when it does
+ * @returns the reason that the signature is invalid; null if it is valid
  */
 export async function whyFileNotMinisigned(
   path: string,

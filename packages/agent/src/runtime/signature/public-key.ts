@@ -2,7 +2,7 @@ import { createPublicKey, type KeyObject } from 'node:crypto';
 import { type MinisignKey, minisignKey } from '@hoodcloud/contracts/signature/minisign';
 import { RuntimeError } from '../runtime-adapter.ts';
 
-/** Whose signatures count. */
+/** A trusted signing key. */
 export type SigningKey =
   | ({ readonly kind: 'minisign' } & MinisignKey)
   | { readonly kind: 'cosign'; readonly key: KeyObject };
@@ -27,7 +27,7 @@ function readPem(text: string): KeyObject {
   }
   const { namedCurve, modulusLength = 0 } = key.asymmetricKeyDetails ?? {};
   if (namedCurve === 'prime256v1' || (key.asymmetricKeyType === 'rsa' && modulusLength >= 2048)) return key;
-  throw badKey(text, 'only ECDSA on P-256, which cosign makes, and RSA of 2048 bits or more are checked here');
+  throw badKey(text, 'only ECDSA on P-256, which cosign generates, and RSA of 2048 bits or more are supported');
 }
 
 function badKey(text: string, why: string): RuntimeError {

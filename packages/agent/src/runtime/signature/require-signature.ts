@@ -3,16 +3,16 @@ import { whyNotCosigned } from './cosign-bundle.ts';
 import { whyFileNotMinisigned } from './minisign.ts';
 import { readPublicKey, type SigningKey } from './public-key.ts';
 
-/** Whose signature an artifact needs, and who says so, for messages. */
+/** The trusted keys for an artifact and, for messages, where they are configured. */
 export interface SignatureDemand {
   readonly keys: readonly SigningKey[];
   readonly by: string;
 }
 
 /**
- * The keys of which one must have signed; null when nobody asks. Keys in the agent's own file win over the chain's: who
- * may write the chain's files must not be able to name another publisher to this host.
- * @throws RuntimeError `bad_public_key`, and `signature_missing` when nobody could ever fulfil the demand
+ * The keys, one of which must have signed; null if no signature is required. The agent's keys override the chain's, so
+ * that write access to the chain files is not enough to make this host trust another publisher.
+ * @throws RuntimeError `bad_public_key`, and `signature_missing` if the list of keys is empty
  */
 export function signatureDemand(
   { signedBy }: WantedArtifact,
@@ -24,7 +24,7 @@ export function signatureDemand(
   if (keys.length === 0) {
     throw new RuntimeError(
       'signature_missing',
-      `${by} demands a signature and names no public key: name the publisher's`,
+      `${by} requires a signature but lists no public key: add the publisher's key`,
     );
   }
   return { keys: keys.map(readPublicKey), by };
@@ -38,7 +38,7 @@ export function requireSigned(
   if (artifact.signature !== undefined) return artifact.signature;
   throw new RuntimeError(
     'signature_missing',
-    `${artifact.url} comes without a signature, and ${by} demands one: say in the manifest where it is`,
+    `${artifact.url} has no signature, and ${by} requires one: add the signature's URL to the manifest`,
   );
 }
 
@@ -55,5 +55,5 @@ export async function requireValidSignature(
   const check = signature.format === 'minisign' ? whyFileNotMinisigned : whyNotCosigned;
   const why = await check(path, signature.content, keys);
   if (why === null) return;
-  throw new RuntimeError('signature_invalid', `${url} is refused, as ${by} demands a signature: ${why}`);
+  throw new RuntimeError('signature_invalid', `${url} is refused, as ${by} requires a signature: ${why}`);
 }

@@ -46,7 +46,7 @@ const check = (format: 'minisign' | 'cosign_bundle', content: string, ...keys: s
 const refused = (why: RegExp) => ({ code: 'signature_invalid', message: expect.stringMatching(why) });
 
 describe('minisign', () => {
-  it('takes a signature of the tool itself, by a key as it prints it or as its file', async () => {
+  it('accepts a signature by the real tool, with the key as printed or as a file', async () => {
     await check('minisign', MINISIG, MINISIGN_KEY);
     await check('minisign', MINISIG, `untrusted comment: minisign public key 89A23CE6268C6261\n${MINISIGN_KEY}\n`);
     await check('minisign', MINISIG.replaceAll('\n', '\r\n'), otherMinisignKey().text, MINISIGN_KEY);
@@ -67,7 +67,7 @@ describe('minisign', () => {
     await expect(check('minisign', content, MINISIGN_KEY)).rejects.toMatchObject(refused(why));
   });
 
-  it('refuses a key that nobody named, and one that only claims the number of a named one', async () => {
+  it('refuses an untrusted key, and one that only claims the id of a trusted key', async () => {
     const { text, signed } = otherMinisignKey();
     await expect(check('minisign', MINISIG, text)).rejects.toMatchObject(refused(/none of those that count/));
     await expect(check('minisign', signed, MINISIGN_KEY)).rejects.toMatchObject(refused(/signed another file/));
@@ -100,12 +100,12 @@ describe('cosign', () => {
       messageSignature: { messageDigest: { algorithm: 'SHA2_256', digest: 'AA==' }, signature: content },
     });
 
-  it('takes a bundle of today and of cosign 2, by the key alone', async () => {
+  it('accepts current and cosign 2 bundles, using only the key', async () => {
     await check('cosign_bundle', bundle(), pem(publicKey));
     await check('cosign_bundle', JSON.stringify({ base64Signature: signature() }), MINISIGN_KEY, pem(publicKey));
   });
 
-  it('takes the RSA key of a key service', async () => {
+  it('accepts the RSA key of a key management service', async () => {
     const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 });
     const made = createSign('SHA256').update(RELEASE).sign(rsa.privateKey).toString('base64');
     await check('cosign_bundle', bundle(made), pem(rsa.publicKey));
@@ -113,10 +113,10 @@ describe('cosign', () => {
 
   it.each([
     ['of another file', () => bundle(), /another file/, 'other'],
-    ['that attests something instead of signing it', () => JSON.stringify({ dsseEnvelope: {} }), /no cosign bundle/],
-    ['that is no JSON', () => 'x', /no cosign bundle/],
-    ['that is null', () => 'null', /no cosign bundle/],
-    ['that is empty', () => bundle(''), /no cosign bundle/],
+    ['that attests something instead of signing it', () => JSON.stringify({ dsseEnvelope: {} }), /not a cosign bundle/],
+    ['that is no JSON', () => 'x', /not a cosign bundle/],
+    ['that is null', () => 'null', /not a cosign bundle/],
+    ['that is empty', () => bundle(''), /not a cosign bundle/],
   ])('refuses a bundle %s', async (_, content, why, file = RELEASE) => {
     await writeFile(path, file);
     await expect(check('cosign_bundle', content(), pem(publicKey))).rejects.toMatchObject(refused(why));
@@ -125,9 +125,11 @@ describe('cosign', () => {
   it('refuses another key', async () => {
     const other = generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
     await expect(check('cosign_bundle', bundle(), pem(other.publicKey))).rejects.toMatchObject(
-      refused(/none of the keys/),
+      refused(/not signed by a trusted key/),
     );
-    await expect(check('cosign_bundle', bundle(), MINISIGN_KEY)).rejects.toMatchObject(refused(/none of the keys/));
+    await expect(check('cosign_bundle', bundle(), MINISIGN_KEY)).rejects.toMatchObject(
+      refused(/not signed by a trusted key/),
+    );
   });
 
   it.each([
@@ -136,13 +138,13 @@ describe('cosign', () => {
     ['a damaged key', () => '-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----'],
     ['a word', () => 'latest'],
     ['a private key of minisign', () => `RWRT${MINISIGN_KEY}`],
-  ])('says that %s is no key to trust', (_, text) => {
+  ])('rejects %s as a public key', (_, text) => {
     expect(() => readPublicKey(text())).toThrowError(expect.objectContaining({ code: 'bad_public_key' }));
   });
 });
 
-describe('the demand', () => {
-  it("is the agent's own before the chain's, which can't name another publisher to this host", () => {
+describe('the signature requirement', () => {
+  it("uses the agent's keys over the chain's, so the chain cannot name another publisher", () => {
     const other = otherMinisignKey().text;
     expect(signatureDemand(artifact({ signedBy: [other] }), [MINISIGN_KEY])?.keys).toMatchObject([
       { id: '89A23CE6268C6261' },
@@ -152,9 +154,9 @@ describe('the demand', () => {
     expect(signatureDemand(artifact(), undefined)).toBeNull();
   });
 
-  it('is not fulfilled by nothing: no keys, no signature', () => {
-    expect(() => signatureDemand(artifact({ signedBy: [] }), undefined)).toThrow(/names no public key/);
+  it('is not met without keys or without a signature', () => {
+    expect(() => signatureDemand(artifact({ signedBy: [] }), undefined)).toThrow(/lists no public key/);
     const demand = { keys: [readPublicKey(MINISIGN_KEY)], by: 'x' };
-    expect(() => requireSigned(artifact(), demand)).toThrow(/comes without a signature/);
+    expect(() => requireSigned(artifact(), demand)).toThrow(/has no signature/);
   });
 });

@@ -5,7 +5,7 @@ import { FakeHost } from '../fake/fake-host.ts';
 import { FakeRuntime } from '../fake/fake-runtime.ts';
 import type { RuntimeAdapter } from '../runtime-adapter.ts';
 
-/** A service on a host in memory. @param adapterOn the adapter under test, by default the fake as it should be */
+/** A service on an in-memory host. @param adapterOn the adapter under test, by default the correct fake */
 export async function makeFakeService(
   adapterOn: (host: FakeHost) => RuntimeAdapter = (host) => new FakeRuntime(host),
 ): Promise<ConformanceService> {
@@ -32,7 +32,7 @@ export async function makeFakeService(
       if (backup !== undefined) host.backups.set(backupDir, { ...backup, damaged: true });
     },
     livePids: async () => (host.process === null ? [] : [host.process.pid]),
-    letStop: async () => undefined, // a fake one ends when somebody waits for it
+    letStop: async () => undefined, // the fake exits as soon as something waits for it
     crash: async () => host.crash(),
     dispose: async () => undefined,
   };

@@ -12,7 +12,7 @@ export type FileReleases = Pick<ConformanceService, 'installedChecksum' | 'offer
   readonly script: string;
 };
 
-/** An installed binary in the service's folder, and more of them offered by a server; the same for every file runtime. */
+/** Installs a binary in the service's directory and serves further releases. Shared by all file runtimes. */
 export async function layFileReleases(folder: string, server: ArtifactServer): Promise<FileReleases> {
   const installPath = join(folder, 'bin', 'node');
   const script = join(folder, 'node.sh');

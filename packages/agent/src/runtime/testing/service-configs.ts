@@ -9,7 +9,7 @@ export type ServiceConfigs = Pick<
   'configPath' | 'newConfigPath' | 'forbiddenPath' | 'readConfig' | 'backupDir'
 > & { readonly configRoot: string };
 
-/** The configs and the backup folder of a service under test, laid into its own folder; the same for every real runtime. */
+/** Creates the configs and names the backup directory of a service under test. Shared by all real runtimes. */
 export async function layServiceConfigs(folder: string): Promise<ServiceConfigs> {
   const configRoot = join(folder, 'config');
   const configPath = join(configRoot, 'config.toml');

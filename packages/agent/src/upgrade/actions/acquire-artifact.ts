@@ -3,7 +3,7 @@ import { knownArtifact, wantedChecksum } from './wanted-checksum.ts';
 
 const MB = 1024 * 1024;
 
-/** Brings the new artifact to where a rename can install it; nothing of the node is touched. */
+/** Downloads the new artifact to where a rename can install it, without touching the node. */
 export const acquireArtifact: UpgradeAction = {
   name: 'acquire_artifact',
   timeoutMs: ({ budgets }) => budgets.acquireMs,
@@ -11,7 +11,7 @@ export const acquireArtifact: UpgradeAction = {
     const handle = await params.runtime.findAcquiredArtifact(knownArtifact(params));
     const checksum = handle?.installedChecksum ?? wantedChecksum(params);
     if (checksum === null) return false;
-    // an upgrade of configs only, or one that is run again: what is wanted is installed already
+    // In a config-only or repeated upgrade, the artifact is already installed.
     if (handle === null && !(await params.runtime.isArtifactInstalled(checksum))) return false;
     params.learn({ installedChecksum: checksum });
     return true;

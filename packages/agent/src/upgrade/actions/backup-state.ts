@@ -2,7 +2,7 @@ import { AgentError } from '../../agent-error.ts';
 import type { ActionParams, UpgradeAction } from '../action.ts';
 import { reportDrift } from '../config-drift.ts';
 
-/** Copies binary and configs away, after making sure that nobody's edits would be lost. */
+/** Backs up the binary and configs, after checking that no local edits would be lost. */
 export const backupState: UpgradeAction = {
   name: 'backup_state',
   timeoutMs: ({ budgets }) => budgets.backupMs,
@@ -16,23 +16,23 @@ export const backupState: UpgradeAction = {
       signal,
     );
   },
-  // the backup is kept: it is what an operator investigates with (spec "Action Primitives")
+  // The backup is kept for the operator to investigate (spec "Action Primitives").
   compensate: async () => undefined,
 };
 
-/** Whatever would refuse the backup, without making one. @throws AgentError `config_drift`, `backup_gone` */
+/** Runs the checks that precede a backup. @throws AgentError `config_drift`, `backup_gone` */
 export async function checkBeforeBackup(params: ActionParams): Promise<void> {
   await reportDrift(params);
   await refuseLostBackup(params);
 }
 
-/** What is to be put back must be there before anything is stopped. */
+/** The backups to restore from must exist before anything is stopped. */
 async function refuseLostBackup({ runtime, configFiles }: ActionParams): Promise<void> {
   for (const { path, restoreFrom } of configFiles) {
     if (restoreFrom === undefined || (await runtime.isBackedUp(restoreFrom))) continue;
     throw new AgentError(
       'backup_gone',
-      `${path} can't be put back: the backup ${restoreFrom} is not whole any more; upgrade with the configs that you want instead`,
+      `${path} can't be restored: the backup ${restoreFrom} is missing or damaged; upgrade with the configs that you want instead`,
     );
   }
 }

@@ -94,10 +94,10 @@ it('a node that is on duty is not stopped before its program says that it is fre
     host.journal.lastIndexOf('hook window: {binary} wait-for-restart-window'),
   );
   expect(states().indexOf(QUESTION)).toBe(states().indexOf('stop_node') - 1);
-  expect(notes).toContain('on duty (window): its next free window comes in about 0 s, asked again in 1 s');
+  expect(notes).toContain('on duty (window): its next free window comes in about 0 s, checking again in 1 s');
 });
 
-it('a node that is never free stays as it is when the longest wait is over, and that is told apart', async () => {
+it('a node that is never free is untouched after the longest wait, with its own error code', async () => {
   const before = host.process;
   host.commandEnds.push(NOT_YET, NOT_YET, NOT_YET);
   expect(await upgrade({ longestWaitMs: 500 })).toMatchObject({
@@ -117,10 +117,10 @@ it('no answer in time is "not yet"', async () => {
   expect(asked()).toBe(2);
 });
 
-it('any other exit status is no answer: what is not known is not free, and its words are kept', async () => {
+it('any other exit status fails the check, and its output is kept', async () => {
   host.commandEnds.push({ code: 1, output: 'rpc: connection refused' });
   expect(await upgrade({})).toMatchObject({ outcome: Outcome.ROLLED_BACK, errorCode: 'hook_failed' });
-  expect(results.at(-1)?.errorMessage).toContain('whether it is on duty (window) is not known');
+  expect(results.at(-1)?.errorMessage).toContain('the duty check window failed');
   expect(asked()).toBe(1);
   expect(host.journal).not.toContain('stop');
   const log = join(folder, 'data/.upgrade-backup', ATTEMPT, 'duty-window.log');

@@ -10,8 +10,8 @@ import type { ActionParams, UpgradeAction } from '../action.ts';
 import { hookLogName, howItEnded, keepWords } from './vendor-hook.ts';
 
 /**
- * The last step before the stop: a program of the vendor says whether the node is free, and is asked until it is. A node
- * that does not run has no duty to miss. What can't be told is not free: the node stays as it is.
+ * The duty check, the last step before the stop. It runs the chain's command until that reports the node as free. A
+ * node that is not running has no duty to miss. If the answer is unknown, the node is not stopped.
  */
 export function dutyQuestion(hook: VendorHook): UpgradeAction {
   return {
@@ -19,14 +19,14 @@ export function dutyQuestion(hook: VendorHook): UpgradeAction {
     timeoutMs: () => hookStepBudgetMs(hook),
     isAlreadyDone: async ({ runtime }) => (await runtime.status()).mainPid === null,
     execute: async (params) => {
-      if (params.inDoubt) await params.runtime.hooks.end(hook.name); // the agent that asked it has died
+      if (params.inDoubt) await params.runtime.hooks.end(hook.name); // left by an agent that died
       await askUntilFree(hook, params);
     },
-    compensate: ({ runtime }) => runtime.hooks.end(hook.name), // a question changes nothing
+    compensate: ({ runtime }) => runtime.hooks.end(hook.name), // a duty check changes nothing
   };
 }
 
-/** @throws AgentError `hook_failed` when the answer is none, `still_on_duty` when it was "not yet" for too long */
+/** @throws AgentError `hook_failed` if the check fails, `still_on_duty` if the node stays on duty for too long */
 async function askUntilFree(hook: VendorHook, { runtime, backupDir, signal, onProgress }: ActionParams): Promise<void> {
   const { name, command, timeoutMs, askAgain } = hook;
   const { exitCodes = [], longestWaitMs = 0 } = askAgain ?? {};
@@ -38,15 +38,12 @@ async function askUntilFree(hook: VendorHook, { runtime, backupDir, signal, onPr
     if (end.code === 0 && !end.timedOut) return;
     if (!isNotYet(end, exitCodes)) {
       const ended = howItEnded(end, timeoutMs);
-      throw new AgentError(
-        'hook_failed',
-        `whether it is on duty (${name}) is not known: ${command.join(' ')} ${ended}`,
-      );
+      throw new AgentError('hook_failed', `the duty check ${name} failed: ${command.join(' ')} ${ended}`);
     }
     const freeIn = freeInSeconds(end.output);
     const waitMs = askAgainInMs(freeIn);
     if (performance.now() - began + waitMs > longestWaitMs) throw stillOnDuty(name, longestWaitMs, end.output);
-    onProgress(0, `on duty (${name}): ${nextWindowText(freeIn)}, asked again in ${renderDuration(waitMs)}`);
+    onProgress(0, `on duty (${name}): ${nextWindowText(freeIn)}, checking again in ${renderDuration(waitMs)}`);
     await sleep(waitMs, undefined, { signal });
   }
 }

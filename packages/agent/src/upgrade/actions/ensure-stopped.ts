@@ -1,8 +1,8 @@
 import type { ActionParams } from '../action.ts';
 
 /**
- * Before files are changed after a crash: whoever started the node meanwhile would run it with half-changed files
- *. Without a crash `stop_node` has just seen to it.
+ * Stops the node again before files are changed after a crash, because someone may have started it in the meantime.
+ * Without a crash, `stop_node` has just stopped it.
  */
 export async function ensureStopped({ runtime, inDoubt, signal }: ActionParams): Promise<void> {
   if (!inDoubt) return;

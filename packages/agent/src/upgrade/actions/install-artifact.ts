@@ -12,7 +12,7 @@ export const installArtifact: UpgradeAction = {
     await ensureStopped(params);
     const handle = await params.runtime.findAcquiredArtifact(knownArtifact(params));
     if (handle === null) {
-      throw new AgentError('artifact_missing', `the acquired ${params.artifact.name} disappeared: try again`);
+      throw new AgentError('artifact_missing', `the downloaded ${params.artifact.name} disappeared: try again`);
     }
     await params.runtime.installArtifact(handle, params.backupDir, params.signal);
   },

@@ -8,7 +8,7 @@ export const reloadDaemon: UpgradeAction = {
   isAlreadyDone: async () => false,
   leavesNothingInDoubt: () => true,
   execute: ({ runtime, signal }) => runtime.reloadDaemon(signal),
-  // a reload here would read the new files: they are put back only after this, in reverse order. The undo of
-  // stop_node reloads when all is back
+  // A reload here would read the new files, because they are restored later in the undo. The undo of stop_node reloads
+  // once everything is restored.
   compensate: async () => undefined,
 };

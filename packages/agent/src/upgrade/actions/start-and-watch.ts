@@ -7,10 +7,10 @@ import type { ActionBudgets, ActionParams } from '../action.ts';
 import { startOptions } from '../start-options.ts';
 
 const POLL_MS = 200;
-/** A stack trace of Go fits. */
+/** Enough for a Go stack trace. */
 const LOG_LINES = 200;
 
-/** `activating`: the start is still at work at its timeout, perhaps on a migration, and was left running. */
+/** `activating`: the node was still starting at the timeout, perhaps migrating, and was left running. */
 export type StartResult = 'running' | 'activating';
 
 type Start = Pick<ActionParams, 'runtime' | 'budgets' | 'before' | 'onProgress' | 'signal'>;
@@ -103,6 +103,6 @@ async function startFailed({ runtime }: Start, cause: string): Promise<AgentErro
 function wrongArtifact({ runtime }: Start, { runningChecksum }: RuntimeStatus, wanted: string): AgentError {
   return new AgentError(
     'wrong_artifact_running',
-    `${runtime.serviceName()} runs ${runningChecksum} instead of ${wanted}: its start command names another file than install_path of the agent's configuration`,
+    `${runtime.serviceName()} runs ${runningChecksum} instead of ${wanted}: its start command does not use the install_path of the agent's configuration`,
   );
 }

@@ -62,7 +62,7 @@ it('watches again what an interrupted try had started, since nobody saw it stay 
   expect(await startNode.isAlreadyDone(params)).toBe(false);
 });
 
-it('hands the budgets of a start on, tolerated restarts among them', async () => {
+it('passes on the start settings, including tolerated restarts', async () => {
   const { params } = oldRuns({ budgets: { ...DEFAULT_BUDGETS, stableMs: 7, toleratedRestarts: 3 } });
   const given: StartOptions[] = [];
   const start = params.runtime.start.bind(params.runtime);
@@ -75,7 +75,7 @@ it('hands the budgets of a start on, tolerated restarts among them', async () =>
   expect(given).toMatchObject([{ stableMs: 7, toleratedRestarts: 3 }]);
 });
 
-describe('a node that ends right after it had been up for long enough', () => {
+describe('a node that exits right after its stable time', () => {
   function endsAfterItsStart(times: number, toleratedRestarts: number) {
     const { host, params } = oldRuns({ budgets: { ...DEFAULT_BUDGETS, toleratedRestarts } });
     const start = params.runtime.start.bind(params.runtime);
@@ -88,7 +88,7 @@ describe('a node that ends right after it had been up for long enough', () => {
     return { params, starts: () => starts };
   }
 
-  it('is watched anew where its chain tolerates restarts (double_sign_check_height)', async () => {
+  it('is watched again if its chain tolerates restarts (double_sign_check_height)', async () => {
     const { params, starts } = endsAfterItsStart(2, 5);
     await params.runtime.stop(params.signal);
     await startNode.execute(params);

@@ -10,8 +10,8 @@ export const startNode: UpgradeAction = {
   timeoutMs: ({ budgets }) => startTimeoutMs(budgets),
   isAlreadyDone: async (params) => {
     const status = await params.runtime.status();
-    if (!params.before.wantedRunning) return !status.held; // left stopped, free to be started by its operator
-    // in doubt nobody has watched it for long enough: a start of what runs only watches
+    if (!params.before.wantedRunning) return !status.held; // left stopped, and its operator can start it
+    // After a crash it may not have been watched for long enough. Starting a running service only watches it.
     return !params.inDoubt && !status.held && status.state === 'running' && runsWanted(params, status.runningChecksum);
   },
   execute: async (params) => {
@@ -32,7 +32,7 @@ export const startNode: UpgradeAction = {
   undoTimeoutMs: () => null,
 };
 
-/** Judged by what runs, not by what was started: `Restart=always` may have brought the old one back. */
+/** Checks what is running, not what was started, because `Restart=always` may have restarted the old version. */
 function runsWanted(params: ActionParams, runningChecksum: string | null): boolean {
   return runningChecksum === requireWantedChecksum(params);
 }

@@ -3,17 +3,17 @@ import type { ActionParams, UpgradeAction } from '../action.ts';
 import { startAndWatch, startTimeoutMs } from './start-and-watch.ts';
 import { waitOutStop } from './wait-out-stop.ts';
 
-/** Stops the node so that its files can be replaced, and keeps it down through a power cut. */
+/** Stops the node so that its files can be replaced, and keeps it stopped across a power loss. */
 export const stopNode: UpgradeAction = {
   name: 'stop_node',
   timeoutMs: ({ budgets }) => budgets.stopMs,
-  // a service that an operator stopped isn't held yet, and could come up half changed at the next boot
+  // A service that an operator stopped is not held yet, and could start half upgraded at the next boot.
   isAlreadyDone: async ({ runtime }) => {
     const { state, held } = await runtime.status();
     return state === 'stopped' && held;
   },
   execute: async ({ runtime, signal }) => {
-    await runtime.hold(); // before the stop: from here on nothing but a deliberate start brings it up
+    await runtime.hold(); // first, so that only a deliberate start can bring it up
     await runtime.stop(signal);
   },
   compensate: async (params) => {
@@ -30,7 +30,7 @@ export const stopNode: UpgradeAction = {
   undoneLast: true,
 };
 
-/** A node that was down before the upgrade and is down after the undo is as it was found: that undo has not failed. */
+/** If the node was already down before the upgrade, the undo does not fail when it stays down. */
 async function startPrevious(params: ActionParams): Promise<void> {
   const { before, budgets, noteUndo } = params;
   const signal = AbortSignal.timeout(startTimeoutMs(budgets));

@@ -42,7 +42,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-/** A life of the agent; `failing` are the calls of the host that fail. */
+/** A new agent process; `failing` lists the host calls that fail. */
 async function agent(
   failing: (call: string) => boolean = () => false,
   faultPoint: (name: string) => Promise<void> = async () => undefined,
@@ -118,13 +118,13 @@ it('does not accept its exit statuses of its undo', async () => {
   expect(results.at(-1)?.outcome).toBe(Outcome.FAILED_ROLLBACK);
 });
 
-it('keeps what the step said beside the backup', async () => {
+it('stores the output of the hook with the backup', async () => {
   await (await agent()).handle(upgrade([{ name: 'compact' }]));
   const log = join(folder, 'data/.upgrade-backup', ATTEMPT, 'after_install-compact.log');
   expect(await readFile(log, 'utf8')).toBe('{binary} db compact\ndone\n');
 });
 
-it('leaves the node untouched when it fails before the stop, and says in whose words', async () => {
+it('leaves the node untouched when it fails before the stop, and reports its output', async () => {
   const before = host.process;
   await (await agent((call) => call.startsWith('hook'))).handle(
     upgrade([{ name: 'snapshot', point: HookPoint.BEFORE_STOP }]),
@@ -160,14 +160,14 @@ it('is undone by a COMPENSATE too, before the binary that its undo needs goes', 
   expect(seen).toBe(installed);
 });
 
-it('stops where its undo fails: the old binary on what nobody put back is worse (spec "Per-Action Compensation")', async () => {
+it('stops when its undo fails, rather than start the old binary on unrestored data', async () => {
   const hook = { name: 'compact', undo: ['{binary}', 'undo'] };
   await (await agent((call) => call.startsWith('hook'))).handle(upgrade([hook]));
   expect(results.at(-1)?.outcome).toBe(Outcome.FAILED_ROLLBACK);
-  expect(results.at(-1)?.errorMessage).toContain("the undo of the vendor's step compact");
+  expect(results.at(-1)?.errorMessage).toContain('the undo of the hook compact');
 });
 
-describe('a step at after_health', () => {
+describe('an after_health hook', () => {
   const check = {
     name: 'check',
     point: HookPoint.AFTER_HEALTH,
@@ -187,7 +187,7 @@ describe('a step at after_health', () => {
     expect(steps()).toContainEqual(['after_health:check', 'executed']);
   });
 
-  it('undoes the attempt when it fails, and the confirmation says so, told again too', async () => {
+  it('undoes the attempt when it fails, and a repeated confirmation reports that too', async () => {
     const before = host.snapshot();
     await (await agent()).handle(upgrade([check]));
     const failing = await agent(fails);
@@ -202,7 +202,7 @@ describe('a step at after_health', () => {
     expect(host.snapshot()).toEqual(before);
   });
 
-  it('is undone first when the control plane takes the attempt back', async () => {
+  it('is undone first when the control plane rolls the attempt back', async () => {
     const before = host.snapshot();
     await (await agent()).handle(upgrade([check]));
     await (await agent()).handle(upgrade([check], Operation.CONFIRM));
@@ -245,12 +245,12 @@ describe('a step at after_health', () => {
   );
 });
 
-describe('a step at on_error', () => {
+describe('an on_error hook', () => {
   const collect = { name: 'collect', point: HookPoint.ON_ERROR, command: ['{binary}', 'collect'] };
   const failing = { name: 'compact', undo: ['{binary}', 'undo'] };
   const error = 'on_error:collect';
 
-  it('runs once after a failure and before the undo, and says what became of it', async () => {
+  it('runs once after a failure and before the undo, and reports its result', async () => {
     const before = host.snapshot();
     await (await agent((call) => call === 'hook compact: {binary} db compact')).handle(upgrade([collect, failing]));
     expect(results.at(-1)).toMatchObject({ outcome: Outcome.ROLLED_BACK, failedAction: 'after_install:compact' });
@@ -270,18 +270,18 @@ describe('a step at on_error', () => {
     expect(ran()).toEqual([]);
   });
 
-  it('runs when the control plane orders the undo, of a node that did not get healthy for one', async () => {
+  it('runs when the control plane requests the undo, as after a failed health check', async () => {
     await (await agent()).handle(upgrade([collect]));
     await (await agent()).handle(upgrade([collect], Operation.COMPENSATE));
     expect(results.at(-1)?.outcome).toBe(Outcome.ROLLED_BACK);
     expect(ran()).toEqual(['hook collect: {binary} collect']);
   });
 
-  it('never keeps the undo from going on, however it fails', async () => {
+  it('never blocks the undo, however it fails', async () => {
     const before = host.snapshot();
     await (await agent((call) => /^hook (compact: .* compact|collect)/.test(call))).handle(upgrade([collect, failing]));
     expect(results.at(-1)).toMatchObject({ outcome: Outcome.ROLLED_BACK, failedAction: 'after_install:compact' });
-    expect(results.at(-1)?.errorMessage).toContain("the vendor's step compact");
+    expect(results.at(-1)?.errorMessage).toContain('the hook compact');
     const told = results.at(-1)?.steps.find(({ actionName }) => actionName === error);
     expect(told).toMatchObject({ result: 'failed', errorMessage: expect.stringContaining('collect was made to fail') });
     expect(host.snapshot()).toEqual(before);
@@ -291,7 +291,7 @@ describe('a step at on_error', () => {
     [false, 'failed', 0],
     [true, 'executed', 1],
   ] as const)(
-    'is ended when an agent died in it, and the undo goes on, repeatable: %s',
+    'is killed if the agent died during it, and the undo continues, repeatable: %s',
     async (repeatable, state, runs) => {
       const before = host.snapshot();
       const hooks = [{ ...collect, repeatable }, failing];
@@ -319,8 +319,8 @@ describe('a step at on_error', () => {
   );
 });
 
-describe('an agent that dies while a step runs', () => {
-  /** Stands still for ever at a fault point, as the dead do. */
+describe('an agent that dies while a hook runs', () => {
+  /** Blocks forever at a fault point, like a dead agent. */
   async function dieAt(point: string, hook: Wanted): Promise<void> {
     await new Promise<void>((reached, failed) => {
       const faultPoint = async (name: string) => {
@@ -337,7 +337,7 @@ describe('an agent that dies while a step runs', () => {
   it.each([
     [false, Outcome.ROLLED_BACK, 'hook_interrupted', 0],
     [true, Outcome.COMPLETED, '', 1],
-  ] as const)('ends what is left of it at once, repeatable: %s', async (repeatable, outcome, errorCode, runs) => {
+  ] as const)('kills what is left of it immediately, repeatable: %s', async (repeatable, outcome, errorCode, runs) => {
     const hook = { name: 'compact', repeatable };
     await dieAt('before:after_install:compact', hook);
     host.journal.length = 0;

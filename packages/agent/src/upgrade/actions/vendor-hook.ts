@@ -10,18 +10,18 @@ import { BACKUP_FILE_MODE } from '../backup-manifest.ts';
 import { ensureStopped } from './ensure-stopped.ts';
 
 /**
- * A step of the vendor as one more action. Before the stop it runs beside the node; after the install with the node
- * stopped and held, on the new binary and configs, and its undo still finds those.
+ * Wraps a hook as an action. A `before_stop` hook runs while the node is up. An `after_install` hook and its undo run
+ * with the node stopped and held, and with the new binary and configs installed.
  */
 export function vendorHookAction(hook: VendorHook): UpgradeAction {
   return {
     name: hookStepName(hook),
     timeoutMs: () => hook.timeoutMs + HOOK_END_MS,
-    isAlreadyDone: async () => false, // nobody but its vendor knows how its result looks
+    isAlreadyDone: async () => false, // the agent cannot know what a hook's result looks like
     execute: async (params) => {
       const { runtime, inDoubt } = params;
-      if (inDoubt) await runtime.hooks.end(hook.name); // it may have outlived the agent that began it
-      // neither waited for nor repeated: what a vendor's step left half done only the vendor knows
+      if (inDoubt) await runtime.hooks.end(hook.name); // it may have outlived the agent that started it
+      // The agent cannot know what an interrupted hook left half done, so it does not repeat it by default.
       if (inDoubt && !hook.repeatable) throw interrupted(hook);
       if (hook.at === 'after_install') await ensureStopped(params);
       await runVendorCommand(hook, hook.command, params, 'step');
@@ -35,17 +35,17 @@ export function vendorHookAction(hook: VendorHook): UpgradeAction {
   };
 }
 
-/** Name of the file in the attempt's backup that keeps what a step said. */
+/** The name of the file in the attempt's backup that stores a hook's output. */
 export function hookLogName(stepName: string, kind: 'step' | 'undo'): string {
   return `${stepName.replace(':', '-')}${kind === 'undo' ? '-undo' : ''}.log`;
 }
 
-/** What running a command of the vendor needs of an attempt. */
+/** The parts of an attempt that a hook needs. */
 export type VendorRun = Pick<ActionParams, 'runtime' | 'backupDir' | 'signal' | 'onProgress'>;
 
 /**
- * Runs a step's command, or its undo, to its end and keeps what it said beside the backup.
- * @throws AgentError `hook_failed` with the program's own last words
+ * Runs a hook's command or its undo, and stores the output with the backup.
+ * @throws AgentError `hook_failed` with the last line of the output
  */
 export async function runVendorCommand(
   hook: VendorHook,
@@ -60,27 +60,27 @@ export async function runVendorCommand(
   await keepWords(file, command, end);
   const accepted = [0, ...(kind === 'step' ? (hook.acceptedExitCodes ?? []) : [])];
   if (end.code !== null && accepted.includes(end.code) && end.killedBy === null && !end.timedOut) return;
-  const what = kind === 'undo' ? `the undo of the vendor's step ${name}` : `the vendor's step ${name}`;
+  const what = kind === 'undo' ? `the undo of the hook ${name}` : `the hook ${name}`;
   throw new AgentError('hook_failed', `${what} (${command.join(' ')}) ${howItEnded(end, timeoutMs)}; see ${file}`);
 }
 
-/** Keeps what a step said beside the attempt's backup. */
+/** Stores a hook's output with the attempt's backup. */
 export async function keepWords(file: string, command: readonly string[], { output }: CommandEnd): Promise<void> {
   await mkdir(dirname(file), { recursive: true, mode: 0o700 });
   const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
   await replaceFile(file, `${command.join(' ')}\n${output}\n`, { mode: BACKUP_FILE_MODE, ...owner });
 }
 
-/** In words, with the last ones of the program. */
+/** Describes how a command exited, with its last line of output. */
 export function howItEnded({ code, killedBy, timedOut, output }: CommandEnd, timeoutMs: number): string {
-  if (timedOut) return `was ended when its ${timeoutMs / 1000} s were over${lastWords(output)}`;
-  if (killedBy !== null) return `was ended by ${killedBy}${lastWords(output)}`;
-  return `ended with exit status ${code}${lastWords(output)}`;
+  if (timedOut) return `timed out after ${timeoutMs / 1000} s${lastWords(output)}`;
+  if (killedBy !== null) return `was killed by ${killedBy}${lastWords(output)}`;
+  return `exited with status ${code}${lastWords(output)}`;
 }
 
 function interrupted({ name }: VendorHook): AgentError {
   return new AgentError(
     'hook_interrupted',
-    `the agent ended while the vendor's step ${name} ran, and it isn't said to be repeatable: look at what it left, then upgrade again`,
+    `the agent exited while the hook ${name} was running, and the hook is not marked repeatable: check what it left behind, then upgrade again`,
   );
 }

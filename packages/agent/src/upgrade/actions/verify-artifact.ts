@@ -2,7 +2,7 @@ import { AgentError } from '../../agent-error.ts';
 import type { UpgradeAction } from '../action.ts';
 import { knownArtifact, requireWantedChecksum } from './wanted-checksum.ts';
 
-/** Everything that can be known of the new artifact before the node is stopped. */
+/** Checks the new artifact as far as possible before the node is stopped. */
 export const verifyArtifact: UpgradeAction = {
   name: 'verify_artifact',
   timeoutMs: ({ budgets }) => budgets.verifyMs,
@@ -16,7 +16,7 @@ export const verifyArtifact: UpgradeAction = {
     if (await runtime.isArtifactInstalled(requireWantedChecksum(params))) return;
     throw new AgentError(
       'artifact_missing',
-      `the acquired ${artifact.name} disappeared before it could be verified: somebody removed it; try again`,
+      `the downloaded ${artifact.name} was removed before it could be verified: try again`,
     );
   },
   // it changed nothing

@@ -4,7 +4,7 @@ import type { ActionParams } from '../action.ts';
 
 type Known = Pick<ActionParams, 'artifact' | 'installedChecksum'>;
 
-/** Checksum of what is to be installed; null while nobody knows it: a member of an archive not yet unpacked. */
+/** The checksum of the file to install; null for an archive member that has not been unpacked yet. */
 export function wantedChecksum({ artifact, installedChecksum }: Known): string | null {
   return installedChecksum ?? artifact.installedChecksum ?? (artifact.member === null ? artifact.checksum : null);
 }
@@ -13,10 +13,10 @@ export function wantedChecksum({ artifact, installedChecksum }: Known): string |
 export function requireWantedChecksum(known: Known): string {
   const checksum = wantedChecksum(known);
   if (checksum !== null) return checksum;
-  throw new AgentError('artifact_missing', `${known.artifact.name} was never acquired: run the upgrade again`);
+  throw new AgentError('artifact_missing', `${known.artifact.name} was never downloaded: run the upgrade again`);
 }
 
-/** The artifact with what was learned of it: by that a member is found again after a restart of the agent. */
+/** The artifact with its installed checksum, by which an archive member is found again after an agent restart. */
 export function knownArtifact(known: Known): WantedArtifact {
   const installedChecksum = wantedChecksum(known);
   return installedChecksum === null ? known.artifact : { ...known.artifact, installedChecksum };

@@ -1,7 +1,7 @@
 import type { ActionParams, UpgradeAction } from '../action.ts';
 import { ensureStopped } from './ensure-stopped.ts';
 
-/** Writes the configs that the control plane rendered, or puts them back as an earlier attempt found them. */
+/** Writes the configs that the control plane rendered, or restores them from an earlier attempt's backup. */
 export const writeConfigs: UpgradeAction = {
   name: 'write_configs',
   timeoutMs: ({ budgets }) => budgets.configsMs,
@@ -15,14 +15,14 @@ export const writeConfigs: UpgradeAction = {
       else await params.runtime.writeConfig(path, content);
     }
   },
-  // every file, not only those that were written: which ones is in doubt after a failure or a crash
+  // Restores every file, because after a failure or crash it is unknown which ones were written.
   compensate: async ({ runtime, backupDir, configFiles }) => {
     for (const { path } of configFiles) await runtime.restoreConfig(backupDir, path);
   },
 };
 
 async function unwritten({ runtime, configFiles }: ActionParams): Promise<ActionParams['configFiles']> {
-  // what is put back is put back again: the backup says whether there was such a file at all, a checksum doesn't
+  // A restore is always repeated, because only the backup knows whether the file existed.
   const written = await Promise.all(
     configFiles.map(({ path, checksum, restoreFrom }) =>
       restoreFrom === undefined ? runtime.isConfigWritten(path, checksum) : false,

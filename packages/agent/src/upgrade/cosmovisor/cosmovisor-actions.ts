@@ -10,7 +10,7 @@ import type { UpgradeRequest } from '../upgrade-request.ts';
 import { awaitSwitch } from './await-switch.ts';
 import { needsStoppedNode } from './cosmovisor-fork.ts';
 
-/** Stands for no limit, and is within what a timer takes. */
+/** Effectively no limit, but still within the range of a timer. */
 const TWO_WEEKS_MS = 14 * 24 * 3_600_000;
 
 interface Fork extends CosmovisorFork {
@@ -23,8 +23,8 @@ type Variant = (action: UpgradeAction, fork: Fork) => Partial<UpgradeAction>;
 const never = async (): Promise<boolean> => false;
 
 /**
- * What Cosmovisor does counts as executed by the attempt, never as found done: the executor does not undo a step that
- * it found done.
+ * Steps that Cosmovisor performs are recorded as executed, never as already done, because the executor does not undo a
+ * step that was already done.
  */
 const VARIANTS: Readonly<Partial<Record<UpgradeAction['name'], Variant>>> = {
   backup_state: (action, { cosmovisor, planName, move }) => ({
@@ -76,7 +76,7 @@ const VARIANTS: Readonly<Partial<Record<UpgradeAction['name'], Variant>>> = {
 /** The actions of an upgrade for a plan under Cosmovisor: the same steps, of which Cosmovisor does what it can. */
 export function underCosmovisor(actions: readonly UpgradeAction[], fork: Fork): readonly UpgradeAction[] {
   return actions.map((action) => {
-    // A node that has halted has no duty, and Cosmovisor does not wait for the answer.
+    // A halted node has no duty, and Cosmovisor does not wait for the check.
     if (hookPointOf(action.name) === 'duty') return { ...action, isAlreadyDone: async () => true };
     return { ...action, ...VARIANTS[action.name]?.(action, fork) };
   });
@@ -103,7 +103,7 @@ async function place(fork: Fork, params: ActionParams): Promise<void> {
   if (fork.move === null || (await isPlaced(fork, params))) return;
   const handle = await params.runtime.findAcquiredArtifact(knownArtifact(params));
   if (handle === null) {
-    throw new AgentError('artifact_missing', `the acquired ${params.artifact.name} disappeared: try again`);
+    throw new AgentError('artifact_missing', `the downloaded ${params.artifact.name} disappeared: try again`);
   }
   await fork.cosmovisor.place(fork.move, handle.location);
 }

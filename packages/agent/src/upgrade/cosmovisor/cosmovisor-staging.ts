@@ -6,8 +6,8 @@ import type { UpgradeRequest } from '../upgrade-request.ts';
 import { needsStoppedNode } from './cosmovisor-fork.ts';
 
 /**
- * Puts a staged release where Cosmovisor looks, or takes it away. Cosmovisor starts whatever is there at the height, so
- * it is there only while the order is armed and the new binary needs nothing else.
+ * Places a staged release where Cosmovisor looks for it, or removes it. Cosmovisor starts whatever is there at the
+ * height, so it is there only while the upgrade is armed and the new binary needs nothing else.
  */
 export async function offerToCosmovisor(
   order: StagedOrder,

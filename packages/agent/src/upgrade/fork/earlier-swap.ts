@@ -3,8 +3,8 @@ import { UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import type { AttemptRecord } from '../attempt-record.ts';
 
 /**
- * The newest attempt that the agent began because the node had reached the fork at this height. An upgrade by command
- * does not count: it may have been ordered ahead of the height.
+ * The newest attempt that the agent started because the node had reached the fork at this height. An upgrade by command
+ * does not count, because it may have been requested before the height.
  * @param records newest first
  */
 export function earlierSwap(

@@ -48,7 +48,7 @@ describe('the halt message', () => {
 });
 
 describe('the plan file', () => {
-  test('is found below the home of the node, and in its data folder', async () => {
+  test('is found below the home of the node, and in its data directory', async () => {
     expect(await readPlanFile(home)).toBeNull();
     await mkdir(join(home, 'data'));
     await writeFile(join(home, 'data', 'upgrade-info.json'), '{"name":"v19","height":"500","info":"{}"}');
@@ -56,7 +56,7 @@ describe('the plan file', () => {
     expect(await readPlanFile(join(home, 'data'))).toMatchObject({ name: 'v19' });
   });
 
-  test('that is only half written is read at the next look', async () => {
+  test('that is only half written is read at the next poll', async () => {
     await writeFile(join(home, 'upgrade-info.json'), '{"name":"v1');
     expect(await readPlanFile(home)).toBeNull();
   });
@@ -79,7 +79,7 @@ test('the RPC address is that of the rpc section', () => {
   expect(rpcAddressIn('[rpc]\nladdr = "unix:///run/rpc"\n[p2p]\nladdr = "tcp://0.0.0.0:26656"')).toBeNull();
 });
 
-test('a heartbeat reads the log only of a node that stands still, and not every time', async () => {
+test('a heartbeat reads the log only of a stalled node, and not every time', async () => {
   const host = new FakeHost(null);
   let reads = 0;
   const runtime = new FakeRuntime(host, () => reads++);

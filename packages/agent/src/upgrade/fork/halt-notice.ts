@@ -43,8 +43,8 @@ export class HaltLog {
 }
 
 /**
- * Makes the function that gives a component's halt notice for heartbeats. It reads the log only while the node stands
- * still, which includes a node that is down.
+ * Creates the function that reads a component's halt notice for heartbeats. It reads the log only while the node is
+ * stalled or down.
  */
 export function haltNoticeReader(
   { runtime, dataDir }: Pick<Component, 'runtime' | 'dataDir'>,
@@ -54,7 +54,7 @@ export function haltNoticeReader(
   return async (standsStill) => {
     if (!standsStill) log.forget();
     const message = standsStill ? await log.search(now()) : null;
-    // A file that cannot be read must not cost the heartbeat.
+    // An unreadable file must not fail the heartbeat.
     const plan = await readPlanFile(dataDir).catch(() => null);
     // The log wins: the file of the previous fork stays on disk, and that of the next one may be there already.
     if (message !== null) return { height: message.height, planName: message.planName };

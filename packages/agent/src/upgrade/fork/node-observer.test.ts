@@ -85,7 +85,7 @@ test('a node that wrote its plan and exited between two polls is swapped', async
   expect(await poll()).toBe('swap');
 });
 
-test('an agent that finds the node down tells a halt from a crash by what the node wrote last', async () => {
+test('an agent that finds the node down distinguishes a halt from a crash by what the node wrote last', async () => {
   host.process = null;
   await write('priv_validator_state.json');
   await writePlan(nowMs - 3_600_000);

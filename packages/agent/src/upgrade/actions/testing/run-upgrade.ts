@@ -6,7 +6,7 @@ import { findBeforeState } from '../../begin-attempt.ts';
 import { type ExecutionOutcome, execute } from '../../executor.ts';
 import { DEFAULT_BUDGETS } from '../../upgrade-request.ts';
 
-/** One upgrade of a binary, from the service's state as found to the end of the undo if there is one. No record is kept. */
+/** Runs one upgrade of a binary, including any undo, without keeping a record. */
 export async function runUpgrade(
   runtime: RuntimeAdapter,
   artifact: WantedArtifact,
