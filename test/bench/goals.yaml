@@ -1,184 +1,199 @@
-# What the figures have to be, in the order of docs/performance.md, which is written from this file and test/bench/results.
-#   what      the figure in words, with what it is held to
-#   goal      for people; the benches hold the numbers
-#   bench     which one measures it
-#   figures   their names in the bench's results
-#   missed    the profile, what was tried, what it would take: told below the table while a figure misses its goal
+# Performance goals. docs/performance.md is generated from this file and test/bench/results, in this order.
+#   what     what is measured
+#   bench    the benchmark that measures it
+#   goal     the target, if there is one; the benchmark itself enforces the number
+#   figures  name in the benchmark's results → its label in the table
+#   missed   why the goal is missed and what a fix would take; required while a figure misses it, and not published
 goals:
-  - what: downtime of a live CometBFT node ÷ the same bare steps in one shell script
-    goal: ≤ 1.10
+  - what: Downtime of a CometBFT node during an upgrade
     bench: downtime
+    goal: ≤ 1.10 × the fastest script
     figures:
-      - systemd_downtime_ratio_to_bare_steps
-      - docker_host_network_downtime_ratio_to_bare_steps
-      - process_downtime_ratio_to_bare_steps
-  - what: the same for a daemon that stops and starts at once ÷ stop, rename, start in one shell
+      systemd_downtime_product: systemd
+      systemd_downtime_ratio_to_bare_steps_without_reload: systemd, relative to a stop, rename and start script
+      docker_host_network_downtime_product: Docker with host networking
+      docker_host_network_downtime_ratio_to_made_beforehand_by_api: Docker, relative to stopping one container and starting a pre-created one
+      process_downtime_product: supervised process
+      process_downtime_ratio_to_bare_steps: supervised process, relative to a script with the same steps
+    missed: |
+      The gap is about 30 ms on systemd and 35 ms on Docker, as in the two `swap` goals below, which have the fixes.
+      Do not quote the `ratio_to_bare_steps` figures for systemd (0.75) and Docker (0.79). Those scripts run
+      `daemon-reload` or create the container while the node is down, and the agent does that work before the stop.
+  - what: Downtime of a systemd service that starts instantly
+    bench: swap
     goal: ≤ 1.5
-    bench: swap
-    figures: [systemd_quick_daemon_downtime_ratio_to_shell]
+    figures:
+      systemd_quick_daemon_downtime_ratio_to_shell: relative to a stop, rename and start script
     missed: |
-      Traced (strace): between the end of `systemctl stop` and `systemctl start` the agent runs `systemctl` in two steps more (what the unit is now; `reset-failed` beside another look), each 5-10 ms
-      of starting a program, and brings its record and the folder of the binary to disk. ADR 0019 has moved what could be moved; the looks are what "already done" and the count of restarts are judged by
-      after a crash. With CometBFT, which takes 70 ms by itself, they don't show. It would take a connection to systemd's bus that the agent keeps open instead of a program for each question.
-  - what: container swap, host network ÷ Compose 2 `up -d`
-    goal: ≤ 1.10
+      Between stop and start the agent runs `systemctl` in two more steps (unit state; `reset-failed` with another state
+      query), at 5-10 ms each, and fsyncs its record and the binary's directory. Crash recovery and the restart count need
+      those queries. Fix: keep a D-Bus connection to systemd open instead of spawning `systemctl`.
+  - what: Container downtime relative to `docker compose up -d`
     bench: swap
-    figures: [docker_host_network_swap_ratio_to_compose]
+    goal: ≤ 1.10 with host networking, ≤ 0.5 with a published port
+    figures:
+      docker_host_network_swap_ratio_to_compose: host networking
+      docker_published_port_swap_ratio_to_compose: published port
     missed: |
-      Compose makes the new container before it stops the old one, as the agent does; what is left are the agent's looks at both containers and its record on the disk between stop and start, some 30 ms.
-      On a busy machine the ratio is 1. It would take asking the engine once for both containers, and the record of the stop to be written while the engine stops.
-  - what: container swap, published port ÷ Compose 2 `up -d`
-    goal: ≤ 0.5
-    bench: swap
-    figures: [docker_published_port_swap_ratio_to_compose]
-  - what: the tool's own time per node outside of downtime
-    goal: ≤ 1.5 s
+      With host networking, the agent spends about 30 ms between stop and start inspecting both containers and writing its
+      record. On a busy machine the ratio is 1. Fix: inspect both in one request, and write the record during the stop.
+  - what: Upgrade time per node, excluding downtime
     bench: tool-time
-    figures: [tool_time_per_node_systemd, tool_time_per_node_docker]
-  - what: "ten hosts, batch 1, stable time 0 ÷ Ansible with `serial: 1`"
-    goal: ≤ 0.2
+    goal: ≤ 1.5 s
+    figures:
+      tool_time_per_node_systemd: systemd
+      tool_time_per_node_docker: Docker
+  - what: "Ten hosts, one at a time, relative to Ansible with `serial: 1`"
     bench: ansible
-    figures: [ten_hosts_ratio_to_ansible, ten_hosts_unproved_ratio_to_ansible]
+    goal: ≤ 0.2 without a stable time, ≤ 0.85 with 10 s
+    figures:
+      ten_hosts_ratio_to_ansible: with health checks, which the playbook lacks
+      ten_hosts_unproved_ratio_to_ansible: without health checks
+      ten_hosts_10s_stable_ratio_to_ansible: with a stable time of 10 s
     missed: |
-      Profiled on 2026-12-01: of 4.4 s a host, the agent's steps take 1.2 s (the stop, which is the node's own, 0.4), the proof 2.9 s, and all of the control plane 0.3 s. The node shows its metrics half a second and its height two
-      seconds after its start, and a proof wants two good readings: Ansible's steps end at the restart and prove nothing. Mended: `stable_seconds: 0` was taken for ten seconds; agents report at once after a
-      change and again soon, and such reports wake the loop that judges, so a proof ends within a second of the node's being ready. Tried: without the proof (`skip_validation`, "unproved") a host still takes 2.9 s.
-      It would take that, a start that isn't watched, and the next host's download and backup done ahead. Ansible took 36 s on that day's machine and 57 s in the kept run: that, not our speed,
-      is why both ratios to it have improved (from 1.31 and 0.86).
-  - what: "ten hosts, batch 1, stable time 10 s ÷ Ansible with `serial: 1`"
-    goal: ≤ 0.85
-    bench: ansible
-    figures: [ten_hosts_10s_stable_ratio_to_ansible]
-  - what: rollback from the local backup with the network cut, beyond the node's own start
-    goal: < 5 s
+      Profile of 4.4 s per host: agent steps 1.2 s (0.4 s of it the node's own stop), health check 2.9 s, control plane
+      0.3 s. The node reports its height 2 s after it starts, and the check needs two good readings. With
+      `skip_validation` a host still takes 2.9 s. Fix: also skip watching the start, and download and back up on the next
+      host in advance. The ratios depend on the machine: Ansible took 36 s in the profiled run (1.31 and 0.86) and 57 s in
+      the saved one.
+  - what: Offline rollback from the local backup, excluding the node's startup
     bench: rollback
-    figures: [systemd_rollback_beyond_own_start, docker_rollback_beyond_own_start]
-  - what: node workflows per second ÷ a bare Temporal workflow of the same eight steps
-    goal: ≥ 0.85
+    goal: < 5 s
+    figures:
+      systemd_rollback_beyond_own_start: systemd
+      docker_rollback_beyond_own_start: Docker
+  - what: Node upgrade throughput, 1,000 simulated agents
     bench: workflows
-    figures: [node_workflows_ratio_to_bare_1000]
+    goal: ≥ 0.85 × bare
+    figures:
+      nodes_per_second_1000: rate
+      node_workflows_ratio_to_bare_1000: relative to a Temporal workflow of eight empty steps
     missed: |
-      Profiled at 1,000 nodes: a node costs 180 ms of processor time (worker 63, Temporal 50, Postgres 46, gateway and reconciler 10 each) and 120 statements. Mended: offers that lapsed in the
-      engine's queue and what grew with the nodes in flight. It would take the steps of many nodes in one transaction.
-  - what: "`all_at_once` over 10,000 simulated agents, until all are commanded ÷ the bare rate"
-    goal: ≤ 1.25
+      A node costs 120 SQL statements and 180 ms of CPU: worker 63, Temporal 50, Postgres 46, gateway and reconciler 10
+      each. Fix: run the steps of many nodes in one transaction.
+  - what: "`all_at_once` until 10,000 simulated agents have their command"
     bench: workflows
-    figures: [all_at_once_ratio_to_bare_10000]
+    goal: ≤ 1.25 × bare
+    figures:
+      all_commanded_10000: time
+      all_at_once_ratio_to_bare_10000: relative to empty Temporal workflows
     missed: |
-      As above: the bare rate is that of workflows whose steps before the command do nothing, taken from 1,000 of them after each round. At 10,000 nodes both cores are full; in % of one: worker 48,
-      Temporal 47, Postgres 39, gateway 19, reconciler 8, the simulated fleet 8.
-  - what: gateway with 10,000 mTLS agents at 30 s, RSS ÷ bare grpc-js
-    goal: ≤ 1.35
+      Same cause and fix as the throughput. Both cores are saturated; in percent of one core: worker 48, Temporal 47,
+      Postgres 39, gateway 19, reconciler 8, simulated agents 8.
+  - what: Cost per node at 10,000 nodes relative to 100
+    bench: workflows
+    goal: ≤ 1.2
+    figures:
+      growth_of_cpu_ms_per_node: control plane CPU
+      growth_of_stores_cpu_ms_per_node: Postgres and Temporal CPU
+      growth_of_rows_per_node: rows
+      growth_of_bytes_per_node: bytes
+    missed: |
+      The five rounds share their databases, and later rounds cost more: 101 to 142 ms per node. Bare workflows slowed
+      about as much (31% against 36%) while Temporal's SQLite file grew to 1.4 GB. The most frequent statement in the last
+      round, the staging loop's scan of past rollouts, got an index (migration 0033) after these figures were taken.
+      To separate fleet size from history, use fresh databases for each round, and Temporal on Postgres.
+  - what: Gateway with 10,000 mTLS agents and a heartbeat every 30 s
     bench: gateway
-    figures: [gateway_rss_ratio_to_bare_grpc]
-  - what: the same, heartbeat round trip p99
-    goal: ≤ 25 ms
-    bench: gateway
-    figures: [heartbeat_round_trip_p99]
-  - what: the same, processor time
-    goal: ≤ 25 % of a core
-    bench: gateway
-    figures: [gateway_cpu]
-  - what: command to agent, and progress to row, p99 at 100 commands/s and 1,000 progress/s
-    goal: ≤ 50 ms each
+    goal: RSS ≤ 1.35 × bare, round trip ≤ 25 ms, CPU ≤ 25% of a core
+    figures:
+      gateway_rss: RSS
+      gateway_rss_ratio_to_bare_grpc: RSS relative to a bare grpc-js server
+      heartbeat_round_trip_p99: heartbeat round trip, p99
+      gateway_cpu: CPU
+  - what: Gateway restart with 10,000 mTLS agents
+    bench: reconnect
+    goal: ≤ 90 s, peak ≤ 3 × mean, stall ≤ 500 ms
+    figures:
+      reconnect_all_back: time until all have reconnected
+      reconnect_peak_to_mean: peak connection rate relative to the mean
+      reconnect_longest_stall: longest gateway stall
+  - what: Latency at 100 commands and 1,000 progress reports a second, p99
     bench: delivery
-    figures: [command_to_agent_p99, progress_to_row_p99]
-  - what: agent's progress → SSE watcher, 1,000 nodes in flight, p95 and p99
-    goal: ≤ 250 ms, ≤ 1 s
-    bench: sse
-    figures: [progress_to_watcher_p95, progress_to_watcher_p99]
-  - what: gateway killed with 10,000 mTLS agents, until all are back
-    goal: ≤ 90 s
-    bench: reconnect
-    figures: [reconnect_all_back]
-  - what: the same, peak ÷ mean connect rate
-    goal: ≤ 3
-    bench: reconnect
-    figures: [reconnect_peak_to_mean]
-  - what: the same, longest stall of the gateway
-    goal: ≤ 500 ms
-    bench: reconnect
-    figures: [reconnect_longest_stall]
-  - what: heartbeat ingest, batched (a heartbeat is three rows, its own, its node's and its component's)
-    goal: ≥ 20,000 rows/s
-    bench: heartbeats
-    figures: [heartbeat_rows_per_second]
-  - what: plan + create for 10,000 and 100,000 targets
-    goal: ≤ 1 s, ≤ 8 s
-    bench: plan
-    figures: [plan_and_create_10000, plan_and_create_100000]
-    missed: |
-      Reading and judging the targets happens three times (plan, creation, resolution), and each time most of it is bringing 10,000 rows from Postgres into objects; of the insert a third or more are
-      checks of foreign keys. Plan and creation alone, without the rows of targets, which the workflow writes afterwards, are 0.58 s and 5.7 s. Mended: the rows are written in one statement (resolution 711 to 416 ms on a busy machine), what isn't asked isn't read. It would take one query for eligibility and names.
-  - what: first page of a 10,000-node rollout from the API, p95
     goal: ≤ 50 ms
+    figures:
+      command_to_agent_p99: command to agent
+      progress_to_row_p99: progress report to database
+  - what: Latency from agent to event stream client, 1,000 nodes in flight
+    bench: sse
+    goal: p95 ≤ 250 ms, p99 ≤ 1 s
+    figures:
+      progress_to_watcher_p95: p95
+      progress_to_watcher_p99: p99
+  - what: Heartbeat ingestion
+    bench: heartbeats
+    goal: ≥ 20,000 rows/s
+    figures:
+      heartbeat_rows_per_second: one gateway, three rows per heartbeat
+  - what: Planning and creating a rollout
     bench: plan
-    figures: [first_page_p95_10000, first_page_unwatched_10000]
+    goal: ≤ 1 s and ≤ 8 s
+    figures:
+      plan_and_create_10000: 10,000 nodes
+      plan_and_create_100000: 100,000 nodes
     missed: |
-      A page that is watched reads only the rows that changed; left are some thirty statements and two decisions over 10,000 rows. The first look in 30 s reads all rows.
-      It would take a decision that reads the current batch alone.
-  - what: "cost per node beyond its idle agent, at 10,000 nodes ÷ at 100"
-    goal: ≤ 1.2
-    bench: workflows
-    figures: [growth_of_cpu_ms_per_node, growth_of_rows_per_node, growth_of_bytes_per_node]
-  - what: the same for the processor time of Postgres and Temporal
-    goal: ≤ 1.2
-    bench: workflows
-    figures: [growth_of_stores_cpu_ms_per_node]
+      The targets are read and evaluated three times (plan, creation, resolution), and most of that time goes into turning
+      rows into objects. Foreign key checks are at least a third of the insert. Without the target rows, which the
+      workflow writes afterwards, it takes 0.58 s and 5.7 s. Fix: one query for eligibility and names.
+  - what: First API page of a 10,000-node rollout
+    bench: plan
+    goal: ≤ 50 ms
+    figures:
+      first_page_p95_10000: repeated requests, p95
+      first_page_unwatched_10000: first request in 30 s
     missed: |
-      The five rounds share their stores, and later ones cost more: 101, 105, 113, 130 and 142 ms a node (the roles: 70, 68, 73, 84, 90). Bare workflows slowed by about as much (31 % against our 36 %),
-      while Temporal's SQLite file grew to 1.4 GB; how much of it is the shared machine is not known. The statement seen most in the last round was the staging loop's scan of all past rollouts' rows:
-      it has an index since (migration 0033), which these figures don't show yet. To tell a fleet's size from its history it would take fresh stores for each round, and Temporal on Postgres.
-  - what: 2,500 nodes that prove their health at the same time, and an operator's pause while they begin
-    goal: told
+      A repeated request reads only the changed rows, but still runs about thirty statements and two decisions over 10,000
+      rows. The first request in 30 s reads every row. Fix: a decision that reads only the current batch.
+  - what: 2,500 concurrent health checks
     bench: in-flight
-    figures: [most_in_flight, not_proved_healthy, verdict_late_p95, pause_taken]
-  - what: agent, RSS
-    goal: ≤ 80 MB
+    figures:
+      not_proved_healthy: healthy nodes that did not pass
+      verdict_late_p95: delay of the result, p95
+      pause_taken: time to accept a pause
+  - what: Agent
     bench: agent-footprint
-    figures: [agent_rss]
-  - what: agent, idle CPU
-    goal: ≤ 0.5 % of a core
-    bench: agent-footprint
-    figures: [agent_idle_cpu]
-  - what: agent, start to first heartbeat
-    goal: ≤ 1 s
-    bench: agent-footprint
-    figures: [agent_first_report]
-  - what: agent, size of what is shipped
-    goal: told
-    bench: agent-footprint
-    figures: [agent_program_size, agent_deb_size]
-  - what: control plane, idle with 1,000 agents for an hour, RSS of each process
-    goal: told
-    bench: idle
-    figures: [idle_api_peak_rss, idle_gateway_peak_rss, idle_worker_peak_rss, idle_reconciler_peak_rss]
-  - what: the same, processor time of each process
-    goal: told
+    goal: RSS ≤ 80 MB, CPU ≤ 0.5% of a core, first heartbeat ≤ 1 s
+    figures:
+      agent_rss: RSS
+      agent_idle_cpu: idle CPU
+      agent_first_report: time to the first heartbeat
+      agent_program_size: binary size
+      agent_deb_size: Debian package size
+  - what: Peak RSS with 1,000 idle agents for an hour
     bench: idle
     figures:
-      [idle_api_cpu, idle_gateway_cpu, idle_worker_cpu, idle_reconciler_cpu, idle_postgres_cpu, idle_temporal_cpu]
-  - what: the same, growth of RSS from the tenth minute on
-    goal: told
+      idle_api_peak_rss: api
+      idle_gateway_peak_rss: gateway
+      idle_worker_peak_rss: worker
+      idle_reconciler_peak_rss: reconciler
+  - what: RSS growth in that hour, after the first ten minutes
     bench: idle
-    figures: [idle_api_rss_slope, idle_gateway_rss_slope, idle_worker_rss_slope, idle_reconciler_rss_slope]
-  - what: soak with kills, double commands, lost events, rows that disagree with agents
-    goal: 0, 0, 0
+    figures:
+      idle_api_rss_slope: api
+      idle_gateway_rss_slope: gateway
+      idle_worker_rss_slope: worker
+      idle_reconciler_rss_slope: reconciler
+  - what: CPU in that hour
+    bench: idle
+    figures:
+      idle_api_cpu: api
+      idle_gateway_cpu: gateway
+      idle_worker_cpu: worker
+      idle_reconciler_cpu: reconciler
+      idle_postgres_cpu: Postgres
+      idle_temporal_cpu: Temporal
+  - what: Soak test that kills processes at random
     bench: soak
-    figures: [soak_double_commands, soak_lost_events, soak_rows_that_disagree]
-# What nobody has measured, and what it would take.
-open: |
-  - 10,000 nodes that prove their health. The agents of `workflows` answer at once, skip validation and report every 20 s, where real ones do every 10 s at least;
-    with validation and reports every 10 s, 2,500 nodes are measured (`in-flight`).
-  - Reconnects with resumed TLS sessions: agents make a whole handshake each time. Simulated ones offer X25519; where OpenSSL is set to prefer P-384 a handshake costs twice as much.
-  - An hour of soak without kills, for slopes under work: `npm run bench -- soak 60 1 quiet`. What an idle fleet holds over an hour is measured (`idle`).
-# A line a series over what its names end with (`plan_1000`, `plan_10000` …), both axes logarithmic.
-plots:
-  - title: Before the first node, by targets
-    bench: plan
-    unit: ms
-    series: [plan, create, resolve_targets, first_page_p95]
-  - title: Cost per node, by nodes of the rollout
-    bench: workflows
-    unit: CPU ms, rows, bytes
-    series: [cpu_ms_per_node, rows_per_node, bytes_per_node]
+    goal: 0 duplicates, 0 lost events, 0 disagreements
+    figures:
+      soak_kills: length
+      soak_double_commands: duplicate commands
+      soak_lost_events: lost events
+      soak_rows_that_disagree: node records that disagree with the agent
+# Published below the table.
+not_measured: |
+  - Health checks of 10,000 nodes at once. The simulated agents of `workflows` reply immediately, skip validation and
+    report every 20 s, while real agents report at least every 10 s. `in-flight` covers 2,500 nodes with validation.
+  - Reconnects that resume TLS sessions. Agents always make a full handshake. The simulated ones use X25519; P-384
+    costs twice as much.
+  - Memory growth under an hour of continuous rollouts (`npm run bench -- soak 60 1 quiet`).

@@ -9,99 +9,87 @@ import { ROLLOUT_GROUP_TRANSITIONS } from '@hoodcloud/domain/rollout-group-statu
 import { ROLLOUT_TRANSITIONS } from '@hoodcloud/domain/rollout-status';
 import { UPGRADE_PHASE_TRANSITIONS } from '@hoodcloud/domain/upgrade-phase';
 import { expect, it } from 'vitest';
-import { itemsProvenBy, specificationItems } from '../../tools/spec-coverage/proofs.mjs';
+import { ACTIVITIES, ENDPOINTS, EVENTS, EXTRA_STATES, METRICS, TABLES, TRANSITIONS } from './read-specification.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const SELF = 'test/specification/specification.test.ts';
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
-const says = new Map(specificationItems().map(({ id, says: text }) => [id, text]));
 
-/** The items that proofs.yaml says are proved by the test of this title. */
-const of = (title: string) => itemsProvenBy(SELF, title);
-const nameOf = (id: string) => id.slice(id.indexOf(':') + 1);
+const COLUMNS = TABLES.flatMap(({ columns }) => columns);
+const INDEXED = TABLES.filter(({ hasUniqueIndex }) => hasUniqueIndex);
 
-// schema.sql is what the migrations make (schema.db.test.ts)
+// A parser that missed something would silently drop the tests below.
+it('finds every name in the specification', () => {
+  expect(TABLES.length + COLUMNS.length + INDEXED.length).toBe(40);
+  expect(TRANSITIONS.length + EXTRA_STATES.length).toBe(41);
+  expect([ENDPOINTS, ACTIVITIES, METRICS, EVENTS].map(({ length }) => length)).toEqual([15, 10, 7, 6]);
+});
+
+// schema.db.test.ts checks that schema.sql matches the migrations.
 const schema = read('packages/controlplane/src/db/schema.sql');
-const SQL_TYPES: Readonly<Record<string, string>> = {
-  UUID: 'uuid',
-  JSONB: 'jsonb',
-  TEXT: 'text',
-  INT: 'integer',
-};
+const definitionOf = (table: string) => schema.split(`create table ${table} (`)[1]?.split('\n);')[0];
+const SQL_TYPES: Readonly<Record<string, string>> = { UUID: 'uuid', JSONB: 'jsonb', TEXT: 'text', INT: 'integer' };
 
-function sqlType(told: string): string {
-  const [, length] = /^VARCHAR\((\d+)\)/.exec(told) ?? [];
-  return length ? `character varying(${length})` : (SQL_TYPES[told.split(' ')[0] ?? ''] ?? told);
+function sqlTypePattern(specified: string): string {
+  const [, length] = /^VARCHAR\((\d+)\)/.exec(specified) ?? [];
+  return length ? `character varying\\(${length}\\)` : (SQL_TYPES[specified.split(' ')[0] ?? ''] ?? specified);
 }
 
-it.each(of('%s of the specification is in the schema'))('%s of the specification is in the schema', (id) => {
-  const [table = '', column] = nameOf(id).split('.');
-  const body = schema.split(`create table ${table} (`)[1]?.split('\n);')[0];
-  expect(body, table).toBeDefined();
-  if (id.startsWith('column:')) {
-    expect(body).toMatch(new RegExp(`^  ${column} ${literally(sqlType(says.get(id) ?? ''))}[ ,]`, 'm'));
-  }
-  if (!id.startsWith('index:')) return;
-  const unique = table === 'rollout_nodes' ? 'UNIQUE (rollout_id, node_id)' : `UNIQUE INDEX`;
+it.each(TABLES)('table $table exists', ({ table }) => {
+  expect(definitionOf(table)).toBeDefined();
+});
+
+it.each(COLUMNS)('column $column of $table has type $type', ({ table, column, type }) => {
+  expect(definitionOf(table)).toMatch(new RegExp(`^  ${column} ${sqlTypePattern(type)}[ ,]`, 'm'));
+});
+
+it.each(INDEXED)('table $table has its unique index', ({ table }) => {
+  const unique = table === 'rollout_nodes' ? 'UNIQUE (rollout_id, node_id)' : 'UNIQUE INDEX';
   const found = schema
     .split('\n')
-    .filter((line) => line.includes(unique) && (line.includes(table) || body?.includes(line)));
+    .filter((line) => line.includes(unique) && (line.includes(table) || definitionOf(table)?.includes(line)));
   expect(found.join('\n')).toMatch(
     table === 'rollout_nodes' ? /rollout_id, node_id/ : /chain_profile_id\) WHERE .*'pending'.*'running'.*'paused'/,
   );
 });
 
-const literally = (text: string) => text.replaceAll(/[()]/g, '\\$&');
-
-const TABLES: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
+const MACHINES: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   RolloutStatus: ROLLOUT_TRANSITIONS,
   RolloutGroupStatus: ROLLOUT_GROUP_TRANSITIONS,
   NodeUpgradeStatus: NODE_UPGRADE_TRANSITIONS,
   UpgradePhase: UPGRADE_PHASE_TRANSITIONS,
 };
 
-it.each(of('%s of the specification is in a transition table'))(
-  '%s of the specification is in a transition table',
-  (id) => {
-    const [machine = '', from = '', to] = nameOf(id).split(/ -> | |\./);
-    const table = TABLES[machine] ?? {};
-    if (from === '[*]') expect(Object.keys(table)[0]).toBe(to);
-    else if (to === undefined) expect(Object.keys(table)).toContain(from);
-    else expect(table[from]).toContain(to);
-  },
-);
+it.each(TRANSITIONS)('$machine allows $from to $to', ({ machine, from, to }) => {
+  const table = MACHINES[machine] ?? {};
+  if (from === '[*]') expect(Object.keys(table)[0]).toBe(to);
+  else expect(table[from]).toContain(to);
+});
+
+it.each(EXTRA_STATES)('$machine has the state $state', ({ machine, state }) => {
+  expect(Object.keys(MACHINES[machine] ?? {})).toContain(state);
+});
 
 const openapi = JSON.parse(read('packages/contracts/openapi.json')) as { paths: Record<string, object> };
 
-it.each(of('%s of the specification is served'))('%s of the specification is served', (id) => {
-  const [method = '', path = ''] = nameOf(id).split(' ');
+it.each(ENDPOINTS)('$method $path is served', ({ method, path }) => {
   expect(Object.keys(openapi.paths[path] ?? {})).toContain(method.toLowerCase());
 });
 
-it.each(of('%s of the specification is registered under its name'))(
-  '%s of the specification is registered under its name',
-  (id) => {
-    // made without stores: only the names are looked at
-    const none = undefined as never;
-    expect(Object.keys({ ...rolloutActivities(none, none), ...nodeUpgradeActivities(none, none) })).toContain(
-      nameOf(id),
-    );
-  },
-);
+it.each(ACTIVITIES)('activity %s is registered', (name) => {
+  // Only the names are read, so the activities need no database.
+  const none = undefined as never;
+  expect(Object.keys({ ...rolloutActivities(none, none), ...nodeUpgradeActivities(none, none) })).toContain(name);
+});
 
-it.each(of('%s of the specification has its type and its labels'))(
-  '%s of the specification has its type and its labels',
-  async (id) => {
-    const [type = '', labels = ''] = (says.get(id) ?? '').split(' · ');
-    const metric = allMetrics().getSingleMetric(nameOf(id)) as unknown as {
-      get(): Promise<{ type: string }>;
-      labelNames: string[];
-    };
-    expect((await metric.get()).type).toBe(type.toLowerCase());
-    expect(metric.labelNames.filter((name) => name !== 'le')).toEqual(labels.replaceAll('`', '').split(', '));
-  },
-);
+it.each(METRICS)('metric $name has its type and labels', async ({ name, type, labels }) => {
+  const metric = allMetrics().getSingleMetric(name) as unknown as {
+    get(): Promise<{ type: string }>;
+    labelNames: string[];
+  };
+  expect((await metric.get()).type).toBe(type);
+  expect(metric.labelNames.filter((label) => label !== 'le')).toEqual(labels);
+});
 
-it.each(of('%s of the specification is an event kind'))('%s of the specification is an event kind', (id) => {
-  expect(EVENT_KINDS).toContain(nameOf(id));
+it.each(EVENTS)('%s is an event kind', (kind) => {
+  expect(EVENT_KINDS).toContain(kind);
 });

@@ -3,17 +3,17 @@ import { ROOT } from '../bootstrap/paths.mjs';
 import { runCollected } from '../bootstrap/run-command.mjs';
 import { GENERATORS } from '../generate/generators.mjs';
 import { isApplicable } from '../generate/run-generator.mjs';
-import { findOversizedFiles } from './file-sizes.mjs';
+import { findMissingDescriptions } from './descriptions.mjs';
 import { findStaleGenerated } from './generated.mjs';
 import { findStaleMutants } from './mutants.mjs';
 import { findLockAddresses, findMachinePaths } from './portable.mjs';
 
 const script = (path) => join(ROOT, 'node_modules', path);
 
-/** Its linter else tells its makers about each run and asks for news. */
+/** Turns off Redocly's telemetry and update check. */
 const QUIET_REDOCLY = { REDOCLY_TELEMETRY: 'off', REDOCLY_SUPPRESS_UPDATE_NOTICE: 'true' };
 
-/** A check that is a program: its output is the complaint when it doesn't end with 0. */
+/** A check that runs a script. If the script exits with an error, its output is the finding. */
 const program =
   (path, ...args) =>
   async () => {
@@ -23,7 +23,7 @@ const program =
   };
 
 /**
- * The checks in the order they run, the quick ones first. `find` answers what is wrong, in words, or undefined.
+ * The checks, in the order they run. `find` returns a description of the problems, or undefined if there are none.
  * @type {{ name: string, what: string, find: () => Promise<string | undefined>, stores?: boolean }[]}
  */
 export const CHECKS = [
@@ -34,15 +34,15 @@ export const CHECKS = [
     what: 'tsc over the dashboard, which runs in browsers',
     find: program('typescript/bin/tsc', '-p', 'packages/dashboard/tsconfig.json'),
   },
-  { name: 'unused', what: 'code and dependencies nobody uses (knip)', find: program('knip/bin/knip.js') },
+  { name: 'unused', what: 'unused code and dependencies (knip)', find: program('knip/bin/knip.js') },
   {
     name: 'imports',
-    what: 'who may import whom',
+    what: 'import rules and links in the docs',
     find: program('vitest/vitest.mjs', 'run', '--project', 'unit', 'test/architecture'),
   },
   {
     name: 'generated',
-    what: 'generated files are fresh',
+    what: 'generated files are up to date',
     find: findStaleGenerated,
     stores: GENERATORS.some((it) => it.stores && isApplicable(it)),
   },
@@ -51,24 +51,15 @@ export const CHECKS = [
     what: 'no breaking change since 0.1.0',
     find: program('tsx/dist/cli.mjs', 'tools/compat/check-compatibility.ts'),
   },
-  { name: 'mutants', what: 'mutants apply and their tests exist', find: findStaleMutants },
-  {
-    name: 'specification',
-    what: 'each item of the specification has a test that is there',
-    find: async () => {
-      const { specCoverage } = await import('../spec-coverage/spec-coverage.mjs'); // needs what set-up installs
-      const { missing, broken } = specCoverage();
-      return [...broken, ...missing.map(({ item }) => `no test: ${item.id}`)].join('\n') || undefined;
-    },
-  },
+  { name: 'mutants', what: 'mutants still apply and their test files exist', find: findStaleMutants },
   {
     name: 'proto',
-    what: 'the agent’s protocol is in good form (buf lint)',
+    what: 'the agent protocol (buf lint)',
     find: program('@bufbuild/buf/bin/buf', 'lint', 'packages/contracts'),
   },
   {
     name: 'openapi',
-    what: 'the API’s document is in good form (redocly lint)',
+    what: 'the OpenAPI document (redocly lint)',
     find: program(
       '@redocly/cli/bin/cli.js',
       'lint',
@@ -77,7 +68,7 @@ export const CHECKS = [
       'recommended-strict',
     ),
   },
-  { name: 'file-sizes', what: 'files over 300 lines have a reason', find: findOversizedFiles },
-  { name: 'lock', what: 'the lock file names no download addresses', find: findLockAddresses },
-  { name: 'portable', what: 'no paths or addresses of somebody’s machine', find: findMachinePaths },
+  { name: 'descriptions', what: 'the API and the file schemas describe every field', find: findMissingDescriptions },
+  { name: 'lock', what: 'the lock file has no registry URLs', find: findLockAddresses },
+  { name: 'portable', what: 'no machine-specific paths or addresses', find: findMachinePaths },
 ];

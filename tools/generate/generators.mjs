@@ -1,7 +1,7 @@
 /**
- * Everything that is generated and checked in: one line each. `npm run generate` runs them in this order, `npm run check`
- * fails when an output differs from what its generator writes. `outputs` are files or folders relative to the root;
- * `needs` names a file without which the generator has nothing to do yet.
+ * Every generator whose output is checked in. `npm run generate` runs them in this order, and `npm run check` fails
+ * if an output is out of date. `outputs` are files or directories relative to the repository root. A generator is
+ * skipped if the path in `needs` does not exist.
  * @type {{ name: string, command: string[], cwd?: string, outputs: string[], needs: string, stores?: boolean }[]}
  */
 export const GENERATORS = [
@@ -32,12 +32,6 @@ export const GENERATORS = [
     needs: 'tools/generate/why-it-waits.ts',
   },
   {
-    name: 'rule-combinations',
-    command: ['npx', 'tsx', 'tools/generate/rule-combinations.ts'],
-    outputs: ['docs/reference/rule-combinations.md'],
-    needs: 'tools/generate/rule-combinations.ts',
-  },
-  {
     name: 'import-defects',
     command: ['npx', 'tsx', 'tools/generate/import-defects.ts'],
     outputs: ['docs/reference/import-defects.md'],
@@ -56,33 +50,27 @@ export const GENERATORS = [
     needs: 'tools/generate/configuration.ts',
   },
   {
-    name: 'guarantees',
-    command: ['node', 'tools/generate/guarantees.mjs'],
-    outputs: ['docs/guarantees.md'],
-    needs: 'test/mutants',
+    name: 'agent-yaml',
+    command: ['npx', 'tsx', 'tools/generate/agent-yaml.ts'],
+    outputs: ['docs/reference/agent-yaml.md'],
+    needs: 'tools/generate/agent-yaml.ts',
   },
   {
-    name: 'crash-matrix',
-    command: ['node', 'tools/generate/crash-matrix.mjs'],
-    outputs: ['docs/crash-matrix.md'],
-    needs: 'tools/generate/crash-matrix.mjs',
+    name: 'file-references',
+    command: ['npx', 'tsx', 'tools/generate/file-references.ts'],
+    outputs: ['docs/reference/chain-files.md', 'docs/reference/manifest.md'],
+    needs: 'tools/generate/file-references.ts',
   },
   {
-    name: 'field-cases',
-    command: ['node', 'tools/generate/field-cases.mjs'],
-    outputs: ['docs/reference/field-cases.md'],
-    needs: 'test/field-cases/field-cases.yaml',
-  },
-  {
-    name: 'spec-coverage',
-    command: ['node', 'tools/generate/spec-coverage.mjs'],
-    outputs: ['docs/reference/spec-coverage.md'],
-    needs: 'test/specification/proofs.yaml',
+    name: 'metrics',
+    command: ['npx', 'tsx', 'tools/generate/metrics.ts'],
+    outputs: ['docs/reference/metrics.md'],
+    needs: 'tools/generate/metrics.ts',
   },
   {
     name: 'performance',
     command: ['npx', 'tsx', 'tools/generate/performance.ts'],
-    outputs: ['docs/performance.md', 'docs/performance'],
+    outputs: ['docs/performance.md'],
     needs: 'test/bench/results',
   },
   {

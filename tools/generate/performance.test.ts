@@ -1,39 +1,30 @@
 import { expect, it } from 'vitest';
-import { growthPlot, seriesOf } from './growth-plot.mjs';
-import { missedSections, performancePage, type Results } from './performance-page.ts';
+import { type Goal, performancePage } from './performance-page.ts';
 
-const GOAL = { what: 'the swap ÷ the floor', goal: '≤ 2', bench: 'swap', figures: ['swap_ratio'] };
-const kept = (value: number) => ({
-  swap: [{ name: 'swap_ratio', value, unit: '×', goal: 2, better: 'lower', runs: 5, floor: 1 } as const].map(
-    (figure) => ({ ...figure, taken_on: '2026-12-01', machine: 'a machine', load_at_start: 0.1 }),
-  ),
+const GOAL: Goal = { what: 'Swap', bench: 'swap', figures: { swap: 'systemd' } };
+
+function page(figure: object, goal = GOAL): string {
+  const saved = { taken_on: '2026-12-01', machine: 'a machine', load_at_start: 0.1, better: 'lower' } as const;
+  return performancePage([goal], { swap: [{ name: 'swap', value: 1, unit: 'ms', ...saved, ...figure }] }, '').join(
+    '\n',
+  );
+}
+
+it.each([
+  [{ value: 114.61, rounds: 9 }, '110 ms | 9'],
+  [{ value: 1.0086, unit: 'ratio' }, '1.0 × | '],
+  [{ value: 12213, runs: 5, spread: [959, 19756] }, '12 s | 5 (960 ms to 20 s)'],
+  [{ value: 0, unit: '' }, '0 | '],
+])('shows %j with two significant digits', (figure, cells) => {
+  expect(page(figure)).toContain(`| Swap | systemd | ${cells} | \`swap\` |`);
 });
 
-it('says of each goal whether it is met, missed or not measured', () => {
-  const verdict = (results: Results) => performancePage([GOAL], results, [], '', 'The rest.').split('\n')[9];
-  expect(verdict(kept(1.5))).toBe('| the swap ÷ the floor | ≤ 2 | 1.5 × (floor 1, 5 runs) | met | `swap` |');
-  expect(verdict(kept(2.5))).toContain('| **missed** |');
-  expect(verdict({})).toContain('| - | not measured |');
+it('requires an explanation for a missed goal, and does not publish it', () => {
+  const missed = { value: 3, goal: 2 };
+  expect(() => page(missed)).toThrow('swap misses its goal');
+  expect(page(missed, { ...GOAL, missed: 'The disk.' })).not.toContain('The disk.');
 });
 
-it('wants a reason for a goal that is missed', () => {
-  expect(() => missedSections([GOAL], kept(2.5))).toThrow('swap_ratio misses its goal');
-  expect(missedSections([{ ...GOAL, missed: 'The disk.' }], kept(2.5))).toContain('The disk.');
-  expect(missedSections([{ ...GOAL, missed: 'The disk.' }], kept(1))).toBe('');
-});
-
-it('draws what is ten times as large a decade higher', () => {
-  const figures = [10, 100, 1000].map((size) => ({ name: `plan_${size}`, value: size / 10 }));
-  const lines = seriesOf([...figures, { name: 'plan_p95_10', value: 1 }], ['plan', 'create']);
-  expect(lines).toEqual([
-    {
-      name: 'plan',
-      points: [
-        [10, 1],
-        [100, 10],
-        [1000, 100],
-      ],
-    },
-  ]);
-  expect(growthPlot({ title: 'Plan', unit: 'ms', lines })).toContain('points="70,275 280,157.5 490,40"');
+it('rejects a figure that has no saved result', () => {
+  expect(() => page({ name: 'other' })).toThrow('swap has no saved result');
 });

@@ -1,4 +1,4 @@
-/** Writes docs/state-machines: a diagram and a table of each state machine of the domain, and the list of reasons. */
+/** Writes docs/state-machines: a diagram and a table for each state machine, and the list of reason codes. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { NODE_STATE_TRANSITIONS } from '@hoodcloud/domain/node-state';
 import { NODE_UPGRADE_TRANSITIONS } from '@hoodcloud/domain/node-upgrade-status';
@@ -16,11 +16,11 @@ function page<State extends string>(title: string, source: string, table: Transi
   const edges = states.flatMap((from) => table[from].map((to) => `    ${from} --> ${to}`));
   const ends = finalStates(table).map((state) => `    ${state} --> [*]`);
   const [first] = states;
-  const rows = states.map((from) => `| ${from} | ${table[from].join(', ') || 'nothing: final'} |`);
+  const rows = states.map((from) => `| ${from} | ${table[from].join(', ') || 'none (final)'} |`);
   return [
     ...[`# ${title}`, '', NOTE, '', `From \`${source}\`.`, ''],
     ...['```mermaid', 'stateDiagram-v2', `    [*] --> ${first}`, ...edges, ...ends, '```', ''],
-    ...['| from | may become |', '|---|---|', ...rows, ''],
+    ...['| State | Next states |', '|---|---|', ...rows, ''],
   ].join('\n');
 }
 
@@ -28,16 +28,7 @@ function reasons(): string {
   const rows = Object.entries(REASONS).map(
     ([code, { severity, sentence }]) => `| \`${code}\` | ${severity} | ${sentence} |`,
   );
-  return [
-    '# Reasons',
-    '',
-    NOTE,
-    '',
-    '| code | severity | what the operator reads |',
-    '|---|---|---|',
-    ...rows,
-    '',
-  ].join('\n');
+  return ['# Reasons', '', NOTE, '', '| Code | Severity | Message |', '|---|---|---|', ...rows, ''].join('\n');
 }
 
 const source = (name: string) => `packages/domain/src/${name}.ts`;
@@ -45,7 +36,7 @@ const PAGES: Readonly<Record<string, string>> = {
   'rollout.md': page('Rollout', source('rollout-status'), ROLLOUT_TRANSITIONS),
   'rollout-group.md': page('Rollout group', source('rollout-group-status'), ROLLOUT_GROUP_TRANSITIONS),
   'node-in-a-rollout.md': page('Node in a rollout', source('node-upgrade-status'), NODE_UPGRADE_TRANSITIONS),
-  'upgrade-phase.md': page('Phase of an attempt', source('upgrade-phase'), UPGRADE_PHASE_TRANSITIONS),
+  'upgrade-phase.md': page('Upgrade phase', source('upgrade-phase'), UPGRADE_PHASE_TRANSITIONS),
   'node.md': page('Node', source('node-state'), NODE_STATE_TRANSITIONS),
   'reasons.md': reasons(),
 };

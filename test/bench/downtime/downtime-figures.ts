@@ -20,7 +20,7 @@ export function swapFigures(name: string, goal: number, seen: Downtimes): Figure
 
 /**
  * Medians of each way, and the product beside each way by hand: by medians, and by the median over the pairs of a round.
- * Held to the goal is what operators do by hand, the first way.
+ * The goal applies to the last script, which does only the work that the agent also does while the node is down.
  * @param runtime stands in front of every name
  */
 export function downtimeFigures(runtime: string, seen: Downtimes): Figure[] {
@@ -31,7 +31,7 @@ export function downtimeFigures(runtime: string, seen: Downtimes): Figure[] {
   );
   const byHand = [...seen].filter(([way]) => way !== PRODUCT);
   const ratios = byHand.flatMap(([way, values], index): Figure[] => {
-    const goal = index === 0 ? { goal: GOAL } : {};
+    const goal = index === byHand.length - 1 ? { goal: GOAL } : {};
     const ofPairs = median(product.map((own, round) => own / (values[round] ?? Number.NaN)));
     const ratio = { unit: 'ratio', ...goal, ...details } as const;
     const name = `${runtime}_downtime_ratio_to_${way}`;

@@ -1,0 +1,18 @@
+/** Writes docs/reference/metrics.md from the metrics that the control plane registers. */
+import { allMetrics, metricLabels } from '@hoodcloud/controlplane/telemetry/testing/all-metrics';
+import { code, generatedBy, table, writePage } from './markdown.ts';
+
+const labels = metricLabels();
+const rows = allMetrics()
+  .getMetricsAsArray()
+  .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+  .map(({ name, type, help }) => [code(name), String(type), (labels.get(name) ?? []).map(code).join(', '), help]);
+
+writePage('reference/metrics.md', [
+  '# Metrics',
+  generatedBy('metrics', 'the metric definitions in packages/controlplane/src'),
+  `The control plane serves Prometheus metrics at \`/metrics\`: the \`api\` role on its own port, and the other roles on
+\`HOODCLOUD_METRICS_LISTEN\`. Every process also exports the standard \`process_*\` and \`nodejs_*\` metrics. See
+[monitoring](../operations/monitoring.md) for how to use them.`,
+  table(['Metric', 'Type', 'Labels', 'Description'], rows),
+]);
