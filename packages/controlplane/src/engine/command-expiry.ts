@@ -43,9 +43,9 @@ export async function extendBusy(db: Database): Promise<number> {
 }
 
 /**
- * An agent can neither fetch a command nor report on it while the control plane is down. The deadline moves before it is
- * reached, because a gateway delivers no command that is past it.
- * @returns how many deadlines were moved
+ * An agent can neither fetch a command nor report on it while the control plane is down. The deadline is extended
+ * before it is reached, because a gateway does not deliver overdue commands.
+ * @returns how many deadlines were extended
  */
 export async function extendAfterOutage(db: Database): Promise<number> {
   const countsFrom = await silenceCountsFrom(db, new Date(await databaseNow(db)));

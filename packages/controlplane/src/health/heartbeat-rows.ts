@@ -51,7 +51,7 @@ export class NodeRow {
   }
 }
 
-/** Nodes of those sessions that are open, by session, locked in the order of their ids so that two gateways can't deadlock. */
+/** Locks and returns the nodes of the open sessions, by session. Locking in id order prevents gateway deadlocks. */
 export async function lockNodesOfSessions(tx: Db, sessionIds: readonly string[]): Promise<Map<string, NodeRow>> {
   const { rows } = await sql<LockedNode>`
     select s.id as session_id, n.id, n.chain_profile_id as "chainProfileId", n.height,

@@ -26,8 +26,8 @@ function policyOf({ healthWaitMs, binaryName, kind }: PolicyFacts, chain: KnownC
 }
 
 /**
- * A node crosses a fork when it had halted for one, whatever its rollout says, or when all nodes switch at one height. A
- * failed rollback stops nothing, so its check may end by a timer.
+ * A node crosses a fork when it had halted for one, whatever its rollout says, or when all nodes switch at one height.
+ * A failed rollback stops nothing, so its check may time out.
  */
 function kindOf(validation: OpenValidation): UpgradeKind {
   const { direction, migrationType, activation, startAtHeight, strategy, baseline } = validation;

@@ -179,12 +179,14 @@ describe('a plan whose facts have changed is not started, and every difference i
     [
       'a template',
       () => api.writeConfig('testchain/templates/c.tmpl', 'peers = {{ .max_peers }} # more\n'),
-      ['val-1', 'val-2', 'val-3', 'val-4', 'val-5'].map((name) => `/etc/c.toml would be written otherwise on ${name}.`),
+      ['val-1', 'val-2', 'val-3', 'val-4', 'val-5'].map(
+        (name) => `/etc/c.toml would get different content on ${name}.`,
+      ),
     ],
     [
       'a variable of a node',
       () => setFirst('nodes', 'variables', JSON.stringify({ max_peers: '99' })),
-      ['/etc/c.toml would be written otherwise on val-1.'],
+      ['/etc/c.toml would get different content on val-1.'],
     ],
     [
       'a version',
@@ -194,29 +196,29 @@ describe('a plan whose facts have changed is not started, and every difference i
     [
       'what runs',
       () => setFirst('node_components', 'running_checksum', checksumOf('e')),
-      [/^val-1 runs another program than then/],
+      [/^val-1 runs a different binary/],
     ],
     [
       'a config edited on its host',
       () => setFirst('node_components', 'config_checksums', JSON.stringify({ '/etc/c.toml': checksumOf('e') })),
-      ['/etc/c.toml was changed on val-1 since.'],
+      ['/etc/c.toml has since changed on val-1.'],
     ],
     [
-      'who is there',
+      'a node that went offline',
       () => setFirst('nodes', 'last_heartbeat_at', new Date(0)),
       [
-        'val-1 was to be upgraded and would be left out now: The agent of val-1 is offline since 1970-01-01T00:00:00.000Z.',
+        'val-1 was to be upgraded and would be skipped now: The agent of val-1 has been offline since 1970-01-01T00:00:00.000Z.',
       ],
     ],
     [
-      'a node that came',
+      'a node that was added',
       () => insertNode(api.database.db, { name: 'val-6' }),
-      ['val-6 has come since and is not in the plan.'],
+      ['val-6 was added after the plan was saved and is not in it.'],
     ],
     [
-      'a node that went',
+      'a node that was removed',
       () => setFirst('nodes', 'state', 'terminated'),
-      ['val-1 is gone, or not of this chain and type any more.'],
+      ['val-1 was removed, or no longer has this chain and type.'],
     ],
   ])('%s', async (_, change, told) => {
     const plan = await save();

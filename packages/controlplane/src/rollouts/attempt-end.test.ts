@@ -49,7 +49,7 @@ describe('an upgrade', () => {
       null,
     ],
     [
-      "that failed before the stop, a vendor's step at on_error after it",
+      'that failed before the stop, followed by an on_error hook',
       { upgrade: command({ status: 'failed', outcome: 'rolled_back', begun: [...PREPARING, 'on_error:collect'] }) },
       'rolled_back',
       'ROLLED_BACK',

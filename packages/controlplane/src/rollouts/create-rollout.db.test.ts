@@ -99,10 +99,10 @@ describe('auto mode', () => {
     [
       'a plain artifact beside those by platform',
       `${MANIFEST}artifacts: { linux/amd64: { url: https://example.org/x, checksum: ${checksumOf('d')} } }\n`,
-      '"target_url": is given for each platform in "artifacts": leave it out',
+      '"target_url": cannot be combined with "artifacts", which sets it per platform',
     ],
     [
-      'a member that leads out',
+      'a member outside the archive',
       `${MANIFEST}target_member: ../node\n`,
       '"target_member": must be the name of a file inside',
     ],
@@ -118,7 +118,7 @@ describe('auto mode', () => {
   it('refuses an upgrade that has no manifest', async () => {
     const { status, body } = await refused({ ...AUTO, upgrade_id: 'gone' });
     expect({ status, code: body.code }).toEqual({ status: 422, code: 'config_file_not_found' });
-    expect(body.detail).toContain('upgrades/testchain/gone.yaml is not in the config folder');
+    expect(body.detail).toContain('upgrades/testchain/gone.yaml is not in the config directory');
   });
 });
 
@@ -183,7 +183,7 @@ describe('the creation-time rules', () => {
     const { status, body } = await refused({ ...MANUAL, config_changes });
     expect({ status, code: body.code }).toEqual({ status: 422, code: 'rollout_rules' });
     expect(body.errors).toEqual([
-      { field: 'config_changes.0', code: 'too_large', message: expect.stringContaining('a command carries 3.9 MB') },
+      { field: 'config_changes.0', code: 'too_large', message: expect.stringContaining('the limit is 3.9 MB') },
     ]);
     expect(await count()).toBe(0);
   });

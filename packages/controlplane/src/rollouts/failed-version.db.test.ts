@@ -102,7 +102,7 @@ it.each([
   ['another component', ['in_progress', 'failed'], { binary_name: 'companion' }, {}],
   ['configs of a version that it had', ['in_progress', 'failed'], {}, { previous_version: 'v2.0.0' }],
   [
-    'a way back that a person ordered',
+    'a rollback that an operator requested',
     ['in_progress', 'validating', 'succeeded', 'rollback', 'in_progress', 'validating', 'rolled_back'],
     {},
     {},

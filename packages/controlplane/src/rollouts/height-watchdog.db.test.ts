@@ -47,7 +47,7 @@ it('a rollout that is idle after its height opens one incident that says what bl
 
 it('a pending or paused rollout is reported too', async () => {
   expect((await watchTwice(await rolloutAt(507, { status: 'pending' })))[0]?.summary).toContain(
-    'Waiting for its start.',
+    'Waiting to be started.',
   );
   const paused = {
     status: 'paused',

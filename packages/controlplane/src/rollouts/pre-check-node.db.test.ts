@@ -45,7 +45,7 @@ it.each([
   ['staged', 'nothing_to_do'],
   [null, 'nothing_to_do'],
 ] as const)(
-  'a node at the target whose stage is %s: what may have swapped by itself begins, so that its result is taken and confirmed',
+  'a node at the target whose stage is %s: it starts if it may have swapped on its own, so that its result is confirmed',
   async (stage, kind) => {
     const { db } = database;
     const nodeId = await insertNode(db, { last_heartbeat_at: new Date() });

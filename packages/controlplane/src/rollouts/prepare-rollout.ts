@@ -92,7 +92,7 @@ export async function prepareRollout(
   return { draft, nodes, configs: largest.all, activeOwner, power, violations };
 }
 
-/** Nodes that a fork halts are lost to the quorum whatever the rollout does, so their share needs no acknowledgement. */
+/** Nodes that a fork halts leave the quorum regardless of the rollout, so their share needs no acknowledgement. */
 async function quorumProblems(
   db: Db,
   power: ChainPower,

@@ -144,7 +144,5 @@ it('an invalid origin is rejected with its location', async () => {
   await trust('allowed_origins: ["*.github.com"]');
   const { status, body } = await api.call<Problem>('POST', '/rollouts', ORDER);
   expect(status).toBe(422);
-  expect(JSON.stringify(body)).toContain(
-    'must be a server and the folder on it, such as https://github.com/cosmos/gaia',
-  );
+  expect(JSON.stringify(body)).toContain('must be a server and a path on it, such as https://github.com/cosmos/gaia');
 });

@@ -49,8 +49,8 @@ export async function skipNodes(
 }
 
 /**
- * Gives a skipped node another reason. The reason `retry_by_operator` asks for an attempt, and the control has its own event;
- * any other withdraws that request and is reported as a new skip.
+ * Changes the reason of a skipped node. `retry_by_operator` requests an attempt, and that control has its own event.
+ * Any other reason withdraws the request and is reported as a new skip.
  */
 export async function restateSkipped(
   db: Db,

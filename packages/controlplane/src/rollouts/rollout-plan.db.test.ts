@@ -166,7 +166,7 @@ describe('the config diff of a plan', () => {
         planned_checksum: hashOf(written('val-1', '10')),
         edited_on_host: true,
         diff: null,
-        remark: expect.stringContaining('is not known here'),
+        remark: expect.stringContaining('The current content is unknown'),
       },
     ]);
     expect(view.warnings).toContain(`${PATH} was edited on val-1: the upgrade fails there before anything is stopped.`);
@@ -189,7 +189,7 @@ describe('the artifact of a plan', () => {
 
   it.each([
     ['is not there', () => `${releases.origin}/gone`, 'refused', /answered 404/],
-    ['can not be reached', () => 'http://127.0.0.1:1/v2', 'unreachable', /Not reachable from the control plane \(.+\)/],
+    ['cannot be reached', () => 'http://127.0.0.1:1/v2', 'unreachable', /Not reachable from the control plane \(.+\)/],
   ])('that %s is a warning, not a violation', async (_, address, state, remark) => {
     await writeManifest('{}', address());
     const { artifact_checks, warnings, violations } = await plan();

@@ -77,7 +77,7 @@ describe('a rollout', () => {
           code: 'canary_observation',
           params: { until },
           severity: 'info',
-          sentence: `The canaries are watched until ${until}.`,
+          sentence: `Observing the canaries until ${until}.`,
         },
       ],
     });

@@ -96,7 +96,7 @@ describe('a chain that requires a second person', () => {
     await decided(id);
     const { body } = await api.call<RolloutDetail>('GET', `/rollouts/${id}`);
     expect(body).toMatchObject({ start_approval: true, why: [{ code: 'start_approval_needed' }] });
-    expect(body.why[0]?.sentence).toContain('but not key:alice, who created the rollout');
+    expect(body.why[0]?.sentence).toContain('except key:alice, who created the rollout');
     expect(body.legal_controls).toContain('approve_canary');
     const waiting = async (who: string) =>
       (await api.call<{ items: ApprovalView[] }>('GET', '/approvals', undefined, as(who))).body.items;

@@ -50,7 +50,7 @@ it('agent rolled back: the row is rolled_back, the node returns to its prior sta
     status: 'rolled_back',
     upgrade_phase: 'ROLLED_BACK',
     status_reason: 'upgrade_rolled_back',
-    error_message: 'The upgrade failed and was undone: it panics',
+    error_message: 'The upgrade failed and was rolled back: it panics',
     log_tail: ['it panics'],
   });
   expect(node).toEqual({ state: 'healthy', prior_state: null, maintenance_owner: null });

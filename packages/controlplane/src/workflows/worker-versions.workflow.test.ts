@@ -10,7 +10,7 @@ beforeAll(async () => {
 });
 afterAll(() => lab.close());
 
-/** What an operator does with `temporal worker deployment set-current-version`; refused until a worker of it has polled. */
+/** Does what `temporal worker deployment set-current-version` does. Fails until a worker of that build has polled. */
 async function makeCurrent(buildId: string): Promise<void> {
   await lab.waitFor(`build ${buildId} to be known`, async () => {
     try {

@@ -48,7 +48,7 @@ it('a plan shows when the first node would start and what blocks nodes now; the 
     first_start_at: start_at,
     holds: [
       { sentence: frozen, nodes: 2 },
-      { sentence: `Waits for its time: nothing starts before ${start_at}.`, nodes: 3 },
+      { sentence: `Scheduled: no node starts before ${start_at}.`, nodes: 3 },
     ],
   });
 

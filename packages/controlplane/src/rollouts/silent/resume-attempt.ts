@@ -31,8 +31,8 @@ export function selectResumable(db: Db) {
 }
 
 /**
- * Reopens a suspended attempt where it stopped, so that it ends as any other: with the agent's result, a health check, and
- * an undo if that fails.
+ * Reopens a suspended attempt where it stopped, so that it finishes like any other: with the agent's result, a health
+ * check, and an undo if that fails.
  * @param row locked, with an unknown outcome
  * @returns whether the attempt is in flight again
  */

@@ -14,7 +14,8 @@ export function silentHosts(db: Database): Reconciler {
     runs: 'leader',
     run: async (now) => {
       for (const rolloutId of await blockedRollouts(db, now)) await wakeRollout(db, rolloutId);
-      // The node's workflow resumes the attempt: it has one run at a time, so the suspended run cannot act on reopened rows.
+      // The node's workflow resumes the attempt. It has one run at a time, so the suspended run cannot act on the
+      // reopened rows.
       const resumable = await selectResumable(db)
         .where(hasNoMessage(sql`'upgrade-' || r.rollout_id || '-' || r.node_id`))
         .execute();
