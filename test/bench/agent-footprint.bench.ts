@@ -10,14 +10,14 @@ import { releaseOf, tinyRelease } from '../e2e/stack/tiny-release.ts';
 import { median, printFigures } from './figures.ts';
 
 /**
- * What the agent costs its host when nothing is to be done: installed from its package, joined to a real gateway, two
- * components under systemd (a node with a metrics page, and the agent itself), heartbeats at the gateway's interval.
- * `npm run bench -- agent-footprint [SECONDS] [STARTS]`: for so long each is watched, and on so many fresh hosts, one
- * agent each; by default 120 and 7. A goal for memory is held by the worst start.
+ * Resource use of an idle agent: installed from its package, joined to a real gateway, with two systemd components (a
+ * node with a metrics endpoint, and the agent itself) and heartbeats at the gateway's interval.
+ * `npm run bench -- agent-footprint [SECONDS] [STARTS]`: how long each agent is observed (default 120), and on how many
+ * fresh hosts (default 7). The memory goal applies to the worst start.
  */
 const WATCHED_S = Number(process.argv[2] ?? 120);
 const STARTS = Number(process.argv[3] ?? 7);
-/** The start is over: joined, first heartbeats sent, hashes known. */
+/** Time for the agent to join, send its first heartbeats and hash its binaries. */
 const SETTLED_S = 20;
 const SAMPLE_S = 5;
 /** Clock ticks a second in /proc/PID/stat; 100 on every Linux that Node runs on. */
@@ -95,14 +95,14 @@ interface Start {
   readonly rssMb: number;
   readonly cpuPct: number;
   readonly childrenPct: number;
-  /** From the start of its process until its gateway has its first report and has welcomed it. */
+  /** From process start until the gateway has its first report and has accepted it. */
   readonly firstReportMs: number;
 }
 
 interface Sample {
   readonly rssMb: number;
   readonly ownTicks: number;
-  /** Of the programs that it ran to their end: `systemctl show`. */
+  /** CPU of the child processes that have exited, such as `systemctl show`. */
   readonly childTicks: number;
 }
 
@@ -119,7 +119,7 @@ async function mainPid(host: Host): Promise<string> {
   return (await host.must('systemctl', 'show', AGENT, '-p', 'MainPID', '--value')).trim();
 }
 
-/** Medians of what /proc says of the agent's process; the processor's time over the whole while, its children's included. */
+/** Medians of the agent's /proc figures. CPU time covers the whole period and includes its children. */
 async function watch(host: Host): Promise<Omit<Start, 'firstReportMs'>> {
   const pid = await mainPid(host);
   const began = performance.now();
@@ -130,7 +130,7 @@ async function watch(host: Host): Promise<Omit<Start, 'firstReportMs'>> {
   }
   const seconds = (performance.now() - began) / 1000;
   const [first, last] = [samples[0], samples.at(-1)];
-  if (first === undefined || last === undefined) throw new Error('nothing was seen of the agent');
+  if (first === undefined || last === undefined) throw new Error('no samples of the agent were taken');
   const pctOf = (ticks: number) => (100 * ticks) / TICKS / seconds;
   const children = last.childTicks - first.childTicks;
   return {
@@ -140,7 +140,7 @@ async function watch(host: Host): Promise<Omit<Start, 'firstReportMs'>> {
   };
 }
 
-/** By systemd's clock and the journal's, which are one. */
+/** Compares systemd's timestamp with the journal's; they use the same clock. */
 async function firstReportMs(host: Host): Promise<number> {
   const started = await host.must('systemctl', 'show', AGENT, '-p', 'ExecMainStartTimestampMonotonic', '--value');
   const log = await host.must('journalctl', '-u', AGENT, '-o', 'json', '--no-pager');
@@ -149,7 +149,7 @@ async function firstReportMs(host: Host): Promise<number> {
   return (Number(JSON.parse(connected).__MONOTONIC_TIMESTAMP) - Number(started)) / 1000;
 }
 
-/** @throws Error when the process is gone: an agent that was restarted is no idle one */
+/** @throws Error if the process is gone, because a restarted agent is not an idle one */
 async function sample(host: Host, pid: string): Promise<Sample> {
   const text = await host.sh(`sed -n 's/^VmRSS:[^0-9]*//p' /proc/${pid}/status; cat /proc/${pid}/stat`);
   const [rss = '', stat = ''] = text.split('\n');

@@ -12,10 +12,10 @@ import { Ansible } from './ansible/ansible.ts';
 import { type Figure, median, printFigures, spreadOf } from './figures.ts';
 
 /**
- * The whole time of an upgrade of ten validators on ten systemd hosts, one after the other, beside Ansible with the same
- * steps over ssh on the same hosts: with no time to prove health, and with ten seconds for each on both sides. Ansible's steps
- * prove nothing, so ours is also taken without its proof (`skip_validation`).
- * `npm run bench -- ansible [ROUNDS] [ROUNDS_WITH_10_S]`: 5 and 5 unless said otherwise. Needs sshd and Python 3.
+ * Total time to upgrade ten validators on ten systemd hosts, one at a time, compared with Ansible running the same
+ * steps over SSH: without a stable time, and with ten seconds on both sides. The playbook has no health check, so our
+ * rollout is also measured with `skip_validation`.
+ * `npm run bench -- ansible [ROUNDS] [ROUNDS_WITH_10_S]`: both default to 5. Needs sshd and Python 3.
  */
 const ROUNDS = Number(process.argv[2] ?? 5);
 const SLOW_ROUNDS = Number(process.argv[3] ?? 5);
@@ -54,7 +54,7 @@ async function compare(fleet: LiveFleet): Promise<Figure[]> {
       const oursS = await seconds(() =>
         rollOut(fleet, api, { health_wait_ms: stableS * 1000, skip_validation: !proved }),
       );
-      // the other way by Ansible: the next round begins where this one did
+      // Ansible switches the release back, so that every round starts from the same one.
       const ansibleS = await seconds(() => ansible.upgrade({ url: urls.old, sha256: fleet.old.sha256, stableS }));
       await untilAllRun(fleet, fleet.old.release);
       console.log(`${stableS} s each: ours ${oursS.toFixed(1)} s, Ansible ${ansibleS.toFixed(1)} s`);
@@ -90,7 +90,7 @@ async function rollOut({ plane, next }: LiveFleet, api: OperatorApi, proof: obje
   });
 }
 
-/** What Ansible did is known to the control plane once agents have reported it. */
+/** Waits until the agents have reported what Ansible changed. */
 async function untilAllRun({ plane, nodes }: LiveFleet, version: string): Promise<void> {
   await until(`every node to be known by ${version}, healthy`, async () => {
     const rows = await plane.db

@@ -12,9 +12,9 @@ import { type Figure, printFigures } from './figures.ts';
 import { cpuSeconds, rssMb } from './process-cost.ts';
 
 /**
- * What each role takes with so many agents connected: the production build on real Postgres and Temporal, simulated agents over
- * the real protocol with a heartbeat a second each, five times what agents do by default.
- * `npm run bench -- control-plane-size [AGENTS…]`: 0 100 1000 unless said otherwise.
+ * Resource use of each role by number of connected agents: the production build on real Postgres and Temporal, with
+ * simulated agents that send one heartbeat a second, five times the default rate.
+ * `npm run bench -- control-plane-size [AGENTS…]`: defaults to 0 100 1000.
  */
 const SIZES = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [0, 100, 1000];
 const CHAIN = 'sized';

@@ -13,9 +13,9 @@ import { insertEvents, insertLargeRollout, type LargeRollout } from './dashboard
 import { median, percentile, printFigures } from './figures.ts';
 
 /**
- * What an operator sees of a rollout over 10,000 nodes: how soon, how late after the agent said it, and what the tab holds
- * after an hour of events. `npm run bench -- dashboard [NODES] [EVENTS]`: by default 10,000 nodes, and 36,000 events
- * (ten a second for an hour), brought in as fast as 120 a second.
+ * The dashboard with a large rollout: load time, delay from an agent's report to the screen, and the tab's memory after
+ * an hour of events. `npm run bench -- dashboard [NODES] [EVENTS]`: defaults to 10,000 nodes and 36,000 events (ten a
+ * second for an hour), replayed at 120 a second.
  */
 const NODES = Number(process.argv[2] ?? 10_000);
 const EVENTS = Number(process.argv[3] ?? 36_000);
@@ -46,7 +46,7 @@ try {
   const quiet = await lateness(page, rollout, { events: false });
   const busy = await lateness(page, rollout, { events: true });
   const memory = await memoryOverAnHour(page, rollout);
-  if (complaints.length > 0) console.log(`the page complained: ${[...new Set(complaints)].join(' | ')}`);
+  if (complaints.length > 0) console.log(`the page logged errors: ${[...new Set(complaints)].join(' | ')}`);
   const of = { nodes: NODES };
   printFigures([
     { name: 'first_rows', value: median(paint.rowsMs), unit: 'ms', better: 'lower', runs: LOADS, ...of },
@@ -83,7 +83,7 @@ try {
   await postgres.dispose();
 }
 
-/** From the navigation to the first row of the rollout's nodes, again and again in one tab. */
+/** Time from navigation to the first node row, repeated in one tab. */
 async function firstPaints(page: Page, place: string) {
   const rowsMs: number[] = [];
   const fcpMs: number[] = [];
@@ -103,7 +103,7 @@ async function firstPaints(page: Page, place: string) {
   return { rowsMs, fcpMs, requests };
 }
 
-/** From the gateway's taking of an agent's progress to the frame that shows it, both by this machine's clock. */
+/** Time from the gateway receiving a progress report to the frame that shows it. */
 async function lateness(page: Page, { rolloutId, underway }: LargeRollout, { events }: { events: boolean }) {
   const progress = new ProgressBuffer(db, log);
   const stop = new AbortController();
@@ -144,7 +144,7 @@ async function lateness(page: Page, { rolloutId, underway }: LargeRollout, { eve
   return late;
 }
 
-/** What the tab holds after a forced collection, before and after the events. */
+/** The tab's memory after a forced garbage collection, before and after the events. */
 async function memoryOverAnHour(page: Page, { rolloutId }: LargeRollout) {
   const beforeMb = await heapMb(page);
   await bringEvents(rolloutId, EVENTS, new AbortController().signal);
@@ -172,7 +172,7 @@ async function bringEvents(rolloutId: string, count: number, signal: AbortSignal
   }
 }
 
-/** What a browser loads, compressed as the API sends it to one that knows no brotli. */
+/** Download size for a browser without Brotli support. */
 function gzipKb(): number {
   const assets = join(DASHBOARD, 'assets');
   const bytes = readdirSync(assets)

@@ -6,18 +6,18 @@ import { insertRolloutNodes, type RolloutNode, writeCommands } from './gateway/c
 import { GatewayStand } from './gateway/gateway-stand.ts';
 
 /**
- * How soon a command that was written is with its agent, and progress that an agent tells is in its row, with a thousand
- * nodes under way: 100 commands and 1000 reports a second, through one gateway over mTLS.
- * `npm run bench -- delivery [SECONDS] [COMMANDS_PER_SECOND]`: five runs of 15 s at 100 unless said otherwise.
+ * Latency from a command's row to its agent, and from a progress report to its row, with 1,000 nodes in flight: 100
+ * commands and 1,000 reports a second through one gateway over mTLS.
+ * `npm run bench -- delivery [SECONDS] [COMMANDS_PER_SECOND]`: defaults to five runs of 15 s at 100.
  */
 const SECONDS = Number(process.argv[2] ?? 15);
 const RUNS = 5;
 const COMMANDS_PER_SECOND = Number(process.argv[3] ?? 100);
-/** An upgrade takes so long, with a report a second: ten times as many reports as commands. */
+/** Duration of an upgrade. At one report a second, there are ten reports for each command. */
 const UPGRADE_S = 10;
 const AGENTS = COMMANDS_PER_SECOND * UPGRADE_S;
 const LOOK_MS = 5;
-/** Until so many are under way as there shall be. */
+/** Time until the intended number of nodes is in flight. */
 const WARM_UP_S = UPGRADE_S;
 const GOAL_MS = 50;
 
@@ -53,7 +53,7 @@ try {
   await stand.dispose();
 }
 
-/** What is new in the rows, and how long ago it was said. */
+/** Polls for new progress rows and records their latency. */
 async function watchProgress(forMs: number): Promise<number[]> {
   const took: number[] = [];
   const end = Date.now() + forMs;

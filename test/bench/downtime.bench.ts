@@ -8,9 +8,9 @@ import { type Binaries, type LiveNode, RELEASES } from './live-node/live-node.ts
 import { nodeOnSystemd } from './live-node/on-systemd.ts';
 
 /**
- * How long a node's RPC port is closed by an upgrade of ours, beside the same bare steps in one shell script on the same
- * node: real CometBFT, the port probed each millisecond from outside its host.
- * `npm run bench -- downtime [systemd|docker|process|all] [ROUNDS]`: all and 21 unless said otherwise.
+ * How long an upgrade closes a CometBFT node's RPC port, compared with shell scripts on the same node. The port is
+ * probed every millisecond from outside the host.
+ * `npm run bench -- downtime [systemd|docker|process|all] [ROUNDS]`: defaults to all and 21.
  */
 const [wanted = 'all', rounds = '21'] = process.argv.slice(2);
 const NODES: Readonly<Record<string, (binaries: Binaries) => Promise<LiveNode>>> = {
@@ -20,7 +20,7 @@ const NODES: Readonly<Record<string, (binaries: Binaries) => Promise<LiveNode>>>
   process: nodeAsProcess,
 };
 const chosen = Object.entries(NODES).filter(([name]) => wanted === 'all' || name.startsWith(wanted));
-if (chosen.length === 0) throw new Error(`no runtime ${wanted}: say systemd, docker, process or all`);
+if (chosen.length === 0) throw new Error(`unknown runtime ${wanted}: choose systemd, docker, process or all`);
 
 const binaries = await ensureCometbftReleases(RELEASES);
 const figures = [];

@@ -15,7 +15,7 @@ it('takes a percentile by nearest rank', () => {
   expect(() => percentile([], 0.5)).toThrow('no percentile');
 });
 
-it('judges a figure by the side of its goal that is good', () => {
+it('compares a figure with its goal in the right direction', () => {
   const figure = { name: 'ratio', unit: '×', goal: 1.1 };
   expect(meetsGoal({ ...figure, value: 1.1, better: 'lower' })).toBe(true);
   expect(meetsGoal({ ...figure, value: 1.11, better: 'lower' })).toBe(false);

@@ -2,29 +2,29 @@ import { readFileSync } from 'node:fs';
 import { cpus, release, totalmem, type } from 'node:os';
 import { keepFigures, round } from './keep-figures.ts';
 
-/** One measured figure beside its goal. */
+/** A measured figure and its goal. */
 export interface Figure {
   name: string;
   value: number;
   unit: string;
-  /** Left out: measured for knowledge, nothing to hold it to. */
+  /** Omitted for a figure that has no target. */
   goal?: number;
   /** Which side of the goal is good. */
   better: 'lower' | 'higher';
-  /** How it came about, e.g. { runs: 21, median_of: 'pairs' }. */
+  /** Details of the measurement, e.g. { runs: 21, median_of: 'pairs' }. */
   [detail: string]: unknown;
 }
 
-/** A figure without a goal is always in order. */
+/** A figure without a goal always passes. */
 export function meetsGoal({ value, goal, better }: Figure): boolean {
   if (goal === undefined) return true;
   return better === 'lower' ? value <= goal : value >= goal;
 }
 
 /**
- * Prints the figures for people, the machine they were taken on, and as last lines one JSON object a figure:
+ * Prints a table of the figures, the machine, and finally one JSON object for each figure:
  * `{"name","value","unit","goal","ok",…}`. Sets exit code 1 when a goal is missed.
- * Keeps them under the name in HOODCLOUD_BENCH_KEEP, if there is one.
+ * Saves the figures under the name in HOODCLOUD_BENCH_KEEP, if that is set.
  */
 export function printFigures(figures: readonly Figure[]): void {
   const width = Math.max(...figures.map(({ name }) => name.length));
@@ -58,12 +58,12 @@ export function median(values: readonly number[]): number {
   return (upper + lower) / 2;
 }
 
-/** The least and the greatest of some runs. */
+/** The minimum and the maximum. */
 export function spreadOf(values: readonly number[]): [least: number, greatest: number] {
   return [round(Math.min(...values)), round(Math.max(...values))];
 }
 
-/** Of each figure that several runs have taken, the median and the spread. */
+/** The median and the range of each figure over several runs. */
 export function medianFigures(runs: readonly (readonly Figure[])[]): Figure[] {
   return (runs[0] ?? []).map((figure) => {
     const values = runs
@@ -74,7 +74,7 @@ export function medianFigures(runs: readonly (readonly Figure[])[]): Figure[] {
   });
 }
 
-/** The value below which that share of them lies, by nearest rank. @param share above 0, up to 1 */
+/** Percentile by nearest rank. @param share above 0, up to 1 */
 export function percentile(values: readonly number[], share: number): number {
   const sorted = [...values].sort((one, other) => one - other);
   const value = sorted[Math.ceil(sorted.length * share) - 1];
@@ -82,7 +82,7 @@ export function percentile(values: readonly number[], share: number): number {
   return value;
 }
 
-/** Processors, memory, system and Node of this machine, a line for people. */
+/** One line with this machine's CPUs, memory, operating system and Node version. */
 export function machine(): string {
   const [first, ...others] = cpus();
   const model = first?.model || processorName() || 'unknown processor';

@@ -11,9 +11,8 @@ import { GatewayStand } from './gateway/gateway-stand.ts';
 import { cpuSeconds, rssMb } from './process-cost.ts';
 
 /**
- * What a gateway with ten thousand agents over mTLS takes, beside a bare grpc-js server with the same agents: memory,
- * processor, and how soon it reads a heartbeat.
- * `npm run bench -- gateway [AGENTS] [SECONDS]`: 10000 agents, watched for 150 s in five runs, unless said otherwise.
+ * Memory, CPU and heartbeat latency of a gateway with 10,000 mTLS agents, compared with a bare grpc-js server.
+ * `npm run bench -- gateway [AGENTS] [SECONDS]`: defaults to 10000 agents, observed for 150 s in five runs.
  */
 const AGENTS = Number(process.argv[2] ?? 10_000);
 const WATCHED_S = Number(process.argv[3] ?? 150);
@@ -79,9 +78,9 @@ try {
   await stand.dispose();
 }
 
-/** What the process takes while nothing but heartbeats happens. */
+/** Resource use of the process while it only receives heartbeats. */
 async function watch(fleet: FleetProcess, pid: number): Promise<Seen> {
-  await sleep(HEARTBEAT_MS); // what the connecting left behind is given back
+  await sleep(HEARTBEAT_MS); // lets the memory used for connecting be freed
   await fleet.takeSamples();
   const before = cpuSeconds(pid);
   const rss: number[] = [];

@@ -12,9 +12,9 @@ import { checksumOf } from '@hoodcloud/testkit/rows';
 import { median, printFigures } from './figures.ts';
 
 /**
- * How many heartbeats a second one gateway can judge and store, each with its node's row and its component's, beside the
- * same rows written by the three bare statements.
- * `npm run bench -- heartbeats [AGENTS] [ROUNDS]`: a heartbeat of each of 2500 agents, 21 times, unless said otherwise.
+ * Heartbeats a second that one gateway can evaluate and store, including the node and component rows, compared with
+ * writing the same rows with three bare statements.
+ * `npm run bench -- heartbeats [AGENTS] [ROUNDS]`: defaults to 2500 agents and 21 rounds.
  */
 const AGENTS = Number(process.argv[2] ?? 2_500);
 const ROUNDS = Number(process.argv[3] ?? 21);
@@ -86,7 +86,7 @@ async function rateOf(work: () => Promise<void>): Promise<number> {
   return AGENTS / ((performance.now() - began) / 1000);
 }
 
-/** The rows that the product writes for a heartbeat, by statements that know all values already. */
+/** Writes the same rows as the gateway, with precomputed values. */
 async function writeBare(sessions: readonly { id: string; node_id: string }[]): Promise<void> {
   const [nodeIds, sessionIds] = [sessions.map(({ node_id }) => node_id), sessions.map(({ id }) => id)];
   await pool.query('begin');

@@ -15,9 +15,8 @@ import { type Figure, printFigures } from './figures.ts';
 import { cpuSeconds, treeCpuSeconds } from './process-cost.ts';
 
 /**
- * Memory and processor time of each process of the control plane while a fleet is connected and nothing is upgraded, and
- * what more it holds each hour, from the tenth minute on. `npm run bench -- idle [AGENTS] [MINUTES]`: 1000 agents for an
- * hour unless said otherwise.
+ * Memory and CPU of each control plane process with an idle fleet connected, and memory growth after the first ten
+ * minutes. `npm run bench -- idle [AGENTS] [MINUTES]`: defaults to 1000 agents for an hour.
  */
 const AGENTS = Number(process.argv[2] ?? 1_000);
 const MINUTES = Number(process.argv[3] ?? 60);
@@ -89,7 +88,7 @@ async function watch(): Promise<Figure[]> {
   ];
 }
 
-/** Seconds by process; those of Postgres are of its connections too. */
+/** CPU seconds by process. Postgres includes its backends. */
 function processorTimes(): Record<string, number> {
   const roles = ROLES.map((role) => [role, cpuSeconds(plane.role(role).pid)] as const);
   const { postgres, temporalPid } = stores;

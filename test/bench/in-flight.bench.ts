@@ -5,9 +5,9 @@ import { type Figure, median, percentile, printFigures, spreadOf } from './figur
 import { createRollout, onRolloutStand, type RolloutStand, untilCompleted } from './workflows/rollout-stand.ts';
 
 /**
- * Thousands of nodes in flight at once, each proving its health for minutes, on a machine that has no processor to spare:
- * whether all succeed, how late verdicts come, and how soon an operator's pause is taken while nodes begin.
- * `npm run bench -- in-flight [NODES] [HEALTH_WAIT_S]`: 2500 nodes and 240 s unless said otherwise.
+ * Thousands of concurrent health checks, each lasting minutes, on a machine with no spare CPU: whether all pass, how
+ * late the results come, and how quickly a pause is accepted while nodes are starting.
+ * `npm run bench -- in-flight [NODES] [HEALTH_WAIT_S]`: defaults to 2500 nodes and 240 s.
  */
 const NODES = Number(process.argv[2] ?? 2_500);
 const HEALTH_WAIT_MS = Number(process.argv[3] ?? 240) * 1000;
@@ -50,7 +50,7 @@ async function measure(stand: RolloutStand): Promise<Figure[]> {
   ];
 }
 
-/** Once more nodes have begun. @returns milliseconds until the pause was answered: from then on none begins */
+/** Pauses once `more` nodes have started. @returns milliseconds until the pause was accepted */
 async function pauseAndResume({ api, pool }: RolloutStand, id: string): Promise<number> {
   const begun = async () => (await pool.query('select count(started_at) from rollout_nodes')).rows[0].count;
   const more = (await begun()) + NODES / 20;
@@ -58,7 +58,7 @@ async function pauseAndResume({ api, pool }: RolloutStand, id: string): Promise<
   const began = performance.now();
   await api.post(`/rollouts/${id}/pause`, { reason: 'bench' });
   const ms = performance.now() - began;
-  console.log(`a pause was taken after ${Math.round(ms)} ms; ${(await begun()) - more} nodes began meanwhile`);
+  console.log(`a pause was accepted after ${Math.round(ms)} ms; ${(await begun()) - more} nodes began meanwhile`);
   await api.post(`/rollouts/${id}/resume`, { reason: 'bench' });
   return ms;
 }

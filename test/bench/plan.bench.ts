@@ -10,10 +10,9 @@ import { checksumOf } from '@hoodcloud/testkit/rows';
 import { type Figure, median, percentile, printFigures, spreadOf } from './figures.ts';
 
 /**
- * What a rollout over a large fleet costs before its first node: the plan, the creation, the rows of its targets, and the
- * first page of its nodes, when nobody has looked for a while and while it is watched;
- * through the whole API over real Postgres, without a socket.
- * `npm run bench -- plan [RUNS] [TARGETS…]`: 5 runs of 1000, 10000 and 100000 unless said otherwise.
+ * Time before a large rollout reaches its first node: planning, creation, writing the target rows, and the first page
+ * of nodes, both cold and repeated. It runs through the whole API on real Postgres, without a socket.
+ * `npm run bench -- plan [RUNS] [TARGETS…]`: defaults to 5 runs of 1000, 10000 and 100000.
  */
 const RUNS = Number(process.argv[2] ?? 5);
 const SIZES = process.argv.length > 3 ? process.argv.slice(3).map(Number) : [1_000, 10_000, 100_000];
@@ -131,7 +130,7 @@ async function create(api: ApiFixture): Promise<{ id: string; ms: number }> {
   return { id, ms };
 }
 
-/** Rows change between two looks. Those of the page stay pending, which is dearest to explain. */
+/** Changes rows between requests. The page's own rows stay pending, which is the most expensive status to explain. */
 async function endSomeNodes(api: ApiFixture): Promise<void> {
   await api.database.pool.query(
     `update rollout_nodes set status = 'succeeded', attempt_count = 1, started_at = now(), ended_at = now()
@@ -144,7 +143,7 @@ async function firstPage(api: ApiFixture, id: string): Promise<void> {
     api.call('GET', `/rollouts/${id}`),
     api.call<{ items: unknown[] }>('GET', `/rollouts/${id}/nodes?limit=50`),
   ]);
-  if (detail.status !== 200 || nodes.body.items.length !== 50) throw new Error('the page is not whole');
+  if (detail.status !== 200 || nodes.body.items.length !== 50) throw new Error('the page is incomplete');
 }
 
 function sourcesOf(api: ApiFixture) {

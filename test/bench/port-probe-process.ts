@@ -1,10 +1,10 @@
 import { connect } from 'node:net';
 
 /**
- * Probes one TCP port every millisecond, in a process of its own so that nothing the bench does delays a probe. Sends
- * `Gap` for each time the port was closed: from the last connection before a refusal to the first one made after it.
- * A probe that is neither refused nor answered (a published port whose container the host's neighbour table has lost)
- * counts when it is answered, not when it was sent. Told anything, it says `open` at the next connection.
+ * Probes one TCP port every millisecond, in a separate process so that the benchmark cannot delay a probe. Sends a
+ * `Gap` each time the port was closed: from the last connection before a refusal to the first one after it. A probe
+ * that hangs (a published port whose container is missing from the neighbour table) counts when it is answered, not
+ * when it was sent. After any message from the parent, it sends `open` at the next connection.
  */
 export interface Gap {
   readonly closedMs: number;
@@ -35,7 +35,7 @@ setInterval(() => {
 }, 1);
 
 function answered(sentAt: number): void {
-  if (refusedAt !== undefined && sentAt < refusedAt) return; // older than a refusal: says nothing of now
+  if (refusedAt !== undefined && sentAt < refusedAt) return; // superseded by a later refusal
   const at = now();
   if (refusedAt !== undefined && lastOpen !== undefined) {
     const gap: Gap = { closedMs: at - lastOpen.at, openAgainAt: at };

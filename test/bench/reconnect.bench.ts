@@ -4,9 +4,9 @@ import { type Figure, median, printFigures, spreadOf } from './figures.ts';
 import { GatewayStand } from './gateway/gateway-stand.ts';
 
 /**
- * A gateway with ten thousand agents over mTLS is killed and started again: how soon all are back, how even their coming is,
- * and how long the gateway's event loop ever stood still meanwhile.
- * `npm run bench -- reconnect [AGENTS] [KILLS]`: 10000 agents and 5 kills unless said otherwise.
+ * Kills and restarts a gateway with 10,000 mTLS agents. Measures how quickly and how evenly they reconnect, and the
+ * longest stall of the gateway's event loop.
+ * `npm run bench -- reconnect [AGENTS] [KILLS]`: defaults to 10000 agents and 5 kills.
  */
 const AGENTS = Number(process.argv[2] ?? 10_000);
 const KILLS = Number(process.argv[3] ?? 5);
@@ -61,12 +61,12 @@ async function killAndWait(fleet: FleetProcess): Promise<Return> {
     const stall = await stand.longestStallMs();
     if (Number.isFinite(stall)) stalls.push(stall);
     const { welcomesAt, awaysAt } = await fleet.takeSamples();
-    // what reached the gateway: who found nobody cost it nothing
+    // Only connections that reached the gateway count; the others cost it nothing.
     connects.push(...welcomesAt, ...awaysAt);
     welcomes.push(...welcomesAt);
     const { connected } = await fleet.counts();
     if (stalls.length % 10 === 0)
-      console.log(`  ${connected} are back, ${connects.length - welcomes.length} were sent away`);
+      console.log(`  ${connected} are back, ${connects.length - welcomes.length} were rejected`);
     if (connected === AGENTS) break;
     if (Date.now() - killed > PATIENCE_S * 1000) throw new Error(`${connected} of ${AGENTS} agents are back`);
   }

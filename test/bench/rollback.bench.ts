@@ -8,7 +8,7 @@ import { type MeasuredRollback, measureRollback } from './rollback/measure-rollb
 /**
  * How long a rollback from the local backup takes with the network cut: from `hoodcloud-agent rollback --yes` until the
  * earlier release answers on its RPC port, less the node's own start. Real CometBFT.
- * `npm run bench -- rollback [systemd|docker|all] [ROUNDS]`: all and 11 unless said otherwise.
+ * `npm run bench -- rollback [systemd|docker|all] [ROUNDS]`: defaults to all and 11.
  */
 const [wanted = 'all', rounds = '11'] = process.argv.slice(2);
 /** Beyond the node's own start. */
@@ -18,7 +18,7 @@ const NODES: Readonly<Record<string, (binaries: Binaries) => Promise<LiveNode>>>
   docker: (binaries) => nodeInDocker(binaries, 'host_network'),
 };
 const chosen = Object.entries(NODES).filter(([name]) => wanted === 'all' || name === wanted);
-if (chosen.length === 0) throw new Error(`no runtime ${wanted}: say systemd, docker or all`);
+if (chosen.length === 0) throw new Error(`unknown runtime ${wanted}: choose systemd, docker or all`);
 
 const binaries = await ensureCometbftReleases(RELEASES);
 const figures: Figure[] = [];

@@ -3,10 +3,10 @@ import { soak } from '../faults/soak.ts';
 import { type Figure, printFigures } from './figures.ts';
 
 /**
- * Rollout after rollout over a simulated fleet, while every role, Postgres, Temporal and NATS are killed at random: what was
- * done twice, which events were lost, which rows say otherwise than agents, how tables grew, the most that each role held
- * and how much more each hour. `npm run bench -- soak [MINUTES] [SEED] [quiet]`: 10 minutes and seed 1 unless said otherwise;
- * hours by hand. `quiet` kills nothing: slopes are told of lives of five minutes alone.
+ * Runs rollouts continuously on a simulated fleet while every role, Postgres, Temporal and NATS are killed at random.
+ * Reports duplicate commands, lost events, rows that disagree with agents, table growth, and each role's peak memory
+ * and growth. `npm run bench -- soak [MINUTES] [SEED] [quiet]`: defaults to 10 minutes and seed 1. `quiet` kills
+ * nothing, which is useful because growth is reported only for processes that ran for five minutes.
  */
 const minutes = Number(process.argv[2] ?? 10);
 const seed = process.argv[3] ?? '1';

@@ -16,9 +16,9 @@ import { insertRolloutNodes, type RolloutNode, writeCommands } from './gateway/c
 import { cpuSeconds } from './process-cost.ts';
 
 /**
- * How soon a page that follows events hears that a node has come to its next phase, from the moment its agent said so, with
- * a thousand nodes under way: the production build of all roles; once with one such page and once with a hundred.
- * `npm run bench -- sse [SECONDS] [WATCHERS…]`: five runs of 20 s each, 1 and 100 unless said otherwise.
+ * Latency from an agent reporting a new phase to an event stream client receiving it, with 1,000 nodes in flight and
+ * the production build of all roles.
+ * `npm run bench -- sse [SECONDS] [WATCHERS…]`: defaults to five runs of 20 s, with 1 and with 100 clients.
  */
 const SECONDS = Number(process.argv[2] ?? 20);
 const RUNS = 5;
@@ -26,7 +26,7 @@ const WATCHERS = process.argv.length > 3 ? process.argv.slice(3).map(Number) : [
 const PER_SECOND = 100;
 const UPGRADE_S = 10;
 const NODES = PER_SECOND * UPGRADE_S;
-/** Half of them rest: a node's next command must not cut off the last phases of a slow one, which are those that count. */
+/** Half of them are idle, so that a node's next command does not cut off the slow last phases of its previous one. */
 const AGENTS = 2 * NODES;
 const RUNNING = checksumOf('a');
 const GOALS_MS = { p95: 250, p99: 1_000 };
@@ -48,7 +48,7 @@ try {
     binaryName: node.binaryName,
     running: RUNNING,
     heightMetric: 'height',
-    heartbeatMs: 10_000, // at 30 s the reconciler takes some for silent, and their commands wait for a new session
+    heartbeatMs: 10_000, // at 30 s some agents count as offline, and their commands wait for a new session
     script: { ...ALL_GOOD, upgradeMs: [UPGRADE_S * 900, UPGRADE_S * 900], reportEveryMs: 900 },
     connectsPerSecond: 200,
   });
@@ -94,7 +94,7 @@ async function measure(agents: FleetProcess, key: string, queue: RolloutNode[], 
   await sleep(SECONDS * 1000);
   const { phasesAt } = await agents.takeSamples();
   const cpu = ((cpuSeconds(pid) - before) / SECONDS) * 100;
-  const said = phasesAt.filter(({ phase }) => !phase.endsWith(' PREPARING')); // in which the rows begin: no event
+  const said = phasesAt.filter(({ phase }) => !phase.endsWith(' PREPARING')); // the initial phase has no event
   await until('every phase to be heard', async () => said.every(({ phase }) => heardAt.has(phase)), 10_000).finally(
     () => stop.abort(),
   );

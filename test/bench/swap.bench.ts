@@ -7,9 +7,9 @@ import { type Binaries, type LiveNode, RELEASES } from './live-node/live-node.ts
 import { quickDaemonOnSystemd } from './swap/quick-daemon.ts';
 
 /**
- * How long a port is closed by our upgrade beside a rival's: a container beside Compose 2, and a unit whose daemon stops and
- * starts at once beside a shell.
- * `npm run bench -- swap [docker|systemd|all] [ROUNDS]`: all and 11 unless said otherwise.
+ * How long an upgrade closes a port: for a container compared with Compose 2, and for a unit that restarts instantly
+ * compared with a shell script.
+ * `npm run bench -- swap [docker|systemd|all] [ROUNDS]`: defaults to all and 11.
  */
 const [wanted = 'all', rounds = '11'] = process.argv.slice(2);
 interface Rivalry {
@@ -39,7 +39,7 @@ const RIVALRIES: readonly Rivalry[] = [
   },
 ];
 const chosen = RIVALRIES.filter(({ runtime }) => wanted === 'all' || runtime === wanted);
-if (chosen.length === 0) throw new Error(`no runtime ${wanted}: say docker, systemd or all`);
+if (chosen.length === 0) throw new Error(`unknown runtime ${wanted}: choose docker, systemd or all`);
 
 const binaries = await ensureCometbftReleases(RELEASES);
 const figures: Figure[] = [];

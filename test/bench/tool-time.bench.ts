@@ -7,10 +7,10 @@ import { nodeOnSystemd } from './live-node/on-systemd.ts';
 import { PortProbe } from './port-probe.ts';
 
 /**
- * What the tool takes for itself on a node while the node serves: checks, backup, download from a server beside it, verify,
- * and after the start all but the time that the service must stay up. The start of the program that the bench drives is in
- * it, which a running agent does not have. Real CometBFT.
- * `npm run bench -- tool-time [ROUNDS]`: 11 unless said otherwise.
+ * Upgrade time while a CometBFT node is still serving: checks, backup, download from a local server, verification, and
+ * everything after the start except the required uptime. It includes starting the benchmark's driver process, which a
+ * running agent does not need.
+ * `npm run bench -- tool-time [ROUNDS]`: defaults to 11.
  */
 const [rounds = '11'] = process.argv.slice(2);
 const GOAL_MS = 1_500;
@@ -33,7 +33,7 @@ for (const [name, open] of Object.entries(NODES)) {
 }
 printFigures(figures);
 
-/** Milliseconds of each upgrade beside its downtime. */
+/** Milliseconds of each upgrade, excluding its downtime. */
 async function measure(node: LiveNode, count: number): Promise<number[]> {
   const agent = await AgentOnNode.install(node);
   const probe = await PortProbe.start(node.host.ip, node.rpcPort);

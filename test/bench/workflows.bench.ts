@@ -10,17 +10,17 @@ import { createRollout, onRolloutStand, type RolloutStand, untilCompleted } from
 import { type Round, type Size, workflowFigures } from './workflows/workflow-figures.ts';
 
 /**
- * `all_at_once` over a simulated fleet, all roles and stores on this machine: until every agent has its command, and until
- * every node has ended; beside bare Temporal workflows with as many steps of the same kinds on the same server, in turns.
- * And what a node costs, beyond what its agent costs while nothing happens: processor time, rows and bytes in Postgres.
- * `npm run bench -- workflows [ROUNDS] [NODES[:ROUNDS]…]`: 5 rounds of 100 and 1000 nodes, and one of 10000, unless said otherwise.
- * The kept figures are of `5 100 1000 10000`, which takes over two hours.
+ * `all_at_once` over a simulated fleet, with all roles and databases on this machine. Measures the time until every
+ * agent has its command and until every node has finished, alternating with bare Temporal workflows of the same steps.
+ * Also measures a node's cost beyond its idle agent: CPU time, and rows and bytes in Postgres.
+ * `npm run bench -- workflows [ROUNDS] [NODES[:ROUNDS]…]`: defaults to 5 rounds of 100 and 1000 nodes and one of 10000.
+ * The saved figures come from `5 100 1000 10000`, which takes over two hours.
  */
 const ROUNDS = Number(process.argv[2] ?? 5);
 const SIZES = process.argv.length > 3 ? process.argv.slice(3) : ['100', '1000', '10000:1'];
-/** Bare workflows of one round: more tell nothing new of their rate. */
+/** Bare workflows per round. More would not change the measured rate. */
 const MOST_BARE = 1_000;
-/** Seldom enough for two cores to play ten thousand hosts too, and well within the 30 s after which one is offline. */
+/** Rare enough for two cores to simulate 10,000 hosts too, and well within the 30 s after which a node is offline. */
 const HEARTBEAT_MS = 20_000;
 
 const programs = await bundlePrograms();
@@ -54,7 +54,7 @@ interface Stand extends RolloutStand {
 }
 
 async function idleCost(plane: ControlPlane, stores: OwnStores): Promise<Stand['idle']> {
-  await sleep(HEARTBEAT_MS); // every agent has had its first heartbeat, and the roles their start
+  await sleep(HEARTBEAT_MS); // every agent has sent its first heartbeat, and the roles have started
   const [roles, ofStores, seconds] = [cpuOfRoles(plane), cpuOfStores(stores), HEARTBEAT_MS / 1000];
   await sleep(HEARTBEAT_MS);
   const idle = { roles: (cpuOfRoles(plane) - roles) / seconds, stores: (cpuOfStores(stores) - ofStores) / seconds };
@@ -80,7 +80,7 @@ async function upgradeAll(
   await api.post(`/rollouts/${id}/start`, {});
   await untilCompleted(pool, id);
   const allEndedS = (Date.now() - began) / 1000;
-  // an UPGRADE and a CONFIRM for each: the last UPGRADE is what all were waiting for
+  // Each node gets an UPGRADE and a CONFIRM. Only the last UPGRADE matters here.
   const { rows } = await pool.query("select id from agent_commands where rollout_id = $1 and operation = 'UPGRADE'", [
     id,
   ]);
@@ -108,7 +108,7 @@ function cpuOfStores({ postgres, temporalPid }: OwnStores): number {
   return treeCpuSeconds(postgres.pid) + treeCpuSeconds(temporalPid);
 }
 
-/** Rows ever inserted, and bytes of all tables with their indexes, without heartbeats, which come whether or not. */
+/** Rows ever inserted, and bytes of all tables and indexes. Heartbeats are excluded: they arrive regardless. */
 async function sizeOf(pool: ReturnType<typeof openPool>): Promise<{ rows: number; bytes: number }> {
   const { rows } = await pool.query(
     `select sum(n_tup_ins)::float8 as rows, sum(pg_total_relation_size(relid))::float8 as bytes

@@ -23,9 +23,9 @@ import { ensureToolchain, lockHash } from './toolchain.mjs';
 const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
 
 /**
- * A daemon that waits most of its life: a small young generation and no optimizing compilers keep it small (7 MB resident
- * less for the last two; about 70 MB connected and idle under its unit, which has malloc give back what was needed for a
- * moment). No code cache: it would differ from build to build.
+ * The agent is idle most of the time, so it runs with a small young generation and no optimizing compilers (the latter
+ * saves 7 MB of RSS). With its unit's malloc settings it idles at about 70 MB. There is no code cache, because that
+ * would make the build irreproducible.
  */
 const SEA_CONFIG = {
   main: 'agent.cjs',
@@ -37,10 +37,9 @@ const SEA_CONFIG = {
 };
 
 /**
- * The agent as one file with its own runtime (a Node single executable). The same sources give the same bytes; what was
- * built is kept in the cache under the hash of what it was built from.
+ * Builds the agent as a Node single executable. The build is reproducible, and cached by the hash of its sources.
  * @param {'x64' | 'arm64'} arch
- * @returns {Promise<string>} path of the program
+ * @returns {Promise<string>} path of the binary
  */
 export async function agentProgram(arch = process.arch) {
   const script = await bundle();
@@ -64,19 +63,19 @@ async function bundle() {
     write: false,
     bundle: true,
     minify: true,
-    keepNames: true, // names of errors are told to people
+    keepNames: true, // error names appear in messages
     platform: 'node',
     target: 'node24',
     format: 'cjs',
     legalComments: 'none',
     plugins: [engineClientOnly],
     logLevel: 'warning',
-    logOverride: { 'empty-import-meta': 'silent' }, // only what runs from source asks where it is
+    logOverride: { 'empty-import-meta': 'silent' }, // import.meta is used only when running from source
   });
   return Buffer.from(outputFiles[0].contents);
 }
 
-/** An unfinished program never has the final name. */
+/** The binary gets its final name only when it is complete. */
 async function assemble({ script, node, builder, postject, target }) {
   mkdirSync(cacheDir(), { recursive: true });
   const folder = mkdtempSync(join(cacheDir(), 'building-agent-'));
@@ -101,7 +100,7 @@ async function does(program, args, cwd) {
   if (code === 0) return;
   throw new SetupError(
     `${program} ${args[0]} ended with ${code}:\n${output.trimEnd()}`,
-    'read the lines above; most often the disk is full. What was built before is kept.',
+    'see the output above; the usual cause is a full disk. Earlier builds are kept.',
   );
 }
 

@@ -25,7 +25,7 @@ import { agentProgram } from './agent-program.mjs';
 
 const DEPLOY = join(ROOT, 'deploy');
 const DEBIAN_ARCHITECTURES = { x64: 'amd64', arm64: 'arm64' };
-/** Every file of the package bears this time, so that the same sources give the same bytes. Seconds since 1970. */
+/** The mtime of every file in the package, in Unix seconds, so that the build is reproducible. */
 const MTIME = 1_767_225_600;
 
 /** Path on the host → file of deploy/ and its mode. */
@@ -40,14 +40,17 @@ const SCRIPTS = ['preinst', 'postinst', 'prerm', 'postrm'];
 const CONTROL = [...SCRIPTS, 'conffiles', 'control'].map((name) => `debian/${name}`);
 
 /**
- * Makes the Debian package; same sources, same bytes. Kept in the cache under the hash of what it is made of.
+ * Builds the Debian package. The build is reproducible, and cached by the hash of its contents.
  * @param {'x64' | 'arm64'} arch
  * @returns {Promise<string>} path of the package
  */
 export async function debianPackage(arch = process.arch) {
   const dpkgDeb = findOnPath('dpkg-deb');
   if (!dpkgDeb) {
-    throw new SetupError('dpkg-deb is not on PATH.', 'run this on Debian or its kin, or install the package dpkg.');
+    throw new SetupError(
+      'dpkg-deb is not on PATH.',
+      'run this on Debian or a derivative, or install the package dpkg.',
+    );
   }
   const program = await agentProgram(arch);
   const folder = join(cacheDir(), `agent-deb-${arch}-${hashOf(program)}`);
@@ -66,10 +69,10 @@ export async function debianPackage(arch = process.arch) {
   }
 }
 
-/** An unfinished package never has the final name. */
+/** The package gets its final name only when it is complete. */
 async function pack(dpkgDeb, tree, target) {
   const unfinished = `${target}.${process.pid}`;
-  // not xz: the quarter that it saves costs a minute of one core; threads would make the bytes depend on the machine
+  // xz would save a quarter but take a minute of CPU, and threads would make the output depend on the machine.
   const args = ['--root-owner-group', '-Zgzip', '-z6', '--build', tree, unfinished];
   const env = { ...process.env, SOURCE_DATE_EPOCH: String(MTIME) };
   const { code, output } = await runCollected(dpkgDeb, args, { env });
@@ -77,7 +80,7 @@ async function pack(dpkgDeb, tree, target) {
   renameSync(unfinished, target);
 }
 
-/** The program's folder is named after its content. */
+/** The binary's directory is named after its content. */
 function hashOf(program) {
   const sources = [...Object.values(FILES).map(([source]) => source), ...CONTROL, '../CHANGELOG.md'];
   const hash = createHash('sha256')
@@ -115,7 +118,7 @@ function lay(source, target, mode) {
   chmodSync(target, mode);
 }
 
-/** Modes of folders too: a umask must not show in the package. */
+/** Sets the modes of directories too, so that the umask does not affect the package. */
 function setTimes(tree) {
   for (const entry of readdirSync(tree, { recursive: true, withFileTypes: true })) {
     const path = join(entry.parentPath, entry.name);

@@ -10,9 +10,9 @@ const FOLDER = join(ROOT, 'tools/agent-package');
 const FILES = ['package.json', 'package-lock.json'];
 
 /**
- * The Node that the agent is shipped with, and postject, which puts the agent into it. About 250 MB, so they are no
- * dependency of the work tree: npm installs them from their own lock file into the cache, once per machine and processor.
- * @param {'x64' | 'arm64'} arch the processor that the agent is for
+ * The Node that ships with the agent, and postject, which embeds the agent in it. At about 250 MB they are not project
+ * dependencies: npm installs them into the cache from their own lock file, once per machine and architecture.
+ * @param {'x64' | 'arm64'} arch the target architecture
  * @returns {Promise<{ node: string, postject: string }>} paths
  */
 export async function ensureToolchain(arch) {
@@ -26,14 +26,14 @@ export async function ensureToolchain(arch) {
   return found;
 }
 
-/** Changes when another Node or postject is asked for. */
+/** Changes with the version of Node or postject. */
 export function lockHash() {
   const hash = createHash('sha256');
   for (const file of FILES) hash.update(readFileSync(join(FOLDER, file)));
   return hash.digest('hex').slice(0, 12);
 }
 
-/** An unfinished installation never has the final name. */
+/** The installation gets its final name only when it is complete. */
 async function install(folder, arch) {
   const npm = findOnPath('npm');
   if (!npm) throw new SetupError('npm is not on PATH.', 'install npm (it comes with Node), then run this again.');
@@ -46,7 +46,7 @@ async function install(folder, arch) {
     rmSync(unfinished, { recursive: true, force: true });
     throw new SetupError(
       `npm ci of tools/agent-package failed:\n${output.trimEnd()}`,
-      'read the lines above; most often the registry was out of reach. When it answers again, run the same command.',
+      'see the output above; the usual cause is an unreachable registry. Then run the same command again.',
     );
   }
   mkdirSync(dirname(folder), { recursive: true });

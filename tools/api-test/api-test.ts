@@ -1,4 +1,4 @@
-/** `npm run test:api [-- --all]`: Schemathesis against the served API, with an admin's key and with less. See docs/testing.md. */
+/** `npm run test:api [-- --all]`: runs Schemathesis against the API with keys of each scope. See docs/testing.md. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -16,11 +16,11 @@ const here = (file: string) => fileURLToPath(new URL(file, import.meta.url));
 
 interface Caller {
   readonly name: keyof ApiWorld['keys'];
-  /** Made-up requests of an operation. */
+  /** Generated requests per operation. */
   readonly madeUp: number;
   /** Whether every limit of every field is tried too: thousands of requests. */
   readonly everyField: boolean;
-  /** Checks of Schemathesis's own; ours run always. */
+  /** Schemathesis's built-in checks. Ours always run. */
   readonly checks: readonly string[];
 }
 
@@ -38,11 +38,11 @@ const EVERY = [
   'ignored_auth',
 ];
 
-/** Where the API is, and where the tester asks for used-up states to be brought back. */
+/** The API's address, and the address that resets the test data. */
 interface Addresses {
   readonly url: string;
   readonly restore: string;
-  /** For what it writes. */
+  /** For Schemathesis's output. */
   readonly folder: string;
 }
 
@@ -71,7 +71,7 @@ async function schemathesis(program: string, world: ApiWorld, at: Addresses, cal
   return code === 0;
 }
 
-/** Each request brings back what requests before it used up. */
+/** Each request resets the state that earlier requests changed. */
 async function restoreServer(world: ApiWorld) {
   const server = createServer((_, response) => {
     world.restore().then(

@@ -12,20 +12,20 @@ import { addPolicies, restorePolicies } from './world-policies.ts';
 
 type PathParameters = Readonly<Record<string, string>>;
 
-/** The API over a real database in which each operation finds something to act upon, again and again. */
+/** The API on a real database, with test data for every operation. */
 export interface ApiWorld {
   readonly api: ApiFixture;
-  /** By caller: nobody, and a key of each scope. */
+  /** By caller: no key, and one key for each scope. */
   readonly keys: Readonly<Record<'none' | 'read' | 'operate' | 'admin' | 'override', string>>;
-  /** By `operationId`: path parameters of things in the state that the operation needs. */
+  /** By `operationId`: path parameters of resources in the state that the operation needs. */
   readonly pools: Readonly<Record<string, readonly PathParameters[]>>;
-  /** What no answer may hold. */
+  /** Secrets that no response may contain. */
   readonly secrets: readonly string[];
-  /** Brings back every state that requests have used up. */
+  /** Resets the state that requests have changed. */
   restore(): Promise<void>;
 }
 
-/** Which status a control finds something to do in. */
+/** The rollout status that each control applies to. */
 const CONTROLS: Readonly<Record<string, RolloutStatus>> = {
   startRollout: 'pending',
   pauseRollout: 'running',
@@ -50,7 +50,7 @@ health:
   synced_expression: metrics.syncing == 0
 `;
 
-/** Makes the world; the examples of the OpenAPI document are about its chain `celestia-mocha`. */
+/** Creates the test data. The examples in the OpenAPI document refer to its chain `celestia-mocha`. */
 export async function createApiWorld(): Promise<ApiWorld> {
   const api = await ApiFixture.create();
   const { db, pool } = api.database;

@@ -5,7 +5,7 @@ interface Row {
   readonly statuses: Map<number, number>;
 }
 
-/** Counts on the server's side what each operation answered, so that the tester need not be believed. */
+/** Counts each operation's responses on the server, independently of the tester's own report. */
 export class RequestTally {
   readonly #rows: readonly Row[];
   requests = 0;
@@ -13,7 +13,7 @@ export class RequestTally {
   /** @param paths `paths` of the OpenAPI document */
   constructor(paths: Readonly<Record<string, Readonly<Record<string, { operationId: string }>>>>) {
     this.#rows = Object.entries(paths)
-      // the longer path first: /rollouts/plan is no /rollouts/{id}
+      // Longer paths first, so that /rollouts/plan is not matched as /rollouts/{id}.
       .sort(([one], [other]) => Number(one.includes('{')) - Number(other.includes('{')))
       .flatMap(([path, methods]) =>
         Object.entries(methods).map(([method, { operationId }]) => ({

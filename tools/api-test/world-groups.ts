@@ -3,7 +3,7 @@ import type { RolloutGroupStatus } from '@hoodcloud/domain/rollout-group-status'
 import { GROUP_BINARIES, insertGroup, insertGroupComponents } from '@hoodcloud/testkit/group-rows';
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 
-/** Which status a control of a group finds something to do in. */
+/** The group status that each control applies to. */
 const CONTROLS: Readonly<Record<string, RolloutGroupStatus>> = {
   startRolloutGroup: 'pending',
   pauseRolloutGroup: 'running',
@@ -21,7 +21,7 @@ health:
   synced_expression: metrics.syncing == 0
 `;
 
-/** A group for each control, on a chain of its own whose first component is upgraded where the group has begun. */
+/** One group for each control, each on its own chain. In a started group the first component is upgraded. */
 export async function addGroups(api: ApiFixture, add: (operation: string, parameters: { id: string }) => void) {
   const { db } = api.database;
   for (const [operation, status] of Object.entries(CONTROLS)) {

@@ -1,7 +1,7 @@
 import { json } from '@hoodcloud/controlplane/db/json';
 import type { ApiFixture } from '@hoodcloud/controlplane/http/testing/api-fixture';
 
-/** A channel whose reconciler is away, and a message that it gave up. */
+/** A channel without a running reconciler, and a dead notification. */
 export async function addNotifications(
   { database: { db } }: ApiFixture,
   add: (operation: string, parameters: Readonly<Record<string, string>>) => void,

@@ -11,7 +11,7 @@ health:
   synced_expression: metrics.syncing == 0
 `;
 
-/** A saved plan of a chain that nothing else changes, so that it may be started again and again. */
+/** A saved plan on a chain that nothing else changes, so that it can be started repeatedly. */
 export async function addPlan(api: ApiFixture, add: (operation: string, parameters: { id: string }) => void) {
   await api.writeConfig(`${CHAIN}/profile.yaml`, profile);
   await insertNode(api.database.db, { chain_profile_id: CHAIN });

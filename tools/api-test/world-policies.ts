@@ -3,11 +3,11 @@ import type { Database } from '@hoodcloud/controlplane/db/database';
 import { json } from '@hoodcloud/controlplane/db/json';
 import type { ApiFixture } from '@hoodcloud/controlplane/http/testing/api-fixture';
 
-/** The chains of the rollouts that `overrideRule` is tried upon begin so; the freeze of its example holds them. */
+/** Prefix of the chains on which `overrideRule` is tested. The freeze in its example covers them. */
 const OVERRIDDEN = 'overriderule';
 const COPIES = [0, 1, 2];
 
-/** One of each kind that stands in nobody's way, to be read, changed and taken away. */
+/** One policy of each kind that blocks nothing, to be read, changed and deleted. */
 const HARMLESS: Readonly<Record<PolicyKind, object>> = {
   disruption_budget: { max_unavailable: 100 },
   maintenance_window: {
@@ -31,7 +31,7 @@ const PAYOUT = {
 
 const camel = (kind: PolicyKind) => kind.replaceAll(/(?:^|_)(\w)/g, (_, letter: string) => letter.toUpperCase());
 
-/** Policies for each kind's operations, and the freeze that can be set aside. */
+/** Policies for each kind's operations, and a freeze to override. */
 export async function addPolicies(
   { database: { db } }: ApiFixture,
   add: (operation: string, parameters: Readonly<Record<string, string>>) => void,
@@ -45,7 +45,7 @@ export async function addPolicies(
   await restorePolicies(db);
 }
 
-/** Takes away what requests have made, and makes again what they took away. */
+/** Deletes what requests created, and recreates what they deleted. */
 export async function restorePolicies(db: Database): Promise<void> {
   await db.deleteFrom('policies').where('name', 'like', 'new-%').execute();
   const standing = (Object.keys(HARMLESS) as PolicyKind[]).flatMap((kind) =>

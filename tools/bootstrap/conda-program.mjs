@@ -8,7 +8,7 @@ const CLIENTS = ['micromamba', 'mamba', 'conda'];
 
 /**
  * A program from conda-forge, installed into the project's cache once per machine.
- * @param {{ name: string, oldest: string, program: string }} wanted the package, its lowest version, and the file in its bin/
+ * @param {{ name: string, oldest: string, program: string }} wanted package, minimum version and binary
  * @returns {Promise<string | undefined>} its path; undefined without a conda client or when the install failed
  */
 export async function condaProgram({ name, oldest, program }) {

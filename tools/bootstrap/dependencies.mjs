@@ -18,12 +18,12 @@ export async function ensureDependencies() {
     if (code === 0) return;
     throw new SetupError(
       `npm ci failed:\n${output.trimEnd()}`,
-      'read the lines above; most often the registry was out of reach. When it answers again, run the same command.',
+      'see the output above; the usual cause is an unreachable registry. Then run the same command again.',
     );
   });
 }
 
-/** Whether every package the lock names is installed at that version; optional ones of other platforms may be absent. */
+/** Whether every locked package is installed at its version. Optional ones for other platforms may be absent. */
 export function installedMatchesLock(root = ROOT) {
   const record = join(root, 'node_modules/.package-lock.json');
   if (!existsSync(record)) return false;

@@ -22,7 +22,7 @@ function write(installed: object | undefined): void {
   if (installed) writeFileSync(join(root, 'node_modules/.package-lock.json'), JSON.stringify({ packages: installed }));
 }
 
-it('is content with what npm finished installing, without the packages of other platforms', () => {
+it('accepts a finished install that lacks the packages of other platforms', () => {
   write({ 'node_modules/pg': { version: '8.0.0' } });
   expect(installedMatchesLock(root)).toBe(true);
 });

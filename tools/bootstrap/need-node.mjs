@@ -1,6 +1,6 @@
 const OLDEST = [20, 19];
 
-/** Ends the program with a clear sentence when Node is older than package.json's `engines` allow. */
+/** Exits with a message if Node is older than `engines` in package.json allows. */
 export function needNode() {
   const [major, minor] = process.versions.node.split('.').map(Number);
   if (major > OLDEST[0] || (major === OLDEST[0] && minor >= OLDEST[1])) return;

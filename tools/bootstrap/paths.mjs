@@ -6,21 +6,21 @@ import { fileURLToPath } from 'node:url';
 /** The root of the work tree. */
 export const ROOT = resolve(dirname(fileURLToPath(import.meta.url)), '../..');
 
-/** Where builds are kept between clones: outside the work tree, so that a fresh clone finds them. */
+/** The build cache. It is outside the work tree, so that clones share it. */
 export function cacheDir() {
   return join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'hoodcloud-rollout');
 }
 
 /**
- * A cache folder that every user of the machine can reach. Root's home usually isn't, and Postgres refuses to run as
- * root, so what Postgres needs goes here.
+ * A cache directory that every user can reach. Postgres refuses to run as root and usually cannot reach root's home,
+ * so its files go here.
  */
 export function sharedCacheDir() {
   const candidates = [cacheDir(), '/var/cache/hoodcloud-rollout'];
   return candidates.find(reachableByAll) ?? join(tmpdir(), 'hoodcloud-rollout');
 }
 
-/** Whether any user may walk down to `path`; parts that don't exist yet are ours to make and count as reachable. */
+/** Whether every user may traverse `path`. Parts that do not exist yet count as reachable, since we create them. */
 export function reachableByAll(path) {
   for (let at = resolve(path); at !== dirname(at); at = dirname(at)) {
     if (existsSync(at) && (statSync(at).mode & 0o001) === 0) return false;
@@ -28,7 +28,7 @@ export function reachableByAll(path) {
   return true;
 }
 
-/** Full path of a program on PATH, or undefined. */
+/** Full path of a binary on PATH, or undefined. */
 export function findOnPath(program) {
   for (const folder of (process.env.PATH ?? '').split(delimiter)) {
     const candidate = join(folder, program);
@@ -43,6 +43,6 @@ export function isExecutable(path) {
     accessSync(path, constants.X_OK);
     return statSync(path).isFile();
   } catch {
-    return false; // not there or not ours to run: both mean "look elsewhere"
+    return false; // missing or not executable
   }
 }

@@ -7,10 +7,9 @@ import { step } from './step.mjs';
 const PLATFORM = `${process.platform === 'win32' ? 'windows' : process.platform}-${process.arch}`;
 
 /**
- * Makes the Postgres that came with npm ready to run and, where needed, sets `HOODCLOUD_POSTGRES_NATIVE` to the folder
- * with its bin/ and lib/. Two things can be in the way: npm may have left out the package's install script, which makes
- * the libraries' symlinks; and Postgres refuses to run as root, while the user it then runs as may not be able to
- * reach a clone below root's home.
+ * Prepares the Postgres from npm and, if needed, sets `HOODCLOUD_POSTGRES_NATIVE` to the directory with its bin/ and
+ * lib/. npm may have skipped the package's install script, which creates the library symlinks. And since Postgres
+ * refuses to run as root, its user may be unable to reach a clone in root's home.
  */
 export async function ensurePostgresBinaries() {
   if (process.env.HOODCLOUD_POSTGRES_NATIVE) return;
@@ -18,7 +17,7 @@ export async function ensurePostgresBinaries() {
   if (!existsSync(folder)) {
     throw new SetupError(
       `There is no embedded Postgres for ${PLATFORM}.`,
-      'set HOODCLOUD_POSTGRES_NATIVE to a folder that holds bin/postgres and bin/initdb (Postgres 15 or newer).',
+      'set HOODCLOUD_POSTGRES_NATIVE to a directory that contains bin/postgres and bin/initdb (Postgres 15 or newer).',
     );
   }
   makeSymlinks(folder);
@@ -26,7 +25,7 @@ export async function ensurePostgresBinaries() {
   if (runsAsRoot && !reachableByAll(folder)) process.env.HOODCLOUD_POSTGRES_NATIVE = await copyToSharedCache(folder);
 }
 
-/** What the package's own postinstall does, here without a script from the outside. */
+/** Does what the package's postinstall does, without running a third-party script. */
 function makeSymlinks(folder) {
   const list = join(folder, 'native/pg-symlinks.json');
   if (!existsSync(list)) return;

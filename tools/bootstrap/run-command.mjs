@@ -2,21 +2,21 @@ import { spawn } from 'node:child_process';
 import { ROOT } from './paths.mjs';
 
 const GRACE_MS = 5000;
-const INTERRUPTED = 130; // what shells answer for a program ended by Ctrl-C
+const INTERRUPTED = 130; // a shell's exit code after Ctrl-C
 const PASSED_ON = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 
 const ended = (code, signal) => ({ code: code ?? 128, signal: signal ?? undefined });
 
 /**
- * Runs a program that talks to the terminal itself and waits for its end. It gets a process group of its own; what is
- * left of that group when it ends, or when we are interrupted, is ended too, so nothing outlives the verb.
+ * Runs a command on the terminal and waits for it to exit. It gets its own process group, which is stopped when the
+ * command exits or we are interrupted, so that no process is left behind.
  * @returns {Promise<{ code: number, signal?: string }>}
  */
 export function runVisible(program, args, { env = process.env, cwd = ROOT } = {}) {
   return new Promise((done, fail) => {
     const child = spawn(program, args, { env, cwd, stdio: 'inherit', detached: true });
-    const interrupt = (signal) => child.kill(signal); // to the program alone: it ends what it started, in its order
-    // First in line: the listener of a program that runs in the background exits at once.
+    const interrupt = (signal) => child.kill(signal); // only the child: it stops its own children in order
+    // Registered first, because the listener for a background command exits immediately.
     for (const name of PASSED_ON) process.prependListener(name, interrupt);
     child.on('error', fail);
     child.on('exit', async (code, signal) => {
@@ -28,8 +28,8 @@ export function runVisible(program, args, { env = process.env, cwd = ROOT } = {}
 }
 
 /**
- * Runs a program and collects what it says; `output` holds both streams in order. Never throws for a failing program.
- * It has a process group of its own, which ends with us, however we end.
+ * Runs a command and collects its output; `output` has both streams in order. Does not throw if the command fails.
+ * The command gets its own process group, which is stopped when we exit.
  */
 export function runCollected(program, args, { env = process.env, cwd = ROOT } = {}) {
   return new Promise((done, fail) => {
@@ -55,7 +55,7 @@ export function runCollected(program, args, { env = process.env, cwd = ROOT } = 
   });
 }
 
-/** Sees to it that the child's group ends when we exit or are told to. @returns {() => void} to be called at its own end */
+/** Stops the child's group when we exit or get a signal. @returns {() => void} to call when the child exits */
 function endsWithUs(child) {
   const onExit = () => child.pid && signalGroup(child.pid, 'SIGTERM');
   const onSignal = () => process.exit(INTERRUPTED);
@@ -67,7 +67,7 @@ function endsWithUs(child) {
   };
 }
 
-/** Asks the group to end, waits until it did, and after the grace ends it by force. */
+/** Asks the group to exit and waits. Kills it after the grace period. */
 async function endGroup(pid) {
   if (!signalGroup(pid, 'SIGTERM')) return;
   const deadline = Date.now() + GRACE_MS;
@@ -82,7 +82,7 @@ function signalGroup(pid, signal) {
     process.kill(-pid, signal);
     return true;
   } catch (error) {
-    if (error.code === 'ESRCH' || error.code === 'EPERM') return false; // nobody left (EPERM: only zombies, macOS)
+    if (error.code === 'ESRCH' || error.code === 'EPERM') return false; // no process left (EPERM: only zombies, macOS)
     throw error;
   }
 }

@@ -6,7 +6,7 @@ import { runCollected, runVisible } from './run-command.mjs';
 
 const MODULE = fileURLToPath(new URL('./run-command.mjs', import.meta.url));
 
-/** Whether the process is there and no zombie: orphans here wait some time for somebody to collect them. */
+/** Whether the process exists and is not a zombie. Orphans may take a while to be reaped. */
 async function isAlive(pid: number): Promise<boolean> {
   const { code, stdout } = await runCollected('ps', ['-o', 'stat=', '-p', String(pid)]);
   return code === 0 && !stdout.trim().startsWith('Z');
@@ -16,19 +16,19 @@ async function until(condition: () => Promise<boolean>): Promise<void> {
   while (!(await condition())) await new Promise((wake) => setTimeout(wake, 20));
 }
 
-it('collects what a failing program said instead of throwing', async () => {
+it('collects the output of a failing command instead of throwing', async () => {
   const { code, output } = await runCollected('sh', ['-c', 'echo out; echo err >&2; exit 3']);
   expect([code, output.split('\n').sort().join(' ').trim()]).toEqual([3, 'err out']);
 });
 
-it('leaves nothing of a visible program’s group behind', async () => {
+it('leaves no process of a visible command behind', async () => {
   const { code } = await runVisible('sh', ['-c', 'sleep 300 & exit 4']);
   expect(code).toBe(4);
   const { stdout } = await runCollected('sh', ['-c', `ps -eo stat=,args= | grep -c '^[^Z].*[s]leep 300$' || true`]);
   expect(Number(stdout)).toBe(0);
 });
 
-it.each(['runCollected', 'runVisible'])('%s ends its program when we are told to end', async (name) => {
+it.each(['runCollected', 'runVisible'])('%s stops its command when we are terminated', async (name) => {
   const script = `import(${JSON.stringify(MODULE)}).then(({ ${name} }) => ${name}('sleep', ['301']))`;
   const runner = spawn(process.execPath, ['-e', script], { stdio: 'ignore' });
   const children = async () => {

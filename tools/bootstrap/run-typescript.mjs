@@ -5,7 +5,7 @@ import { runVisible } from './run-command.mjs';
 import { SetupError } from './setup-error.mjs';
 
 /**
- * Runs a TypeScript file of this work tree with the Node we run on; answers its exit code.
+ * Runs a TypeScript file of this work tree with the current Node, and returns its exit code.
  * @param {string} file relative to the root
  */
 export async function runTypeScript(file, args) {

@@ -3,9 +3,9 @@ import { ensureDependencies } from './dependencies.mjs';
 import { ensurePostgresBinaries } from './postgres-binaries.mjs';
 
 /**
- * Makes a fresh clone ready. Every verb calls it first; it does nothing when all is there. What it finds reaches the
- * programs it starts by environment variables: HOODCLOUD_POSTGRES_NATIVE, and TEMPORAL_ADDRESS or HOODCLOUD_TEMPORAL_BIN.
- * The network is busy with npm while the processors build the Temporal server.
+ * Prepares a fresh clone, and does nothing if it is ready. Every verb calls it first. It passes its results to child
+ * processes in HOODCLOUD_POSTGRES_NATIVE, and TEMPORAL_ADDRESS or HOODCLOUD_TEMPORAL_BIN. The npm install and the
+ * Temporal build run in parallel.
  * @param {{ stores?: boolean, data?: import('../temporal/ensure.mjs').StoredData }} needs `stores`: the verb starts
  *   Postgres and Temporal; `data`: on a directory that outlives it
  */

@@ -1,4 +1,4 @@
-/** Something this machine lacks; `advice` is the sentence that tells the reader what to do about it. */
+/** A missing prerequisite. `advice` says how to fix it. */
 export class SetupError extends Error {
   constructor(message, advice, options) {
     super(message, options);

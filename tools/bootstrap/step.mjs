@@ -1,14 +1,14 @@
 const TICK_MS = 1000;
-const PLAIN_EVERY_MS = 10_000; // without a terminal a line each ten seconds is enough to see that it lives
+const PLAIN_EVERY_MS = 10_000; // without a terminal, a line every ten seconds shows progress
 
-/** Steps under way, in the order they began; several may run side by side. */
+/** Running steps, in the order they started. */
 const underWay = new Set();
 let ticker;
 
 /**
  * Runs one slow step and shows what it does, how long it usually takes and how long it has taken so far.
  * @template T
- * @param {string} what a sentence's beginning, e.g. "Installing dependencies"
+ * @param {string} what e.g. "Installing dependencies"
  * @param {string} usual the expected time in words, e.g. "20-60 s"
  * @param {() => Promise<T>} work
  * @returns {Promise<T>}
@@ -42,7 +42,7 @@ function end(it, mark) {
   ticker = undefined;
 }
 
-/** On a terminal one line that is written over; elsewhere a line a step from time to time. */
+/** On a terminal, overwrites one line. Otherwise prints a line for each step periodically. */
 function tick() {
   if (process.stderr.isTTY) {
     const all = [...underWay].map((it) => `▸ ${it.what} (usually ${it.usual}) … ${seconds(it)} s`).join('   ');

@@ -21,15 +21,15 @@ const SOURCES = [
   'tools/build',
 ];
 
-/** Temporal's names of the platforms that its native part comes for. */
+/** Temporal's platform names for its native module. */
 const NATIVE_TARGETS = { x64: 'x86_64-unknown-linux-gnu', arm64: 'aarch64-unknown-linux-gnu' };
 
-/** What the program reads beside itself → where the source tree has it. */
+/** Files that the bundle reads at run time → their source paths. */
 const BESIDE = {
   migrations: join(SOURCE, 'db/migrations'),
   'go-template-worker.mjs': join(SOURCE, 'config-rendering/go-template-worker.mjs'),
   'go-template.wasm.gz': join(SOURCE, 'config-rendering/go-template.wasm.gz'),
-  'mappings.wasm': join(ROOT, 'node_modules/source-map/lib/mappings.wasm'), // of the SDK, for the stacks of workflows
+  'mappings.wasm': join(ROOT, 'node_modules/source-map/lib/mappings.wasm'), // for workflow stack traces
   LICENSE: join(ROOT, 'LICENSE'),
 };
 
@@ -39,17 +39,17 @@ const COMMON = {
   platform: 'node',
   target: 'node20',
   minifySyntax: true,
-  minifyWhitespace: true, // names stay: they are in stacks and in logs
+  minifyWhitespace: true, // names are kept for stack traces and logs
   legalComments: 'none',
-  external: ['pg-native'], // pg asks for it and goes on without
+  external: ['pg-native'], // optional for pg
   plugins: [temporalWorker],
   logLevel: 'warning',
-  logOverride: { 'require-resolve-not-external': 'silent' }, // of the SDK's debugger, which nobody starts
+  logOverride: { 'require-resolve-not-external': 'silent' }, // from the SDK's debugger, which is never started
 };
 
 /**
- * `dist/controlplane`: the control plane with its dashboard as one folder that runs wherever Node does (decision 0025).
- * @param {'x64' | 'arm64'} arch the processor it is for
+ * Builds `dist/controlplane`: the control plane and its dashboard in one directory that needs only Node.
+ * @param {'x64' | 'arm64'} arch the target architecture
  * @returns {Promise<string | undefined>} what went wrong
  */
 export async function buildControlPlane(arch = process.arch) {
@@ -65,10 +65,10 @@ export async function buildControlPlane(arch = process.arch) {
 }
 
 /**
- * The same without the dashboard, kept in the cache under the hash of what it was built from: the program, Temporal's
- * native part and its thread, workflow code bundled, migrations, the template engine. No `node_modules`.
+ * Builds the control plane without the dashboard, cached by the hash of its sources: the bundle, Temporal's native
+ * module and worker thread, the workflow bundle, the migrations and the template engine. No `node_modules`.
  * @param {'x64' | 'arm64'} arch
- * @returns {Promise<string>} path of the folder; the program in it is `hoodcloud.mjs`
+ * @returns {Promise<string>} path of the directory; its entry point is `hoodcloud.mjs`
  */
 export async function controlPlaneProgram(arch = process.arch) {
   const target = join(cacheDir(), `controlplane-${arch}-${fingerprint(SOURCES).slice(0, 16)}`);
@@ -78,7 +78,7 @@ export async function controlPlaneProgram(arch = process.arch) {
   return target;
 }
 
-/** An unfinished build never has the final name. */
+/** The build gets its final name only when it is complete. */
 async function assemble(target, arch) {
   const unfinished = `${target}.${process.pid}`;
   mkdirSync(unfinished, { recursive: true });
@@ -98,17 +98,17 @@ async function bundlePrograms(folder) {
   await build({
     ...COMMON,
     entryPoints: [join(SOURCE, 'bin/hoodcloud.ts')],
-    // in parts, so that a role reads into memory only what it needs
+    // Split, so that each role loads only the code that it needs.
     splitting: true,
     outdir: folder,
     outExtension: { '.js': '.mjs' },
     format: 'esm',
-    // CommonJS libraries inside an ES module ask for `require`; the other name is one that no library has
+    // Bundled CommonJS libraries need `require`. The alias avoids a clash with their own imports.
     banner: {
       js: "import { createRequire as hoodcloudRequire } from 'node:module'; const require = hoodcloudRequire(import.meta.url);",
     },
   });
-  // the SDK starts this thread by a path relative to itself, which is now the program's folder
+  // The SDK starts this thread by a path relative to itself, which is now the bundle's directory.
   await build({
     ...COMMON,
     entryPoints: [join(SDK, 'worker/lib/workflow/workflow-worker-thread.js')],
@@ -123,7 +123,7 @@ async function bundleWorkflows(file) {
   if (code === 0) return;
   throw new SetupError(
     `workflow code could not be bundled:\n${output.trimEnd()}`,
-    'mend what the lines above name, then run it again.',
+    'fix the errors above, then run this again.',
   );
 }
 

@@ -18,14 +18,14 @@ const SOURCES = [
 const COMPRESSIBLE = /\.(?:js|css|svg)$/;
 
 /**
- * Builds the dashboard into `dist/dashboard`, each file also compressed, unless what is there is of these sources.
+ * Builds the dashboard into `dist/dashboard`, with a compressed copy of each file, unless it is up to date.
  * @returns {Promise<string | undefined>} what went wrong
  */
 export async function buildDashboard() {
   const sources = fingerprint(SOURCES);
   if (existsSync(RECORD) && readFileSync(RECORD, 'utf8') === sources) return undefined;
   const vite = join(ROOT, 'node_modules/vite/bin/vite.js');
-  const env = { ...process.env, NODE_ENV: 'production' }; // started by a test, it would bundle React's development build
+  const env = { ...process.env, NODE_ENV: 'production' }; // under a test's NODE_ENV, React's dev build is used
   const { code, output } = await runCollected(process.execPath, [vite, 'build', 'packages/dashboard'], { env });
   if (code !== 0) return output;
   const assets = join(FOLDER, 'assets');

@@ -1,10 +1,10 @@
 import { runCollected } from '../bootstrap/run-command.mjs';
 
-/** Where each program's one file goes. */
+/** The output file of each bundle. */
 export const PROGRAM_FILES = { cli: 'dist/hoodctl.mjs', agent: 'dist/hoodcloud-agent.mjs' };
 
 /**
- * Bundles a program into one file that runs wherever Node does.
+ * Bundles the CLI or the agent into one file that needs only Node.
  * @param {'cli' | 'agent'} name
  * @returns {Promise<string | undefined>} what went wrong
  */

@@ -4,7 +4,7 @@ import { ROOT } from '../bootstrap/paths.mjs';
 import { engineClientOnly } from './engine-client.mjs';
 import { withoutInkTools } from './ink-tools.mjs';
 
-/** What is shipped as one file: where each program begins. */
+/** The entry point of each single-file bundle. */
 const ENTRIES = {
   cli: 'packages/cli/src/bin/hoodctl.ts',
   agent: 'packages/agent/src/bin/hoodcloud-agent.ts',
@@ -22,10 +22,10 @@ await build({
   legalComments: 'none',
   logLevel: 'warning',
   plugins: [engineClientOnly, withoutInkTools],
-  // the terminal view's React without its warnings
+  // Selects React's production build for the terminal UI.
   ...(name === 'cli' && { define: { 'process.env.NODE_ENV': '"production"' } }),
   jsx: 'automatic',
-  // CommonJS libraries inside an ES module ask for `require`; the other name is one that no library has
+  // Bundled CommonJS libraries need `require`. The alias avoids a clash with their own imports.
   banner: {
     js: "import { createRequire as hoodcloudRequire } from 'node:module'; const require = hoodcloudRequire(import.meta.url);",
   },

@@ -9,7 +9,7 @@ import { expect, it } from 'vitest';
 it.each([
   ['cli', 'hoodctl'],
   ['agent', 'hoodcloud-agent'],
-])('the one file of %s runs with nothing beside it', { timeout: 60_000 }, async (program, name) => {
+])('the bundle of %s runs without other files', { timeout: 60_000 }, async (program, name) => {
   const folder = await mkdtemp(join(tmpdir(), 'hoodcloud-one-file-'));
   try {
     await writeFile(join(folder, 'program.mjs'), await bundledProgram(program));

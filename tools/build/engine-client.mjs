@@ -1,9 +1,9 @@
-/** What dockerode needs to reach engines by ssh and to build images, some of it machine code that no bundle can hold. */
+/** dockerode's dependencies for SSH and image builds. Some are native code, which cannot be bundled. */
 const NOT_OURS = /^(ssh2|tar-fs|@balena\/dockerignore|@grpc\/proto-loader|protobufjs)$/;
 const DOCKERODE = /\/node_modules\/(dockerode|docker-modem)\//;
 
 /**
- * Lets a bundle take dockerode with what the agent uses of it: an engine behind a unix socket. The rest is left out.
+ * Bundles only the part of dockerode that the agent uses: Docker over a Unix socket.
  * @type {import('esbuild').Plugin}
  */
 export const engineClientOnly = {

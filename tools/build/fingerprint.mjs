@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { ROOT } from '../bootstrap/paths.mjs';
 
 /**
- * What a build was made from, so that it is made anew exactly when that changed.
- * @param {string[]} sources files and folders, relative to the root
+ * Identifies a build's sources, so that it is rebuilt only when they change.
+ * @param {string[]} sources files and directories, relative to the root
  * @returns {string} a hash over names and contents
  */
 export function fingerprint(sources) {

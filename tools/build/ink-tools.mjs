@@ -1,5 +1,5 @@
 /**
- * Lets a bundle take Ink without the development tools that it loads when DEV is set; they are no dependency of ours.
+ * Bundles Ink without the development tools that it loads when DEV is set, which are not installed.
  * @type {import('esbuild').Plugin}
  */
 export const withoutInkTools = {

@@ -1,4 +1,4 @@
-/** What the SDK bundles workflow code with: a production build has done that, and webpack with swc is 120 MB. */
+/** The SDK's workflow bundler. A production build is already bundled, and webpack with swc is 120 MB. */
 const BUNDLER = /\/@temporalio\/worker\/lib\/workflow\/bundler\.js$/;
 const NO_BUNDLER = `
 exports.defaultWorkflowInterceptorModules = [];
@@ -12,10 +12,10 @@ exports.WorkflowCodeBundler = class {
 };
 `;
 
-/** Where the SDK looks for its native part. */
+/** Where the SDK looks for its native module. */
 const NATIVE = /\/@temporalio\/core-bridge\/common\.js$/;
 
-/** Postgres and Temporal as children are for trying things out, from the source tree. */
+/** Embedded Postgres and Temporal are for development from the source tree. */
 const DEV_ROLE = /\/controlplane\/src\/roles\/dev-role\.ts$/;
 const NO_DEV_ROLE = `
 export async function runDev() {
@@ -23,12 +23,11 @@ export async function runDev() {
 }
 `;
 
-/** Beside the program, whatever the platform: a build is for one. */
+/** Next to the bundle, because each build is for one platform. */
 export const NATIVE_NAME = 'temporal-core.node';
 
 /**
- * Lets one file hold Temporal's worker: its native part is looked for beside the program, and what only development needs
- * is left out.
+ * Bundles Temporal's worker: loads its native module from next to the bundle, and omits development-only code.
  * @type {import('esbuild').Plugin}
  */
 export const temporalWorker = {

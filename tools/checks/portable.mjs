@@ -4,11 +4,11 @@ import { readText, trackedFiles } from './tracked-files.mjs';
 const MACHINE_PATH = /(?<![\w.}*-]|[\w.]\/)\/(?:root|work|farm|home\/(?!hoodcloud\b)\w+|Users\/\w+)\//;
 const PRIVATE_ADDRESS = /https?:\/\/[^\s"'`]*(?:artifactory|nexus|verdaccio|\.internal\b|\.corp\b|\.lan\b)/i;
 
-/** The lock file names packages and their hashes; where they were fetched from is each machine's own matter. */
+/** The lock file should have packages and hashes but no URLs, because the registry differs between machines. */
 export async function findLockAddresses() {
   const hits = lines('package-lock.json').filter(({ text }) => /"resolved":\s*"(?:https?|git|file):?/.test(text));
   if (hits.length === 0) return undefined;
-  return `package-lock.json:${hits[0].number} names a download address (${hits.length} in all): install with the .npmrc of this project.`;
+  return `package-lock.json:${hits[0].number} has a registry URL (${hits.length} in total). Install with this project's .npmrc.`;
 }
 
 /** Whether a line holds a path or an address that means nothing on another machine. */

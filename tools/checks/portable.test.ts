@@ -10,7 +10,7 @@ it.each([
   `file://${under('Users', 'bob', 'x')}`,
   `see ${under('work', 'shared', 'notes')}`,
   `https://npm.company${'.internal'}/pg`,
-])('takes %s for one machine’s own', (line) => {
+])('flags %s as machine-specific', (line) => {
   expect(namesOneMachine(line)).toBe(true);
 });
 

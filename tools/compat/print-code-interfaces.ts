@@ -8,7 +8,7 @@ import { type CommanderCommand, describeCommands } from './command-breaks.ts';
 import type { CodeInterfaces } from './interfaces.ts';
 import type { Schema } from './schema-breaks.ts';
 
-/** Paths below packages/. When a module moves, add its new path and keep the old one: the release still has it there. */
+/** Paths below packages/. When a module moves, add its new path and keep the old one for the release. */
 const MODULES = {
   hoodctl: ['cli/src/bin/hoodctl.ts'],
   hoodcloud: ['controlplane/src/bin/hoodcloud.ts'],

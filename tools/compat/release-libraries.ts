@@ -35,7 +35,7 @@ export async function provideLibraries(root: string, repository: string, cacheNa
   }
 }
 
-/** The libraries of `release` that `current` lacks; null when unpacking those is not enough and a full install is needed. */
+/** The libraries of `release` that `current` lacks; null if a full install is needed instead. */
 export function droppedLibraries(release: LockedPackages, current: LockedPackages): string[] | null {
   const differing = Object.entries(release).filter(
     ([path, { link, version }]) => path.includes('node_modules/') && !link && current[path]?.version !== version,

@@ -6,7 +6,7 @@ import { runCollected } from '../bootstrap/run-command.mjs';
 import { SetupError } from '../bootstrap/setup-error.mjs';
 import { step } from '../bootstrap/step.mjs';
 
-/** Tools that no Debian release has and the Go module proxy does. */
+/** Tools that are built from the Go module proxy, because Debian does not package them. */
 const TOOLS = {
   'docker-compose': { module: 'github.com/docker/compose/v2', program: '/cmd', version: 'v2.40.3', takes: '3-15 min' },
   kustomize: { module: 'sigs.k8s.io/kustomize/kustomize/v5', program: '', version: 'v5.7.1', takes: '40 s' },
@@ -19,10 +19,10 @@ const TOOLS = {
 };
 
 /**
- * A tool at exactly its version, built once a machine. A module of our own asks for it, since `go install` refuses modules
- * that replace others; the versions of all that it needs follow from its own.
+ * Builds a pinned tool, once per machine. It is required from a temporary module, because `go install` refuses modules
+ * with replace directives. The tool's own go.mod pins its dependencies.
  * @param {keyof typeof TOOLS} name
- * @returns {Promise<string>} path of the program
+ * @returns {Promise<string>} path of the binary
  */
 export async function goTool(name) {
   const { module, program, version, takes } = TOOLS[name];

@@ -1,4 +1,4 @@
-/** Writes what follows from the migrations: the table types for kysely and the schema as SQL. */
+/** Writes the kysely table types and the SQL schema from the migrations. */
 import { writeFile } from 'node:fs/promises';
 import { openDatabase, openPool } from '@hoodcloud/controlplane/db/database';
 import { migrate } from '@hoodcloud/controlplane/db/migrate';

@@ -1,4 +1,4 @@
-/** Writes packages/contracts/openapi.json from the routes' own schemas. Nothing is connected to: the parts are only named. */
+/** Writes packages/contracts/openapi.json from the route schemas. It opens no connections. */
 import { writeFile } from 'node:fs/promises';
 import { composeFeatures, type Parts } from '@hoodcloud/controlplane/compose';
 import { readConfig } from '@hoodcloud/controlplane/config';
@@ -28,6 +28,6 @@ const parts: Omit<Parts, 'engine'> = {
   chainHealth: async () => null,
   eventPublisher: null,
 };
-// routes never speak to the engine: only relay and worker have a client
+// Routes never call Temporal: only the relay and the worker have a client.
 const document = await openApiDocument(composeFeatures(parts as Parts));
 await writeFile(new URL('../../packages/contracts/openapi.json', import.meta.url), document);

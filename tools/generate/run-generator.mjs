@@ -3,7 +3,7 @@ import { dirname, join, relative } from 'node:path';
 import { ROOT } from '../bootstrap/paths.mjs';
 import { runCollected } from '../bootstrap/run-command.mjs';
 
-/** Whether this work tree has what the generator starts from. */
+/** Whether the generator's input exists. */
 export const isApplicable = (generator) => existsSync(join(ROOT, generator.needs));
 
 /** Runs one generator in the work tree; throws with its output when it fails. */

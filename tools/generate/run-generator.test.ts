@@ -22,7 +22,7 @@ const generator = (script: string) => ({
   needs: 'out',
 });
 
-it('names the files that would change, appear or vanish, and puts everything back', async () => {
+it('names the files that would change, appear or vanish, and restores them', async () => {
   for (const name of ['same', 'changed', 'vanished']) write(name, 'checked in');
   const script = `const fs = require('fs'); fs.writeFileSync('out/changed', 'new'); fs.writeFileSync('out/added', 'new'); fs.rmSync('out/vanished');`;
   expect(await staleFiles(generator(script), root)).toEqual(['out/added', 'out/changed', 'out/vanished']);
@@ -35,7 +35,7 @@ it('finds nothing when the generator writes what is there', async () => {
   expect(await staleFiles(generator(`require('fs').writeFileSync('out/same', 'checked in')`), root)).toEqual([]);
 });
 
-it('says what a failing generator said, and puts everything back', async () => {
+it('reports the output of a failing generator, and restores the files', async () => {
   write('same', 'checked in');
   const script = `require('fs').writeFileSync('out/same', 'half'); console.error('no database'); process.exit(3);`;
   await expect(staleFiles(generator(script), root)).rejects.toThrow('no database');

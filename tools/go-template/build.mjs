@@ -1,6 +1,6 @@
 /**
- * Builds go-template.wasm.gz, the real Go text/template for Node (decision E1). The same Go version gives the same bytes
- * on every machine, and a test proves it. Usage: node tools/go-template/build.mjs
+ * Builds go-template.wasm.gz, which runs Go's text/template in Node. A test checks that the build is reproducible.
+ * Usage: node tools/go-template/build.mjs
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { gzipSync } from 'node:zlib';
 
 const FOLDER = fileURLToPath(new URL('.', import.meta.url));
 const OUTPUT = join(FOLDER, '../../packages/controlplane/src/config-rendering/go-template.wasm.gz');
-/** Another version makes other bytes; a newer Go fetches this one by itself. */
+/** Pinned, because the output depends on it. Other Go versions download this one automatically. */
 const TOOLCHAIN = 'go1.26.8';
 
 /** Builds the program and returns it gzipped, without a time stamp. */

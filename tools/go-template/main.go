@@ -1,4 +1,4 @@
-// Command go-template renders Go text/templates for the control plane (decision E1): JSON lines in, JSON lines out.
+// Command go-template renders Go text/templates for the control plane: JSON lines in, JSON lines out.
 // It is built to WASM (wasip1), so that real Go templates run inside Node without Go on the machine.
 package main
 

@@ -10,7 +10,7 @@ const SUITE = 'bookworm';
 const MIRROR = 'http://deb.debian.org/debian'; // apt checks every package against Debian's keys
 const NOBODY = 'nonroot:x:65532:65532::/nonexistent:/usr/sbin/nologin';
 
-/** Root file systems: what Node needs and nothing else, or a small Debian with the servers that a stack needs. */
+/** Root file systems: only what Node needs, or a small Debian with the servers of a full stack. */
 const ROOTS = {
   controlplane: [
     '--variant=extract',
@@ -42,13 +42,13 @@ export async function baseLayer(name) {
   await needMmdebstrap();
   const unfinished = `${target}.${process.pid}.tar`;
   mkdirSync(cacheDir(), { recursive: true });
-  await step(`Making a root file system of Debian packages for ${name}`, '15-120 s', async () => {
+  await step(`Building a root file system of Debian packages for ${name}`, '15-120 s', async () => {
     const { code, output } = await runCollected('mmdebstrap', [...flags, SUITE, unfinished, MIRROR]);
     if (code !== 0) {
       rmSync(unfinished, { force: true });
       throw new SetupError(
         `mmdebstrap failed:\n${output.trimEnd()}`,
-        'read the lines above; most often the mirror was out of reach.',
+        'see the output above; the usual cause is an unreachable mirror.',
       );
     }
   });
@@ -59,8 +59,8 @@ export async function baseLayer(name) {
 function needRoot() {
   if (process.getuid() === 0) return;
   throw new SetupError(
-    'root file systems are made as root.',
-    'run it as root, or build deploy/images/Dockerfile, which takes public images.',
+    'Building a root file system requires root.',
+    'run it as root, or build deploy/images/Dockerfile, which uses public images.',
   );
 }
 

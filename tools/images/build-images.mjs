@@ -14,7 +14,7 @@ const CONTEXTS = join(ROOT, 'dist/images');
 export const IMAGES = { controlplane: 'hoodcloud-controlplane:0.1.0', 'stand-ins': 'hoodcloud-stand-ins:0.1.0' };
 
 /**
- * Builds images without any registry on the engine that DOCKER_HOST names: base layers from Debian packages, Node from npm.
+ * Builds images on DOCKER_HOST without a registry: the base layers come from Debian packages, and Node from npm.
  * @param {('controlplane' | 'stand-ins')[]} names
  * @param {NodeJS.ProcessEnv} env
  */
@@ -23,10 +23,10 @@ export async function buildImages(names, env = process.env) {
   if (names.includes('stand-ins')) await buildOne('stand-ins', await standInFiles(), env);
 }
 
-/** Files of the build context by their names there. */
+/** The files of the build context, by name. */
 async function controlPlaneFiles() {
   const complaint = await buildControlPlane();
-  if (complaint !== undefined) throw new SetupError(complaint, 'mend what the lines above name.');
+  if (complaint !== undefined) throw new SetupError(complaint, 'fix the errors above.');
   return {
     Dockerfile: join(SOURCE, 'Dockerfile.debian'),
     'rootfs.tar': await baseLayer('controlplane'),
@@ -40,7 +40,7 @@ async function standInFiles() {
   const temporal = await ensureTemporal();
   if (temporal.kind !== 'program' || basename(temporal.path) !== 'temporal-dev-server') {
     throw new SetupError(
-      'the stand-in for Temporal is the server of tools/temporal-dev-server.',
+      'The Temporal image needs the server built from tools/temporal-dev-server.',
       'install Go 1.26 or newer, and unset TEMPORAL_ADDRESS.',
     );
   }
@@ -63,7 +63,7 @@ async function buildOne(name, files, env) {
     if (code !== 0)
       throw new SetupError(
         `docker build of ${name} failed:\n${output.trimEnd()}`,
-        'see whether an engine answers: docker version',
+        'check that Docker is running: docker version',
       );
   } finally {
     rmSync(context, { recursive: true, force: true });
@@ -75,7 +75,7 @@ function place(from, to) {
   try {
     linkSync(from, to);
   } catch (error) {
-    if (error.code === 'EPERM') return void cpSync(from, to, { recursive: true }); // a folder
+    if (error.code === 'EPERM') return void cpSync(from, to, { recursive: true }); // a directory
     if (error.code !== 'EXDEV') throw error;
     copyFileSync(from, to);
   }

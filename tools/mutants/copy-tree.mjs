@@ -8,9 +8,9 @@ import { trackedFiles } from '../checks/tracked-files.mjs';
 const OWN_SCOPE = '@hoodcloud';
 
 /**
- * Copies the work tree, uncommitted changes included, to a temporary folder. Libraries are linked, but our own packages
- * resolve inside the copy, so that a change there is seen from every package.
- * @returns {Promise<string>} the copy's folder
+ * Copies the work tree, including uncommitted changes, to a temporary directory. Libraries are symlinked, but the
+ * workspace packages resolve inside the copy, so that every package sees a change made there.
+ * @returns {Promise<string>} the copy's directory
  */
 export async function copyTree() {
   const copy = mkdtempSync(join(tmpdir(), 'hoodcloud-mutants-'));

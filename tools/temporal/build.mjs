@@ -8,7 +8,7 @@ import { SetupError } from '../bootstrap/setup-error.mjs';
 import { step } from '../bootstrap/step.mjs';
 
 const SOURCE = join(ROOT, 'tools/temporal-dev-server');
-const OLDEST_GO = [1, 26]; // an older patch release than go.mod asks for fetches the newer tool chain by itself
+const OLDEST_GO = [1, 26]; // an older patch release downloads the toolchain that go.mod requires
 
 /** The Go tool chain of this machine: its version as text and whether it can build the server. */
 export function goVersion() {
@@ -25,13 +25,13 @@ export function goVersion() {
   };
 }
 
-/** The finished build of exactly these sources, or undefined. Found without Go too: a copied cache is enough. */
+/** The cached build of these sources, or undefined. Works without Go. */
 export function cachedDevServer() {
   const path = targetPath();
   return isExecutable(path) ? path : undefined;
 }
 
-/** Builds the server into the cache and answers its path; an unfinished build never has the final name. */
+/** Builds the server into the cache and returns its path. It gets its final name only when it is complete. */
 export async function buildDevServer() {
   const target = targetPath();
   await step('Building the Temporal server with Go, once per machine', '3-6 min on two cores', async () => {
@@ -54,7 +54,7 @@ export async function buildDevServer() {
   return target;
 }
 
-/** One folder a content: the sources decide, so that another branch's build is never taken for ours. */
+/** The directory is named after the sources, so that another branch's build is never reused. */
 function targetPath() {
   const hash = createHash('sha256').update(`${process.platform}-${process.arch}`);
   for (const name of readdirSync(SOURCE).sort()) hash.update(`\0${name}\0`).update(readFileSync(join(SOURCE, name)));

@@ -6,8 +6,8 @@ import { SetupError } from '../bootstrap/setup-error.mjs';
 import { step } from '../bootstrap/step.mjs';
 
 /**
- * The last way to a Temporal server: the test package of Temporal's SDK fetches the `temporal` CLI. It needs the open
- * internet, so the three ways before it are preferred.
+ * Downloads the `temporal` CLI through the Temporal SDK's test package. This is the last resort, because it needs
+ * internet access.
  * @returns {Promise<string>} path of the CLI in the cache
  */
 export async function downloadBySdk() {
@@ -18,7 +18,7 @@ export async function downloadBySdk() {
   }
   const found = findCli(folder);
   if (found) return found;
-  throw new SetupError('The SDK’s download left no program behind.', adviceFor());
+  throw new SetupError('The SDK’s download produced no binary.', adviceFor());
 }
 
 async function fetchCli(folder) {
@@ -32,7 +32,7 @@ async function fetchCli(folder) {
   }
 }
 
-/** The SDK names the file temporal-sdk-typescript-VERSION; whatever it is called, it is the only program there. */
+/** The SDK names the file temporal-sdk-typescript-VERSION. It is the only executable in the directory. */
 function findCli(folder) {
   if (!existsSync(folder)) return undefined;
   return readdirSync(folder)

@@ -10,7 +10,7 @@ import { downloadBySdk } from './download-by-sdk.mjs';
  * @property {(program: string) => Promise<boolean>} isTooOld
  */
 
-/** Each gives the path of a program, or undefined. */
+/** Each returns the path of a binary, or undefined. */
 const SOURCES = {
   path: () => findOnPath('temporal'),
   cache: cachedDevServer,
@@ -19,10 +19,11 @@ const SOURCES = {
 };
 
 /**
- * Finds a real Temporal server or makes one, in the order that docs/testing.md gives.
- * @param {{ installed?: Promise<void>, data?: StoredData }} options `installed`: when npm's packages are there, which only the SDK's download needs
- * @returns {Promise<{ kind: 'address', address: string } | { kind: 'program', path: string }>} a program named `temporal-dev-server`
- *   is ours, any other is the CLI (`temporal server start-dev`)
+ * Finds, installs or builds a Temporal server.
+ * @param {{ installed?: Promise<void>, data?: StoredData }} options `installed`: resolves when npm has finished, which
+ *   only the SDK's download needs
+ * @returns {Promise<{ kind: 'address', address: string } | { kind: 'program', path: string }>} a binary named
+ *   `temporal-dev-server` is our build; any other is the CLI (`temporal server start-dev`)
  */
 export async function ensureTemporal({ installed, data } = {}) {
   const { TEMPORAL_ADDRESS: address, HOODCLOUD_TEMPORAL_BIN: named } = process.env;

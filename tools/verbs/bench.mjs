@@ -9,8 +9,8 @@ const SUFFIX = '.bench.ts';
 
 /**
  * `bench [--keep] NAME [arguments]`: runs test/bench/NAME.bench.ts, which ends with one line of JSON for each figure.
- * `bench [--keep] all`: each of them at its usual size, one after another; 1 when one missed a goal or failed.
- * `--keep` keeps the figures in test/bench/results, from which docs/performance.md is written.
+ * `bench [--keep] all`: runs them all at their default sizes; exits with 1 if one fails or misses a goal.
+ * `--keep` saves the figures in test/bench/results, from which docs/performance.md is generated.
  */
 export async function run(given) {
   const keep = given[0] === '--keep';
@@ -20,7 +20,7 @@ export async function run(given) {
     .map((file) => file.slice(0, -SUFFIX.length));
   if (!name || (name !== 'all' && !names.includes(name))) {
     console.error(
-      `${name ? `There is no bench ${name}. ` : ''}Usage: npm run bench -- [--keep] NAME [arguments] | all; there are: ${names.join(', ')}.`,
+      `${name ? `Unknown benchmark ${name}. ` : ''}Usage: npm run bench -- [--keep] NAME [arguments] | all. Choose from: ${names.join(', ')}.`,
     );
     return 2;
   }

@@ -2,11 +2,11 @@ import { setUp } from '../bootstrap/set-up.mjs';
 import { buildDashboard } from '../build/build-dashboard.mjs';
 import { buildProgram, PROGRAM_FILES } from '../build/build-program.mjs';
 
-/** What is built as a folder → the folder. */
+/** Output directories of the targets that are not single files. */
 const FOLDERS = { dashboard: 'dist/dashboard', controlplane: 'dist/controlplane' };
 const ARCHITECTURES = ['x64', 'arm64'];
 
-/** `build [cli|agent|dashboard|controlplane …] [--arch x64|arm64]`: programs as one file each, the rest as folders. */
+/** `build [cli|agent|dashboard|controlplane …] [--arch x64|arm64]`: builds the named targets. */
 export async function run(args) {
   const { names, arch } = parse(args);
   const known = [...Object.keys(PROGRAM_FILES), ...Object.keys(FOLDERS)];

@@ -6,7 +6,7 @@ import { findWrongManifests } from '../deploy/kubernetes-manifests.mjs';
 
 const COMPOSE_FILES = [['compose.yaml'], ['compose.yaml', 'compose.stand-ins.yaml']];
 
-/** `check:deploy`: the compose files by Docker Compose itself, the Kubernetes manifests by kustomize and kubeconform. */
+/** `check:deploy`: validates the Compose files with Compose, and the manifests with kustomize and kubeconform. */
 export async function run() {
   const complaint = (await findWrongComposeFiles()) ?? (await findWrongManifests());
   if (complaint !== undefined) {

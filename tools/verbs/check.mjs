@@ -1,11 +1,11 @@
 import { setUp } from '../bootstrap/set-up.mjs';
 import { CHECKS } from '../checks/checks.mjs';
 
-/** `check [name…]`: everything that can be judged without running the product. Every check runs, then the verdict. */
+/** `check [name…]`: runs the static checks. A failing check does not stop the others. */
 export async function run(names) {
   const chosen = CHECKS.filter(({ name }) => names.length === 0 || names.includes(name));
   if (chosen.length === 0) {
-    console.error(`There is no such check; there are: ${CHECKS.map(({ name }) => name).join(', ')}.`);
+    console.error(`Unknown check. Choose from: ${CHECKS.map(({ name }) => name).join(', ')}.`);
     return 2;
   }
   await setUp({ stores: chosen.some(({ stores }) => stores) });

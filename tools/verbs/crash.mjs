@@ -1,9 +1,9 @@
 import { run as runTests } from './test.mjs';
 
 /**
- * `test:crash [--all [--share 2/5]] [vitest arguments]`: the whole crash matrix, of which `npm test` runs a sample; with
- * `--all` every system call of an upgrade and of an undo is harmed in every way too, which takes a good while, or the
- * second of five shares of that (docs/testing.md).
+ * `test:crash [--all [--share 2/5]] [vitest arguments]`: runs the whole crash matrix, which `npm test` only samples.
+ * `--all` also injects every fault at every system call of an upgrade and a rollback, which is slow. `--share 2/5` runs
+ * the second of five shards of that (docs/testing.md).
  */
 export function run(args) {
   process.env.HOODCLOUD_CRASH = args.includes('--all') ? 'all' : 'matrix';

@@ -5,7 +5,7 @@ import { runTypeScript } from '../bootstrap/run-typescript.mjs';
 import { setUp } from '../bootstrap/set-up.mjs';
 import { storedTemporalData } from '../temporal/stored-data.mjs';
 
-/** `demo [--exit] [--report FILE] [--reset]`: the main job on a live chain; the demo itself is TypeScript. */
+/** `demo [--exit] [--report FILE] [--reset]`: runs rollouts on a live local chain. */
 export async function run(args) {
   process.env.HOODCLOUD_DEMO_FOLDER ??= demoFolder();
   await setUp({
@@ -15,7 +15,7 @@ export async function run(args) {
   return runTypeScript('tools/demo/demo.ts', args);
 }
 
-/** `.demo` in the work tree; as root, Postgres runs as a user of its own and may need a place that this user can reach. */
+/** `.demo` in the work tree, unless we are root and the Postgres user cannot reach it. */
 function demoFolder() {
   if (process.getuid?.() !== 0 || reachableByAll(ROOT)) return join(ROOT, '.demo');
   return join(sharedCacheDir(), `demo-${createHash('sha256').update(ROOT).digest('hex').slice(0, 12)}`);

@@ -3,12 +3,12 @@ import { step } from '../bootstrap/step.mjs';
 import { GENERATORS } from '../generate/generators.mjs';
 import { isApplicable, runGenerator } from '../generate/run-generator.mjs';
 
-/** `generate [name…]`: writes the generated files anew, all or the named ones. */
+/** `generate [name…]`: runs the named generators, or all of them. */
 export async function run(names) {
   const unknown = names.filter((name) => !GENERATORS.some((generator) => generator.name === name));
   if (unknown.length > 0) {
     console.error(
-      `No generator is called ${unknown.join(', ')}; there are: ${GENERATORS.map(({ name }) => name).join(', ')}.`,
+      `Unknown generator ${unknown.join(', ')}. Choose from: ${GENERATORS.map(({ name }) => name).join(', ')}.`,
     );
     return 2;
   }

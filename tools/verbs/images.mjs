@@ -2,7 +2,7 @@ import { setUp } from '../bootstrap/set-up.mjs';
 
 const NAMES = ['controlplane', 'stand-ins'];
 
-/** `images [controlplane|stand-ins …]`: container images on the engine that DOCKER_HOST names, without any registry. */
+/** `images [controlplane|stand-ins …]`: builds container images on DOCKER_HOST without a registry. */
 export async function run(names) {
   const unknown = names.filter((name) => !NAMES.includes(name));
   if (unknown.length > 0) {

@@ -7,7 +7,7 @@ import { setUp } from '../bootstrap/set-up.mjs';
 const ARCHITECTURES = ['x64', 'arm64'];
 const DIST = join(ROOT, 'dist');
 
-/** `package [--arch x64|arm64]`: the agent as operators install it: one program with its own runtime, and a .deb of it. */
+/** `package [--arch x64|arm64]`: builds the agent as a single binary, and a .deb of it. */
 export async function run(args) {
   const arch = args.length === 0 ? process.arch : args[1];
   if (args.length > 0 && (args.length !== 2 || args[0] !== '--arch' || !ARCHITECTURES.includes(arch))) {
@@ -24,7 +24,7 @@ export async function run(args) {
   return 0;
 }
 
-/** By a rename: somebody may be running the old one. */
+/** Uses a rename, because the old binary may be running. */
 function copyTo(path, name) {
   const target = join(DIST, name);
   copyFileSync(path, `${target}.new`);

@@ -5,7 +5,7 @@ import { buildDashboard } from '../build/build-dashboard.mjs';
 import { buildProgram, PROGRAM_FILES } from '../build/build-program.mjs';
 import { storedTemporalData } from '../temporal/stored-data.mjs';
 
-/** `start [arguments]`: every role in one process, Postgres and Temporal as its children, the dashboard, and hoodctl to order it by. */
+/** `start [arguments]`: builds the dashboard and hoodctl, and runs every role with embedded Postgres and Temporal. */
 export async function run(args) {
   const { values } = parseArgs({ args, strict: false, options: { 'data-dir': { type: 'string' } } });
   const dataDir = typeof values['data-dir'] === 'string' ? values['data-dir'] : '';
@@ -17,5 +17,6 @@ export async function run(args) {
 }
 
 function complain(what, complaint) {
-  if (complaint !== undefined) console.error(`${what} could not be built; the rest runs.\n${complaint.trimEnd()}`);
+  if (complaint !== undefined)
+    console.error(`${what} could not be built; starting without it.\n${complaint.trimEnd()}`);
 }

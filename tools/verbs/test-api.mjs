@@ -9,8 +9,7 @@ import { SetupError } from '../bootstrap/setup-error.mjs';
 const VERSION = '4.32.5';
 
 /**
- * `test:api [--all]`: Schemathesis, a tester of other people's making, against the served API (docs/testing.md). It gets
- * an environment of its own in the cache, outside the work tree.
+ * `test:api [--all]`: runs Schemathesis against the API (docs/testing.md), from a virtual environment in the cache.
  */
 export async function run(args) {
   await setUp();

@@ -3,8 +3,8 @@ import { setUp } from '../bootstrap/set-up.mjs';
 import { prepareTier } from './test/tiers.mjs';
 
 /**
- * `test:deploy [--keep]`: deploy/compose.yaml with images of this work tree on an engine of its own: a rollout over it, an upgrade of
- * the control plane in the middle of one, a backup and its restore in the middle of another (docs/testing.md).
+ * `test:deploy [--keep]`: runs deploy/compose.yaml on a separate Docker daemon, with images built from this tree. It
+ * tests a rollout, a control plane upgrade during a rollout, and a backup and restore during another (docs/testing.md).
  */
 export async function run(args) {
   await setUp({ stores: true });

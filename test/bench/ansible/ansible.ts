@@ -20,7 +20,7 @@ id sshd >/dev/null 2>&1 || useradd --system --home-dir /run/sshd --shell /usr/sb
 ssh-keygen -A >/dev/null
 ${SSHD} -o PermitRootLogin=yes -o StrictModes=no`;
 
-/** The steps of an upgrade as an operator's playbook has them, host after host. */
+/** A typical upgrade playbook, one host at a time. */
 const PLAYBOOK = `- hosts: all
   serial: 1
   gather_facts: false
@@ -68,7 +68,7 @@ export class Ansible {
     return new Ansible(program, folder);
   }
 
-  /** Upgrades every host, one after the other. @throws with what Ansible said */
+  /** Upgrades every host, one at a time. @throws with Ansible's output */
   async upgrade(release: { readonly url: string; readonly sha256: string; readonly stableS: number }): Promise<void> {
     const { url, sha256, stableS } = release;
     const args = ['-i', join(this.#folder, 'hosts.ini'), join(this.#folder, 'upgrade.yaml')];
@@ -89,14 +89,14 @@ export class Ansible {
   }
 }
 
-/** ansible-core from PyPI in an environment of its own, kept in the cache. */
+/** ansible-core from PyPI, in a cached virtual environment. */
 async function ensureAnsible(): Promise<string> {
   const place = join(dirname(defaultCacheDir()), `ansible-${VERSION}`);
   const program = join(place, 'bin/ansible-playbook');
   if (existsSync(program)) return program;
   await mkdir(dirname(place), { recursive: true });
   await rm(place, { recursive: true, force: true });
-  await run('python3', ['-m', 'venv', place]); // its programs hold its path, so it can't be moved in
+  await run('python3', ['-m', 'venv', place]); // built in place, because its scripts contain its path
   await run(join(place, 'bin/pip'), ['install', '--quiet', `ansible-core==${VERSION}`]).catch(async (error) => {
     await rename(place, `${place}.failed`);
     throw error;

@@ -5,13 +5,13 @@ import { checksumOf, insertRollout } from '@hoodcloud/testkit/rows';
 
 export interface LargeRollout {
   readonly rolloutId: string;
-  /** Nodes under way with their open commands, in the order in which a list shows them. */
+  /** Nodes in flight with their open commands, in list order. */
   readonly underway: readonly { readonly nodeId: string; readonly commandId: string; readonly attemptId: string }[];
 }
 
 const BATCH = 50;
 
-/** A rollout over `nodes` nodes in batches of 50: a third of them done, one batch under way, the rest to come. */
+/** A rollout over `nodes` nodes in batches of 50: a third done, one batch in flight, the rest pending. */
 export async function insertLargeRollout(database: MigratedDatabase, nodes: number): Promise<LargeRollout> {
   const { db, pool } = database;
   const done = Math.floor(nodes / 3 / BATCH) * BATCH;
@@ -58,7 +58,7 @@ export async function insertLargeRollout(database: MigratedDatabase, nodes: numb
   return { rolloutId, underway };
 }
 
-/** So many events of other nodes of the rollout, as a night brings them. */
+/** Writes events for other nodes of the rollout. */
 export async function insertEvents({ pool }: MigratedDatabase, rolloutId: string, count: number): Promise<void> {
   const data = JSON.stringify({ from: 'PREPARING', to: 'STOPPED', phase: 'STOPPED', command_id: randomUUID() });
   await pool.query(

@@ -4,13 +4,13 @@ import { type Downtimes, PRODUCT } from './measure-downtime.ts';
 const GOAL = 1.1;
 
 /**
- * One figure: the product's downtime ÷ that of the one way by hand, median over the pairs of a round.
- * @param name as docs/performance.md knows it
+ * Our downtime divided by that of the one manual method, as the median of the ratios of each round.
+ * @param name the figure's name in test/bench/goals.yaml
  */
 export function swapFigures(name: string, goal: number, seen: Downtimes): Figure[] {
   const product = seen.get(PRODUCT) ?? [];
   const [rival] = [...seen].filter(([way]) => way !== PRODUCT);
-  if (!rival) throw new Error('there is nobody to compare with');
+  if (!rival) throw new Error('there is no manual method to compare with');
   const [way, values] = rival;
   const ratio = median(product.map((own, round) => own / (values[round] ?? Number.NaN)));
   const of = { runs: product.length, better: 'lower' } as const;
@@ -19,9 +19,9 @@ export function swapFigures(name: string, goal: number, seen: Downtimes): Figure
 }
 
 /**
- * Medians of each way, and the product beside each way by hand: by medians, and by the median over the pairs of a round.
+ * The median of each method, and our ratio to each manual method: as a ratio of medians and as a median of ratios.
  * The goal applies to the last script, which does only the work that the agent also does while the node is down.
- * @param runtime stands in front of every name
+ * @param runtime prefix of every figure name
  */
 export function downtimeFigures(runtime: string, seen: Downtimes): Figure[] {
   const product = seen.get(PRODUCT) ?? [];

@@ -2,13 +2,13 @@ import { AgentOnNode } from '../live-node/agent-on-node.ts';
 import { type LiveNode, RELEASES, type Way } from '../live-node/live-node.ts';
 import { PortProbe } from '../port-probe.ts';
 
-/** Milliseconds that the RPC port was closed, one a round, by way; the first way is the product. */
+/** By method: milliseconds that the RPC port was closed in each round. The first method is ours. */
 export type Downtimes = ReadonlyMap<string, readonly number[]>;
 export const PRODUCT = 'product';
 
 /**
- * Changes a live node's release by every way in turn. The ways take turns in who goes first and the two releases change
- * places with every change, so that none has the warmer cache.
+ * Changes a live node's release with each method in turn. The order of the methods rotates and the two releases
+ * alternate, so that no method benefits from a warmer cache.
  */
 export async function measureDowntime(node: LiveNode, rounds: number, say: (line: string) => void): Promise<Downtimes> {
   const agent = await AgentOnNode.install(node);

@@ -5,8 +5,8 @@ import { agentGatewayService } from '@hoodcloud/contracts/wire/agent-gateway-ser
 import { type ConnectRequest, type ConnectResponse, ConnectResponseSchema } from '@hoodcloud/contracts/wire/agent-v1';
 
 /**
- * The floor of the gateway bench: the same service by the same library with the same TLS, that welcomes whoever comes and
- * forgets what it hears. Arguments: address, and the files of key, certificate and authority.
+ * The baseline of the gateway benchmark: the same service, library and TLS, but it accepts every agent and discards
+ * every message. Arguments: the address, and the key, certificate and CA files.
  */
 const [address = '', ...files] = process.argv.slice(2);
 const [key, certificate, authority] = files.map((file) => readFileSync(file));

@@ -12,7 +12,7 @@ export interface Rows {
   readonly pool: ReturnType<typeof openPool>;
 }
 
-/** A node of a rollout that no engine watches. */
+/** A node of a rollout that has no workflow. */
 export interface RolloutNode {
   readonly nodeId: string;
   readonly rolloutId: string;
@@ -31,7 +31,10 @@ export async function insertRolloutNodes({ db, pool }: Rows, nodeIds: readonly s
   return rows;
 }
 
-/** Begins these nodes, which have ended what they were in before, and writes an UPGRADE for each. @returns the commands' ids, in their order, and when their statement began */
+/**
+ * Finishes these nodes' previous attempts and writes an UPGRADE command for each.
+ * @returns the command ids in order, and when their statement started
+ */
 async function insertCommands(
   { pool }: Pick<Rows, 'pool'>,
   nodes: readonly RolloutNode[],
@@ -73,7 +76,7 @@ async function insertCommands(
   return { ids: rows.map(({ id }) => id), beganAt };
 }
 
-/** Commands are written so many times a second. */
+/** Batches of commands written per second. */
 const BEATS = 20;
 
 /**
@@ -86,7 +89,7 @@ export async function writeCommands(
   options: {
     readonly perSecond: number;
     readonly signal: AbortSignal;
-    /** When the statement of each began: the time until the row is there counts too. */
+    /** When each command's statement started, so that the insert counts towards the latency. */
     readonly writtenAt: Map<string, number>;
   },
 ): Promise<void> {

@@ -23,11 +23,11 @@ export interface FleetWishes {
   readonly heartbeatMs: number | null;
   readonly connectsPerSecond: number;
   readonly script?: UpgradeScript;
-  /** `host:port`; the stand's own gateway when left out. */
+  /** `host:port`; defaults to this fixture's gateway. */
   readonly gateway?: string;
 }
 
-/** The shipped gateway with mTLS as a process of its own on a Postgres of its own, and a simulated fleet that may dial it. */
+/** The production gateway with mTLS, in its own process with its own Postgres, and a simulated fleet. */
 export class GatewayStand {
   readonly address: string;
   readonly authority: TestAuthority;
@@ -37,7 +37,7 @@ export class GatewayStand {
   readonly #metrics: string;
   readonly #postgres: TestPostgres;
   readonly #programs: Programs;
-  /** For what a bench keeps beside it; gone with the stand. */
+  /** For a benchmark's temporary files; deleted with the fixture. */
   readonly folder: string;
   readonly files: { readonly key: string; readonly certificate: string; readonly authority: string };
   #fleet: FleetProcess | null = null;
@@ -88,7 +88,7 @@ export class GatewayStand {
     const env = {
       ...process.env,
       DATABASE_URL: url,
-      TEMPORAL_ADDRESS: '127.0.0.1:1', // a gateway never asks it
+      TEMPORAL_ADDRESS: '127.0.0.1:1', // the gateway never calls Temporal
       HOODCLOUD_CONFIG_DIR: join(folder, 'chains'),
       HOODCLOUD_GATEWAY_LISTEN: address,
       HOODCLOUD_GATEWAY_TLS_KEY: files.key,
@@ -112,7 +112,7 @@ export class GatewayStand {
     return insertFleet(this.pool, { ...STAND, nodes, running: RUNNING, namePrefix });
   }
 
-  /** Agents for these nodes in a process of their own; all are connected when it answers. Those before are cut off. */
+  /** Starts agents for these nodes in a separate process, replacing earlier ones, and waits until all are connected. */
   async connect(identities: readonly SimulatedIdentity[], wishes: FleetWishes): Promise<FleetProcess> {
     await this.#fleet?.stop();
     const fleet = await FleetProcess.start({
@@ -138,12 +138,12 @@ export class GatewayStand {
   async startGateway(): Promise<void> {
     this.gateway.start();
     await until('the gateway to be ready', async () => {
-      if (!this.gateway.running) throw new Error(`it ended at its start:\n${this.gateway.logTail()}`);
+      if (!this.gateway.running) throw new Error(`it exited during startup:\n${this.gateway.logTail()}`);
       return (await fetch(`http://${this.#metrics}/readyz`)).ok;
     });
   }
 
-  /** Longest stall of the gateway's event loop since this was asked last, ms. */
+  /** Longest stall of the gateway's event loop since the last call, in milliseconds. */
   async longestStallMs(): Promise<number> {
     const told = await (await fetch(`http://${this.#metrics}/metrics`)).text();
     return Number(/^nodejs_eventloop_lag_max_seconds (\S+)$/m.exec(told)?.[1]) * 1000;

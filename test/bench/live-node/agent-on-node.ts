@@ -6,10 +6,10 @@ import type { LiveNode, Release } from './live-node.ts';
 
 const DRIVER = fileURLToPath(new URL('../../../packages/agent/src/upgrade/drive-upgrade.ts', import.meta.url));
 const PROGRAM = '/opt/hoodcloud/upgrade.mjs';
-/** The service must stay up for so long before the upgrade counts; the port is open by then, so it costs no downtime. */
+/** How long the service must stay up for the upgrade to succeed. The port is open by then, so this adds no downtime. */
 export const STABLE_MS = 500;
 
-/** The agent's handler, executor and adapter on a live node's host, told what a control plane would send. */
+/** The agent's handler, executor and adapter on a live node's host, driven without a control plane. */
 export class AgentOnNode {
   readonly #node: LiveNode;
   #attempts = 0;
@@ -33,7 +33,7 @@ export class AgentOnNode {
     await this.#drive('UPGRADE', to);
   }
 
-  /** The node has proved healthy: what only the undo of the latest upgrade needs may go. */
+  /** Confirms the latest upgrade, which frees what only its rollback needed. */
   async confirm(): Promise<void> {
     if (this.#latest === undefined) throw new Error('nothing was upgraded that could be confirmed');
     await this.#drive('CONFIRM', this.#latest);

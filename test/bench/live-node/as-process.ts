@@ -7,12 +7,12 @@ import { fileAgent, fileArtifact, fileHost, PREPARED, prepareFile } from './on-s
 const { binary: INSTALLED, home } = COMETBFT_ON_HOST;
 const PID_FILE = '/run/cometbft.pid';
 const START = `setsid ${INSTALLED} start --home ${home} >>/var/log/cometbft.log 2>&1 </dev/null & echo $! >${PID_FILE}`;
-/** A shell can only `wait` for its own children; this looks again as fast as a shell can. */
+/** A shell can only `wait` for its own children, so this polls in a tight loop. */
 const STOP = `pid=$(cat ${PID_FILE}); kill -TERM $pid; while kill -0 $pid 2>/dev/null; do sleep 0.001; done`;
 
 /**
- * A validator as a plain process: under the agent's supervisor, and for the change by hand (TERM, wait, rename, start) a
- * process of the shell. The node changes hands between the rounds, off the clock.
+ * A validator as a plain process: under the agent's supervisor, or under the shell for the manual method (TERM, wait,
+ * rename, start). Moving it between the two is not timed.
  */
 export async function nodeAsProcess(binaries: Binaries): Promise<LiveNode> {
   const { lab, host, validator, artifacts } = await fileHost(binaries);

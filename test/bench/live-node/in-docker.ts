@@ -17,16 +17,16 @@ const NETWORKS: Readonly<Record<Network, string>> = {
 };
 
 /**
- * A validator in a container of its host's engine. By hand, the image pulled before: stop, rename, create, start with
- * the docker client in one shell. Beside it the least that the engine can do: the new container made beforehand, stop
- * and start through the engine's API alone.
+ * A validator in a Docker container, with the image already pulled. One manual method runs stop, rename, create and
+ * start with the docker client. The other is the fastest possible: it creates the new container beforehand, then stops
+ * and starts through the Docker API.
  */
 export async function nodeInDocker(binaries: Binaries, network: Network): Promise<LiveNode> {
   const { byHand, node } = await containerOf(binaries, network);
   return { ...node, byHand };
 }
 
-/** The same node, and by hand `docker-compose up -d` with the new image in its file. Each change begins with a container of its own kind. */
+/** The same node, with `docker-compose up -d` as the manual method. Each method starts from its own container. */
 export async function nodeInCompose(binaries: Binaries, network: Network): Promise<LiveNode> {
   const { node, references, create, pull } = await containerOf(binaries, network);
   const { host } = node;
@@ -57,7 +57,7 @@ export async function nodeInCompose(binaries: Binaries, network: Network): Promi
   return {
     ...node,
     artifactOf: (release) => {
-      changed(release); // asked once a change, right before it
+      changed(release); // called once, right before each change
       return node.artifactOf(release);
     },
     handOver: () => anew((release) => host.sh(`${create(NAME, release)} && docker start ${NAME}`)),

@@ -14,9 +14,8 @@ export const PREPARED = '/usr/local/bin/.prepared';
 const STOP_AND_SWAP = `systemctl stop ${unit} && mv -T ${PREPARED} ${INSTALLED}`;
 
 /**
- * A validator as a unit. By hand: stop, rename, daemon-reload, start. The agent reloads before the stop and leaves the
- * second reload out when nothing has changed since, so the steps without a reload are measured too: the least
- * that systemd can do.
+ * A validator as a systemd unit. The usual manual method is stop, rename, daemon-reload, start. The agent reloads
+ * before the stop and skips a second reload if nothing has changed, so the fair comparison is the method without one.
  */
 export async function nodeOnSystemd(binaries: Binaries): Promise<LiveNode> {
   const { lab, host, validator, artifacts } = await fileHost(binaries);

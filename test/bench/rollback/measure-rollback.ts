@@ -8,15 +8,15 @@ import type { Clocked } from './rollback-clock.ts';
 const CLOCK = '/opt/hoodcloud/clock.mjs';
 const ROLL_BACK = `node ${AGENT_ON_HOST.program} rollback --yes`;
 
-/** One rollback, and one start of the same node without us. */
+/** One rollback, and one start of the same node without the agent. */
 export interface MeasuredRollback {
   readonly rollback: Clocked;
   readonly ownStart: Clocked;
 }
 
 /**
- * Upgrades a live node, cuts its host's network, and has an operator roll back from the local backup; no agent runs and
- * nothing can be fetched. Once a round.
+ * In each round, upgrades a live node, cuts its host's network and rolls back from the local backup with the local CLI.
+ * The agent service is not running, and nothing can be downloaded.
  */
 export async function measureRollback(node: LiveNode, rounds: number, say: (line: string) => void) {
   const { host, own } = node;
@@ -35,7 +35,7 @@ export async function measureRollback(node: LiveNode, rounds: number, say: (line
     await host.heal();
     seen.push({ rollback, ownStart });
     const [back, alone] = [rollback, ownStart].map(({ openAfterMs }) => `${openAfterMs.toFixed(0)} ms`);
-    say(`round ${round} of ${rounds}: answers ${back} after the order; its own start takes ${alone}`);
+    say(`round ${round} of ${rounds}: answers ${back} after the command; its own start takes ${alone}`);
   }
   return seen;
 }

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
 /**
- * Runs inside a lab host, whose network may be cut: starts a command and looks at a port of the host while it works.
+ * Runs inside a lab host, whose network may be cut. Starts a command and probes a local port while it runs.
  * Arguments: address, port, shell command; prints `Clocked` as JSON. The port must be closed at some moment.
  */
 export interface Clocked {

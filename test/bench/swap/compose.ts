@@ -9,7 +9,7 @@ import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
 const run = promisify(execFile);
 const MODULE = 'github.com/docker/compose/v2';
 const RELEASE = 'v2.40.3';
-/** Where it lies on a host. */
+/** Its path on a host. */
 export const COMPOSE = '/usr/local/bin/docker-compose';
 
 /**

@@ -22,7 +22,7 @@ Restart=always
 WantedBy=multi-user.target
 `;
 
-/** Two releases of a daemon that needs no time of its own, so that what is left is the tool's. Built with Go, from no download. */
+/** Two releases of a daemon that starts instantly, so that only the upgrade's own time is measured. Built with Go. */
 async function buildQuickDaemon(): Promise<Binaries> {
   const folder = await mkdtemp(join(tmpdir(), 'hoodcloud-quick-'));
   const built = RELEASES.map(async (release) => {
@@ -47,7 +47,7 @@ async function buildQuickDaemon(): Promise<Binaries> {
   return Object.fromEntries(await Promise.all(built)) as Binaries;
 }
 
-/** The daemon as a unit. By hand: stop, rename, start in one shell. */
+/** The daemon as a unit. The manual method is stop, rename and start in one shell. */
 export async function quickDaemonOnSystemd(): Promise<LiveNode> {
   const binaries = await buildQuickDaemon();
   const lab = await createLab();

@@ -31,7 +31,7 @@ interface StandOptions {
   readonly heartbeatMs: number;
 }
 
-/** On stores of its own, so that no fleet pays for the rows of another; all is gone afterwards. */
+/** Uses its own databases, so that one fleet's rows do not slow another. They are deleted afterwards. */
 export async function onRolloutStand<Result>(
   { programs, nodes, rounds, heartbeatMs }: StandOptions,
   work: (stand: RolloutStand) => Promise<Result>,
@@ -86,7 +86,7 @@ export async function createRollout(api: OperatorApi, round: number, fields: obj
   return (await api.post<{ id: string }>('/rollouts', { ...wanted, ...fields })).id;
 }
 
-/** Tells of each thousand nodes. @throws when the rollout stops otherwise, or no node ends for minutes */
+/** Logs every thousand nodes. @throws if the rollout stops without completing, or no node finishes for minutes */
 export async function untilCompleted(pool: RolloutStand['pool'], id: string): Promise<void> {
   for (let seen = 0; ; ) {
     const { status, succeeded } = await until(`more than ${seen} nodes to have succeeded`, async () => {

@@ -2,7 +2,7 @@ import type { BareRun } from '@hoodcloud/testkit/bare-engine/bare-engine';
 import { type Figure, median, spreadOf } from '../figures.ts';
 import { round } from '../keep-figures.ts';
 
-/** One rollout, and what as many bare workflows took after it. */
+/** One rollout, and the time of the bare workflows that ran after it. */
 export interface Round {
   readonly ours: BareRun & {
     readonly cpuMsPerNode: number;
@@ -26,7 +26,7 @@ const COSTS = [
   { name: 'bytes_per_node', unit: 'bytes', of: 'bytesPerNode' },
 ] as const;
 
-/** Figures of each size, and of several how each cost grows from the smallest to the largest. */
+/** Figures for each fleet size, and how each cost grows from the smallest size to the largest. */
 export function workflowFigures(sizes: readonly Size[]): Figure[] {
   const [smallest, ...larger] = sizes.toSorted((one, other) => one.nodes - other.nodes);
   const largest = larger.at(-1);

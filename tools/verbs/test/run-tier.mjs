@@ -26,8 +26,8 @@ export async function runTier(tier, vitestArgs) {
 }
 
 /**
- * Counts tests. A file that failed to load holds no test and a run can end badly after its last test; each of these
- * counts as one failure, so that a red run never reads "0 failed".
+ * Counts tests. A file that fails to load, or a run that fails after its last test, counts as one failure, so that a
+ * failed run never reports "0 failed".
  */
 export function count(report, exitCode) {
   if (!existsSync(report)) {
@@ -49,7 +49,7 @@ export function count(report, exitCode) {
   return { ...counted, failed: 1, note: `vitest ended with ${exitCode} though every test passed` };
 }
 
-/** One line a failed test: where it is, its name, what it said first. */
+/** One line for each failed test: its file, its name and the first line of its error. */
 function failuresOf({ name, assertionResults }) {
   const failed = assertionResults.filter(({ status }) => status === 'failed');
   return failed.map(

@@ -1,7 +1,7 @@
 const MOST_NAMED = 30;
 
 /**
- * What the whole run comes to. With `strict` (CI) a skipped test, an empty tier and a tier left out each count as a failure.
+ * Totals of the run. With `strict` (CI), a skipped test and an empty or skipped tier each count as a failure.
  * @param {{ tier: string, passed: number, failed: number, skipped: number, refusal?: string }[]} results
  */
 export function totals(results, { strict }) {
@@ -10,7 +10,7 @@ export function totals(results, { strict }) {
   return { passed: sum((result) => result.passed), failed: sum((result) => result.failed) + missing, missing };
 }
 
-/** Prints one row a tier, what failed by name (a long log may be cut above it), then the line that machines read. */
+/** Prints a row for each tier, the failed tests (a long log may be truncated), and the machine-readable totals. */
 export function printSummary(results, { strict }) {
   const rows = [
     ['tier', 'passed', 'failed', 'skipped', 'seconds', ''],

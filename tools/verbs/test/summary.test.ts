@@ -30,14 +30,14 @@ function report(content: object): string {
   return path;
 }
 
-it('in CI a skipped test, an empty tier and a tier left out each count as failed', () => {
+it('in CI a skipped test, an empty tier and a skipped tier each count as failed', () => {
   const skipping = { ...green, skipped: 2 };
   const empty = { ...green, passed: 0 };
   expect(totals([green, skipping, empty], { strict: true })).toMatchObject({ passed: 10, failed: 3 });
   expect(totals([green, skipping, empty], { strict: false })).toMatchObject({ passed: 10, failed: 0 });
 });
 
-it('ends with the line machines read, alone on its line', () => {
+it('prints the machine-readable totals as the last line', () => {
   const lines: string[] = [];
   const log = vi.spyOn(console, 'log').mockImplementation((text: string) => void lines.push(text));
   printSummary([green, { ...green, failed: 1, tier: 'db' }], { strict: false });
@@ -45,7 +45,7 @@ it('ends with the line machines read, alone on its line', () => {
   expect(lines.join('\n').split('\n').at(-1)).toBe('10 passed, 1 failed');
 });
 
-it('names each failed test with the first line of what it said, below a log that may be cut', () => {
+it('names each failed test with the first line of its error', () => {
   const failed = { status: 'failed', fullName: 'a fault > a cell', failureMessages: ['Error: left over\n  at x.ts'] };
   const file = { name: join(ROOT, 'test/a.test.ts'), status: 'failed', assertionResults: [failed] };
   const { failures } = count(report({ numFailedTests: 1, testResults: [file] }), 1);
@@ -67,7 +67,7 @@ it('counts a file that failed to load as one failure', () => {
   expect(count(report({ numPassedTests: 3, testResults: [broken] }), 1)).toMatchObject({ passed: 3, failed: 1 });
 });
 
-it('never reads "0 failed" when vitest itself ended badly', () => {
+it('never reports "0 failed" when vitest itself failed', () => {
   expect(count(report({ numPassedTests: 3 }), 1)).toMatchObject({ passed: 3, failed: 1 });
   expect(count(join(folder, 'no-report.json'), 1)).toMatchObject({ failed: 1 });
   expect(count(join(folder, 'no-report.json'), 0)).toMatchObject({ failed: 0 });

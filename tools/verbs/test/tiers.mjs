@@ -4,7 +4,7 @@ import { runCollected } from '../../bootstrap/run-command.mjs';
 import { step } from '../../bootstrap/step.mjs';
 import { isFullRun } from './full-run.mjs';
 
-/** Debian packages that the browser tests need; what they draw needs a font. */
+/** Debian packages that the browser tests need, including a font. */
 const WEB_PACKAGES = { chromium: 'chromium', 'fonts-dejavu-core': '/usr/share/fonts/truetype/dejavu/DejaVuSans.ttf' };
 
 /**
@@ -16,7 +16,7 @@ export const TIERS = {
   db: { what: 'real Postgres', stores: true, hosts: false },
   workflow: { what: 'real Temporal server and Postgres', stores: true, hosts: false },
   web: { what: 'the dashboard in a real browser', stores: true, hosts: false, packages: WEB_PACKAGES },
-  crash: { what: 'upgrades torn apart: crashes, power, disk, network', stores: true, hosts: true },
+  crash: { what: 'upgrades under crashes and power, disk and network faults', stores: true, hosts: true },
   host: { what: 'agent and adapters on real systemd hosts', stores: true, hosts: true, chains: ['cometbft'] },
   e2e: {
     what: 'all roles, real agents, a live chain',
@@ -27,7 +27,7 @@ export const TIERS = {
   },
 };
 
-/** Debian package → a program or file it brings. What the host lab and the Docker lab need. */
+/** Debian package → a binary or file that it installs. The host and Docker labs need these. */
 const DEBIAN_PACKAGES = {
   systemd: '/lib/systemd/systemd',
   dbus: 'dbus-daemon',
@@ -44,11 +44,11 @@ const DEBIAN_PACKAGES = {
   prometheus: 'promtool',
 };
 
-/** The same for programs that tests of servers start. */
+/** The same for the servers that tests start. */
 const SERVER_PACKAGES = { 'nats-server': 'nats-server' };
 
 /**
- * Installs what a tier needs from apt when we may.
+ * Installs what a tier needs with apt, if we are allowed to.
  * @returns {Promise<string | undefined>} why the tier can't run on this machine, or undefined when it can
  */
 export async function prepareTier(tier) {
@@ -61,7 +61,7 @@ export async function prepareTier(tier) {
   const missing = missingPackages({ ...DEBIAN_PACKAGES, ...SERVER_PACKAGES });
   const canInstall = findOnPath('apt-get') !== undefined;
   if (missing.length > 0 && !canInstall)
-    return `these are missing and no apt-get can bring them: ${missing.join(', ')}.`;
+    return `these packages are missing, and apt-get is not available: ${missing.join(', ')}.`;
   return missing.length > 0 ? installPackages(missing) : undefined;
 }
 
@@ -75,7 +75,7 @@ export function chainsOf(tier) {
   return isFullRun(process.env) ? [...chains, ...chainsOfFullRun] : chains;
 }
 
-/** Installs the servers' programs where we may; a test that then still lacks one fails by its own message. */
+/** Installs the servers if we are allowed to. Otherwise a test that needs one fails with its own message. */
 async function prepareServers(packages) {
   const missing = missingPackages(packages);
   const mayInstall = process.platform === 'linux' && process.getuid() === 0 && findOnPath('apt-get') !== undefined;
@@ -98,6 +98,6 @@ async function installPackages(names) {
     });
     if (install.code === 0) return undefined;
     console.error(update.output + install.output);
-    return `apt-get could not install ${names.join(', ')} (see above); install them by hand and run this again.`;
+    return `apt-get could not install ${names.join(', ')} (see above); install them manually and run this again.`;
   });
 }
