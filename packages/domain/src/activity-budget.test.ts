@@ -3,15 +3,15 @@ import { DEFAULT_ACTION_BUDGETS_MS, MIN_SCHEDULE_TO_CLOSE_MS, scheduleToCloseMs 
 import { rollbackTier } from './rollback-tier.ts';
 import { UPGRADE_ACTION_NAMES } from './upgrade-phase.ts';
 
-test('every action has a budget', () => {
+test('every action has a timeout', () => {
   expect(Object.keys(DEFAULT_ACTION_BUDGETS_MS)).toEqual([...UPGRADE_ACTION_NAMES]);
 });
 
-test('the default budgets with their undo come to about 13 minutes', () => {
+test('the default timeouts, including the rollback, add up to about 13 minutes', () => {
   expect(scheduleToCloseMs() / 60_000).toBeCloseTo(12.8, 1);
 });
 
-test('a stop budget counts on the way forward and in the undo: a node may flush for an hour', () => {
+test('the stop timeout counts in both the upgrade and the rollback: a node may flush for an hour', () => {
   expect(scheduleToCloseMs({ stop_node: 3_600_000 }) - scheduleToCloseMs()).toBe(2 * (3_600_000 - 60_000));
 });
 

@@ -16,13 +16,13 @@ const judged = (over: Partial<AttemptStartFacts>) => {
 
 const wantedRetry = { row: ended('a', 'failed', { requestedAttempt: 2 }), attempt: 2 };
 
-test('a child that was started for the wanted attempt starts it', () => {
+test('a child workflow starts the requested attempt', () => {
   expect(judged({})).toBe('start');
   expect(judged(wantedRetry)).toBe('start');
   expect(judged({ row: aRow('a', { offeredAt: 10_001 }) })).toBe('start');
 });
 
-test('a child that is started a second time goes on and changes nothing', () => {
+test('a child workflow that is started twice continues and changes nothing', () => {
   expect(judged({ row: inFlight('a') })).toBe('under_way');
 });
 
@@ -37,14 +37,14 @@ test.each([
   expect(judged(over)).toBe('refused superseded');
 });
 
-describe('what was ordered since the offer holds too', () => {
+describe('controls requested since the offer also apply', () => {
   test('nothing starts after a cancel, no retry either', () => {
     expect(judged({ controls: [aControl('cancel', 1)] })).toBe('refused canceling');
     expect(judged({ controls: [aControl('cancel', 1)], ...wantedRetry })).toBe('refused canceling');
     expect(judged({ rollout: { status: 'canceled', direction: 'upgrade' } })).toBe('refused canceling');
   });
 
-  test('a pause holds first attempts and the way back, and no retry', () => {
+  test('a pause blocks first attempts and rollbacks, but not retries', () => {
     const controls = [aControl('pause', 1)];
     expect(judged({ controls })).toBe('refused pausing');
     expect(judged({ controls, ...wantedRetry })).toBe('start');
@@ -54,13 +54,13 @@ describe('what was ordered since the offer holds too', () => {
     );
   });
 
-  test('a pause sent by hand to a rollout that is over holds no retry of the way back', () => {
+  test('a pause sent manually to a finished rollout does not block a retried rollback', () => {
     const back = { row: ended('a', 'failed', { requestedAttempt: 3, attemptDirection: 'rollback' }), attempt: 3 };
     const over = { status: 'failed', direction: 'rollback' } as const;
     expect(judged({ controls: [aControl('pause', 1)], ...back, rollout: over })).toBe('start');
   });
 
-  test('nothing goes up any more once a rollback is ordered, and the way back starts', () => {
+  test('once a rollback is requested, upgrades no longer start and rollbacks do', () => {
     const controls = [aControl('rollback', 1)];
     expect(judged({ controls })).toBe('refused rollback_draining');
     const back = { row: ended('a', 'succeeded', { requestedAttempt: 2, attemptDirection: 'rollback' }), attempt: 2 };

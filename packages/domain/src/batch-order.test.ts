@@ -30,7 +30,7 @@ function drawn(input: Partial<BatchPlanInput>): string[] {
 }
 
 describe('named batches', () => {
-  test('come in their order, and what none of them names comes last, in batches of batch_size', () => {
+  test('run in order, and the remaining nodes come last, in batches of batch_size', () => {
     const batches = [{ selector: zone('asia') }, { selector: zone('eu'), count: 3 }];
     expect(drawn({ batchSize: 2, order: { batches } })).toEqual([
       'batches.0: n7',
@@ -40,7 +40,7 @@ describe('named batches', () => {
     ]);
   });
 
-  test('percent is of all nodes that fit and rounds up, never down to a batch of nobody', () => {
+  test('percent is of all matching nodes and rounds up, so a batch is never empty', () => {
     const half = { selector: zone('us'), percent: 50 };
     const batches = [{ selector: zone('asia'), percent: 1 }, half, half];
     expect(drawn({ batchSize: 9, order: { batches } })).toEqual([
@@ -51,7 +51,7 @@ describe('named batches', () => {
     ]);
   });
 
-  test('one that takes nobody is no batch: the indexes have no gap', () => {
+  test('a batch that matches no node is dropped, and the indexes have no gap', () => {
     const order = { batches: [{ selector: zone('moon') }, { selector: zone('asia') }] };
     const plan = planBatches({ ...plain, nodes: [...facts.keys()], facts, order });
     expect([...new Set(plan.values())]).toEqual([0, 1, 2, 3, 4, 5, 6, 7]);
@@ -77,7 +77,7 @@ describe('canaries', () => {
     expect(first?.split(' ').sort()).toEqual(['canary:', 'n2', 'n6']);
   });
 
-  test('are drawn from nodes that fit the selector, by the seed of the rollout', () => {
+  test('are selected from nodes that match the selector, by the seed of the rollout', () => {
     const firsts = Array.from({ length: 50 }, (_, index) => {
       const [first = ''] = drawn({ strategy: 'canary', seed: `r${index}`, order: { canary_selector: zone('us') } });
       return first;
@@ -85,7 +85,7 @@ describe('canaries', () => {
     expect([...new Set(firsts)].sort()).toEqual(['canary: n4', 'canary: n5', 'canary: n6']);
   });
 
-  test('are drawn from all when none of the named ones is left: a canary rollout always has canaries', () => {
+  test('are selected from all nodes when none of the listed ones is left', () => {
     const orders = [{ canary_node_ids: ['gone'] }, { canary_selector: zone('moon') }];
     for (const order of orders) {
       const [first] = drawn({ strategy: 'canary', canarySize: 2, order });
@@ -110,13 +110,13 @@ describe('a ramp', () => {
     expect(sizes.map((_, position) => rampSize(ramp, position))).toEqual(sizes);
   });
 
-  test('is of what no batch names: it begins at its start after the canaries and the named batches', () => {
+  test('applies to the remaining nodes, and starts after the canaries and the named batches', () => {
     const order = { batches: [{ selector: zone('us') }], ramp: { start: 1, factor: 2, max: 50 } };
     expect(drawn({ order })).toEqual(['batches.0: n4 n5 n6', 'rest: n0', 'rest: n1 n2', 'rest: n3 n7']);
   });
 });
 
-test('whatever the order says, each node is in exactly one batch and no index is left out', () => {
+test('with any ordering, each node is in exactly one batch and the indexes have no gap', () => {
   const selector = fc.constantFrom(zone('eu'), zone('us'), zone('moon'), {}, { labels: { tier: '1' } });
   const batch = fc.record(
     { selector, count: fc.integer({ min: 1, max: 5 }), percent: fc.integer({ min: 1, max: 100 }) },
@@ -146,7 +146,7 @@ test('whatever the order says, each node is in exactly one batch and no index is
   );
 });
 
-test('a batch is told in a few words', () => {
+test('a batch is described in a few words', () => {
   expect(namedBatchText({ selector: { labels: { zone: ['eu', 'us'] } }, percent: 50 })).toBe('zone=eu|us, 50 %');
   expect(namedBatchText({ selector: {}, count: 2 })).toBe('every node, at most 2');
 });

@@ -48,7 +48,7 @@ describe('every plan', () => {
     );
   });
 
-  test('fills every batch but the last: sizes round up, never down to a batch of nobody', () => {
+  test('fills every batch but the last, and no batch is empty', () => {
     fc.assert(
       fc.property(anyPlan, (input) => {
         const sizes = sizesOf(input);
@@ -75,7 +75,7 @@ describe('canaries', () => {
   const canaries = (seed: string) =>
     batchesOf({ strategy: 'canary', batchSize: 10, canarySize: 2, seed, nodes })[0]?.sort();
 
-  test('are drawn by the rollout: other rollouts draw others', () => {
+  test('depend on the rollout: other rollouts select others', () => {
     const drawn = new Set(Array.from({ length: 200 }, (_, index) => String(canaries(`rollout-${index}`))));
     expect(drawn.size).toBeGreaterThan(100);
   });
@@ -92,7 +92,7 @@ describe('canaries', () => {
     }
   });
 
-  test('the plan of a rollout never changes with a release of this program', () => {
+  test('the plan of a rollout never changes between releases of hoodcloud', () => {
     const plan = planBatches({
       strategy: 'canary',
       batchSize: 2,

@@ -44,8 +44,8 @@ function requireSize(field: string, value: number): void {
 }
 
 /**
- * Batch index of every node, from 0 without gaps. It depends on the set of ids, the sizes, the order and the seed alone, not
- * on the order in which the nodes are given, so the plan that is shown is the plan that runs.
+ * Batch index of every node, from 0 without gaps. It depends on the set of ids, the sizes, the order and the seed
+ * alone, not on the order in which the nodes are given, so the plan that is shown is the plan that runs.
  * @throws InvalidBatchSizeError
  */
 export function planBatches(input: BatchPlanInput): Map<string, number> {

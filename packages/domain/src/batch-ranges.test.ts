@@ -3,7 +3,7 @@ import { type BatchCount, batchRanges } from './batch-ranges.ts';
 
 const all = (batch: number, status: BatchCount['status'], nodes = 10): BatchCount => ({ batch, status, nodes });
 
-it('shows ten thousand nodes as what is over, what happens, and what comes', () => {
+it('summarizes ten thousand nodes as finished, in progress and pending', () => {
   const counts = [
     ...Array.from({ length: 400 }, (_, batch) => all(batch, 'succeeded')),
     all(400, 'in_progress', 4),
@@ -27,7 +27,7 @@ it('shows ten thousand nodes as what is over, what happens, and what comes', () 
   ]);
 });
 
-it('keeps a batch with a failure by itself, and those left out for the end', () => {
+it('lists a batch with a failure alone, and skipped nodes last', () => {
   const counts = [
     all(-1, 'skipped', 2),
     all(0, 'succeeded'),

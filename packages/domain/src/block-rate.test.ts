@@ -20,7 +20,7 @@ test('blocks seen late, or by two nodes at nearly the same time, leave the avera
   expect(average).toBeLessThan(6_500);
 });
 
-test('a chain that stood for an hour has not become slow', () => {
+test('an hour-long halt does not make the chain look slow', () => {
   expect(blockIntervalAfter(6_000, at(10, 0), at(11, 3_600_000))).toBeLessThan(7_000);
 });
 

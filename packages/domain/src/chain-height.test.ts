@@ -30,7 +30,7 @@ describe('the best height of a chain', () => {
 describe('a halt', () => {
   const chain = aChain({ bestHeight: 5, heightGrewAt: 1_000, maxBlockIntervalMs: 500 });
 
-  test('is a height that stands for longer than max_block_interval, and is told', () => {
+  test('is a height unchanged for longer than max_block_interval, and is reported', () => {
     expect(isHalted(chain, 1_500)).toBe(false);
     expect(isHalted(chain, 1_501)).toBe(true);
   });
@@ -44,19 +44,19 @@ describe('a stalled node', () => {
   const chain = aChain({ bestHeight: 50, heightGrewAt: 10_000, maxBlockIntervalMs: 5_000 });
   const now = 11_000;
 
-  test('stands while its chain grows', () => {
+  test('stays at one height while its chain grows', () => {
     expect(isStalled({ height: 40, grewAt: 1_000 }, chain, now, 5_000)).toBe(true);
   });
 
-  test('is none that is behind but grows', () => {
+  test('is not one that is behind but growing', () => {
     expect(isStalled({ height: 4, grewAt: 9_000 }, chain, now, 5_000)).toBe(false);
   });
 
-  test('is none on a chain that stands', () => {
+  test('is not one on a halted chain', () => {
     expect(isStalled({ height: 40, grewAt: 1_000 }, chain, now + 60_000, 5_000)).toBe(false);
   });
 
-  test('is none of which the height, or the chain, is unknown', () => {
+  test('is not one whose height, or whose chain height, is unknown', () => {
     expect(isStalled({ height: null, grewAt: null }, chain, now, 5_000)).toBe(false);
     expect(isStalled({ height: 40, grewAt: 1_000 }, aChain(), now, 5_000)).toBe(false);
   });

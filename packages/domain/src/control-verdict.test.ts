@@ -19,7 +19,9 @@ const willing = (kind: RolloutControlKind, status: RolloutStatus): ControlFacts 
   node: { status: kind === 'skip' ? 'pending' : 'failed', attemptDirection: 'upgrade', newerRolloutId: null },
 });
 
-/** Control by status, in the order of ROLLOUT_STATUSES: pending running paused completed failed canceled rolled_back. */
+/**
+ * Control by status, in the order of ROLLOUT_STATUSES: pending running paused completed failed canceled rolled_back.
+ */
 const TABLE: Record<RolloutControlKind, string> = {
   start: 'y......',
   pause: '.y.....',
@@ -51,7 +53,7 @@ const refusal = (kind: RolloutControlKind, status: RolloutStatus, over: Partial<
   return verdict.legal ? 'legal' : verdict.code;
 };
 
-describe('what the details add', () => {
+describe('conditions beyond the status', () => {
   test('resume of a running rollout only while a pause is pending', () => {
     expect(refusal('resume', 'running', { pausePending: false })).toBe('not_paused');
     expect(refusal('resume', 'running', { pausePending: true })).toBe('legal');
@@ -139,7 +141,7 @@ describe('what the details add', () => {
 describe('facts of a snapshot', () => {
   const none = { rollout: null, node: null };
 
-  test('tell a pending pause, the node and whether the canaries ended', () => {
+  test('include a pending pause, the node and whether the canaries have finished', () => {
     const snapshot = aSnapshot({
       rollout: { strategy: 'canary', migrationType: 'breaking' },
       nodes: [ended('a', 'succeeded'), aRow('b', { batchIndex: 1 })],
@@ -167,7 +169,7 @@ describe('facts of a snapshot', () => {
     expect(controlFacts(aSnapshot({ rollout: { targetsResolved: false } }), none).canaryBatchEnded).toBe(false);
   });
 
-  test('a cancel of a rollout that was rolled back later is pending no more', () => {
+  test('a cancel is no longer pending after a later rollback', () => {
     const controls = [aControl('cancel', 1), aControl('rollback', 2)];
     expect(controlFacts(aSnapshot({ controls }), none).cancelPending).toBe(false);
   });

@@ -16,7 +16,7 @@ describe('canary', () => {
     );
   });
 
-  test('canaries are watched for twice health_wait_duration after the last of them ended', () => {
+  test('canaries are observed for twice health_wait_duration after the last one finished', () => {
     const nodes = [ended('a', 'succeeded', { endedAt: 400 }), ended('b', 'succeeded'), rest];
     const decision = decideNext(aSnapshot({ rollout: canary, nodes }), 10_000);
     expect(told(decision)).toBe('wait canary_observation (running)');
@@ -24,7 +24,7 @@ describe('canary', () => {
     expect(told(decideNext(aSnapshot({ rollout: canary, nodes }), observed))).toBe('run z#1 (running)');
   });
 
-  test('force shortens no observation', () => {
+  test('force does not shorten the observation', () => {
     const snapshot = aSnapshot({
       rollout: { ...canary, forceContinue: true },
       nodes: [ended('a', 'succeeded'), rest],
@@ -44,7 +44,7 @@ describe('canary', () => {
     expect(told(decideNext(aSnapshot({ rollout: canary, nodes }), 10_000))).toBe('wait nodes_in_flight (running)');
   });
 
-  test('resume acknowledges a failed canary; the others are watched to the end', () => {
+  test('resume acknowledges a failed canary; the others are observed to the end', () => {
     const nodes = [ended('a', 'succeeded'), ended('b', 'failed'), rest];
     const rollout = { ...canary, status: 'paused', statusReason: 'canary_failed', statusChangedAt: 1_500 } as const;
     expect(told(decideNext(aSnapshot({ rollout, nodes }), 10_000))).toBe('pause canary_failed');
@@ -60,7 +60,7 @@ describe('canary', () => {
     expect(told(decideNext(snapshot, 10_000))).toBe('pause canary_failed');
   });
 
-  test('canaries that were all left out prove nothing', () => {
+  test('canaries that were all skipped do not pass', () => {
     const nodes = [aRow('a', { status: 'skipped' }), rest];
     expect(told(decideNext(aSnapshot({ rollout: canary, nodes }), 10_000))).toBe('pause canary_not_proven');
     const snapshot = aSnapshot({ rollout: canary, nodes, controls: [aControl('resume', 20_000)] });
@@ -82,7 +82,7 @@ describe('canary', () => {
     });
   });
 
-  test('a canary that the fleet does not know proves nothing', () => {
+  test('a canary that the fleet does not know does not pass', () => {
     const snapshot = { ...aSnapshot({ rollout: canary, nodes: [ended('a', 'succeeded'), rest] }), fleet: new Map() };
     expect(told(decideNext(snapshot, observed))).toBe('pause canary_unhealthy');
   });
@@ -96,7 +96,7 @@ describe('canary', () => {
     expect(told(decideNext(at(observed + 1), observed + 10))).toBe('run z#1 (running)');
   });
 
-  test('once a later batch has begun the canaries are not judged again', () => {
+  test('once a later batch has started, the canaries are not evaluated again', () => {
     const nodes = [
       ended('a', 'succeeded'),
       ended('z', 'succeeded', { batchIndex: 1, startedAt: observed, endedAt: observed + 1 }),
@@ -139,12 +139,12 @@ describe('breaking migration', () => {
     expect(told(decideNext(snapshot, observed * 2))).toBe('wait waiting_for_approval (running)');
   });
 
-  test.each(['force', 'resume'] as const)('%s is no approval', (kind) => {
+  test.each(['force', 'resume'] as const)('%s is not an approval', (kind) => {
     const snapshot = aSnapshot({ rollout: breaking, nodes, controls: [aControl(kind, 2_000)] });
     expect(told(decideNext(snapshot, observed))).toBe('wait waiting_for_approval (running)');
   });
 
-  test('an approval lifts no pause', () => {
+  test('an approval does not lift a pause', () => {
     const rollout = {
       ...breaking,
       status: 'paused',

@@ -45,7 +45,7 @@ function check(world: GroupWorld, before: GroupWorld): void {
   for (const event of world.events.slice(before.events.length)) {
     if (event.kind === 'started') {
       expect(event.wellBefore, 'a component begins only behind an open gate').toBe(true);
-      expect(canceled || back, 'nothing begins after a cancel or on the way back').toBe(false);
+      expect(canceled || back, 'nothing starts after a cancel or in a rollback').toBe(false);
       const earlier = world.components.slice(0, event.index);
       const failed = earlier.filter(({ rollout }) => rollout?.status === 'failed');
       if (policy === 'partial_ok') expect(failed.filter(({ index }) => !isSkipped(world, index))).toEqual([]);
@@ -151,7 +151,7 @@ describe('a second component that fails', () => {
     expect(world.events.filter(({ kind }) => kind === 'turned_back').map(({ index }) => index)).toEqual([1, 0]);
   });
 
-  test('manual: the group is paused; skip leaves the component out', () => {
+  test('manual: the group is paused, and the component can be skipped', () => {
     const world = play('manual', ...FIRST_UPGRADED, 'fail');
     expect(world.group).toMatchObject({ status: 'paused', statusReason: { code: 'component_paused' } });
     expect(move(world, 'skip')).toBe(true);
@@ -164,7 +164,7 @@ test('a first component that fails under partial_ok makes the group failed: noth
   expect(play('partial_ok', 'fail').group.status).toBe('failed');
 });
 
-test('the gate is asked again after a resume, and its time counts from there', () => {
+test('the gate is evaluated again after a resume, and its timeout counts from there', () => {
   const world = play('manual', 'node', 'complete', 'time');
   expect(world.group).toMatchObject({ status: 'paused', statusReason: { code: 'component_unhealthy' } });
   expect(move(world, 'heal')).toBe(true);
@@ -173,13 +173,13 @@ test('the gate is asked again after a resume, and its time counts from there', (
   expect(world.components[1]?.rollout?.status).toBe('running');
 });
 
-test('a rollback that leaves a node behind ends the group: what the component stands on stays', () => {
+test('a rollback that leaves a node behind fails the group, and earlier components stay upgraded', () => {
   const world = play('rollback_all', ...FIRST_UPGRADED, 'node', 'fail', 'obey', 'fail');
   expect(world.group).toMatchObject({ status: 'failed', statusReason: { code: 'group_rollback_incomplete' } });
   expect(world.components[0]?.rollout?.status).toBe('completed');
 });
 
-test('the same question has the same answer, and a settled group changes nothing', () => {
+test('the same snapshot gives the same decision, and a settled group changes nothing', () => {
   const world = play('manual', ...FIRST_UPGRADED, 'pause');
   expect(world.settle()).toEqual(world.settle());
 });

@@ -22,7 +22,7 @@ test("a person's pause is a pause whatever the policy of the group", () => {
   expect(decision).toMatchObject({ kind: 'pause', reason: { code: 'paused_by_operator' } });
 });
 
-test('what ends or turns a component is ordered of its group', () => {
+test('start, cancel and rollback of a component must be sent to its group', () => {
   const snapshot = aSnapshot({
     rollout: { groupFailurePolicy: 'manual' },
     nodes: [ended('a', 'succeeded'), aRow('b')],

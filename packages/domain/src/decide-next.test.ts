@@ -22,12 +22,12 @@ describe('rolling', () => {
     expect(told(decideNext(aSnapshot({ rollout: two, nodes }), now))).toBe('run c#1 (running)');
   });
 
-  test('skipped rows count as ended and are not attempted: the rest still comes to its end', () => {
+  test('skipped rows count as finished and are not attempted, and the rest still finishes', () => {
     const nodes = [aRow('a', { status: 'skipped' }), aRow('b', { status: 'skipped' }), aRow('c', { batchIndex: 1 })];
     expect(told(decideNext(aSnapshot({ rollout: two, nodes }), now))).toBe('run c#1 (running)');
   });
 
-  test('an offer is not made twice while it is fresh, and wakes the rollout when it lapses', () => {
+  test('an offer is not repeated while it is valid, and wakes the rollout when it expires', () => {
     const nodes = [aRow('a', { offeredAt: now - 10_000 }), aRow('b', { offeredAt: now - 5_000 })];
     const decision = decideNext(aSnapshot({ rollout: two, nodes }), now);
     expect(told(decision)).toBe('wait nodes_offered (running)');
@@ -81,13 +81,13 @@ describe('before it runs', () => {
   });
 });
 
-describe('an end with nothing done', () => {
+describe('finishing with nothing upgraded', () => {
   test('is completed when every node ran the target already', () => {
     const nodes = [aRow('a', { status: 'skipped', statusReason: 'already_at_target' })];
     expect(told(decideNext(aSnapshot({ nodes }), now))).toBe('finish completed all_nodes_ended');
   });
 
-  test('is a failure when the nodes were left out for another reason', () => {
+  test('is a failure when the nodes were skipped for another reason', () => {
     const nodes = [
       aRow('a', { status: 'skipped', statusReason: 'already_at_target' }),
       aRow('b', { status: 'skipped', statusReason: 'agent_offline' }),
@@ -115,7 +115,7 @@ describe('pause and resume', () => {
     expect(told(decideNext(snapshot, now))).toBe('wait pausing paused_by_operator nodes_offered (running)');
   });
 
-  test('when nothing is under way any more it is paused', () => {
+  test('it is paused once nothing is in progress', () => {
     const snapshot = aSnapshot({ nodes: [ended('a', 'succeeded'), pending], controls: [aControl('pause', 900)] });
     expect(told(decideNext(snapshot, now))).toBe('pause paused_by_operator');
   });
@@ -197,7 +197,7 @@ describe('retry', () => {
     expect(told(decideNext(snapshot, now))).toBe(`run a#2 (${status})`);
   });
 
-  test('that was ordered on the way up does not run after the rollback', () => {
+  test('that was requested during the upgrade does not run after the rollback', () => {
     const rollout = { status: 'rolled_back', direction: 'rollback' } as const;
     expect(told(decideNext(aSnapshot({ rollout, nodes: [wanted] }), now))).toBe(
       'finish rolled_back rollback_completed',
@@ -209,7 +209,7 @@ describe('retry', () => {
     expect(told(decideNext(snapshot, now))).toBe('finish canceled canceled_by_operator');
   });
 
-  test('is not held by a halted chain: it may be the cure', () => {
+  test('is not blocked by a halted chain, since it may be the fix', () => {
     const chain = { bestHeight: 7, heightGrewAt: 0, maxBlockIntervalMs: 1_000 };
     expect(told(decideNext(aSnapshot({ rollout: { failureThreshold: 1 }, chain, nodes: [wanted] }), now))).toBe(
       'run a#2 (running)',

@@ -37,7 +37,8 @@ function selectOfBatch(
 ): GateSelection {
   const { rollout } = context.snapshot;
   const strategy = STRATEGIES[rollout.strategy];
-  // Nobody can resume or approve a rollout that has ended; `controlVerdict` refuses the retry where an approval is missing.
+  // Nobody can resume or approve a rollout that has ended; `controlVerdict` refuses the retry where an approval is
+  // missing.
   const verdict = isEndedRollout(rollout.status) ? GO : strategy.beforeBatch(context, batch);
   if (verdict.kind === 'stop') return { ...NOTHING, stop: verdict.reason };
   if (verdict.kind === 'wait') return { ...NOTHING, waiting: verdict.reasons, until: verdict.until };

@@ -18,7 +18,7 @@ const returned = (nodeId: string, status: 'rolled_back' | 'failed') =>
     durationMs: 5,
   });
 
-describe('a rollback that is ordered', () => {
+describe('a requested rollback', () => {
   test('begins when what runs has ended, and nothing new starts meanwhile', () => {
     const nodes = [ended('a', 'succeeded'), inFlight('b'), aRow('c')];
     const draining = aSnapshot({ rollout: { batchSize: 9 }, nodes, controls: [ordered] });
@@ -36,7 +36,7 @@ describe('a rollback that is ordered', () => {
     expect(told(decideNext(snapshot, now))).toBe('roll_back rollback_by_operator');
   });
 
-  test('is taken back by a cancel that comes before it has begun: the last one wins', () => {
+  test('is withdrawn by a cancel that comes before it has started: the last control wins', () => {
     const snapshot = aSnapshot({ nodes: [ended('a', 'succeeded')], controls: [ordered, aControl('cancel', 2_500)] });
     expect(told(decideNext(snapshot, now))).toBe('finish canceled canceled_by_operator');
   });
@@ -51,7 +51,7 @@ describe('a rollback that is ordered', () => {
   });
 });
 
-describe('the way back', () => {
+describe('a running rollback', () => {
   test('goes in batches of batch_size, fastest first', () => {
     const nodes = [due('slow', 900), due('b', 100), due('a', 100), due('unknown', 0, { durationMs: null })];
     expect(told(decideNext(aSnapshot({ rollout: back, nodes, controls: [ordered] }), now))).toBe(
@@ -91,7 +91,7 @@ describe('the way back', () => {
     expect(told(decideNext(aSnapshot({ rollout, nodes, controls: [ordered] }), now))).toBe('run a#2 (running)');
   });
 
-  test('a node that a gate holds keeps no other from going back', () => {
+  test('a node that a gate blocks does not block the rollback of others', () => {
     const nodes = [due('a', 1), due('b', 2), due('c', 3)];
     const fleet = [aNode('a', { busyWithRolloutId: 'r2' })];
     const snapshot = aSnapshot({ rollout: back, nodes, fleet, controls: [ordered] });
@@ -105,13 +105,13 @@ describe('the way back', () => {
     expect(told(decideNext(left, now))).toBe('wait node_busy (running)');
   });
 
-  test('an offer that lapsed is made again within its batch, and the batch grows by no other', () => {
+  test('an expired offer is repeated within its batch, and no other node joins the batch', () => {
     const taken = inFlight('a', { attemptCount: 2, requestedAttempt: 2 });
     const nodes = [taken, due('b', 2, { offeredAt: now - 60_000 }), due('c', 3)];
     expect(told(decideNext(aSnapshot({ rollout: back, nodes, controls: [ordered] }), now))).toBe('run b#2 (running)');
   });
 
-  test('a retry that was wanted before is not begun any more', () => {
+  test('a retry that was requested earlier no longer starts', () => {
     const nodes = [ended('f', 'failed', { requestedAttempt: 2 }), returned('a', 'rolled_back')];
     expect(told(decideNext(aSnapshot({ rollout: back, nodes, controls: [ordered] }), now))).toBe(
       'finish rolled_back rollback_completed',
@@ -140,7 +140,7 @@ describe('the way back', () => {
     expect(told(decideNext(resumed, now))).toBe('run b#2 (running)');
   });
 
-  test('can be cancelled, and ordered again after that', () => {
+  test('can be canceled, and requested again afterwards', () => {
     const nodes = [returned('a', 'rolled_back'), due('b', 2)];
     const controls = [ordered, aControl('cancel', 5_000)];
     expect(told(decideNext(aSnapshot({ rollout: back, nodes, controls }), now))).toBe(
@@ -156,7 +156,7 @@ describe('the way back', () => {
 });
 
 describe('the end of a rollback', () => {
-  test('is rolled_back when every node went back; a node that failed on the way up does not count', () => {
+  test('is rolled_back when every node was rolled back; a node whose upgrade failed does not count', () => {
     const nodes = [returned('a', 'rolled_back'), ended('up', 'failed'), ended('undone', 'rolled_back')];
     expect(decideNext(aSnapshot({ rollout: back, nodes, controls: [ordered] }), now)).toEqual({
       kind: 'finish',
@@ -165,7 +165,7 @@ describe('the end of a rollback', () => {
     });
   });
 
-  test('is failed with the nodes that did not get back', () => {
+  test('is failed, and names the nodes that were not rolled back', () => {
     const nodes = [returned('a', 'rolled_back'), returned('b', 'failed')];
     expect(decideNext(aSnapshot({ rollout: back, nodes, controls: [ordered] }), now)).toMatchObject({
       kind: 'finish',
@@ -174,7 +174,7 @@ describe('the end of a rollback', () => {
     });
   });
 
-  test('is not begun again by the order that began it', () => {
+  test('is not restarted by the control that started it', () => {
     const rollout = { ...back, status: 'rolled_back', statusChangedAt: 9_000 } as const;
     const snapshot = aSnapshot({ rollout, nodes: [returned('a', 'rolled_back')], controls: [ordered] });
     expect(told(decideNext(snapshot, now))).toBe('finish rolled_back rollback_completed');

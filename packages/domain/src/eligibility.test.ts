@@ -58,7 +58,7 @@ test.each([
   expect(judged(ofNode, ofTarget)).toBe(code);
 });
 
-test('a pinned component is left out of rollouts to another version until the pin expires', () => {
+test('rollouts to another version skip a pinned component until the pin expires', () => {
   const pin = { version: 'v1', actor: 'ann', reason: 'audit', until: null };
   expect(judged({ pin })).toBe('node_pinned');
   expect(judged({ pin: { ...pin, version: 'v2' } })).toBe('eligible');
@@ -66,7 +66,7 @@ test('a pinned component is left out of rollouts to another version until the pi
   expect(judged({ pin: { ...pin, until: 1_000 } })).toBe('eligible');
 });
 
-test('a node that failed the version is left out, with rollout and time, until a person asks for it again', () => {
+test('a node that failed the version is skipped, naming rollout and time, until a retry is requested', () => {
   const failedVersion = { rolloutId: 'r0', at: Date.parse('2026-01-01T00:00:00Z') };
   expect(judgeEligibility({ ...node, failedVersion }, target)).toEqual({
     kind: 'skipped',
@@ -79,12 +79,12 @@ test('a node that failed the version is left out, with rollout and time, until a
   expect(judged({ failedVersion: null })).toBe('eligible');
 });
 
-test('a node that has the version after all is not told of an earlier failure', () => {
+test('an earlier failure is not reported for a node that now has the version', () => {
   const failedVersion = { rolloutId: 'r0', at: 0 };
   expect(judged({ failedVersion, component: { ...component, runningDigest: NEW } })).toBe('already_at_target');
 });
 
-test('only nodes that run, well or badly, can be upgraded', () => {
+test('only running nodes, healthy or not, can be upgraded', () => {
   const eligible = NODE_STATES.filter((state) => judged({ state }) === 'eligible');
   expect(eligible).toEqual(['syncing', 'healthy', 'degraded', 'down']);
 });
@@ -116,7 +116,7 @@ describe('already at the target', () => {
     expect(judged(runs(NEW, { '/etc/a': OLD }), configs)).toBe('eligible');
   });
 
-  test('a node of which nothing runs, or nothing is known, is not at the target', () => {
+  test('a node that runs nothing, or whose version is unknown, is not at the target', () => {
     expect(judged(runs(null))).toBe('eligible');
     expect(judged(runs(NEW), { targetDigests: [] })).toBe('eligible');
   });

@@ -7,7 +7,7 @@ import { aControl, aRow, aSnapshot, ended, inFlight, type SnapshotParts } from '
 
 const now = 10_000;
 
-describe('failure threshold, of what was attempted, as share and as number', () => {
+describe('the failure threshold, as a share of attempted nodes and as a count', () => {
   const rollout = { batchSize: 4, failureThreshold: 0.25 } as const;
   const later = aRow('z', { batchIndex: 1 });
 
@@ -36,19 +36,19 @@ describe('failure threshold, of what was attempted, as share and as number', () 
     expect(told(decideNext(aSnapshot({ rollout, nodes }), now))).toBe('run z#1 (running)');
   });
 
-  test('a node that the agent undid counts as failed', () => {
+  test('a node that the agent rolled back counts as failed', () => {
     const nodes = [ended('a', 'rolled_back'), later];
     expect(told(decideNext(aSnapshot({ rollout, nodes }), now))).toBe('pause failure_threshold_exceeded');
   });
 
-  test('the ratio bites only from min_attempted on', () => {
+  test('the ratio applies only from min_attempted on', () => {
     const nodes = [ended('a', 'failed'), later];
     expect(told(decideNext(aSnapshot({ rollout: { ...rollout, minAttempted: 2 }, nodes }), now))).toBe(
       'run z#1 (running)',
     );
   });
 
-  test('the absolute limit bites whatever the ratio', () => {
+  test('the absolute limit applies whatever the ratio', () => {
     const nodes = [ended('a', 'failed'), ended('b', 'failed'), later];
     const limited = { batchSize: 4, failureThreshold: 1, maxFailures: 1 };
     expect(told(decideNext(aSnapshot({ rollout: limited, nodes }), now))).toBe('pause max_failures_exceeded');
@@ -113,7 +113,7 @@ describe('failure threshold, of what was attempted, as share and as number', () 
     );
   });
 
-  test('force lifts no pause that a person ordered', () => {
+  test('force does not lift a pause that an operator requested', () => {
     const byAnn = { ...paused, statusReason: 'paused_by_operator' };
     const controls = [aControl('pause', 1_200), aControl('force', 2_000)];
     expect(told(decideNext(aSnapshot({ rollout: byAnn, nodes: [ended('a', 'failed'), later], controls }), now))).toBe(
@@ -128,7 +128,7 @@ describe('failure threshold, of what was attempted, as share and as number', () 
   });
 });
 
-describe('failures told apart by class', () => {
+describe('failure classes', () => {
   const failureClasses = { artifact: 0, infrastructure: 1, state: 0 };
   const rollout = { batchSize: 9, failureThreshold: 0.5, minAttempted: 4, failureClasses } as const;
   const failed = (id: string, failureClass: FailureClass, over = {}) => ended(id, 'failed', { failureClass, ...over });
@@ -143,11 +143,11 @@ describe('failures told apart by class', () => {
     expect(decision).toMatchObject({ reason: { params: { class: 'artifact', failed: 1, limit: 0 }, nodeIds: ['a'] } });
   });
 
-  test('an undo that failed stops it at once too', () => {
+  test('a failed rollback stops it at once too', () => {
     expect(decided([...well, failed('a', 'state')])).toBe('pause failure_class_limit');
   });
 
-  test('infrastructure is no evidence about the release, until there is more of it than is borne', () => {
+  test('infrastructure failures do not count against the release until they exceed their own limit', () => {
     expect(decided([failed('a', 'infrastructure')])).toBe('run z#1 (running)');
     // 2 of 4 would exceed the threshold of 0.49; without the infrastructure failure it is 1 of 3
     const tight = { ...rollout, failureThreshold: 0.49, minAttempted: 1 };
@@ -158,7 +158,7 @@ describe('failures told apart by class', () => {
     );
   });
 
-  test("a node's own failure is judged by the threshold, from the minimum sample on", () => {
+  test('a node failure counts against the threshold, from the minimum sample on', () => {
     expect(decided([failed('a', 'node'), failed('b', 'node')])).toBe('run z#1 (running)');
     expect(decided(['a', 'b', 'c'].map((id) => failed(id, 'node')).concat(well.slice(2)))).toBe(
       'pause failure_threshold_exceeded',
@@ -173,7 +173,7 @@ describe('failures told apart by class', () => {
     expect(decided(again, { controls: [aControl('force', 2_000)] })).toBe('run z#1 (running)');
   });
 
-  test('without the field no class is looked at: what C5 says stands', () => {
+  test('without the field, failure classes are ignored and only the threshold applies', () => {
     const plain = { batchSize: 9, failureThreshold: 0.5 };
     const nodes = [...well, failed('a', 'artifact'), failed('b', 'state'), later];
     expect(told(decideNext(aSnapshot({ rollout: plain, nodes }), now))).toBe('run z#1 (running)');

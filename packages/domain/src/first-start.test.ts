@@ -20,13 +20,13 @@ const payout = {
 };
 const none: TimeRules = { policies: { windows: [], freezes: [] } };
 
-test('without a rule about the time the first node starts at once', () => {
+test('without a time rule the first node starts at once', () => {
   expect(firstStart(node, none, now)).toBe(now);
   const others = { policies: { windows: [policy('nights', window('22:00', '23:00'), 'sun')], freezes: [] } };
   expect(firstStart(node, others, now)).toBe(now);
 });
 
-test('it starts when time, windows and freeze are all behind it', () => {
+test('it starts when the start time, the windows and the freeze all allow it', () => {
   const windows = [policy('nights', window('20:00', '22:00')), policy('weekend', window('00:00', '00:00', ['sun']))];
   const rules = {
     startAt: at('12T00:00'),
@@ -36,7 +36,7 @@ test('it starts when time, windows and freeze are all behind it', () => {
   expect(firstStart(node, rules, now)).toBe(at('14T21:30'));
 });
 
-test('windows that are never open together let it start never', () => {
+test('it never starts if its windows are never open together', () => {
   const windows = [policy('nights', window('20:00', '22:00')), policy('noon', window('12:00', '13:00'))];
   expect(firstStart(node, { policies: { windows, freezes: [] } }, now)).toBeNull();
 });

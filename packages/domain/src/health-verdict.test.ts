@@ -96,11 +96,11 @@ describe('fresh means after', () => {
     expect(told({ readings: [], now: DEADLINE })).toBe('failed no_fresh_heartbeat');
   });
 
-  test('the old version still running is not the upgrade', () => {
+  test('a node that still runs the old version does not pass', () => {
     expect(told({ readings: minute(() => ({ runningSha256: OLD })) })).toBe('failed wrong_version_running');
   });
 
-  test('good readings that have stopped prove nothing about now', () => {
+  test('good readings that have become stale do not pass', () => {
     const readings = minute().slice(0, 5);
     expect(told({ readings })).toBe('wait heartbeats_stopped');
     expect(told({ readings, now: DEADLINE })).toBe('failed heartbeats_stopped');
@@ -133,7 +133,7 @@ describe('crashes fail early', () => {
     expect(told({ readings: dead(20, 30) })).toBe('wait health_window');
   });
 
-  test('a counter that was reset starts anew', () => {
+  test('a counter that was reset starts again', () => {
     expect(
       newRestarts([
         good(1, { restarts: 5 }),
@@ -145,7 +145,7 @@ describe('crashes fail early', () => {
   });
 });
 
-describe('life signs over ten seconds', () => {
+describe('ten seconds of uptime', () => {
   const short = { waitMs: 4_000, graceMs: 60_000 };
 
   test('a shorter health_wait_duration does not shorten them', () => {
@@ -154,7 +154,7 @@ describe('life signs over ten seconds', () => {
     expect(told({ readings: [good(2), good(7), good(12)], policy: short, now: START + 12_000 })).toBe('healthy');
   });
 
-  test('a restart begins them anew', () => {
+  test('a restart resets them', () => {
     const readings = minute((second) => (second >= 55 ? { restarts: 1, mainPid: 43, mainPidStartedAt: 8 } : {}));
     expect(told({ readings })).toBe('wait health_window not_stable_yet');
   });
@@ -200,7 +200,7 @@ describe('a criterion must fail in consecutive readings', () => {
     );
   });
 
-  test('two different criteria in turn are no criterion that persists', () => {
+  test('two different criteria failing in turn are not a persistent failure', () => {
     const readings = minute((second) =>
       second === 55 ? { applicationHealth: 'critical' } : second === 60 ? { syncStatus: 'stalled' } : {},
     );
@@ -216,14 +216,14 @@ describe('a criterion must fail in consecutive readings', () => {
 describe('unknown never counts as healthy', () => {
   const unknown = minute(() => ({ applicationHealth: 'unknown', syncStatus: 'unknown' }));
 
-  test('where the chain says how to know', () => {
+  test('where the chain defines an expression', () => {
     expect(told({ readings: unknown, policy: { judgesApplication: true } })).toBe(
       'failed application_unknown startup_timed_out',
     );
     expect(told({ readings: unknown, policy: { judgesSync: true } })).toBe('failed sync_unknown startup_timed_out');
   });
 
-  test('a chain without expressions is judged by its processes', () => {
+  test('a chain without expressions is evaluated by its processes', () => {
     expect(told({ readings: unknown })).toBe('healthy');
   });
 

@@ -14,7 +14,7 @@ const looks = (differs: Partial<RolloutFacts> = {}, decision = finish('all_nodes
   looksForLateNodes({ ...running, ...differs }, decision);
 
 describe('a rollout looks for late nodes', () => {
-  test('when all others have ended, or nobody was there at the start', () => {
+  test('when all others have finished, or none was available at the start', () => {
     expect(looks()).toBe(true);
     expect(looks({}, finish('no_eligible_targets'))).toBe(true);
   });
@@ -24,7 +24,7 @@ describe('a rollout looks for late nodes', () => {
     expect(looks({}, finish('failure_threshold_exceeded'))).toBe(false);
   });
 
-  test('never unless it was told to, never on the way back, and never once it is over', () => {
+  test('only when enabled, never in a rollback, and never once it has finished', () => {
     expect(looks({ lateNodes: 'ignore' })).toBe(false);
     expect(looks({ lateNodes: undefined })).toBe(false);
     expect(looks({ direction: 'rollback' })).toBe(false);
@@ -63,7 +63,7 @@ describe('late nodes', () => {
     expect(batches({ strategy: 'all_at_once' }, 0)).toEqual(['a1', 'b1', 'c1']);
   });
 
-  test('begin with canaries where everybody was away at the start', () => {
+  test('start with canaries when every node was offline at the start', () => {
     const sizes = [...lateBatches({ ...plan, strategy: 'canary' }, null).values()].sort();
     expect(sizes).toEqual([0, 1, 1]);
   });

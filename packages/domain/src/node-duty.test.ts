@@ -9,10 +9,10 @@ test.each([
   ['it is free_in_seconds=340', null],
   ['free_in_seconds=-1', null],
   ['free_in_seconds=soon', null],
-])('of a program that says %j it is free in %s', (output, seconds) => {
+])('a command that prints %j means free in %s', (output, seconds) => {
   expect(freeInSeconds(output)).toBe(seconds);
 });
 
-test('it is asked again when it is foreseen to be free, between one second and a minute', () => {
+test('it is checked again when it is expected to be free, between one second and a minute', () => {
   expect([null, 0, 5, 600].map(askAgainInMs)).toEqual([10_000, 1_000, 5_000, 60_000]);
 });

@@ -29,42 +29,44 @@ describe('what changed since a plan was saved', () => {
     ],
     ['a version', withNode({ version: 'v2' }), 'val-1 had v1 and has v2 now.'],
     [
-      'a program without a new name',
+      'a different binary with the same version',
       withNode({ running: 'sha256:bb' }),
-      'val-1 runs another program than then (sha256:aa, now sha256:bb).',
+      'val-1 runs a different binary (was sha256:aa, now sha256:bb).',
     ],
     [
       'an eligibility',
       withNode({ leftOut: offline }),
-      'val-1 was to be upgraded and would be left out now: The node is offline.',
+      'val-1 was to be upgraded and would be skipped now: The node is offline.',
     ],
     [
       'what would be written',
       withNode({ configs: { '/etc/c.toml': { planned: 'sha256:02', now: 'sha256:00' } } }),
-      '/etc/c.toml would be written otherwise on val-1.',
+      '/etc/c.toml would get different content on val-1.',
     ],
     [
-      'what stands on the host',
+      'a config file on the host',
       withNode({ configs: { '/etc/c.toml': { planned: 'sha256:01', now: 'sha256:03' } } }),
-      '/etc/c.toml was changed on val-1 since.',
+      '/etc/c.toml has since changed on val-1.',
     ],
     [
       'a new node',
       { ...SAVED, nodes: { a: NODE, b: { ...NODE, name: 'val-2' } } },
-      'val-2 has come since and is not in the plan.',
+      'val-2 was added after the plan was saved and is not in it.',
     ],
-    ['a node that left', { ...SAVED, nodes: {} }, 'val-1 is gone, or not of this chain and type any more.'],
-  ])('is told of %s in a sentence', (_, now, sentence) => {
+    ['a node that left', { ...SAVED, nodes: {} }, 'val-1 was removed, or no longer has this chain and type.'],
+  ])('reports %s in a message', (_, now, sentence) => {
     expect(planDifferences(SAVED, now).map(({ message }) => message)).toEqual([sentence]);
   });
 
-  it('names a node that can be upgraded now, and one that is left out for another reason', () => {
+  it('names a node that can be upgraded now, and one that is skipped for another reason', () => {
     const saved = withNode({ leftOut: offline });
     expect(planDifferences(saved, SAVED)[0]?.message).toBe(
-      'val-1 was left out (The node is offline.) and could be upgraded now.',
+      'val-1 was skipped (The node is offline.) and could be upgraded now.',
     );
     const other = withNode({ leftOut: { code: 'node_quarantined', sentence: 'It is quarantined.' } });
-    expect(planDifferences(saved, other)[0]?.message).toBe('val-1 is left out for another reason: It is quarantined.');
+    expect(planDifferences(saved, other)[0]?.message).toBe(
+      'val-1 is skipped for a different reason: It is quarantined.',
+    );
     const later = withNode({ leftOut: { code: 'offline', sentence: 'The node is offline since 9:00.' } });
     expect(planDifferences(saved, later)).toEqual([]);
   });

@@ -19,12 +19,12 @@ describe('how long a rollout takes', () => {
     expect(estimateRollout({ ...INPUT, maxInFlight: 2 }).rolloutMs).toBe(5 * 80_000);
   });
 
-  it('has the time in which canaries are watched, when something comes after them', () => {
+  it('includes the canary observation when a batch follows it', () => {
     expect(estimateRollout({ ...INPUT, strategy: 'canary' }).rolloutMs).toBe(240_000 + 120_000);
     expect(estimateRollout({ ...INPUT, strategy: 'canary', batchSizes: [1] }).rolloutMs).toBe(80_000);
   });
 
-  it('waits for no proof that is skipped, and takes nothing without nodes', () => {
+  it('excludes a skipped health check, and is zero without nodes', () => {
     expect(estimateRollout({ ...INPUT, skipValidation: true }).nodeMs).toBe(20_000);
     expect(estimateRollout({ ...INPUT, batchSizes: [] }).rolloutMs).toBe(0);
   });

@@ -24,7 +24,7 @@ describe('the share that is down at once', () => {
     expect(largestShares(input).map(({ down }) => down)).toEqual([2, 2]);
   });
 
-  it('endangers a quorum from over a third on, but not where one node is all', () => {
+  it('endangers a quorum above a third, except in a fleet of one node', () => {
     expect(endangersQuorum({ down: 1, of: 3 })).toBe(false);
     expect(endangersQuorum({ down: 2, of: 5 })).toBe(true);
     expect(endangersQuorum({ down: 1, of: 1 })).toBe(false);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { MAX_NAMED_NODES, REASONS, type ReasonCode, reason, sentenceOf } from './reasons.ts';
 
-test('every reason has a severity and a sentence that ends', () => {
+test('every reason has a severity and a complete sentence', () => {
   for (const [code, { severity, sentence }] of Object.entries(REASONS)) {
     expect(['info', 'warning', 'critical'], code).toContain(severity);
     expect(sentence, code).toMatch(/[.}?]$/);
@@ -12,13 +12,13 @@ test('every reason has a severity and a sentence that ends', () => {
 
 test('a sentence is filled from the parameters, and a missing one shows', () => {
   expect(sentenceOf(reason('max_failures_exceeded', { failed: 3, limit: 2 }))).toBe(
-    '3 nodes failed, and at most 2 may.',
+    '3 nodes failed, more than the limit of 2.',
   );
-  expect(sentenceOf(reason('max_failures_exceeded', { failed: 3 }))).toContain('at most ? may');
+  expect(sentenceOf(reason('max_failures_exceeded', { failed: 3 }))).toContain('more than the limit of ?.');
   expect(sentenceOf(reason('max_failures_exceeded', { failed: 1, limit: 0 }))).toContain('1 node failed');
 });
 
-test('at most fifty nodes are named: a reason is stored with every answer', () => {
+test('at most fifty nodes are named: a reason is stored with every decision', () => {
   const ids = Array.from({ length: 10_000 }, (_, index) => `n${index}`);
   expect(reason('nodes_in_flight', { count: ids.length }, ids).nodeIds).toEqual(ids.slice(0, MAX_NAMED_NODES));
 });

@@ -18,7 +18,7 @@ it('counts every age back from now, in its own unit', () => {
   });
 });
 
-it('keeps the details of what a subscriber has not read of, however long it was away', () => {
+it('keeps the details of events that a subscriber has not received, however long it was away', () => {
   const unread = new Date('2026-02-01T00:00:00Z');
   expect(retentionCutoffs(NOW, KEEP, unread).rolloutDetails).toEqual(unread);
   const lately = new Date('2026-11-30T00:00:00Z');

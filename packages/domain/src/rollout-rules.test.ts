@@ -90,7 +90,7 @@ describe('each broken rule by its name', () => {
   });
 });
 
-test('of several artifacts each is judged, by its own field', () => {
+test('each of several artifacts is checked, and reported on its own field', () => {
   const artifacts = [
     { field: 'artifacts.linux/amd64', url: 'https://example.org/node', checksum: DIGEST },
     { field: 'artifacts.linux/arm64', url: 'https://example.org/node', checksum: 'latest' },
@@ -103,7 +103,7 @@ test('of several artifacts each is judged, by its own field', () => {
   ]);
 });
 
-test('all broken rules are told at once, in their order', () => {
+test('all broken rules are reported at once, in order', () => {
   const all = broken({
     ...file(''),
     targetVersion: 'v1',
@@ -156,14 +156,14 @@ describe('groups', () => {
     ]);
   });
 
-  test('rule 9: a policy, a version and a place for every component', () => {
+  test('rule 9: a policy, a version and a position for every component', () => {
     expect(codes({ failurePolicy: null })).toEqual(['failure_policy_missing']);
     expect(codes({ desiredVersions: {} })).toEqual(['desired_versions_empty']);
     expect(codes({ componentOrder: group.componentOrder.slice(0, 1) })).toEqual(['component_order_incomplete']);
   });
 });
 
-describe('an order that can not be', () => {
+describe('invalid ordering options', () => {
   const batch = { selector: { labels: { zone: 'eu' } } };
   const canary = { strategy: 'canary', canarySize: 1 } as const;
   const ramp = { start: 1, factor: 2, max: 50 };
@@ -194,7 +194,7 @@ describe('an order that can not be', () => {
     expect(broken({ batchSize: 1, ...differs })).toEqual([told]);
   });
 
-  test('every part that goes together does', () => {
+  test('compatible options are accepted together', () => {
     const order = { canary_node_ids: ['a', 'b'], batches: [{ ...batch, percent: 50 }, batch], ramp };
     expect(broken({ ...canary, canarySize: 2, batchSize: 1, order })).toEqual([]);
   });

@@ -56,7 +56,7 @@ test(
 );
 
 test(
-  'the simulation reaches every kind of end, so that its silence means something',
+  'the simulation reaches every final status, so that a pass is meaningful',
   () => {
     const ends = new Set<string>();
     const property = fc.property(aWorld, fc.array(aStep, { minLength: 20, maxLength: 60 }), (spec, steps) => {

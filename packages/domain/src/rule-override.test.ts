@@ -17,7 +17,7 @@ test('an override names its rule, and holds until it expires', () => {
   expect(isOverridden(rule, [said({ rule: 'freeze/other' })], 0)).toBe(false);
 });
 
-test('where two people are asked, the same one twice is not two', () => {
+test('a rule that needs two people is not overridden by the same person twice', () => {
   const rule = { name: 'freeze/payout', persons: 2 } as const;
   expect(isOverridden(rule, [said(), said({ reason: 'really' })], 0)).toBe(false);
   expect(isOverridden(rule, [said(), said({ actor: 'key:bob' })], 0)).toBe(true);

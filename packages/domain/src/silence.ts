@@ -20,8 +20,8 @@ export function isRecovering(silenceCountsFrom: number | undefined, now: number)
 }
 
 /**
- * Whether an outage of the control plane explains the node's silence. Such a node is neither online nor offline: it is not
- * started, not skipped and not marked down, and it counts as unavailable in budgets and quorums.
+ * Whether an outage of the control plane explains the node's silence. Such a node is neither online nor offline: it is
+ * not started, not skipped and not marked down, and it counts as unavailable in budgets and quorums.
  */
 export function isReconnecting(
   node: Heartbeats | undefined,

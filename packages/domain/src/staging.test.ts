@@ -30,41 +30,41 @@ const has = (state: 'staged' | 'armed'): StagedRow => ({
   stageChangedAt: now,
 });
 
-describe('what a node is told to have ready ahead', () => {
-  test('it is told once, and not again while it works or once it is ready', () => {
+describe('staging commands', () => {
+  test('one is sent once, and not again while the node is staging or ready', () => {
     expect(stageOrder(rollout, fresh, now)).toBe('staged');
     const working = { ...fresh, stageGoal: 'staged', stageState: 'staging', isBeingTold: true } as const;
     expect(stageOrder(rollout, working, now)).toBeNull();
     expect(stageOrder(rollout, has('staged'), now)).toBeNull();
   });
 
-  test('one that was not ready is told again after a while, if its agent is there', () => {
+  test('a node that was not ready is staged again after a while, if its agent is online', () => {
     const row = { ...has('staged'), stageState: 'not_ready', stageChangedAt: now } as const;
     expect(stageOrder(rollout, row, now + STAGE_AGAIN_MS - 1)).toBeNull();
     expect(stageOrder(rollout, row, now + STAGE_AGAIN_MS)).toBe('staged');
     expect(stageOrder(rollout, { ...row, online: false }, now + STAGE_AGAIN_MS)).toBeNull();
   });
 
-  test('an agent that is away is not told to begin, and is told to take back what it has', () => {
+  test('an offline agent is not asked to stage, but is asked to unstage', () => {
     expect(stageOrder(rollout, { ...fresh, online: false }, now)).toBeNull();
     const canceled = { ...rollout, status: 'canceled' } as const;
     expect(stageOrder(canceled, { ...has('armed'), online: false }, now)).toBe('unstaged');
   });
 
   test.each(['canceled', 'failed', 'completed', 'rolled_back'] as const)(
-    'a rollout that is %s takes back what a node has and was not used',
+    'a rollout that is %s unstages what a node has not used',
     (status) => {
       expect(stageOrder({ ...rollout, status }, has('staged'), now)).toBe('unstaged');
       expect(stageOrder({ ...rollout, status }, fresh, now)).toBeNull();
     },
   );
 
-  test('a node that is left out, and a rollout on its way back, take it back too', () => {
+  test('a skipped node and a rollback unstage too', () => {
     expect(stageOrder(rollout, { ...has('staged'), status: 'skipped' }, now)).toBe('unstaged');
     expect(stageOrder({ ...rollout, direction: 'rollback' }, has('staged'), now)).toBe('unstaged');
   });
 
-  test('taking back is told until the agent says that it did', () => {
+  test('unstaging is repeated until the agent confirms it', () => {
     const row = { ...has('staged'), stageGoal: 'unstaged' } as const;
     const canceled = { ...rollout, status: 'canceled' } as const;
     expect(stageOrder(canceled, row, now)).toBe('unstaged');
@@ -72,13 +72,13 @@ describe('what a node is told to have ready ahead', () => {
     expect(stageOrder(canceled, { ...row, stageState: 'unstaged' }, now)).toBeNull();
   });
 
-  test('an attempt that has begun decides for itself', () => {
+  test('none is sent once the attempt has started', () => {
     for (const status of ['in_progress', 'validating', 'succeeded', 'failed', 'rolled_back'] as const) {
       expect(stageGoal({ ...rollout, status: 'canceled' }, { ...has('staged'), status })).toBeNull();
     }
   });
 
-  test('a pause disarms, and begins nothing new; running again arms again', () => {
+  test('a pause disarms and stages nothing new; a resume arms again', () => {
     const onHost = { ...rollout, activatesOnHost: true };
     const paused = { ...onHost, status: 'paused' } as const;
     expect(stageOrder(onHost, fresh, now)).toBe('armed');
@@ -87,14 +87,14 @@ describe('what a node is told to have ready ahead', () => {
     expect(stageOrder(onHost, has('staged'), now)).toBe('armed');
   });
 
-  test('a rule of people or calendar disarms, and arms again once it is gone', () => {
+  test('a hold or time rule disarms, and the node is armed again once it is gone', () => {
     const onHost = { ...rollout, activatesOnHost: true };
     expect(stageOrder(onHost, { ...fresh, mayArm: false }, now)).toBe('staged');
     expect(stageOrder(onHost, { ...has('armed'), mayArm: false, online: false }, now)).toBe('staged');
     expect(stageOrder(onHost, has('staged'), now)).toBe('armed');
   });
 
-  test('an armed node that is reached is told anew long before its order lapses', () => {
+  test('a reachable node is armed again long before its arming expires', () => {
     const onHost = { ...rollout, activatesOnHost: true };
     expect(REARM_MS * 2).toBeLessThanOrEqual(ARMED_FOR_MS);
     expect(stageOrder(onHost, has('armed'), now + REARM_MS - 1)).toBeNull();
@@ -102,7 +102,7 @@ describe('what a node is told to have ready ahead', () => {
     expect(stageOrder(onHost, { ...has('armed'), online: false }, now + REARM_MS)).toBeNull();
   });
 
-  test('a disarming that got no answer is told again', () => {
+  test('an unanswered disarm is sent again', () => {
     const paused = { ...rollout, activatesOnHost: true, status: 'paused' } as const;
     expect(stageOrder(paused, { ...has('armed'), stageGoal: 'staged' }, now)).toBe('staged');
   });
@@ -111,7 +111,7 @@ describe('what a node is told to have ready ahead', () => {
 describe('the phase before the first batch', () => {
   const staging = { stage: true, batchSize: 2 } as const;
 
-  test('no node starts before all that are reached have said whether they are ready', () => {
+  test('no node starts until all reachable nodes have reported whether they are ready', () => {
     const nodes = [aRow('a', { stageState: 'staged' }), aRow('b', { stageState: 'not_ready' }), aRow('c')];
     const decision = decideNext(aSnapshot({ rollout: staging, nodes }), now);
     expect(decision).toMatchObject({
@@ -120,25 +120,25 @@ describe('the phase before the first batch', () => {
     });
   });
 
-  test('one of a later batch is waited for as well: staging knows no batches', () => {
+  test('a node of a later batch is waited for too: staging ignores batches', () => {
     const nodes = [aRow('a', { stageState: 'staged' }), aRow('b', { batchIndex: 1, stageState: 'staging' })];
     expect(told(decideNext(aSnapshot({ rollout: staging, nodes }), now))).toBe('wait staging_nodes (running)');
   });
 
-  test('neither one that can not, nor one whose agent is away, holds the others', () => {
+  test('a node that is not ready or is offline does not block the others', () => {
     const nodes = [aRow('a', { stageState: 'not_ready' }), aRow('b')];
     const fleet = [aNode('b', { online: false })];
     expect(told(decideNext(aSnapshot({ rollout: staging, nodes, fleet }), now))).toBe('run a#1 b#1 (running)');
   });
 
-  test('at the scheduled height or time it holds nobody', () => {
+  test('at the scheduled height or time it blocks no node', () => {
     const late = { rollout: { ...staging, startAtHeight: 500 }, chain: { bestHeight: 500, heightGrewAt: now } };
     expect(told(decideNext(aSnapshot({ ...late, nodes: [aRow('a')] }), now))).toBe('run a#1 (running)');
     const timed = aSnapshot({ rollout: { ...staging, startAt: now }, nodes: [aRow('a')] });
     expect(told(decideNext(timed, now))).toBe('run a#1 (running)');
   });
 
-  test('it goes on from rows alone: what is in flight stays so, whatever was staged', () => {
+  test('it resumes from rows alone: nodes in flight stay in flight, whatever was staged', () => {
     const nodes = [inFlight('a'), aRow('b', { stageState: 'staged' })];
     expect(told(decideNext(aSnapshot({ rollout: staging, nodes }), now))).toMatch(/^run b#1/);
   });
@@ -148,7 +148,7 @@ describe('where the agents swap by themselves', () => {
   const rollout = { strategy: 'all_at_once', stage: true, activation: 'height', startAtHeight: 500 } as const;
   const at = (bestHeight: number) => ({ bestHeight, heightGrewAt: now });
 
-  test('nobody is started before the height, nor at it while the node has not told', () => {
+  test('no node starts before the height, nor at the height until it has reported', () => {
     const nodes = [aRow('a', { stageState: 'armed' }), aRow('b', { stageState: 'armed' })];
     expect(told(decideNext(aSnapshot({ rollout, chain: at(499), nodes }), now))).toMatch(/armed_for_height/);
     expect(told(decideNext(aSnapshot({ rollout, chain: at(500), nodes }), now))).toBe(
@@ -156,18 +156,18 @@ describe('where the agents swap by themselves', () => {
     );
   });
 
-  test('a node that told its swap is taken at once, whatever else holds', () => {
+  test('a node that reported its swap starts at once, whatever else blocks it', () => {
     const nodes = [aRow('a', { stageState: 'activated' }), aRow('b', { stageState: 'armed' })];
     expect(told(decideNext(aSnapshot({ rollout, chain: at(499), nodes }), now))).toMatch(/^run a#1/);
   });
 
-  test('past the height a node that is reached and did nothing is upgraded late; one that is away is waited for', () => {
+  test('past the height, a reachable node that did not swap is upgraded late; an offline one is waited for', () => {
     const nodes = [aRow('a', { stageState: 'not_ready' }), aRow('b', { stageState: 'armed' })];
     const fleet = [aNode('b', { online: false })];
     expect(told(decideNext(aSnapshot({ rollout, chain: at(501), nodes, fleet }), now))).toBe('run a#1 (running)');
   });
 
-  test('what swapped is told nothing more', () => {
+  test('a node that has swapped gets no more staging commands', () => {
     const row = { ...has('armed'), stageState: 'activated' } as const;
     expect(
       stageOrder({ status: 'canceled', direction: 'upgrade', stage: true, activatesOnHost: true }, row, now),

@@ -26,8 +26,8 @@ export function controlReason(code: ReasonCode, control: RolloutControl | null):
 }
 
 /**
- * Whether the rollout's pause was lifted by something newer than it: a resume, or a force where force counts. A pause for a
- * stalled health check ends with that check.
+ * Whether the rollout's pause was lifted by something newer than it: a resume, or a force where force counts. A pause
+ * for a stalled health check ends with that check.
  */
 function isLifted({ snapshot, controls }: DecisionContext): boolean {
   const { statusChangedAt, statusReason } = snapshot.rollout;

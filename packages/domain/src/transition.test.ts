@@ -140,7 +140,7 @@ test('a refusal names the machine, both states and what would be legal', () => {
   );
 });
 
-test('a rollout is over exactly when it no longer takes its chain', () => {
+test('a rollout is finished exactly when it no longer blocks its chain', () => {
   const over = Object.keys(ROLLOUT_TRANSITIONS).filter((status) => isEndedRollout(status as 'pending'));
   expect(over).toEqual(['completed', 'failed', 'canceled', 'rolled_back']);
   expect(ACTIVE_ROLLOUT_STATUSES).toEqual(['pending', 'running', 'paused']);

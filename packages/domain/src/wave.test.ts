@@ -26,7 +26,7 @@ test.each([
   expect(decide(rows)).toMatchObject({ kind: 'run', nodes: { length: count } });
 });
 
-test('nothing more is offered while most of a wave is out, and the rollout looks again by itself', () => {
+test('nothing more is offered while most of a wave is outstanding, and the rollout polls', () => {
   expect(decide({ offered: 51 })).toMatchObject({
     kind: 'wait',
     until: now + 1_000,

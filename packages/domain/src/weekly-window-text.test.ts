@@ -36,12 +36,12 @@ test('what is written is read as the same window', () => {
   );
 });
 
-test('several times, and the least time left, are told', () => {
+test('several ranges and the minimum time left are shown', () => {
   const weekly = [
     { days: ['mon' as const], from: '01:00', to: '02:00' },
     { days: WEEKDAYS, from: '05:00', to: '06:00' },
   ];
   expect(weeklyWindowText({ time_zone: 'UTC', weekly, min_left_minutes: 20 })).toBe(
-    'mon 01:00-02:00 and daily 05:00-06:00 UTC, to the last 20 min',
+    'mon 01:00-02:00 and daily 05:00-06:00 UTC, except the last 20 min',
   );
 });

@@ -71,12 +71,12 @@ describe('windows on the days when the clock changes', () => {
     expect(openings(daily(zone, from, to), day)).toEqual(expected === 'none' ? [] : [expected]);
   });
 
-  test('a calendar day that a zone left out has no window', () => {
+  test('a calendar day that a zone skipped has no window', () => {
     expect(openings(daily('Pacific/Apia', '10:00', '12:00'), '2011-12-30')).toEqual([]);
   });
 });
 
-describe('how a window stands', () => {
+describe('the state of a window', () => {
   const weekend: WeeklyWindow = { time_zone: 'UTC', weekly: [{ days: ['sun'], from: '22:00', to: '04:00' }] };
   const at = (text: string) => Date.parse(text);
 
@@ -97,7 +97,7 @@ describe('how a window stands', () => {
     expect(windowState(halves, at('2026-06-08T10:30:00Z')).closesAt).toBe(at('2026-06-08T12:00:00Z'));
   });
 
-  test('with a least time left nothing starts in the last minutes', () => {
+  test('with a minimum time left, nothing starts in the last minutes', () => {
     const window = { ...daily('UTC', '10:00', '12:00'), min_left_minutes: 30 };
     expect(windowState([window], at('2026-06-08T11:29:59Z'))).toMatchObject({
       open: true,
@@ -174,7 +174,7 @@ function openByLooking({ time_zone, weekly }: WeeklyWindow, from: number, to: nu
   return (ms) => spans.some((span) => span.from <= ms && ms < span.to);
 }
 
-test('the state is what one sees who looks at the clock of the zone all the time, at any time of any year', () => {
+test('the state matches brute-force sampling of the local clock, at any time of any year', () => {
   const somewhen = fc.integer({ min: 0, max: 365 * 20 }).map((day) => Date.parse('2015-01-01T00:00:00Z') + day * DAY);
   // Half of the runs are near a change of the clock, where mistakes are.
   const changes = fc

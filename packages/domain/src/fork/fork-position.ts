@@ -30,8 +30,8 @@ export interface WantedFork {
 const UNREPORTED_BLOCKS = 30;
 
 /**
- * Whether there is positive evidence that the node's old binary has stopped for the wanted fork. A height alone is never
- * enough, because a chain can pause at any block.
+ * Whether there is positive evidence that the node's old binary has stopped for the wanted fork. A height alone is
+ * never enough, because a chain can pause at any block.
  * @param chainHeight the best height in the fleet, used for a node that reports none
  */
 export function hasHalted(position: ForkPosition, wanted: WantedFork, chainHeight: number | null): boolean {
@@ -42,7 +42,9 @@ export function hasHalted(position: ForkPosition, wanted: WantedFork, chainHeigh
   return swappedBefore && notice === null && wanted.height !== null && isAt(wanted.height, height, down);
 }
 
-/** Whether `announced` is the scheduled height. Rollouts used to be scheduled for the block before, which still works. */
+/**
+ * Whether `announced` is the scheduled height. Rollouts used to be scheduled for the block before, which still works.
+ */
 export function isSameHeight(announced: number, scheduled: number): boolean {
   return announced === scheduled || announced === scheduled + 1;
 }

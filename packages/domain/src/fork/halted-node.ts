@@ -12,8 +12,8 @@ export function isHaltedForFork(nodeId: string, { rollout, chain, fleet }: Rollo
 }
 
 /**
- * Whether the node is stuck at the fork's height while the chain has crossed it. This is the only evidence available for a
- * node whose agent sends no halt notice.
+ * Whether the node is stuck at the fork's height while the chain has crossed it. This is the only evidence available
+ * for a node whose agent sends no halt notice.
  */
 export function isLeftAtFork(position: ForkPosition, fork: number, chainHeight: number | null, now: number): boolean {
   const { height } = position;

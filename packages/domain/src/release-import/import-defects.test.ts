@@ -66,7 +66,10 @@ const CASES: Readonly<Record<Exclude<ImportDefectCode, Downloaded>, readonly [Im
     judged(readCosmosRegistry([], { file: 'versions.json', version: 'v2', targetVersion: null })),
     'versions.json: This is neither a versions.json',
   ],
-  version_unknown: [judged(registry([{ name: 'v1', tag: 'v1.0.1' }])), 'There is no version "v2"; there are: v1'],
+  version_unknown: [
+    judged(registry([{ name: 'v1', tag: 'v1.0.1' }])),
+    'There is no version "v2". Available versions: v1',
+  ],
   version_duplicate: [
     judged(
       registry([
@@ -76,24 +79,24 @@ const CASES: Readonly<Record<Exclude<ImportDefectCode, Downloaded>, readonly [Im
     ),
     'Two entries are called "v2", at versions[0] and versions[1].',
   ],
-  version_missing: [entry({ tag: undefined }), 'versions[0].tag: Which version "v2" brings is not said.'],
-  version_disputed: [entry({ recommended_version: 'v2.1' }), 'recommended_version is v2.1, the tag v2.'],
+  version_missing: [entry({ tag: undefined }), 'versions[0].tag: No version is specified for "v2".'],
+  version_disputed: [entry({ recommended_version: 'v2.1' }), 'recommended_version is v2.1, but the tag is v2.'],
   version_spelled_twice: [
     entry({ recommended_version: '2' }),
-    'recommended_version is 2, the tag v2: the tag is taken.',
+    'recommended_version is 2 and the tag is v2: the tag is used.',
   ],
   prerelease: [entry({ tag: 'v2-rc1', binaries: { 'linux/amd64': at('x', undefined, 'v2-rc1') } }), 'v2-rc1 is a pre'],
   draft: [judged(release({ draft: true })), 'The release is a draft'],
   height_missing: [entry({ height: undefined }), 'versions[0].height: No height is given'],
-  binaries_missing: [entry({ binaries: undefined }), 'versions[0].binaries: No binary is named.'],
+  binaries_missing: [entry({ binaries: undefined }), 'versions[0].binaries: No binary is listed.'],
   platform_missing: [
     entry({}, { platforms: ['linux/arm64'] }),
-    'There is no file for linux/arm64; there are some for: linux/amd64',
+    'There is no file for linux/arm64. Available platforms: linux/amd64',
   ],
-  platform_unknown: [binaries({ ...GOOD, any: at('demod') }), '"any" is no platform that nodes run on'],
+  platform_unknown: [binaries({ ...GOOD, any: at('demod') }), '"any" is not a known platform'],
   platform_mismatch: [
     binaries({ 'linux/arm64': at('demod_Darwin_arm64') }),
-    'The file "demod_Darwin_arm64" is for darwin/arm64 by its name, and stands under linux/arm64.',
+    'The name of the file "demod_Darwin_arm64" indicates darwin/arm64, but it is listed under linux/arm64.',
   ],
   image_only: [binaries({ 'linux/amd64': 'ghcr.io/org/demo:v2' }), '"ghcr.io/org/demo:v2" names a container image.'],
   asset_ambiguous: [
@@ -101,7 +104,7 @@ const CASES: Readonly<Record<Exclude<ImportDefectCode, Downloaded>, readonly [Im
     'Several files are for linux/amd64: demod-linux-amd64, demod-race-linux-amd64.',
   ],
   asset_unknown: [judged(release({}, { 'linux/amd64': 'nope' })), 'The release has no file "nope".'],
-  url_malformed: [binaries({ 'linux/amd64': 'see the wiki' }), '"see the wiki" is no web address.'],
+  url_malformed: [binaries({ 'linux/amd64': 'see the wiki' }), '"see the wiki" is not a web URL.'],
   url_not_https: [binaries({ 'linux/amd64': 'http://a.test/demod' }), '"http://a.test/demod" is not https'],
   url_shared: [
     binaries({ 'linux/amd64': at('demod'), 'linux/arm64': at('demod') }),
@@ -109,30 +112,33 @@ const CASES: Readonly<Record<Exclude<ImportDefectCode, Downloaded>, readonly [Im
   ],
   url_other_version: [
     binaries({ 'linux/amd64': at('demod', undefined, 'v1.9') }),
-    'The address is of release v1.9, and the version is v2.',
+    'The URL points to release v1.9, but the version is v2.',
   ],
   checksum_missing: [binaries({ 'linux/amd64': at('demod', '') }), 'No checksum is given for linux/amd64.'],
-  checksum_without_algorithm: [binaries({ 'linux/amd64': at('demod', SUM) }), `"${SUM}" does not say what it is`],
-  checksum_wrong_algorithm: [binaries({ 'linux/amd64': at('demod', 'md5:aa') }), '"md5:aa" is MD5, and only SHA-256'],
+  checksum_without_algorithm: [binaries({ 'linux/amd64': at('demod', SUM) }), `"${SUM}" does not name its algorithm`],
+  checksum_wrong_algorithm: [binaries({ 'linux/amd64': at('demod', 'md5:aa') }), '"md5:aa" is MD5, but only SHA-256'],
   checksum_malformed: [
     binaries({ 'linux/amd64': at('demod', `sha256:${SUM}1`) }),
-    `"sha256:${SUM}1" is no SHA-256: it has 65`,
+    `"sha256:${SUM}1" is not a SHA-256 checksum: it has 65`,
   ],
   checksum_upper_case: [binaries({ 'linux/amd64': at('demod', `sha256:${SUM.toUpperCase()}`) }), 'is in upper case'],
   checksum_shared: [
     binaries({ 'linux/amd64': at('a'), 'linux/arm64': at('b') }),
-    'linux/arm64 and linux/amd64 have the same checksum, and different files.',
+    'linux/arm64 and linux/amd64 have the same checksum but different files.',
   ],
   checksum_disputed: [
     listed(`${SUM}  demod-linux-amd64\n${OTHER}  demod-linux-amd64`),
     `SHA256SUMS: line 1: Two checksums are given for "demod-linux-amd64": ${SUM} and ${OTHER} (SHA256SUMS: line 2).`,
   ],
-  checksum_line_malformed: [listed('<html>'), 'SHA256SUMS: line 1: The line "<html>" is no checksum of a file'],
+  checksum_line_malformed: [listed('<html>'), 'SHA256SUMS: line 1: The line "<html>" is not a file checksum'],
   archive_member_missing: [
     binaries({ 'linux/amd64': at('demod.tar.gz') }),
-    '"demod.tar.gz" is an archive, and which file',
+    '"demod.tar.gz" is an archive, and the binary inside it',
   ],
-  archive_unsupported: [binaries({ 'linux/amd64': at('demod.tar.zst') }), '"demod.tar.zst" is no form of archive'],
+  archive_unsupported: [
+    binaries({ 'linux/amd64': at('demod.tar.zst') }),
+    '"demod.tar.zst" is not in an archive format',
+  ],
   plan_info_empty: [plan('{"name":"v2","height":"5","info":""}'), "plan.json: info: The plan's info is empty"],
 };
 
@@ -144,7 +150,7 @@ describe('defects of announcements, each named with file and field', () => {
     expect(found[0]?.stops).toBe(IMPORT_DEFECTS[code as ImportDefectCode].stops);
   });
 
-  it('makes no artifact of a file whose checksum is not one', () => {
+  it('makes no artifact from a file with an invalid checksum', () => {
     for (const sum of [
       '',
       'md5:aa',

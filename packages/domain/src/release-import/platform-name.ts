@@ -34,7 +34,9 @@ export interface NamedPlatform {
   readonly arch: string | null;
 }
 
-/** Reads a file's name as projects write them: `gaiad-v9-linux-amd64`, `lighthouse-v8-aarch64-unknown-linux-gnu.tar.gz`. */
+/**
+ * Reads a file's name as projects write them: `gaiad-v9-linux-amd64`, `lighthouse-v8-aarch64-unknown-linux-gnu.tar.gz`.
+ */
 export function platformInName(name: string): NamedPlatform {
   return { os: found(name, OPERATING_SYSTEMS), arch: found(name, ARCHITECTURES) };
 }

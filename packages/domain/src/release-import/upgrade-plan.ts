@@ -68,7 +68,10 @@ function parsed(text: string): unknown {
   }
 }
 
-/** Reads `info`, or the file it names, as Cosmovisor does: `{"binaries": {"linux/amd64": "https://…?checksum=sha256:…"}}`. */
+/**
+ * Reads `info`, or the file it names, as Cosmovisor does:
+ * `{"binaries": {"linux/amd64": "https://…?checksum=sha256:…"}}`.
+ */
 export function readPlanInfo(info: string, place: AnnouncedPlace): PlanInfo {
   if (info === '' || info === '""') return { kind: 'unusable', defect: importDefect('plan_info_empty', place) };
   if (/^[a-z][a-z0-9+.-]*:\/\/\S+$/i.test(info)) return { kind: 'elsewhere', ...splitAddress(info) };

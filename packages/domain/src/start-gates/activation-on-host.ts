@@ -7,7 +7,9 @@ import { type GateContext, OPEN, type StartGate, wait } from './start-gate.ts';
 
 /** The poll interval, in milliseconds. A swap's result wakes the rollout, but a chain passing the height does not. */
 const LOOK_AGAIN_MS = 5_000;
-/** An armed agent swaps its halted node by itself. The rollout steps in only when that has not happened for this long. */
+/**
+ * An armed agent swaps its halted node by itself. The rollout steps in only when that has not happened for this long.
+ */
 const LEFT_TO_THE_AGENT_MS = 60_000;
 
 const armedOfPending = onceAQuestion(({ nodes }: RolloutSnapshot) => ({

@@ -11,7 +11,7 @@ const rollout = { batchSize: 3 } as const;
 const full = aBudget({ names: ['x'] });
 
 describe('a disruption budget', () => {
-  test('counts the nodes that the same answer starts', () => {
+  test('counts the nodes that the same decision starts', () => {
     const decision = decideNext(aSnapshot({ rollout, nodes, budgets: [aBudget({ maxUnavailable: 2 })] }), now);
     expect(told(decision)).toBe('run a#1 b#1 (running)');
     expect(decision).toMatchObject({ reasons: [{ code: 'disruption_budget_reached', nodeIds: ['c'] }] });
@@ -23,11 +23,11 @@ describe('a disruption budget', () => {
     expect(decision).toMatchObject({ kind: 'wait', reasons: [{}, { code: 'disruption_budget_reached' }] });
   });
 
-  test('names the budget, its limit and who is down, and is asked again by itself', () => {
+  test('names the budget, its limit and the nodes that are down, and polls', () => {
     const decision = decideNext(aSnapshot({ nodes: [aRow('a')], budgets: [full] }), now);
     expect(decision).toMatchObject({ kind: 'wait', until: now + 10_000 });
     expect('reasons' in decision && decision.reasons.map(sentenceOf)).toEqual([
-      'Disruption budget fleet: 1 of 10 nodes may be unavailable, and 1 are or are about to be: x.',
+      'Disruption budget fleet: 1 of 10 nodes may be unavailable. Unavailable or about to stop: 1 (x).',
     ]);
   });
 
@@ -42,7 +42,7 @@ describe('a disruption budget', () => {
     }
   });
 
-  test('an ill node may still serve: it needs its place, and takes the one that it fills already', () => {
+  test('an unhealthy node may still serve: it needs a slot, and uses the one that it already occupies', () => {
     const ill = [aNode('a', { state: 'degraded' })];
     const only = aSnapshot({ nodes: [aRow('a')], fleet: ill, budgets: [aBudget({ names: ['a'] })] });
     expect(told(decideNext(only, now))).toBe('run a#1 (running)');
@@ -50,7 +50,7 @@ describe('a disruption budget', () => {
     expect(told(decideNext(both, now))).toBe('wait disruption_budget_reached (running)');
   });
 
-  test('the way back and a retry obey it too', () => {
+  test('applies to rollbacks and retries too', () => {
     const retry = [ended('a', 'failed', { requestedAttempt: 2 })];
     expect(told(decideNext(aSnapshot({ rollout: { failureThreshold: 1 }, nodes: retry, budgets: [full] }), now))).toBe(
       'wait disruption_budget_reached (running)',
@@ -64,7 +64,7 @@ describe('a disruption budget', () => {
     expect(told(decideNext(back, now))).toBe('wait disruption_budget_reached (running)');
   });
 
-  test('force does not lift it; a person who sets it aside by name does, for this rollout', () => {
+  test('force does not lift it; an override by name does, for this rollout', () => {
     const forced = aSnapshot({ nodes: [aRow('a')], budgets: [full], controls: [aControl('force', 1)] });
     expect(told(decideNext(forced, now))).toBe('wait disruption_budget_reached (running)');
     const word = { rule: 'disruption_budget/fleet', actor: 'ann', reason: 'now', createdAt: 0, expiresAt: now + 1 };
@@ -73,7 +73,7 @@ describe('a disruption budget', () => {
     );
   });
 
-  test('each value of its label has a budget of its own, and every full one is told', () => {
+  test('each value of its label has its own budget, and every full one is reported', () => {
     const zone = (id: string, name: string) => aNode(id, { labels: { zone: name } });
     const groups = new Map([
       ['north', { members: 4, unavailable: 1, names: ['x'] }],
@@ -99,7 +99,7 @@ describe('a disruption budget', () => {
     expect(told(decideNext(aSnapshot({ nodes: [aRow('a')], budgets: [elsewhere] }), now))).toBe('run a#1 (running)');
   });
 
-  test('a node in flight has its place', () => {
+  test('a node in flight occupies a slot', () => {
     const snapshot = aSnapshot({ rollout, nodes: [inFlight('a'), aRow('b')], budgets: [aBudget({ names: ['a'] })] });
     expect(told(decideNext(snapshot, now))).toBe('wait nodes_in_flight disruption_budget_reached (running)');
   });
@@ -109,8 +109,8 @@ test.each([
   [3, 100, 3, ''],
   ['25%', 10, 2, ' (25%, rounded down)'],
   ['100%', 7, 7, ' (100%, rounded down)'],
-  ['10%', 9, 1, ' (10% is less than one node, so the least limit of 1 holds)'],
-  ['10%', 0, 1, ' (10% is less than one node, so the least limit of 1 holds)'],
-])('a limit of %s of %i nodes is %i, and the floor is said', (max, members, count, how) => {
+  ['10%', 9, 1, ' (10% is less than one node, so the minimum of 1 applies)'],
+  ['10%', 0, 1, ' (10% is less than one node, so the minimum of 1 applies)'],
+])('a limit of %s of %i nodes is %i, and the message explains the minimum', (max, members, count, how) => {
   expect(budgetLimit(max, members)).toEqual({ count, how });
 });

@@ -17,7 +17,7 @@ describe('the quorum guard', () => {
     expect(told(decision)).toBe('run a#1 (running)');
     expect(decision).toMatchObject({ reasons: [{ code: 'quorum_at_risk', nodeIds: ['b', 'c', 'd'] }] });
     expect('reasons' in decision && decision.reasons.map(sentenceOf)).toEqual([
-      'With b down, 0.50 of the voting power of chain would be, and it must stay below 1/3. Down or about to be: a.',
+      'Stopping b would leave 0.50 of the voting power of chain offline, which must stay below 1/3. Down or about to stop: a.',
     ]);
   });
 
@@ -46,7 +46,7 @@ describe('the quorum guard', () => {
     expect(told(decideNext(snapshot, now))).toBe('run a#1 (running)');
   });
 
-  test('an ill validator may still sign: it is counted once, and needs room like a healthy one', () => {
+  test('an unhealthy validator may still sign: it is counted once, and needs room like a healthy one', () => {
     const fleet = [aNode('a', { votingPower: 10n, state: 'degraded' })];
     const alone = aSnapshot({ nodes: [aRow('a')], fleet, quorum: { down: 10n, names: ['a'] } });
     expect(told(decideNext(alone, now))).toBe('run a#1 (running)');
@@ -54,7 +54,7 @@ describe('the quorum guard', () => {
     expect(told(decideNext(both, now))).toBe('wait quorum_at_risk (running)');
   });
 
-  test('power that nobody knows never opens it: not its own, not that of who is down, not of the chain', () => {
+  test('unknown voting power keeps it closed, whether of the node, of a node that is down or of the chain', () => {
     const why = (quorum: object, power?: bigint) => {
       const fleet = [aNode('a', { votingPower: power ?? null })];
       const decision = decideNext(aSnapshot({ nodes: [aRow('a')], fleet, quorum }), now);
@@ -76,7 +76,7 @@ describe('the quorum guard', () => {
     );
   });
 
-  test('retry and way back obey; force does not lift it, an override by name does', () => {
+  test('applies to retries and rollbacks; force does not lift it, an override by name does', () => {
     const quorum = { down: 10n, names: ['x'] };
     const retry = { rollout: { failureThreshold: 1 }, nodes: [ended('a', 'failed', { requestedAttempt: 2 })] };
     const back = {
@@ -112,7 +112,7 @@ test.each([
   expect(parseShare(text) !== null).toBe(good);
 });
 
-test('a share for people is rounded up, so that a limit never looks kept that was not', () => {
+test('a displayed share is rounded up, so that an exceeded limit never looks met', () => {
   expect([shareText(1n, 3n), shareText(3n, 4n), shareText(1n, 1n), shareText(0n, 5n)]).toEqual([
     '0.34',
     '0.75',

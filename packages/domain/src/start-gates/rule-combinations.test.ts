@@ -11,7 +11,7 @@ const together = pairs.filter(([first, second]) => neverTogether(first, second) 
 const apart = pairs.filter(([first, second]) => neverTogether(first, second) !== null);
 
 describe.each(PURPOSES)('any two rules hold a node (%s)', (purpose) => {
-  test('none alone holds what it should let pass, and each is told in decision and why', () => {
+  test('no rule alone blocks what it should pass, and each appears in the decision and the waiting reasons', () => {
     expect(answerFor({ gates: [], purpose })).toEqual({ decided: [], told: [], starts: true });
     for (const gate of START_GATE_NAMES) {
       const codes = holdsOn(gate, purpose) ? codesOf([gate]) : [];
@@ -20,7 +20,7 @@ describe.each(PURPOSES)('any two rules hold a node (%s)', (purpose) => {
     }
   });
 
-  test('both are told, in the order of the gates, whichever came first; none is lost', () => {
+  test('both are reported, in gate order, whichever came first', () => {
     for (const pair of together) {
       const codes = codesOf(pair.filter((gate) => holdsOn(gate, purpose)));
       const answer = { decided: codes, told: codes, starts: codes.length === 0 };
@@ -29,7 +29,7 @@ describe.each(PURPOSES)('any two rules hold a node (%s)', (purpose) => {
     }
   });
 
-  test('with one of them set aside the other one holds still, and with both the node starts', () => {
+  test('with one overridden the other still blocks, and with both overridden the node starts', () => {
     for (const pair of together) {
       for (const aside of [[pair[0]], [pair[1]], pair]) {
         const left = pair.filter((gate) => !aside.includes(gate) || waysAround(gate) === null);
@@ -41,7 +41,7 @@ describe.each(PURPOSES)('any two rules hold a node (%s)', (purpose) => {
   });
 });
 
-test('an override that has expired sets nothing aside, whatever else holds', () => {
+test('an expired override has no effect, whatever else blocks the node', () => {
   const overridable = together.filter((pair) => pair.some((gate) => typeof waysAround(gate) === 'object'));
   expect(overridable.length).toBeGreaterThan(50);
   for (const pair of overridable) {
@@ -52,7 +52,7 @@ test('an override that has expired sets nothing aside, whatever else holds', () 
   }
 });
 
-test('two rules that never hold one node together leave the one that does', () => {
+test('of two rules that never block one node together, the one that applies is reported', () => {
   for (const pair of apart) {
     const { told, starts } = answerFor({ gates: pair, purpose: 'first' });
     expect(told, pair.join(' and ')).toHaveLength(1);

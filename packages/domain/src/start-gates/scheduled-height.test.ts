@@ -30,7 +30,7 @@ describe('a rollout that starts at a height', () => {
     }
   });
 
-  test('an unknown height waits and says so, and is asked again soon', () => {
+  test('an unknown height waits, is reported, and is checked again soon', () => {
     const decision = decideNext(aSnapshot({ rollout, nodes }), now);
     expect(decision).toMatchObject({
       kind: 'wait',
@@ -39,20 +39,20 @@ describe('a rollout that starts at a height', () => {
     });
   });
 
-  test('sleeps at most ten minutes, and at least a second when the rate was too hopeful', () => {
+  test('sleeps at most ten minutes, and at least a second when the estimate was too early', () => {
     const far = { bestHeight: 1, heightGrewAt: now, blockIntervalMs: 6_000_000 };
     expect(decideNext(aSnapshot({ rollout, chain: far, nodes }), now)).toMatchObject({ until: now + 600_000 });
     const late = { bestHeight: 499, heightGrewAt: 0, blockIntervalMs: 1_000 };
     expect(decideNext(aSnapshot({ rollout, chain: late, nodes }), now)).toMatchObject({ until: now + 1_000 });
   });
 
-  test('a person may set the height aside for the rollout', () => {
+  test('an operator can override the height for the rollout', () => {
     const word = { rule: 'start_at_height', actor: 'ann', reason: 'now', createdAt: 0, expiresAt: now + 1 };
     const chain = { bestHeight: 1, heightGrewAt: now };
     expect(told(decideNext(aSnapshot({ rollout, chain, nodes, overrides: [word] }), now))).toBe('run a#1 (running)');
   });
 
-  test('neither a retry nor the way back waits for it', () => {
+  test('neither a retry nor a rollback waits for it', () => {
     const chain = { bestHeight: 1, heightGrewAt: now };
     const retry = [ended('a', 'failed', { requestedAttempt: 2 })];
     expect(

@@ -39,8 +39,9 @@ export const scheduledHeight: StartGate = ({ row, purpose }, context) => {
 };
 
 /**
- * The chain is at the height, but this node may lag, and a fork's new binary crashes on the blocks before the fork. Where
- * nothing points to a fork, only a node that is catching up is waited for: a stuck one may need this very upgrade.
+ * The chain is at the height, but this node may lag, and a fork's new binary crashes on the blocks before the fork.
+ * Where nothing points to a fork, only a node that is catching up is waited for: a stuck one may need this very
+ * upgrade.
  */
 function untilNodeArrives(nodeId: string, height: number, { snapshot, now }: GateContext): GateVerdict {
   const position = snapshot.fleet.get(nodeId)?.fork;

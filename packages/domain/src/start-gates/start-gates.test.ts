@@ -78,19 +78,19 @@ describe('start gates', () => {
       expect(decision).toMatchObject({ reasons: [{ code: 'node_held', params, nodeIds: ['a'] }] });
     });
 
-    test('is asked again when the hold expires, and starts then', () => {
+    test('is checked again when the hold expires, and starts then', () => {
       const alone = aSnapshot({ nodes: [aRow('a')], fleet });
       expect(decideNext(alone, now)).toMatchObject({ kind: 'wait', until: hold.until });
       expect(told(decideNext(alone, hold.until))).toBe('run a#1 (running)');
     });
 
-    test('waits on the way back and as a retry too: whoever holds it is at work on it', () => {
+    test('waits in a rollback and a retry too, because someone is working on it', () => {
       const retry = [ended('a', 'failed', { requestedAttempt: 2 })];
       const decision = decideNext(aSnapshot({ rollout: { failureThreshold: 1 }, nodes: retry, fleet }), now);
       expect(told(decision)).toBe('wait node_held (running)');
     });
 
-    test('starts where one person set that hold aside for the rollout', () => {
+    test('starts when one person has overridden the hold for the rollout', () => {
       expect(told(decideNext(aSnapshot({ nodes: [aRow('a')], fleet, overrides: [override] }), now))).toBe(
         'run a#1 (running)',
       );

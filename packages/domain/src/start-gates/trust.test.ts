@@ -22,13 +22,13 @@ describe('trust', () => {
     expect(told(decide({ ...YOUNG, releasedAt: now - 72 * HOUR }))).toBe('run a#1 (running)');
   });
 
-  it('counts from when it was first seen where nobody says when it was released', () => {
+  it('counts from when it was first seen if the release date is unknown', () => {
     const seen = { ...YOUNG, releasedAt: null, firstSeenAt: now - 71 * HOUR };
     expect(decide(seen)).toMatchObject({ until: now + HOUR, reasons: [{ params: { known: 'first seen' } }] });
     expect(decide({ ...seen, firstSeenAt: null })).toMatchObject({ until: now + 72 * HOUR });
   });
 
-  it('holds artifacts from elsewhere and unsigned ones, and tells everything at once', () => {
+  it('blocks unsigned artifacts and those from other origins, and reports everything at once', () => {
     const all = aRelease({ ...YOUNG.rules, ...FOREIGN.rules, minimumAgeMs: HOUR, signatureRequired: true });
     expect(told(decide(all))).toBe('wait signature_demanded origin_not_allowed release_too_young (running)');
     expect(told(decide(aRelease({ signatureRequired: true }, { artifacts: [{ url: 'x', signed: true }] })))).toBe(
@@ -36,7 +36,7 @@ describe('trust', () => {
     );
   });
 
-  it('age and origin are set aside by two people, a signature by nobody', () => {
+  it('two people can override age and origin, but nobody can override a signature', () => {
     expect(told(decide(YOUNG, { overrides: setAside('trust/cooldown', 'ann') }))).toContain('wait');
     expect(told(decide(YOUNG, { overrides: setAside('trust/cooldown', 'ann', 'bob') }))).toBe('run a#1 (running)');
     expect(told(decide(FOREIGN, { overrides: setAside('trust/origin', 'ann', 'bob') }))).toBe('run a#1 (running)');
@@ -44,7 +44,7 @@ describe('trust', () => {
     expect(told(decide(unsigned, { overrides: setAside('trust/signature', 'ann', 'bob') }))).toContain('wait');
   });
 
-  it('holds what a key had signed that counts no longer, or none, which nobody sets aside; without a manifest there is nothing to sign', () => {
+  it('blocks a manifest that is unsigned or signed by an untrusted key, with no override; no manifest needs no signature', () => {
     const rules = { manifestKeys: ['0123456789ABCDEF'] };
     const overrides = setAside('trust/manifest', 'ann', 'bob');
     for (const key of ['FEDCBA9876543210', null]) {
@@ -56,7 +56,7 @@ describe('trust', () => {
     expect(told(decide(aRelease({}, { manifest: { key: null } })))).toBe('run a#1 (running)');
   });
 
-  it('holds the first node until a second person has approved, which nobody sets aside', () => {
+  it('blocks the first node until a second person has approved, with no override', () => {
     const missing = aRelease({ twoPersons: true }, { approval: { creator: 'key:ann', approvedBy: null } });
     const decision = decide(missing, { overrides: setAside('trust/approval', 'ann', 'bob') });
     expect(decision).toMatchObject({ kind: 'wait', reasons: [{ code: 'start_approval_needed' }] });
@@ -67,7 +67,7 @@ describe('trust', () => {
     expect(told(decide(missing, begun))).toBe('run b#1 (running)');
   });
 
-  it('is asked before the first node alone, and not on the way back', () => {
+  it('is checked only before the first node, and not in a rollback', () => {
     const begun = { nodes: [ended('a', 'succeeded'), aRow('b', { batchIndex: 1 })] };
     expect(told(decide(YOUNG, begun))).toBe('run b#1 (running)');
     const back = { nodes: [ended('a', 'succeeded')], controls: [aControl('rollback', 1)] };

@@ -34,7 +34,7 @@ describe('a maintenance window', () => {
     const decision = decideNext(aSnapshot({ nodes, windows: [nights] }), now);
     expect(decision).toMatchObject({ kind: 'wait', until: at('10T20:00') });
     expect(sentences(decision)).toEqual([
-      'Outside its window (maintenance_window/nights), which opens Wed 2026-06-10 22:00 Europe/Berlin (2026-06-10T20:00:00.000Z).',
+      'Outside the maintenance window (maintenance_window/nights), which opens Wed 2026-06-10 22:00 Europe/Berlin (2026-06-10T20:00:00.000Z).',
     ]);
     expect(told(decideNext(aSnapshot({ nodes, windows: [nights] }), at('10T20:00')))).toBe('run a#1 (running)');
   });
@@ -59,7 +59,7 @@ describe('a maintenance window', () => {
     expect(decision).toMatchObject({ reasons: [{ code: 'outside_window', nodeIds: ['a'] }] });
   });
 
-  test('is one promise of several: all that cover a node must be open, and each that is not is told', () => {
+  test('all windows that cover a node must be open, and each closed one is reported', () => {
     const noon = { name: 'noon', spec: { ...nights.spec, weekly: [{ days: WEEKDAYS, from: '13:00', to: '15:00' }] } };
     const decision = decideNext(aSnapshot({ nodes, windows: [nights, noon] }), now);
     expect(told(decision)).toBe('wait outside_window (running)');
@@ -68,7 +68,7 @@ describe('a maintenance window', () => {
     expect(sentences(neither)).toHaveLength(2);
   });
 
-  test('of the rollout itself is asked beside the others, and one of its own is enough', () => {
+  test('of the rollout itself applies in addition to the others, and one of its own is enough', () => {
     const own = (from: string, to: string) => ({
       ...nights.spec,
       time_zone: 'UTC',
@@ -83,7 +83,7 @@ describe('a maintenance window', () => {
     expect(told(decideNext(aSnapshot({ rollout: { windows }, nodes }), now))).toBe('run a#1 (running)');
   });
 
-  test('can be set aside by one person, until that expires', () => {
+  test('can be overridden by one person, until the override expires', () => {
     const overrides = [word('maintenance_window/nights', 'ann')];
     expect(told(decideNext(aSnapshot({ nodes, windows: [nights], overrides }), now))).toBe('run a#1 (running)');
     expect(told(decideNext(aSnapshot({ nodes, windows: [nights], overrides }), now + 1))).toBe(
@@ -102,7 +102,7 @@ describe('a freeze', () => {
     }
   });
 
-  test('is crossed by the word of two people, not of one twice, and only until one word expires', () => {
+  test('is overridden by two different people, and only until one override expires', () => {
     const crossed = (...overrides: ReturnType<typeof word>[]) =>
       told(decideNext(aSnapshot({ nodes, freezes: [payout], overrides }), now));
     const [ann, bob] = [word('freeze/payout', 'ann'), word('freeze/payout', 'bob')];
@@ -113,14 +113,14 @@ describe('a freeze', () => {
     expect(crossed(ann, word('freeze/other', 'bob'))).toBe('wait frozen (running)');
   });
 
-  test('and a window that hold the same node are both told, the earlier end wakes', () => {
+  test('and a window that block the same node are both reported, and the earlier end wakes the rollout', () => {
     const decision = decideNext(aSnapshot({ nodes, windows: [nights], freezes: [payout] }), now);
     expect(told(decision)).toBe('wait frozen outside_window (running)');
     expect(decision).toMatchObject({ until: at('10T20:00') });
   });
 });
 
-describe('what a window and a freeze are asked for', () => {
+describe('which starts a window and a freeze apply to', () => {
   const shut = { windows: [nights], freezes: [payout] };
 
   test('a retry waits as a first start does', () => {
@@ -129,7 +129,7 @@ describe('what a window and a freeze are asked for', () => {
     expect(told(decision)).toBe('wait frozen outside_window (running)');
   });
 
-  test('the way back passes: it is the cure', () => {
+  test('a rollback passes, since it may be the fix', () => {
     const back = aSnapshot({
       rollout: { direction: 'rollback', startAt: now + 1 },
       controls: [aControl('rollback', 1)],
@@ -146,11 +146,11 @@ describe('a rollout that starts at a time', () => {
   test('is started, waits until then and says so', () => {
     const decision = decideNext(aSnapshot({ rollout, nodes }), now);
     expect(decision).toMatchObject({ kind: 'wait', status: 'running', until: at('12T08:00') });
-    expect(sentences(decision)).toEqual(['Waits for its time: nothing starts before 2026-06-12T08:00:00.000Z.']);
+    expect(sentences(decision)).toEqual(['Scheduled: no node starts before 2026-06-12T08:00:00.000Z.']);
     expect(told(decideNext(aSnapshot({ rollout, nodes }), at('12T08:00')))).toBe('run a#1 (running)');
   });
 
-  test('begins earlier by the word of a person, and holds no retry', () => {
+  test('starts earlier with an override, and does not block a retry', () => {
     const overrides = [word('start_at', 'ann')];
     expect(told(decideNext(aSnapshot({ rollout, nodes, overrides }), now))).toBe('run a#1 (running)');
     const retry = [ended('a', 'failed', { requestedAttempt: 2 })];

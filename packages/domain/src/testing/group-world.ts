@@ -19,8 +19,8 @@ export type GroupEvent =
 const NODE = { nodeId: 'n1', online: true, lastHeartbeatAt: 0, quarantined: false, leftStopped: false } as const;
 
 /**
- * For tests: a small world that obeys `decideGroup` as the control plane does. Each component has one node; its rollout is
- * a few facts that a test moves. Every status change goes through the transition tables.
+ * For tests: a small world that obeys `decideGroup` as the control plane does. Each component has one node; its rollout
+ * is a few facts that a test moves. Every status change goes through the transition tables.
  */
 export class GroupWorld {
   now = 1_000;
@@ -179,7 +179,7 @@ export class GroupWorld {
 
   #steer({ componentIndex, control }: ComponentOrder): void {
     const rollout = this.components[componentIndex]?.rollout;
-    if (!rollout) throw new Error(`an order for component ${componentIndex}, which has not begun`);
+    if (!rollout) throw new Error(`a control for component ${componentIndex}, which has not started`);
     if (control === 'pause') this.#change(componentIndex, { pauseOrderedAt: this.now });
     if (control === 'resume') {
       const resumeOrdered = rollout.status === 'paused';

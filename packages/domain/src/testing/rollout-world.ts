@@ -153,7 +153,9 @@ export class RolloutWorld {
     for (const row of silentAttempts(decisionContext(this.snapshot(), this.now))) this.#suspend(row);
   }
 
-  /** The agent of a suspended attempt is back, and says whether it had started it. False when there is no such attempt. */
+  /**
+   * The agent of a suspended attempt is back, and says whether it had started it. False when there is no such attempt.
+   */
   report(nodeId: string, started: boolean): boolean {
     const row = this.row(nodeId);
     if (!row || !hasUnknownOutcome(row) || !this.fleet.get(nodeId)?.online) return false;

@@ -34,10 +34,11 @@ function settleOnce(world: RolloutWorld): boolean {
   const decision = askAndObey(world);
   checkWorld(world);
   if (decision.kind === 'finish') return true;
-  if (decision.kind === 'pause' && !world.order('resume')) throw new Error('a pause that can not be resumed');
+  if (decision.kind === 'pause' && !world.order('resume')) throw new Error('the pause cannot be resumed');
   if (decision.kind === 'wait') {
     const approval = decision.reasons.some(({ code }) => code === 'waiting_for_approval');
-    if (approval && !world.order('approve_canary')) throw new Error('what waits for an approval can not be approved');
+    if (approval && !world.order('approve_canary'))
+      throw new Error('the rollout waits for an approval that cannot be given');
     if (decision.until !== null) world.now = decision.until;
   }
   runAll(world, true);

@@ -35,7 +35,7 @@ export interface WhatHolds {
 const ALL: readonly StartPurpose[] = ['first', 'retry', 'rollback'];
 const FORWARD: readonly StartPurpose[] = ['first', 'retry'];
 const FIRST: readonly StartPurpose[] = ['first'];
-const TAKES_NOTHING_AWAY = 'a node that is down already counts already, and starting it takes nothing away';
+const TAKES_NOTHING_AWAY = 'a node that is down is already counted, so upgrading it costs nothing';
 
 /** A row that is about to start, so that it counts as in progress. */
 function offered(now: number, purpose: StartPurpose): RolloutNodeFacts {
@@ -48,19 +48,19 @@ function offered(now: number, purpose: StartPurpose): RolloutNodeFacts {
 /** Every start gate. The compiler requires an entry for each new gate, which adds all of its pairs to the tests. */
 export const WHAT_HOLDS: Readonly<Record<StartGateName, WhatHolds>> = {
   chain_halted: {
-    when: 'the chain stands',
+    when: 'the chain has halted',
     code: 'chain_halted',
     purposes: FIRST,
     facts: (now) => ({ chain: { bestHeight: 7, heightGrewAt: now - HOUR, maxBlockIntervalMs: 60 * SECOND } }),
   },
   catching_up: {
-    when: 'a node of an earlier batch was synced before its upgrade and is not yet again',
+    when: 'a node of an earlier batch was synced before its upgrade and has not caught up yet',
     code: 'catching_up',
     purposes: FIRST,
     facts: (now) => ({ snapshot: { catchingUp: [{ nodeId: 'y', batchIndex: -1, deadline: now + HOUR }] } }),
   },
   trust: {
-    when: "the release breaks the chain's trust rules, and no node has begun",
+    when: "the release breaks the chain's trust rules, and no node has started",
     code: 'release_too_young',
     purposes: FIRST,
     facts: (now) => ({ snapshot: { trust: aRelease({ minimumAgeMs: 72 * HOUR }, { releasedAt: now - HOUR }) } }),
@@ -85,7 +85,7 @@ export const WHAT_HOLDS: Readonly<Record<StartGateName, WhatHolds>> = {
     },
   },
   scheduled_start: {
-    when: "the rollout's start time is to come",
+    when: "the rollout's start time is in the future",
     code: 'waiting_for_start_time',
     purposes: FIRST,
     facts: (now) => ({ rollout: { startAt: now + HOUR } }),
@@ -97,13 +97,13 @@ export const WHAT_HOLDS: Readonly<Record<StartGateName, WhatHolds>> = {
     facts: () => ({ rollout: { startAtHeight: 500 }, chain: { bestHeight: 7 } }),
   },
   staging_ahead: {
-    when: 'a node that is reached has not said whether it is ready',
+    when: 'a reachable node has not reported whether it is staged',
     code: 'staging_nodes',
     purposes: FIRST,
     facts: () => ({ rollout: { stage: true }, others: [aRow('y', { batchIndex: 1 })] }),
   },
   activation_on_host: {
-    when: 'the agents swap by themselves at the height',
+    when: 'the agents swap on their own at the height',
     code: 'armed_for_height',
     purposes: FIRST,
     facts: () => ({ rollout: { activation: 'height' } }),
@@ -115,13 +115,13 @@ export const WHAT_HOLDS: Readonly<Record<StartGateName, WhatHolds>> = {
     facts: () => ({ node: { quarantined: true } }),
   },
   node_held: {
-    when: 'a person holds the node',
+    when: 'an operator holds the node',
     code: 'node_held',
     purposes: ALL,
     facts: (now) => ({ node: { hold: { actor: 'ann', reason: 'its disk is being moved', until: now + HOUR } } }),
   },
   node_busy: {
-    when: 'another rollout changes the node',
+    when: 'another rollout is changing the node',
     code: 'node_busy',
     purposes: ALL,
     facts: () => ({ node: { busyWithRolloutId: 'r0' } }),
@@ -133,25 +133,25 @@ export const WHAT_HOLDS: Readonly<Record<StartGateName, WhatHolds>> = {
     purposes: ALL,
     facts: (now) => ({ rollout: { offlinePolicy: 'wait' }, node: { online: false, lastHeartbeatAt: now - HOUR } }),
     neverWith: {
-      on_duty: 'what is known of the duties of a node that is offline is old',
+      on_duty: 'the duties of an offline node are out of date',
       disruption_budget: TAKES_NOTHING_AWAY,
       quorum_guard: TAKES_NOTHING_AWAY,
     },
   },
   on_duty: {
-    when: 'the node has a duty, or it is not known whether it has',
+    when: 'the node is on duty, or its duty is unknown',
     code: 'on_duty',
     purposes: FORWARD,
     facts: () => ({ node: { duties: [{ name: 'proposer', free: false, waitSeconds: 90, missing: [] }] } }),
   },
   disruption_budget: {
-    when: 'one node more would be more than a budget lets be unavailable',
+    when: 'one more unavailable node would exceed a disruption budget',
     code: 'disruption_budget_reached',
     purposes: ALL,
     facts: () => ({ snapshot: { budgets: [aBudget({ name: 'racks', names: ['b'] })] } }),
   },
   quorum_guard: {
-    when: "the chain's voting power that is down would reach its limit, or some power is not known",
+    when: "the chain's offline voting power would reach its limit, or some voting power is unknown",
     code: 'quorum_at_risk',
     purposes: ALL,
     facts: () => ({
@@ -161,7 +161,7 @@ export const WHAT_HOLDS: Readonly<Record<StartGateName, WhatHolds>> = {
     }),
   },
   max_in_flight: {
-    when: 'as many nodes of the rollout are in flight as may be',
+    when: 'the rollout has reached max_in_flight',
     code: 'max_in_flight_reached',
     purposes: ALL,
     facts: (now, purpose) => ({ rollout: { maxInFlight: 1 }, others: [offered(now, purpose)] }),

@@ -33,7 +33,7 @@ interface Parts {
   readonly order?: RolloutGroupControlKind;
 }
 
-/** A group whose first component has begun. */
+/** A group whose first component has started. */
 const aGroup =
   ({ group, execution = {}, gate, order }: Parts) =>
   (now: number): WhyCase => {
@@ -93,6 +93,6 @@ export const GROUP_CASES = {
   }),
   all_components_ended: over('completed', reason('all_components_ended', { completed: 2, of: 2, skipped: 0 })),
   all_components_skipped: over('canceled', reason('all_components_skipped')),
-  group_rolled_back: over('rolled_back', reason('group_rolled_back', { why: 'Rollback ordered by ann: because' })),
+  group_rolled_back: over('rolled_back', reason('group_rolled_back', { why: 'Rollback requested by ann: because' })),
   group_rollback_incomplete: over('failed', reason('group_rollback_incomplete', { binary: EXECUTION, why: STOPPED })),
 } as const satisfies Readonly<Record<string, (now: number) => WhyCase>>;

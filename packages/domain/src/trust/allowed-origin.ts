@@ -1,6 +1,8 @@
 /** Where artifacts may come from: a server, and the directory on it that they must be under. */
 interface AllowedOrigin {
-  /** `https://github.com`, or the registry of images as `image://ghcr.io`; with the port when it is not the usual one. */
+  /**
+   * `https://github.com`, or the registry of images as `image://ghcr.io`; with the port when it is not the usual one.
+   */
   readonly server: string;
   /** The leading path segments, each compared whole: `cosmos` is not `cosmos-evil`. */
   readonly folder: readonly string[];
@@ -12,8 +14,8 @@ type Address = AllowedOrigin;
 const DOCKER_HUB = 'docker.io';
 
 /**
- * Reads an entry of `trust.allowed_origins`: `https://github.com/cosmos/gaia`, or without a scheme `ghcr.io/sigp`, which is
- * https for files and a registry for images. Null: it is neither.
+ * Reads an entry of `trust.allowed_origins`: `https://github.com/cosmos/gaia`, or without a scheme `ghcr.io/sigp`,
+ * which is https for files and a registry for images. Null: it is neither.
  */
 export function parseAllowedOrigin(text: string): readonly AllowedOrigin[] | null {
   if (/[\s?#@\\]/.test(text)) return null;

@@ -13,37 +13,37 @@ import { HISTORY_ONLY, isWaitingReason, WAITING_REASONS, type WaitingReasonCode 
 const NOW = Date.parse('2026-01-01T00:00:00Z');
 const codes = Object.keys(WAITING_REASONS) as WaitingReasonCode[];
 
-describe('why does it wait', () => {
-  test.each(codes)('%s is answered in a state that has it', (code) => {
+describe('waiting reasons', () => {
+  test.each(codes)('%s is reported in a state that produces it', (code) => {
     const answer = answerOf(WHY_CASES[code](NOW), NOW);
     expect(answer.map((one) => one.code)).toContain(code);
     for (const one of answer) expect(sentenceOf(one), 'every parameter of the sentence is filled').not.toMatch(/\?|\{/);
   });
 
-  it('has a decision for every reason: an answer, with what to do, or history only', () => {
+  it('every reason is either a waiting reason with a next step, or history only', () => {
     const decided = [...codes, ...Object.keys(HISTORY_ONLY)].sort();
     expect(decided).toEqual((Object.keys(REASONS) as ReasonCode[]).sort());
     expect(codes.filter((code) => !WAITING_REASONS[code].next.endsWith('.'))).toEqual([]);
   });
 
-  it('names who ordered what is being carried out, and why', () => {
+  it('names who requested the control in progress, and why', () => {
     const told = (code: WaitingReasonCode) => answerOf(WHY_CASES[code](NOW), NOW).map(sentenceOf);
     expect(told('pausing')).toContain('Paused by ann: because');
     expect(told('canceling')).toContain('Canceled by ann: because');
-    expect(told('rollback_draining')).toContain('Rollback ordered by ann: because');
+    expect(told('rollback_draining')).toContain('Rollback requested by ann: because');
   });
 
-  it('tells how far the step is and how long it usually takes', () => {
+  it('reports the progress of the step and how long it usually takes', () => {
     expect(answerOf(WHY_CASES.agent_step(NOW), NOW).map(sentenceOf)).toEqual([
-      'The agent is at acquire_artifact since 2025-12-31T23:59:48.000Z (40 %, 10 of 26 MB); it usually takes 9 s.',
+      'The agent has been running acquire_artifact since 2025-12-31T23:59:48.000Z (40 %, 10 of 26 MB); it usually takes 9 s.',
     ]);
     const first = { ...WHY_CASES.agent_step(NOW), earlier: {} };
-    expect(answerOf(first, NOW).map(sentenceOf)[0]).toContain('no earlier run tells how long that takes');
+    expect(answerOf(first, NOW).map(sentenceOf)[0]).toContain('there is no earlier run to estimate its duration from');
   });
 
-  it('tells a later batch what the batch before it waits for', () => {
+  it('reports to a later batch what the batch before it waits for', () => {
     expect(answerOf(WHY_CASES.batch_waits(NOW), NOW).map(sentenceOf)).toEqual([
-      'Batch 1 waits for batch 0: 1 node in flight, 1 not begun.',
+      'Batch 1 waits for batch 0: 1 node in flight, 1 not started.',
     ]);
   });
 });
@@ -57,7 +57,7 @@ const aWorld = fc.record({
   offlinePolicy: fc.constantFrom('skip', 'wait'),
 });
 
-test('whatever nodes, hosts, chain and people do, rollout and nodes have an answer at any time', () => {
+test('whatever nodes, hosts, chain and operators do, the rollout and its nodes always have a reason', () => {
   fc.assert(
     fc.property(aWorld, fc.array(randomStep(1), { maxLength: 40 }), ({ nodes, ...rollout }, steps) => {
       const world = aPendingWorld(nodes, rollout);
