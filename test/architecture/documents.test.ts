@@ -7,10 +7,10 @@ const ROOT = resolve(import.meta.dirname, '../..');
 const PATH_IN_CODE = /`((?:packages|tools|test|docs|deploy|examples)\/[\w./-]+)`/g;
 const LINK = /(?:\]\(|(?:src|srcset|href)=")(?!https?:)([^)#"\s]*)(?:#([^)"\s]*))?[)"]/g;
 
-/** Parts in capitals stand for a name the reader chooses: `test/mutants/NAME.patch`. */
+/** Parts in capitals stand for a name the reader chooses: `test/bench/NAME.bench.ts`. */
 const isPattern = (path: string) => /(?:^|\/)[A-Z]{2,}(?:\.|\/|$)/.test(path) && !/^(?:README|CHANGELOG)/.test(path);
 
-/** Why a link leads nowhere, or null. An anchor is looked for in pages of Markdown only. */
+/** Why a link is broken, or null. Anchors are checked only in Markdown pages. */
 function whyBroken(page: string, target: string, anchor: string | undefined): string | null {
   const path = target === '' ? page : relative(ROOT, resolve(ROOT, dirname(page), target));
   if (!existsSync(join(ROOT, path))) return `${path} is not there`;
@@ -20,7 +20,7 @@ function whyBroken(page: string, target: string, anchor: string | undefined): st
 
 const all = pages().map(({ path, text }) => [path, text] as const);
 
-it.each(all)('%s names only files that exist, and headings that are there', (path, text) => {
+it.each(all)('%s refers only to existing files and headings', (path, text) => {
   const named = [...text.matchAll(PATH_IN_CODE)].map(([, it = '']) => it).filter((it) => !isPattern(it));
   const links = [...proseOf(text).matchAll(LINK)].map(([, to = '', anchor]) => whyBroken(path, to, anchor));
   expect(named.filter((it) => !existsSync(join(ROOT, it)))).toEqual([]);

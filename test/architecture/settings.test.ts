@@ -19,7 +19,12 @@ it('docs/reference/configuration.md and docs/operations name exactly the setting
     ...inDocument('packages/controlplane/src/dev/temporal-server.ts'),
   ]);
   const reference = inDocument('docs/reference/configuration.md');
-  const inDocs = new Set([...reference, ...inDocument('docs/operations/README.md')]);
+  const operations = ['install', 'upgrade', 'backup', 'monitoring'].flatMap((page) => [
+    ...inDocument(`docs/operations/${page}.md`),
+  ]);
+  // The deployment files read variables of their own.
+  const ofDeployment = new Set([...inDocument('deploy/compose.yaml'), ...inDocument('deploy/remove.sh')]);
+  const inDocs = new Set([...reference, ...operations.filter((name) => inCode.has(name) || !ofDeployment.has(name))]);
   expect([...inDocs].map(plain).sort()).toEqual(
     [...inDocs]
       .map(plain)

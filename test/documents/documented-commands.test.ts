@@ -4,7 +4,7 @@ import { blocksOf, pages, proseOf } from './documents.ts';
 
 type Command = ReturnType<typeof buildProgram>;
 
-/** Written by the program itself. */
+/** Generated from the CLI. */
 const GENERATED = ['docs/reference/hoodctl.md'];
 
 const program = buildProgram(
@@ -19,7 +19,7 @@ const program = buildProgram(
   () => undefined,
 );
 
-/** Words of a command line up to what ends it for hoodctl: a comment, a pipe, the next command, or what the page leaves out. */
+/** The words of a command line, up to a comment, a pipe, the next command or an ellipsis. */
 function wordsOf(line: string): string[] {
   const words: string[] = [];
   for (const word of line.match(/'[^']*'|"[^"]*"|[^\s'"]+/g) ?? []) {
@@ -29,7 +29,7 @@ function wordsOf(line: string): string[] {
   return words;
 }
 
-/** Every `hoodctl …` that a page shows: lines of its blocks, continued ones in one, and words in code of its prose. */
+/** Every `hoodctl` command in a page's code blocks and inline code, with continued lines joined. */
 function commandsOf(text: string): string[] {
   const lines = blocksOf(text)
     .filter(({ language }) => ['sh', 'text', ''].includes(language))
@@ -74,7 +74,7 @@ const documented = pages()
   .map(({ path, text }) => [path, commandsOf(text)] as const)
   .filter(([, commands]) => commands.length > 0);
 
-it.each(documented)('every hoodctl command in %s is one that the program has', (_, commands) => {
+it.each(documented)('every hoodctl command in %s exists', (_, commands) => {
   expect(commands.map((line) => [line, whyWrong(line)]).filter(([, why]) => why !== null)).toEqual([]);
 });
 

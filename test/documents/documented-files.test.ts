@@ -12,14 +12,14 @@ import { afterAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { blocksOf, pages } from './documents.ts';
 
-/** A whole file in a page begins with its path; what stands for a value the reader has is filled in here. */
+/** A block that shows a whole file starts with its path. Abbreviated checksums are filled in. */
 const FILE = /^# ([\w./-]+\.yaml)\b/;
 const filled = (text: string) => text.replace(/sha256:[0-9a-f]*…(?:64 hex digits)?/g, `sha256:${'a'.repeat(64)}`);
 
 const folder = mkdtempSync(join(tmpdir(), 'documented-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** Reads the file as the program does that it is for; throws what that program would tell. */
+/** The product's own parser for each kind of file. Each throws if the file is invalid. */
 const READERS: readonly [name: RegExp, read: (path: string, text: string) => Promise<unknown>][] = [
   [/^upgrades\/[^/]+\/[^/]+$/, lint],
   [/^[^/]+\/profile\.yaml$/, (path) => new ChainFiles(() => folder).profile(dirname(path))],
@@ -35,7 +35,7 @@ async function lint(path: string): Promise<void> {
   if (code !== 0) throw new Error(out);
 }
 
-/** Its values lead to secrets that are nowhere here, so only the names are judged. */
+/** The values refer to secret files that do not exist here, so only the names are checked. */
 function knownSettings(text: string): void {
   const names = Object.keys(parse(text) as object).map((name) => name.replace(/_FILE$/, ''));
   expect(Object.keys(SETTINGS.shape)).toEqual(expect.arrayContaining(names));
@@ -51,15 +51,15 @@ const files = pages().flatMap((page) =>
     })),
 );
 
-it.each(files)('$path in $at is a file that its program takes', async ({ path, text }) => {
+it.each(files)('$path in $at is valid', async ({ path, text }) => {
   const read = READERS.find(([name]) => name.test(path))?.[1];
-  if (read === undefined) throw new Error(`nobody reads ${path}: say in test/documents who does`);
+  if (read === undefined) throw new Error(`no parser for ${path}: add one to READERS`);
   mkdirSync(dirname(join(folder, path)), { recursive: true });
   writeFileSync(join(folder, path), filled(text));
   await read(path, filled(text));
 });
 
-it('a whole manifest in a page says which file it is', () => {
+it('a whole manifest in a page starts with its path', () => {
   const nameless = pages().flatMap((page) =>
     blocksOf(page.text)
       .filter(({ text }) => /^upgrade_id:/m.test(text) && /^target_version:/m.test(text) && !FILE.test(text))

@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 
-/** A page of Markdown that people read; `path` is seen from the root. */
+/** A Markdown page. `path` is relative to the repository root. */
 export interface Page {
   readonly path: string;
   readonly text: string;
@@ -16,7 +16,7 @@ interface Block {
   readonly line: number;
 }
 
-/** Every page of the repository that is for people: those of the root and of the examples, and all of docs. */
+/** Every page in the root, docs and examples. */
 export function pages(): Page[] {
   const root = readdirSync(ROOT).filter((name) => name.endsWith('.md'));
   return [...root, ...below('docs'), ...below('examples')].map((path) => ({
@@ -42,7 +42,7 @@ export function blocksOf(text: string): Block[] {
   }));
 }
 
-/** What lies between blocks: the page without them, its lines kept. */
+/** The page with its code blocks blanked, so that line numbers stay the same. */
 export function proseOf(text: string): string {
   return text.replace(/^```[\w-]*\n[\s\S]*?^```$/gm, (block) => block.replace(/[^\n]/g, ''));
 }

@@ -8,19 +8,14 @@ import { anchorsOf } from './documents.ts';
 const ROOT = resolve(import.meta.dirname, '../..');
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
 
-/** What somebody who was just woken asks, in this order. */
-const QUESTIONS = [
-  'What it means',
-  'What has been done already',
-  'Look',
-  'Do',
-  'When to call somebody',
-  'How it ends',
-].map((heading) => `## ${heading}`);
+/** The sections of every runbook, in order. */
+const SECTIONS = ['Meaning', 'Automatic response', 'Diagnosis', 'Mitigation', 'Escalation', 'Resolution'].map(
+  (heading) => `## ${heading}`,
+);
 
-it.each(INCIDENT_CATEGORIES)('an incident of category %s has a runbook that answers every question', (category) => {
+it.each(INCIDENT_CATEGORIES)('incident category %s has a runbook with every section', (category) => {
   const page = read(runbookOf(category, DEFAULT_RUNBOOKS));
-  expect(page.match(/^## .+$/gm)).toEqual(QUESTIONS);
+  expect(page.match(/^## .+$/gm)).toEqual(SECTIONS);
   expect(page).toContain('hoodctl incident');
   expect(read(`${DEFAULT_RUNBOOKS}/README.md`)).toContain(`(${category}.md)`);
 });
@@ -31,14 +26,14 @@ interface Rule {
 }
 const alerts = parse(read('deploy/monitoring/alerts.yaml')) as { groups: { rules: Rule[] }[] };
 
-it.each(alerts.groups.flatMap(({ rules }) => rules))('alert $alert names a runbook that is there', (rule) => {
+it.each(alerts.groups.flatMap(({ rules }) => rules))('alert $alert links to an existing runbook', (rule) => {
   const [path = '', anchor] = (rule.annotations.runbook_url ?? '').split('#');
   expect(existsSync(join(ROOT, path)), path).toBe(true);
   expect(anchor).toBe(rule.alert.toLowerCase());
   expect([...anchorsOf(read(path))]).toContain(anchor);
 });
 
-it('the place of the runbooks may be an address, with or without a slash at its end', () => {
+it('the runbook location may be a URL with a trailing slash', () => {
   expect(runbookOf('upgrade_failed', 'https://wiki.example.org/runbooks/')).toBe(
     'https://wiki.example.org/runbooks/upgrade_failed.md',
   );
