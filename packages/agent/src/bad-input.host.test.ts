@@ -282,10 +282,10 @@ const CASES: Record<string, Case> = {
     says: /mounted read-only: mount it writable/,
     node: 'untouched',
   },
-  'a stop that outlasts its budget': {
+  'a stop that outlasts its timeout': {
     given: () => ({ budgets: { stableMs: 300, stopMs: 200 } }),
     code: 'stop_overrun',
-    says: /is still stopping after its budget; nothing kills it/,
+    says: /is still stopping after its timeout and is not killed/,
     node: 'old again',
     old: 'slow_to_stop',
   },

@@ -47,7 +47,7 @@ export class HandClient {
         const answer = JSON.parse(line) as HandAnswer;
         if ('progress' in answer) return onProgress(answer.progress);
         if ('error' in answer)
-          // The code comes from the same installation.
+          // The agent is from the same installation, so its error codes are known.
           reject(new AgentError(answer.error.code as AgentErrorCode, answer.error.message));
         else resolve(answer);
         socket.end();

@@ -44,7 +44,7 @@ describe.skipIf(!dockerAvailable())('the local CLI on a host without control pla
     await systemd.node.host.writeFile(dropIn, '[Service]\nTimeoutStopSec=infinity\n');
     const findings = await systemd.told<Finding[]>('doctor');
     expect(findings.find(({ check }) => check === 'app rivals')?.found).toMatch(
-      /^ExecStartPre= .* names \/opt\/app\/node/,
+      /^ExecStartPre= .* refers to \/opt\/app\/node/,
     );
     expect(findings.find(({ check }) => check === 'app drop-in')).toMatchObject({ verdict: 'warning' });
     expect(findings.find(({ check }) => check === 'app drop-in')?.todo).toContain(`rm ${dropIn}`);

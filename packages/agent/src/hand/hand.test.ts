@@ -232,7 +232,7 @@ describe('an attempt that a dead agent left open', () => {
 });
 
 describe('the control plane, when it is back', () => {
-  it('gets "rolled back" for its COMPENSATE of what was rolled back by hand', async () => {
+  it('gets "rolled back" for its COMPENSATE of what was rolled back manually', async () => {
     await upgraded('v2');
     await rollBack();
     const starts = host.journal.filter((line) => line.startsWith('start')).length;

@@ -13,7 +13,9 @@ const MEANINGS: Readonly<Record<string, [code: AgentErrorCode, sentence: string]
   EIO: ['io_error', 'the disk reported an I/O error: check its health'],
 };
 
-/** Runs `work`; a failed system call becomes a `HostError` that says what was being done, to which path, and what to do. */
+/**
+ * Runs `work`; a failed system call becomes a `HostError` that says what was being done, to which path, and what to do.
+ */
 export async function explainingHostErrors<T>(what: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();

@@ -43,8 +43,8 @@ function causeOf(error: unknown): string {
 }
 
 /**
- * Uses node:http, because fetch compiles a parser of its own that stays in the agent's memory. Opens a new connection each
- * time, because the node may close a kept one just as it is reused.
+ * Uses node:http, because fetch compiles a parser of its own that stays in the agent's memory. Opens a new connection
+ * each time, because the node may close a kept one just as it is reused.
  */
 function get(url: string, signal: AbortSignal): Promise<IncomingMessage> {
   const send = url.startsWith('https:') ? httpsRequest : httpRequest;

@@ -9,7 +9,6 @@ const NAME = /^\s*([^\s{#]+)/;
 const SAMPLE = /^\s*([^\s{]+\s*\{(?:[^"}]|"(?:[^"\\]|\\.)*")*\}|[^\s{]+)\s*(\S+)/;
 
 /**
- * One line of the Prometheus text format, if it is a sample of a wanted metric. Lines are parsed one by one, so that a
  * One line of the Prometheus text format, if it is a sample of a wanted metric. Lines are parsed one by one, so a
  * malformed line loses only its own value. NaN is skipped, because a condition on an absent metric is never true.
  */

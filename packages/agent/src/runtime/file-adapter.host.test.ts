@@ -9,7 +9,9 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { checksumOf, FileHashes } from '../host/file-hash.ts';
 import { FileAdapter } from './file-adapter.ts';
 
-/** What needs root: capabilities that the kernel grants, file systems, immutable files, a binary that runs meanwhile. */
+/**
+ * What needs root: capabilities that the kernel grants, file systems, immutable files, a binary that runs meanwhile.
+ */
 class BinaryOnly extends FileAdapter {}
 
 const run = promisify(execFile);

@@ -22,7 +22,9 @@ export const PLAN = { name: 'V2 Final', height: 500 } as const;
 const PATIENT = { timeout: 60_000, interval: 50 };
 const STAND_IN = fileURLToPath(new URL('./cosmovisor-stand-in.ts', import.meta.url));
 
-/** A release is the machine's shell with its version as last line. `v1` hangs at the plan once the file `halt` exists. */
+/**
+ * A release is the machine's shell with its version as last line. `v1` hangs at the plan once the file `halt` exists.
+ */
 const NODE_SCRIPT = `
 version=$(tail -n 1 /proc/$$/exe)
 echo "start $version $(cat config/app.toml)" >> events

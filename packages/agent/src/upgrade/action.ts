@@ -84,7 +84,9 @@ export interface ActionBudgets {
 
 export interface BeforeState {
   readonly wantedRunning: boolean;
-  /** It had crashed or was crash-looping, so an undo cannot be expected to get it running. Absent in records of 0.1.0. */
+  /**
+   * It had crashed or was crash-looping, so an undo cannot be expected to get it running. Absent in records of 0.1.0.
+   */
   readonly crashed?: boolean;
   readonly mainPid: number | null;
   readonly mainPidStartedAt: number | null;

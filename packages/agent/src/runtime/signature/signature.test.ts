@@ -59,9 +59,9 @@ describe('minisign', () => {
       MINISIG.replace('release v2', 'release v3'),
       /trusted comment .* was changed/,
     ],
-    ['that is cut', MINISIG.slice(0, 100), /no minisign signature/],
-    ['that is a web page', '<html>', /no minisign signature/],
-    ['of the legacy kind', LEGACY, /legacy way: sign it by minisign 0\.10 or newer/],
+    ['that is cut', MINISIG.slice(0, 100), /not a minisign signature/],
+    ['that is a web page', '<html>', /not a minisign signature/],
+    ['of the legacy kind', LEGACY, /legacy format: sign it with minisign 0\.10 or newer/],
   ])('refuses a signature %s', async (_, content, why, file = RELEASE) => {
     await writeFile(path, file);
     await expect(check('minisign', content, MINISIGN_KEY)).rejects.toMatchObject(refused(why));
@@ -69,7 +69,7 @@ describe('minisign', () => {
 
   it('refuses an untrusted key, and one that only claims the id of a trusted key', async () => {
     const { text, signed } = otherMinisignKey();
-    await expect(check('minisign', MINISIG, text)).rejects.toMatchObject(refused(/none of those that count/));
+    await expect(check('minisign', MINISIG, text)).rejects.toMatchObject(refused(/which is not a trusted key/));
     await expect(check('minisign', signed, MINISIGN_KEY)).rejects.toMatchObject(refused(/signed another file/));
   });
 });

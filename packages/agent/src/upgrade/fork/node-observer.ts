@@ -99,7 +99,9 @@ export class NodeObserver {
     this.#wellProcess = { pid, startedAt };
   }
 
-  /** Of a node that does not answer. A restart by an operator is not counted by the runtime, so it never makes a loop. */
+  /**
+   * Of a node that does not answer. A restart by an operator is not counted by the runtime, so it never makes a loop.
+   */
   async #exit(nowMs: number): Promise<NodeExit | null> {
     const { state, restarts, crashed } = await this.#statusAt(nowMs);
     this.#restartsWhenWell = Math.min(this.#restartsWhenWell ?? restarts, restarts);
