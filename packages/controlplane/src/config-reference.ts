@@ -4,8 +4,9 @@ import { DEV_SETTINGS, SECRETS, SETTINGS } from './config-schema.ts';
 const HEAD = `<!-- Written by \`npm run generate\` from packages/controlplane/src/config-schema.ts; do not edit. -->
 # Configuration of the control plane
 
-Settings have the same names in the environment and in a YAML file, which \`hoodcloud --config FILE\` or \`HOODCLOUD_CONFIG\` names; the
-environment wins. In the file, what takes several values by commas may be a list. A name in the file that is none ends the start with file and line.
+Settings have the same names in the environment and in a YAML file. Pass the file with \`hoodcloud --config FILE\` or \`HOODCLOUD_CONFIG\`.
+Environment variables take precedence. In the file, a comma-separated setting may also be a list.
+An unknown name in the file stops startup with an error that gives the file and line.
 
 \`\`\`yaml
 # /etc/hoodcloud/control-plane.yaml
@@ -16,9 +17,9 @@ HOODCLOUD_CONFIG_DIR: /etc/hoodcloud/chains
 HOODCLOUD_NATS_URL: [nats://nats-1:4222, nats://nats-2:4222]
 \`\`\`
 
-Secrets stay out of environment and file alike: \`NAME_FILE\` names a file that holds nothing else, for ${SECRETS.map((name) => `\`${name}\``).join(', ')}.
+To keep a secret out of the environment and the settings file, set \`NAME_FILE\` to a file that contains only the secret. This works for ${SECRETS.map((name) => `\`${name}\``).join(', ')}.
 
-\`hoodcloud config check\` reads all of it as a role would and says what is wrong, each by its name, or which values hold; \`hoodcloud config reference\`
+\`hoodcloud config check\` validates the settings and prints either the errors or the values that are set. \`hoodcloud config reference\`
 prints this page.
 `;
 
@@ -29,7 +30,7 @@ export function configReference(): string {
     '## Settings of every role\n',
     table(SETTINGS.shape),
     '\n## Settings of the role `dev`\n',
-    'It runs from the source tree (`npm start`), decides most of the above itself, and reads the environment alone.\n',
+    'The `dev` role runs from the source tree (`npm start`). It chooses most of the settings above itself and reads only environment variables.\n',
     table(DEV_SETTINGS.shape),
     '',
   ].join('\n');
@@ -39,7 +40,7 @@ function table(shape: Readonly<Record<string, z.ZodType>>): string {
   const rows = Object.entries(shape).map(
     ([name, field]) => `| \`${name}\` | ${defaultOf(field)} | ${field.description ?? ''} |`,
   );
-  return ['| name | default | says |', '|---|---|---|', ...rows].join('\n');
+  return ['| name | default | description |', '|---|---|---|', ...rows].join('\n');
 }
 
 /** What a setting is when nothing names it. */

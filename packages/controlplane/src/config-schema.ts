@@ -22,131 +22,146 @@ const natsUrls = z
   .transform((urls) => urls.split(',').map((url) => url.trim()))
   .refine(
     (urls) => urls.every((url) => /^(nats|tls):\/\/[^/]+$/.test(url)),
-    'must be nats:// or tls:// URLs by commas',
+    'must be nats:// or tls:// URLs, separated by commas',
   );
 const manifestKeys = z
   .string()
   .transform((keys) => keys.split(',').map((key) => minisignKey(key)))
-  .refine((keys) => keys.every((key) => key !== null), 'must be minisign public keys (RW…) by commas');
+  .refine((keys) => keys.every((key) => key !== null), 'must be minisign public keys (RW…), separated by commas');
 
 /** Every setting of the roles, with what `docs/reference/configuration.md` says of it. */
 export const SETTINGS = z.object({
   DATABASE_URL: z
     .string()
     .regex(/^postgres(ql)?:\/\//, 'must begin with postgres://')
-    .describe('the control plane’s Postgres, `postgres://user:secret@host:5432/name`'),
-  HOODCLOUD_DATABASE_PASSWORD: text.optional().describe('the password for `DATABASE_URL`, when that has none'),
-  HOODCLOUD_DATABASE_CONNECTIONS: z.coerce.number().int().min(2).default(20).describe('connections of one role'),
-  TEMPORAL_ADDRESS: listen.default('127.0.0.1:7233').describe('host:port of the Temporal frontend'),
+    .describe('Postgres connection URL, such as `postgres://user:secret@host:5432/name`.'),
+  HOODCLOUD_DATABASE_PASSWORD: text
+    .optional()
+    .describe('Password for `DATABASE_URL`. Replaces any password in the URL.'),
+  HOODCLOUD_DATABASE_CONNECTIONS: z.coerce
+    .number()
+    .int()
+    .min(2)
+    .default(20)
+    .describe('Size of the Postgres connection pool of each process.'),
+  TEMPORAL_ADDRESS: listen.default('127.0.0.1:7233').describe('Address (host:port) of the Temporal frontend.'),
   TEMPORAL_NAMESPACE: text
     .default('default')
-    .describe('its namespace, which has the [search attributes](../operations/README.md#temporal)'),
-  HOODCLOUD_TASK_QUEUE: text.default('hoodcloud').describe('where workers and relay meet'),
-  HOODCLOUD_CONFIG_DIR: text.describe('folder with chain profiles, templates and `upgrades/`; see `examples/chains`'),
-  HOODCLOUD_API_LISTEN: listen.default('0.0.0.0:8080').describe('host:port of the API'),
-  HOODCLOUD_GATEWAY_LISTEN: listen.default('0.0.0.0:9090').describe('host:port for the agents'),
+    .describe('Temporal namespace. It must have the required [search attributes](../operations/install.md).'),
+  HOODCLOUD_TASK_QUEUE: text
+    .default('hoodcloud')
+    .describe('Temporal task queue. Must be the same for the worker and reconciler roles.'),
+  HOODCLOUD_CONFIG_DIR: text.describe(
+    'Directory with chain profiles, templates and `upgrades/`. See `examples/chains`.',
+  ),
+  HOODCLOUD_API_LISTEN: listen.default('0.0.0.0:8080').describe('Listen address (host:port) of the API.'),
+  HOODCLOUD_GATEWAY_LISTEN: listen
+    .default('0.0.0.0:9090')
+    .describe('Listen address (host:port) for agent connections.'),
   HOODCLOUD_METRICS_LISTEN: listen
     .default('0.0.0.0:9091')
-    .describe('host:port for health and metrics of every role but `api`, which has them on its own port'),
+    .describe(
+      'Listen address (host:port) for health checks and metrics. The `api` role serves them on the API port instead.',
+    ),
   HOODCLOUD_GATEWAY_TLS_KEY: text
     .optional()
     .describe(
-      'PEM file, looked at every ten seconds; without key and certificate the gateway speaks plain text, for development only',
+      'PEM file with the gateway’s private key, reloaded every 10 seconds. Without a key and certificate the gateway does not use TLS, which is for development only.',
     ),
-  HOODCLOUD_GATEWAY_TLS_CERT: text.optional().describe('PEM file of the certificate that belongs to the key'),
+  HOODCLOUD_GATEWAY_TLS_CERT: text.optional().describe('PEM file with the gateway’s certificate.'),
   HOODCLOUD_GATEWAY_TLS_CLIENT_CA: text
     .optional()
-    .describe('PEM file; agents must then show a certificate that it signed'),
+    .describe('PEM file with a CA certificate. If set, agents must present a client certificate signed by this CA.'),
   HOODCLOUD_PAYLOAD_KEYS: payloadKeys
     .default([])
     .describe(
-      '32 bytes in base64 (`openssl rand -base64 32`), several by commas: the first seals what agents are sent, rendered configs included, all open it; worker and gateway need the same. Without one it is stored as it is',
+      'Comma-separated keys that encrypt stored agent commands, including rendered configs. Each is 32 bytes in base64 (`openssl rand -base64 32`). The first key encrypts and any key can decrypt. The worker and gateway need the same keys. Without a key, commands are stored unencrypted.',
     ),
   HOODCLOUD_API_REQUESTS_PER_MINUTE: z.coerce
     .number()
     .int()
     .min(1)
     .default(6000)
-    .describe('what one key or user may ask of one API process; beyond it is 429 with `Retry-After`'),
+    .describe(
+      'Rate limit for each API key or user, per API process. Requests over the limit get 429 with `Retry-After`.',
+    ),
   ...JWT_VARIABLES,
   HOODCLOUD_MAINTENANCE_CLEANUP_MINUTES: z.coerce
     .number()
     .positive()
     .default(30)
-    .describe('how often nodes are looked for that were left in maintenance though their attempt is over'),
+    .describe('How often to check for nodes that are still in maintenance after their upgrade attempt has finished.'),
   HOODCLOUD_HEARTBEAT_SECONDS: z.coerce
     .number()
     .min(1)
     .max(10)
     .default(5)
-    .describe('how often agents report, 1 to 10; a node without a report for 30 s is offline'),
+    .describe('Agent heartbeat interval, from 1 to 10. A node is offline after 30 s without a heartbeat.'),
   HOODCLOUD_KEEP_HEARTBEATS_HOURS: z.coerce
     .number({ error: 'must be a number of hours' })
     .min(1, 'must be 1 or more')
     .default(24)
-    .describe('how long raw heartbeats are kept ([what is kept how long](../operations/what-is-kept.md))'),
-  HOODCLOUD_KEEP_SESSIONS_DAYS: days(30).describe('how long sessions of agents are kept after their end'),
+    .describe('How long raw heartbeats are kept. See [retention](../operations/backup.md).'),
+  HOODCLOUD_KEEP_SESSIONS_DAYS: days(30).describe('How long agent sessions are kept after they close.'),
   HOODCLOUD_KEEP_ROLLOUT_DETAILS_DAYS: days(180).describe(
-    'how long settled commands, proofs of health and step logs are kept after the end of their rollout; rollouts and their nodes’ rows stay for good',
+    'How long finished commands, health checks and step logs are kept after their rollout finishes. Rollouts and their per-node results are kept indefinitely.',
   ),
   HOODCLOUD_KEEP_EVENTS_DAYS: days(365).describe(
-    'how long events are kept of what the control plane did by itself; never shorter than a subscriber needs them',
+    'How long events caused by the control plane itself are kept. An event is not deleted until every subscriber has received it.',
   ),
   HOODCLOUD_KEEP_AUDIT_DAYS: days(1825).describe(
-    'how long events are kept of what people did; no shorter than `HOODCLOUD_KEEP_EVENTS_DAYS`',
+    'How long events caused by users (the audit log) are kept. Must be at least `HOODCLOUD_KEEP_EVENTS_DAYS`.',
   ),
   HOODCLOUD_LOG_LEVEL: z
     .enum(['trace', 'debug', 'info', 'warn', 'error'])
     .default('info')
-    .describe('`trace`, `debug`, `info`, `warn` or `error`'),
+    .describe('Log level: `trace`, `debug`, `info`, `warn` or `error`.'),
   HOODCLOUD_WORKER_BUILD_ID: z
     .string()
     .max(100)
     .optional()
     .describe(
-      'names this release of the worker in Temporal, see [releases of the worker](../operations/README.md#releases-of-the-worker); without it workers are unversioned',
+      'Temporal build ID of this worker release. If unset, workers are unversioned. See [upgrading](../operations/upgrade.md).',
     ),
   HOODCLOUD_CACHE_DIR: text
     .optional()
-    .describe('folder where a worker that runs from source keeps its workflow bundle; a production build has its own'),
+    .describe(
+      'Directory where a worker that runs from source caches its workflow bundle. A production build includes the bundle.',
+    ),
   HOODCLOUD_DASHBOARD_DIR: text
     .optional()
     .describe(
-      'folder of the built [dashboard](../guides/dashboard.md) that `api` serves; left out: the one beside the program, or `dist/dashboard` of the source tree',
+      'Directory of the built dashboard that the `api` role serves. Defaults to `dashboard` next to the executable, or `dist/dashboard` in the source tree.',
     ),
   HOODCLOUD_RUNBOOKS: text
     .default(DEFAULT_RUNBOOKS)
-    .describe(
-      'where incidents say their [runbook](../runbooks/README.md) is: a URL or a path, to which the category’s page is added',
-    ),
+    .describe('Base URL or path of the runbooks. Each incident links to the page of its category under it.'),
   HOODCLOUD_NATS_URL: natsUrls
     .optional()
-    .describe(
-      'NATS with JetStream, where events are published; several servers by commas ([guide](../guides/events-and-notifications.md))',
-    ),
+    .describe('Comma-separated URLs of the NATS servers that events are published to. JetStream must be enabled.'),
   HOODCLOUD_NATS_STREAM: z
     .string()
     .regex(/^[A-Za-z0-9_-]{1,100}$/, 'must be a stream name')
     .default('HOODCLOUD_EVENTS')
-    .describe('the stream'),
-  HOODCLOUD_NATS_CREDENTIALS: text.optional().describe('file with the credentials of the user of NATS'),
-  HOODCLOUD_NATS_CA: text.optional().describe('PEM file of the authority of the NATS servers'),
+    .describe('Name of the JetStream stream for events.'),
+  HOODCLOUD_NATS_CREDENTIALS: text.optional().describe('NATS user credentials file.'),
+  HOODCLOUD_NATS_CA: text.optional().describe('PEM file with the CA certificate of the NATS servers.'),
   HOODCLOUD_NOTIFICATIONS_FILE: text
     .optional()
-    .describe('YAML file of the channels that people and programs are told by; the reconciler alone needs it'),
+    .describe('YAML file that defines the notification channels. Only the reconciler role reads it.'),
   HOODCLOUD_MANIFEST_KEYS: manifestKeys
     .default([])
     .describe(
-      'minisign public keys by commas: then an upgrade manifest counts only with a signature of one of them beside it ([guide](../guides/write-a-manifest.md#signed-manifests))',
+      'Comma-separated minisign public keys. If set, each [upgrade manifest](../guides/manifests.md) needs a `.minisig` file signed by one of them.',
     ),
   OTEL_EXPORTER_OTLP_ENDPOINT: httpUrl
     .optional()
     .describe(
-      'an OTLP receiver, such as `http://collector:4318`: the reconciler sends it a trace of each node upgrade, see [traces](../operations/README.md#traces)',
+      'Base URL of an OTLP receiver, such as `http://collector:4318`. The reconciler sends it a [trace](../operations/monitoring.md) of each node upgrade.',
     ),
   OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: httpUrl
     .optional()
-    .describe('the same for traces alone; its path is taken as it is'),
+    .describe('Full URL for traces, used without appending a path. Overrides `OTEL_EXPORTER_OTLP_ENDPOINT`.'),
 });
 
 /** Each may be given by a file as well: `NAME_FILE` names it, and its last line end does not count. */
@@ -159,22 +174,24 @@ export const SECRETS = [
 
 /** What the dev role may be told; the rest it decides itself. */
 export const DEV_SETTINGS = z.object({
-  HOODCLOUD_API_PORT: port.default(8080).describe('of the API, on loopback'),
-  HOODCLOUD_GATEWAY_PORT: port.default(9090).describe('for agents, on loopback'),
+  HOODCLOUD_API_PORT: port.default(8080).describe('API port, on loopback.'),
+  HOODCLOUD_GATEWAY_PORT: port.default(9090).describe('Port for agent connections, on loopback.'),
   HOODCLOUD_GATEWAY_LISTEN: listen
     .optional()
     .describe(
-      'host:port for agents of other hosts; needs key and certificate ([tutorial](../guides/first-rollout.md))',
+      'Listen address (host:port) for agents on other hosts. Requires a TLS key and certificate; see the [tutorial](../tutorials/first-rollout-systemd.md).',
     ),
-  HOODCLOUD_GATEWAY_TLS_KEY: text.optional().describe('as above; and `HOODCLOUD_GATEWAY_TLS_CERT` with it'),
-  HOODCLOUD_TEMPORAL_UI_PORT: port.default(8233).describe('Temporal’s pages'),
+  HOODCLOUD_GATEWAY_TLS_KEY: text
+    .optional()
+    .describe('PEM file with the gateway’s private key. Also set `HOODCLOUD_GATEWAY_TLS_CERT`.'),
+  HOODCLOUD_TEMPORAL_UI_PORT: port.default(8233).describe('Port of the Temporal web UI.'),
   HOODCLOUD_DATA_DIR: text
     .optional()
     .describe(
-      'where everything is kept; left out: `/var/lib/hoodcloud-dev` as root, else below the user’s data folder',
+      'Data directory. Defaults to `/var/lib/hoodcloud-dev` for root, and to `hoodcloud-dev` in the user’s XDG data directory otherwise.',
     ),
-  TEMPORAL_ADDRESS: listen.optional().describe('a Temporal server that runs already, instead of one that is started'),
+  TEMPORAL_ADDRESS: listen.optional().describe('Address of an existing Temporal server. If unset, one is started.'),
   HOODCLOUD_CONFIG_DIR: text
     .optional()
-    .describe('chain profiles, templates and `upgrades/`; left out: `chains` in the data folder'),
+    .describe('Directory with chain profiles, templates and `upgrades/`. Defaults to `chains` in the data directory.'),
 });

@@ -35,7 +35,7 @@ it('refuses a name that is none, with file and line', () => {
 
 it('refuses a value of another kind, with file and line', () => {
   const path = file('kind.yaml', 'HOODCLOUD_CONFIG_DIR: { a: b }\n');
-  expect(() => settingsFrom({}, path)).toThrow(/kind\.yaml:1:\d+: .*must be a text, a number/);
+  expect(() => settingsFrom({}, path)).toThrow(/kind\.yaml:1:\d+: .*must be a string, a number/);
 });
 
 it('says that a file is not there', () => {
@@ -57,7 +57,7 @@ it('lets a secret of the environment win over the file’s, however each is give
 
 it('refuses a secret that one source gives both ways', () => {
   const env = { DATABASE_URL: 'postgres://a/b', DATABASE_URL_FILE: '/somewhere' };
-  expect(() => settingsFrom(env)).toThrow('the environment gives both DATABASE_URL and DATABASE_URL_FILE');
+  expect(() => settingsFrom(env)).toThrow('the environment sets both DATABASE_URL and DATABASE_URL_FILE');
 });
 
 it('shows which settings hold without their secrets, and what looks like one and is none', () => {
@@ -65,6 +65,6 @@ it('shows which settings hold without their secrets, and what looks like one and
   expect(configSummary(settings)).toEqual([
     'DATABASE_URL = (secret)',
     'HOODCLOUD_CONFIG_DIR = /chains',
-    'HOODCLOUD_LGO is no setting of the control plane: is it spelt right?',
+    'HOODCLOUD_LGO is not a control plane setting; check the spelling',
   ]);
 });

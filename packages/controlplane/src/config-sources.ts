@@ -14,7 +14,7 @@ const fileOf = (secret: string) => `${secret}_FILE`;
 /** A scalar as YAML has it, or a list where the environment takes several by commas. */
 const value = z
   .union([z.string(), z.number(), z.boolean(), z.array(z.string())], {
-    error: 'must be a text, a number, true, false, or a list of texts',
+    error: 'must be a string, a number, a boolean or a list of strings',
   })
   .transform((it) => (Array.isArray(it) ? it.join(',') : String(it)))
   .optional();
@@ -59,7 +59,7 @@ function secretsRead(values: Values, source: string): Values {
     const file = read[fileOf(secret)];
     if (file === undefined) continue;
     if (read[secret] !== undefined) {
-      throw new ConfigError([`${source} gives both ${secret} and ${fileOf(secret)}: leave one of them out`]);
+      throw new ConfigError([`${source} sets both ${secret} and ${fileOf(secret)}: remove one of them`]);
     }
     delete read[fileOf(secret)];
     read[secret] = textOf(file, fileOf(secret)).replace(/\r?\n$/, '');

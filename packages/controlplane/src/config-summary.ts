@@ -14,6 +14,6 @@ export function configSummary(settings: Readonly<Record<string, string>>): strin
     ...given.map((name) => `${name} = ${HIDDEN.has(name) ? '(secret)' : settings[name]}`),
     ...strangers
       .filter((name) => name !== 'HOODCLOUD_CONFIG')
-      .map((name) => `${name} is no setting of the control plane: is it spelt right?`),
+      .map((name) => `${name} is not a control plane setting; check the spelling`),
   ];
 }

@@ -19,8 +19,8 @@ export class ConfigError extends Error {
 type Settings = z.infer<typeof SETTINGS>;
 
 const HINTS: Readonly<Record<string, string>> = {
-  DATABASE_URL: 'the Postgres of the control plane, e.g. postgres://user:secret@db:5432/hoodcloud',
-  HOODCLOUD_CONFIG_DIR: 'the folder with chain profiles, templates and upgrades/, see examples/chains',
+  DATABASE_URL: 'the Postgres connection URL, e.g. postgres://user:secret@db:5432/hoodcloud',
+  HOODCLOUD_CONFIG_DIR: 'the directory with chain profiles, templates and upgrades/, see examples/chains',
 };
 
 /** How to reach NATS with JetStream. */
@@ -139,7 +139,7 @@ function readKeep(it: Settings): Keep {
   const { HOODCLOUD_KEEP_EVENTS_DAYS: eventsDays, HOODCLOUD_KEEP_AUDIT_DAYS: auditDays } = it;
   if (auditDays < eventsDays) {
     throw new ConfigError([
-      `HOODCLOUD_KEEP_AUDIT_DAYS=${auditDays} is less than HOODCLOUD_KEEP_EVENTS_DAYS=${eventsDays}: what people did is kept at least as long as the rest`,
+      `HOODCLOUD_KEEP_AUDIT_DAYS=${auditDays} is less than HOODCLOUD_KEEP_EVENTS_DAYS=${eventsDays}: audit events must be kept at least as long as other events`,
     ]);
   }
   return {
@@ -209,8 +209,8 @@ export function readDevConfig(env: NodeJS.ProcessEnv): DevConfig {
   const gatewayListen = it.HOODCLOUD_GATEWAY_LISTEN ?? `127.0.0.1:${it.HOODCLOUD_GATEWAY_PORT}`;
   if (!LOOPBACK.test(gatewayListen) && it.HOODCLOUD_GATEWAY_TLS_KEY === undefined) {
     throw new ConfigError([
-      `HOODCLOUD_GATEWAY_LISTEN=${gatewayListen} can be reached by others, who would read the credentials of agents: ` +
-        'set HOODCLOUD_GATEWAY_TLS_KEY and HOODCLOUD_GATEWAY_TLS_CERT too (docs/tutorials/first-rollout-systemd.md makes them by one openssl command)',
+      `HOODCLOUD_GATEWAY_LISTEN=${gatewayListen} is reachable from other hosts, and agent credentials would be sent unencrypted: ` +
+        'set HOODCLOUD_GATEWAY_TLS_KEY and HOODCLOUD_GATEWAY_TLS_CERT too (docs/tutorials/first-rollout-systemd.md shows how to create them with openssl)',
     ]);
   }
   return {

@@ -33,7 +33,7 @@ export class ReconcilerRunner {
   async start(): Promise<void> {
     const { databaseUrl, log } = this.#options;
     this.#notifications = await Notifications.open(databaseUrl, (error) =>
-      log.warn({ err: error }, 'the connection that hears of news was lost; it is made again'),
+      log.warn({ err: error }, 'Postgres LISTEN connection lost; reconnecting'),
     );
     for (const loop of this.#loops) {
       if (loop.wokenBy !== null) await this.#notifications.listen(loop.wokenBy, () => loop.wake());
@@ -99,16 +99,13 @@ class Loop {
       this.#failures = 0;
       countReconcilerRun(name, 'ok', did, Date.now() - started);
       if (did === 0) return this.#reconciler.intervalMs;
-      this.#log.info({ reconciler: name, did, ms: Date.now() - started }, `${name} did ${did}`);
+      this.#log.info({ reconciler: name, did, ms: Date.now() - started }, `${name} processed ${did}`);
       return 0;
     } catch (error) {
       this.#failures += 1;
       countReconcilerRun(name, 'error', 0, Date.now() - started);
       const pauseMs = Math.min(ERROR_BACKOFF_MS.first * 2 ** (this.#failures - 1), ERROR_BACKOFF_MS.most);
-      this.#log.error(
-        { err: error, reconciler: name, failures: this.#failures, pauseMs },
-        `${name} failed; it tries again`,
-      );
+      this.#log.error({ err: error, reconciler: name, failures: this.#failures, pauseMs }, `${name} failed; retrying`);
       await this.#sleep(pauseMs, { evenIfWoken: true });
       return 0;
     }
@@ -162,7 +159,7 @@ class Leadership {
     ]);
     if (rows[0]?.locked !== true) return false;
     this.#held.add(name);
-    this.#log.info({ reconciler: name }, `${name} is led by this instance`);
+    this.#log.info({ reconciler: name }, `this instance is now the leader for ${name}`);
     return true;
   }
 
@@ -197,7 +194,7 @@ class Leadership {
       this.#client = null;
       this.#held.clear();
       client.end().catch(() => undefined); // half broken it would keep the locks; wholly broken it can't be ended
-      this.#log.warn({ err: error }, 'the connection that holds the lead was lost');
+      this.#log.warn({ err: error }, 'Postgres connection for leader election lost');
     };
     client.on('error', lost);
     client.on('end', () => lost(new Error('the connection was closed')));

@@ -15,7 +15,15 @@ export function accessRoutes(db: Database): (api: FastifyInstance) => void {
       '/identity',
       {
         ...needs('read'),
-        schema: { operationId: 'getIdentity', tags: ['access'], response: { 200: identitySchema } },
+        schema: {
+          operationId: 'getIdentity',
+          summary: 'Get the caller’s identity',
+          description:
+            'Returns the actor name that the audit log records for these credentials, and every scope that they ' +
+            'include.',
+          tags: ['access'],
+          response: { 200: identitySchema },
+        },
       },
       async (request) => {
         const { actor, scopes } = identityOf(request);

@@ -30,6 +30,9 @@ export function apiKeyRoutes(db: Database): (api: FastifyInstance) => void {
         ...needs('admin'),
         schema: {
           operationId: 'listApiKeys',
+          summary: 'List API keys',
+          description:
+            'Returns one page of API keys, including revoked ones, ordered by name. Secrets are never returned.',
           tags: ['access'],
           querystring: pageQuerySchema,
           response: { 200: apiKeyPageSchema },
@@ -51,6 +54,11 @@ export function apiKeyRoutes(db: Database): (api: FastifyInstance) => void {
         ...needs('admin'),
         schema: {
           operationId: 'createApiKey',
+          summary: 'Create an API key',
+          description:
+            'Creates a key with the given scopes. The secret is returned only once: it is empty in a dry run and ' +
+            'when a request is replayed by its Idempotency-Key. The name must be unique, including among revoked ' +
+            'keys.',
           tags: ['access'],
           ...mutationSchema,
           body: createApiKeySchema,
@@ -76,6 +84,8 @@ export function apiKeyRoutes(db: Database): (api: FastifyInstance) => void {
         ...needs('admin'),
         schema: {
           operationId: 'revokeApiKey',
+          summary: 'Revoke an API key',
+          description: 'Revokes the key immediately. It stays in the list of keys. Revoking it again has no effect.',
           tags: ['access'],
           params: idParamsSchema,
           ...mutationSchema,

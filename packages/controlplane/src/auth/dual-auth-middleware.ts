@@ -20,7 +20,7 @@ export function dualAuthMiddleware(authenticators: readonly Authenticator[]) {
   return async (request: FastifyRequest): Promise<void> => {
     const credentials = credentialsOf(request);
     if (credentials === null) {
-      throw unauthorized('Send an API key or a JWT: Authorization: Bearer …; a key also as X-API-Key.');
+      throw unauthorized('Send an API key or a JWT in the Authorization: Bearer header, or an API key in X-API-Key.');
     }
     for (const authenticator of authenticators) {
       const identity = await authenticator.authenticate(credentials);
@@ -29,7 +29,7 @@ export function dualAuthMiddleware(authenticators: readonly Authenticator[]) {
       setIdentity(request, identity);
       return;
     }
-    throw unauthorized('The credentials are of no kind that this control plane knows.');
+    throw unauthorized('The credentials are not of a type that this control plane accepts.');
   };
 }
 

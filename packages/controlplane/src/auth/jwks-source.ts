@@ -105,9 +105,9 @@ export class JwksSource {
       signal: AbortSignal.timeout(TIMEOUT_MS),
       headers: { accept: 'application/json' },
     });
-    if (!response.ok) throw new Error(`it answers ${response.status}`);
+    if (!response.ok) throw new Error(`the server returned HTTP ${response.status}`);
     const text = await response.text();
-    if (text.length > MOST_BYTES) throw new Error(`it answers more than ${MOST_BYTES} bytes`);
+    if (text.length > MOST_BYTES) throw new Error(`the response is larger than ${MOST_BYTES} bytes`);
     return text;
   }
 }

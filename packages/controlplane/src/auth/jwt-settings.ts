@@ -28,41 +28,51 @@ const roles = z.string().transform((text, context) => {
 
 /** The variables that say whose JWTs are taken. */
 export const JWT_VARIABLES = {
-  HOODCLOUD_JWT_ISSUER: z.string().min(1).optional().describe('whose JWTs are taken beside API keys (RS256, EdDSA)'),
-  HOODCLOUD_JWT_AUDIENCE: z.string().min(1).optional().describe('for whom they are made'),
+  HOODCLOUD_JWT_ISSUER: z
+    .string()
+    .min(1)
+    .optional()
+    .describe('Issuer (`iss`) of the JWTs that are accepted in addition to API keys. Tokens must use RS256 or EdDSA.'),
+  HOODCLOUD_JWT_AUDIENCE: z.string().min(1).optional().describe('Audience (`aud`) that a JWT must name.'),
   HOODCLOUD_JWT_JWKS: z
     .string()
     .refine((at) => !at.startsWith('http:') || LOOPBACK.test(at), 'must be an https URL or a file')
     .optional()
-    .describe('https URL or file with the issuer’s keys'),
+    .describe('HTTPS URL or file that holds the issuer’s public keys (JWKS).'),
   HOODCLOUD_JWT_AUTHORIZED_PARTIES: list
     .default([])
-    .describe('clients (`azp`) whose tokens are taken, by commas; none: any'),
+    .describe(
+      'Comma-separated clients (`azp`) whose tokens are accepted. If empty, any client is accepted unless the token has several audiences.',
+    ),
   HOODCLOUD_JWT_CLOCK_TOLERANCE_SECONDS: z.coerce
     .number()
     .int()
     .min(0)
     .max(300)
     .default(30)
-    .describe('how far clocks may differ'),
-  HOODCLOUD_JWT_ROLES_CLAIM: z.string().min(1).optional().describe('path to a claim that the issuer alone writes'),
+    .describe('Allowed clock skew when a token’s times are checked.'),
+  HOODCLOUD_JWT_ROLES_CLAIM: z
+    .string()
+    .min(1)
+    .optional()
+    .describe('Path to the claim that lists a user’s roles. Only the issuer must be able to set it.'),
   HOODCLOUD_JWT_ROLES: roles
     .optional()
-    .describe('what its values grant: `sre=admin,on-call=operate`; a token’s own `scope` grants nothing'),
+    .describe('Maps roles to scopes, such as `sre=admin,on-call=operate`. A token’s own `scope` claim is ignored.'),
   HOODCLOUD_OIDC_CLIENT_ID: z
     .string()
     .min(1)
     .optional()
-    .describe('public client (PKCE) by which people sign in to the dashboard at the issuer; none: by API key only'),
+    .describe('Public OIDC client (PKCE) for dashboard sign-in. If unset, users sign in with an API key.'),
   HOODCLOUD_OIDC_SCOPES: z
     .string()
     .min(1)
     .default('openid')
-    .describe('what the dashboard asks the issuer for, by blanks'),
+    .describe('Space-separated OIDC scopes that the dashboard requests.'),
   HOODCLOUD_OIDC_RESOURCE: z
     .url()
     .optional()
-    .describe('for whom the access token is made (RFC 8707), for issuers that want to be told'),
+    .describe('Resource indicator (RFC 8707) for the access token, if the issuer requires one.'),
 };
 
 type Values = z.infer<z.ZodObject<typeof JWT_VARIABLES>>;
@@ -91,7 +101,9 @@ export function jwtSettings(it: Values): JwtSettingsRead {
   }
   const { HOODCLOUD_OIDC_CLIENT_ID: clientId, HOODCLOUD_OIDC_SCOPES: scopes, HOODCLOUD_OIDC_RESOURCE: resource } = it;
   if (clientId !== undefined && given === 0) {
-    problems.push('HOODCLOUD_OIDC_CLIENT_ID needs HOODCLOUD_JWT_ISSUER, whose tokens the API is to take');
+    problems.push(
+      'HOODCLOUD_OIDC_CLIENT_ID needs HOODCLOUD_JWT_ISSUER, so that the API accepts the tokens of the provider',
+    );
   }
   if (issuer === undefined || audience === undefined || jwks === undefined)
     return { settings: null, oidc: null, problems };

@@ -42,7 +42,8 @@ export function jwtAuthenticator({ settings, key, grantsOf, now = () => new Date
       if (!/^[\w-]+\.[\w-]+\.[\w-]+$/.test(credentials) || credentials.length > MOST_CHARACTERS) return null;
       const payload = await verified(credentials, settings, key, now());
       const subject = payload.sub ?? '';
-      if (!SUBJECT.test(subject)) throw unauthorized('The token names no subject that can be recorded.');
+      if (!SUBJECT.test(subject))
+        throw unauthorized('The token subject must be 1 to 200 printable ASCII characters without spaces.');
       requireParty(payload, settings);
       const scopes = [...(await grantsOf(subject)), ...scopesOfRoles(payload, settings)];
       return { actor: `user:${subject}`, scopes: [...new Set(scopes)] };
@@ -71,14 +72,14 @@ async function verified(
       throw new ProblemError(
         503,
         'identity_provider_unavailable',
-        'The issuer of the token can not be asked for its keys.',
+        'The signing keys of the token issuer could not be fetched.',
         {
           cause,
         },
       );
     }
     if (cause instanceof errors.JWTExpired) throw unauthorized('The token has expired; get a new one.');
-    throw unauthorized('The token does not hold: its signature, issuer, audience or times are wrong.');
+    throw unauthorized('The token is invalid: check its signature, issuer, audience and validity period.');
   }
 }
 
@@ -87,7 +88,7 @@ function requireParty({ azp, aud }: JWTPayload, { authorizedParties }: JwtSettin
   const severalAudiences = Array.isArray(aud) && aud.length > 1;
   if (authorizedParties.length === 0 && !severalAudiences) return;
   if (typeof azp === 'string' && authorizedParties.includes(azp)) return;
-  throw unauthorized('The token was made for a client that this control plane does not take.');
+  throw unauthorized('The token was issued to a client that this control plane does not accept.');
 }
 
 function scopesOfRoles(payload: JWTPayload, { rolesClaim, roles }: JwtSettings): Scope[] {

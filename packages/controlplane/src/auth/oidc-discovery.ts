@@ -67,7 +67,7 @@ export class OidcDiscovery {
     const response = await fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS), redirect: 'error' });
     if (!response.ok) throw new Error(`${url} answered ${response.status}`);
     const metadata = metadataSchema.parse(await response.json());
-    if (metadata.issuer !== issuer) throw new Error(`${url} is of ${metadata.issuer}, not of ${issuer}`);
+    if (metadata.issuer !== issuer) throw new Error(`${url} names the issuer ${metadata.issuer}, expected ${issuer}`);
     return {
       issuer,
       ...client,

@@ -29,6 +29,10 @@ export function scopeGrantRoutes(db: Database): (api: FastifyInstance) => void {
         ...needs('admin'),
         schema: {
           operationId: 'listScopeGrants',
+          summary: 'List scope grants',
+          description:
+            'Returns one page of the scopes granted to JWT subjects, including revoked grants, ordered by subject. ' +
+            'Scopes that come from the roles claim of a token are not listed.',
           tags,
           querystring: scopeGrantListQuerySchema,
           response: { 200: scopeGrantPageSchema },
@@ -55,6 +59,10 @@ export function scopeGrantRoutes(db: Database): (api: FastifyInstance) => void {
         ...needs('admin'),
         schema: {
           operationId: 'createScopeGrant',
+          summary: 'Grant a scope to a user',
+          description:
+            'Grants a scope to every JWT with the given subject (`sub`), starting with its next request. Fails with ' +
+            '409 if the subject already has an active grant of this scope.',
           tags,
           ...mutationSchema,
           body: createScopeGrantSchema,
@@ -75,6 +83,10 @@ export function scopeGrantRoutes(db: Database): (api: FastifyInstance) => void {
         ...needs('admin'),
         schema: {
           operationId: 'revokeScopeGrant',
+          summary: 'Revoke a scope grant',
+          description:
+            'Revokes the grant immediately, including for tokens that were already issued. Revoking it again has no ' +
+            'effect.',
           tags,
           params: idParamsSchema,
           ...mutationSchema,

@@ -18,16 +18,16 @@ const ACTOR = 'system:command-line';
 
 const ROLES: Readonly<Record<RoleName, string>> = {
   api: 'serve the HTTP API',
-  gateway: "hold the agents' streams",
+  gateway: 'accept connections from agents',
   worker: 'run workflows and activities',
-  reconciler: 'run the loops: relays, health validation, expiry, cleanup',
+  reconciler: 'run the background loops: relays, health validation, expiry, cleanup',
 };
 
 const program = new Command('hoodcloud')
   .description(
     'The control plane. Settings come from the environment and a file; `hoodcloud config reference` lists them.',
   )
-  .option('--config <file>', 'YAML file with settings; the environment wins (HOODCLOUD_CONFIG)')
+  .option('--config <file>', 'YAML settings file (or HOODCLOUD_CONFIG); environment variables take precedence')
   .version(manifest.version);
 
 for (const [name, description] of Object.entries(ROLES) as [RoleName, string][]) {
@@ -44,7 +44,7 @@ for (const [name, description] of Object.entries(ROLES) as [RoleName, string][])
 
 program
   .command('create-api-key <name>')
-  .description('make an API key with scope admin and print it, this once')
+  .description('create an API key with the admin scope and print it; it is shown only once')
   .action((name: string) =>
     withDatabase(async (db) => {
       const { key } = await createApiKey(db, { name, createdBy: ACTOR });
@@ -54,7 +54,7 @@ program
 
 program
   .command('grant-scope <subject> <scope>')
-  .description('grant read, operate or admin to the people whose JWT has this "sub"')
+  .description('grant read, operate or admin to the user whose JWT has this subject ("sub")')
   .action((subject: string, scope: string) =>
     withDatabase(async (db) => {
       await grantScope(db, { subject, scope: scopeSchema.parse(scope), actor: ACTOR });
@@ -64,17 +64,17 @@ program
 
 program
   .command('migrate')
-  .description('bring the database to the newest schema')
+  .description('migrate the database to the latest schema')
   .action(async () => {
     const { databaseUrl, logLevel, instance } = configured();
     const log = processLog(logLevel, { role: 'migrate', instance });
-    const onIdleError = (error: Error) => log.warn({ err: error }, 'a database connection broke');
+    const onIdleError = (error: Error) => log.warn({ err: error }, 'database connection lost');
     const db = openDatabase(openPool(databaseUrl, { max: 1, onIdleError }));
     try {
       const ran = await migrate(db);
       log.info(
         { migrations: ran },
-        ran.length === 0 ? 'the schema was newest already' : `${ran.length} migrations ran`,
+        ran.length === 0 ? 'the schema is already up to date' : `${ran.length} migrations ran`,
       );
     } finally {
       await db.destroy();
@@ -83,9 +83,9 @@ program
 
 program
   .command('dev')
-  .description('run every role in one process, with Postgres and Temporal as its children')
-  .option('--data-dir <folder>', 'where everything is kept between runs')
-  .option('--config-dir <folder>', 'chain profiles, templates and upgrade manifests')
+  .description('run every role in one process, with Postgres and Temporal as child processes')
+  .option('--data-dir <directory>', 'directory for data that persists between runs')
+  .option('--config-dir <directory>', 'directory with chain profiles, templates and upgrade manifests')
   .action(async (flags: { dataDir?: string; configDir?: string }) => {
     const dev = readDevConfig({
       ...process.env,
@@ -96,13 +96,13 @@ program
     await runDev(dev, stopSignal());
   });
 
-const config = program.command('config').description('the settings: whether they are right, and which there are');
+const config = program.command('config').description('validate or list the settings');
 config
   .command('check')
-  .description('read the settings as a role would; exit code 2 names what is wrong')
+  .description('validate the settings; print any errors and exit with code 2')
   .action(() => {
     configured();
-    process.stdout.write(`${configSummary(settings()).join('\n')}\nThe settings are right.\n`);
+    process.stdout.write(`${configSummary(settings()).join('\n')}\nThe settings are valid.\n`);
   });
 config
   .command('reference')

@@ -75,7 +75,7 @@ describe('GoTemplateRenderer', () => {
       vars: {},
     });
     const others = [1, 2].map((n) => impatient.render({ name: 'ok.tmpl', text: '{{ .n }}', vars: { n } }));
-    await expect(endless).rejects.toThrow(/endless\.tmpl|ended/);
+    await expect(endless).rejects.toThrow(/endless\.tmpl|exited/);
     expect(await Promise.all(others)).toEqual(['1', '2']);
     await impatient.close();
   });

@@ -91,7 +91,7 @@ export class GoTemplateRenderer {
       const names = requests.map(({ name }) => name).join(', ');
       const onMessage = (rendered: readonly Rendered[]) => done(() => resolve(rendered));
       const onError = (error: Error) => done(() => reject(error));
-      const onExit = (code: number) => onError(new Error(`the template worker ended with ${code}`));
+      const onExit = (code: number) => onError(new Error(`the template worker exited with code ${code}`));
       const tooSlow = `${names}: rendering took longer than ${this.#limitMs / 1000} s`;
       const timer = setTimeout(() => onError(new TemplateError(tooSlow)), this.#limitMs);
       const done = (settleAsk: () => void): void => {
@@ -121,7 +121,7 @@ async function startWorker(): Promise<Worker> {
 }
 
 function settle(rendered: Rendered | undefined, resolve: (content: string) => void, reject: (error: Error) => void) {
-  if (!rendered) reject(new Error('the template worker gave too few answers'));
+  if (!rendered) reject(new Error('the template worker returned too few results'));
   else if (rendered.error) reject(new TemplateError(rendered.error));
   else resolve(rendered.content);
 }

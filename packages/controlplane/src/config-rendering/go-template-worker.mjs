@@ -48,7 +48,7 @@ function renderAll(requests) {
   const instance = new WebAssembly.Instance(module, { wasi_snapshot_preview1: imports });
   memory = instance.exports.memory;
   const code = wasi.start(instance);
-  if (code !== 0) throw new Error(`go-template ended with ${code}: ${Buffer.concat(errors).toString('utf8')}`);
+  if (code !== 0) throw new Error(`go-template exited with code ${code}: ${Buffer.concat(errors).toString('utf8')}`);
   return Buffer.concat(output)
     .toString('utf8')
     .trimEnd()

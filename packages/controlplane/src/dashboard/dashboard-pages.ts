@@ -18,9 +18,9 @@ export type SignInSource = () => Promise<DashboardSignIn | null>;
 const NOT_BUILT = `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><title>The dashboard is not built</title></head>
 <body><h1>The dashboard is not built</h1>
-<p>This control plane runs, but its web pages are not on this machine. In the source tree: <code>npm run build:dashboard</code>,
-then start the api role again; built elsewhere, their folder is named by <code>HOODCLOUD_DASHBOARD_DIR</code>.</p>
-<p>The API is at <a href="/openapi.json">/api/v1</a>, and <code>hoodctl</code> does everything that the pages do.</p></body></html>
+<p>The control plane is running, but the dashboard files were not found. In the source tree, run <code>npm run build:dashboard</code>,
+then restart the api role. If you built them elsewhere, set <code>HOODCLOUD_DASHBOARD_DIR</code> to their directory.</p>
+<p>The API is at <a href="/openapi.json">/api/v1</a>, and <code>hoodctl</code> can do everything that the dashboard can.</p></body></html>
 `;
 
 /**

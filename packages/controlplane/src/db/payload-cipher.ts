@@ -12,9 +12,7 @@ export class UnknownPayloadKeyError extends Error {
   readonly code = 'unknown_payload_key';
 
   constructor() {
-    super(
-      'A stored payload was sealed by a key that is not in HOODCLOUD_PAYLOAD_KEYS: add the key it was sealed with.',
-    );
+    super('A stored payload was encrypted with a key that is not in HOODCLOUD_PAYLOAD_KEYS. Add that key.');
   }
 }
 

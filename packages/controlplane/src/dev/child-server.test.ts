@@ -26,7 +26,7 @@ const refuse = () => Promise.reject(new Error('refused'));
 it('tells what a server said that ended while starting', async () => {
   const failing = server('echo cannot open data; exit 1').waitUntilReady(refuse, 10_000);
   await expect(failing).rejects.toThrow(StoreNotReadyError);
-  await expect(failing).rejects.toThrow(/Trial ended while starting.*\n.*cannot open data/s);
+  await expect(failing).rejects.toThrow(/Trial exited during startup.*\n.*cannot open data/s);
 });
 
 it('tells that a program is not there', async () => {

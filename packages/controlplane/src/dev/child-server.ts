@@ -70,7 +70,7 @@ export class ChildServer {
   async waitUntilReady(probe: () => Promise<void>, timeoutMs: number): Promise<void> {
     const deadline = Date.now() + timeoutMs;
     for (;;) {
-      if (!this.#running) throw this.#notReady('ended while starting');
+      if (!this.#running) throw this.#notReady('exited during startup');
       const failure = await probe().then(
         () => undefined,
         (error: unknown) => error,

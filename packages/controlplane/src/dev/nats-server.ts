@@ -101,7 +101,7 @@ function greeted(port: number): Promise<void> {
     socket.once('data', (data) => {
       socket.destroy();
       if (data.toString().startsWith('INFO ')) resolve();
-      else reject(new Error('something else listens there'));
+      else reject(new Error('the port is in use by another service'));
     });
   });
 }

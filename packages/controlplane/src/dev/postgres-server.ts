@@ -106,7 +106,7 @@ export class PostgresServer {
       );
     } catch (error) {
       rmSync(data, { recursive: true, force: true }); // half a cluster would look like a whole one next time
-      throw new StoreNotReadyError(`initdb could not make a Postgres cluster in ${data}: ${message(error)}`, {
+      throw new StoreNotReadyError(`initdb could not create a Postgres cluster in ${data}: ${message(error)}`, {
         cause: error,
       });
     } finally {

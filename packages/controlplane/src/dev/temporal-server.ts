@@ -22,7 +22,7 @@ export class TemporalProgramMissingError extends Error {
   readonly code = 'TEMPORAL_PROGRAM_MISSING';
   constructor() {
     super(
-      'No Temporal server is known: start through `npm start`, `npm run demo` or `npm test`, which find or build one; or set HOODCLOUD_TEMPORAL_BIN to the `temporal` CLI, or TEMPORAL_ADDRESS to a running server.',
+      'No Temporal server was found. Use `npm start`, `npm run demo` or `npm test`, which find or build one. Alternatively, set HOODCLOUD_TEMPORAL_BIN to the `temporal` CLI, or TEMPORAL_ADDRESS to a running server.',
     );
   }
 }
@@ -143,7 +143,7 @@ async function freePortFor(program: string): Promise<number> {
     const port = FIRST_PORT + Math.floor(Math.random() * PORT_SPAN);
     if (await allFree(INNER_PORTS.map((offset) => port + offset))) return port;
   }
-  throw new StoreNotReadyError(`No eight free ports for ${dirname(program)} were found in ${PORT_TRIES} tries.`);
+  throw new StoreNotReadyError(`Could not find eight free ports for ${dirname(program)} in ${PORT_TRIES} attempts.`);
 }
 
 async function askForNamespace(address: string): Promise<void> {

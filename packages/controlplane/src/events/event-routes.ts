@@ -39,20 +39,53 @@ export function eventRoutes(given: EventRouteParts): (api: FastifyInstance) => v
     const answers = { querystring: eventListQuerySchema, response: { 200: eventPageSchema } };
     routes.get(
       '/events',
-      { ...needs('read'), schema: { operationId: 'listEvents', tags, ...answers } },
+      {
+        ...needs('read'),
+        schema: {
+          operationId: 'listEvents',
+          summary: 'List or stream events',
+          description:
+            'Returns the events after the sequence number `after`, oldest first. With `Accept: text/event-stream`, ' +
+            'streams them as server-sent events instead; send `Last-Event-ID` to resume a stream. Fails with 410 if ' +
+            'retention has deleted events after that number.',
+          tags,
+          ...answers,
+        },
+      },
       (request, reply) => answer(parts, request, reply, request.query),
     );
     routes.get(
       '/audit',
       {
         ...needs('read'),
-        schema: { operationId: 'listAudit', tags, querystring: auditQuerySchema, response: { 200: auditPageSchema } },
+        schema: {
+          operationId: 'listAudit',
+          summary: 'Search the audit log',
+          description:
+            'Returns one page of the events that match the filters, newest first. Each event names the actor who ' +
+            'caused it.',
+          tags,
+          querystring: auditQuerySchema,
+          response: { 200: auditPageSchema },
+        },
       },
       ({ query }) => listAudit(parts.db, query),
     );
     routes.get(
       '/rollouts/:id/events',
-      { ...needs('read'), schema: { operationId: 'listRolloutEvents', tags, params: idParamsSchema, ...answers } },
+      {
+        ...needs('read'),
+        schema: {
+          operationId: 'listRolloutEvents',
+          summary: 'List or stream the events of a rollout',
+          description:
+            'Works like `GET /events`, for one rollout. Its events are never deleted before the rollout has ' +
+            'finished.',
+          tags,
+          params: idParamsSchema,
+          ...answers,
+        },
+      },
       async (request, reply) => {
         const { id: rolloutId } = request.params;
         if (!(await rolloutExists(parts.db, rolloutId))) throw notFound('rollout', rolloutId);
@@ -61,7 +94,19 @@ export function eventRoutes(given: EventRouteParts): (api: FastifyInstance) => v
     );
     routes.get(
       '/rollout-groups/:id/events',
-      { ...needs('read'), schema: { operationId: 'listRolloutGroupEvents', tags, params: idParamsSchema, ...answers } },
+      {
+        ...needs('read'),
+        schema: {
+          operationId: 'listRolloutGroupEvents',
+          summary: 'List or stream the events of a rollout group',
+          description:
+            'Works like `GET /events`, for one group and the rollouts of its components. These events are never ' +
+            'deleted before the group has finished.',
+          tags,
+          params: idParamsSchema,
+          ...answers,
+        },
+      },
       async (request, reply) => {
         const { id: groupId } = request.params;
         if (!(await groupExists(parts.db, groupId))) throw notFound('rollout_group', groupId);
@@ -93,7 +138,7 @@ async function answer(
     await streamEvents(reply.raw, parts, { after, ...only });
   } catch (error) {
     // the head is sent, so no problem can be: the client finds the stream ended and goes on after its last event
-    parts.log.warn({ err: error, request_id: request.id }, 'an event stream was ended');
+    parts.log.warn({ err: error, request_id: request.id }, 'event stream closed after an error');
   }
   return reply;
 }

@@ -99,7 +99,7 @@ async function addStream(streams: StreamAPI, name: string): Promise<void> {
     });
   } catch (cause) {
     if (!(cause instanceof JetStreamApiError) || cause.code !== SUBJECTS_TAKEN) throw cause;
-    const advice = 'name it in HOODCLOUD_NATS_STREAM, or take these subjects from it';
-    throw new Error(`another stream of this NATS keeps some of ${STREAM_SUBJECTS.join(', ')}: ${advice}`, { cause });
+    const advice = 'set HOODCLOUD_NATS_STREAM to that stream, or remove these subjects from it';
+    throw new Error(`another NATS stream already captures some of ${STREAM_SUBJECTS.join(', ')}: ${advice}`, { cause });
   }
 }

@@ -110,7 +110,7 @@ it('keeps its place while NATS is away, says so, and publishes what was written 
   await nats.server.kill();
   await happen(rolloutId, 120);
   await expect(publishAll()).rejects.toThrow();
-  expect(degradations()).toEqual([expect.stringMatching(/^NATS: 120 events wait in the outbox/)]);
+  expect(degradations()).toEqual([expect.stringMatching(/^NATS: 120 events are waiting in the outbox/)]);
   await nats.server.start();
   await publishAll();
   expect(degradations()).toEqual([]);

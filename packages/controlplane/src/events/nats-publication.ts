@@ -13,7 +13,7 @@ const BATCH = 200;
 
 const connected = new Gauge({
   name: 'hoodcloud_nats_connected',
-  help: 'Whether the last try to publish events reached NATS (1) or not (0).',
+  help: 'Whether the last attempt to publish events reached NATS (1) or not (0).',
   registers: [metrics],
 });
 const waiting = new Gauge({
@@ -69,5 +69,5 @@ async function tell(db: Database, error: unknown): Promise<void> {
   connected.set(0);
   waiting.set(left);
   const why = error instanceof Error ? error.message : String(error);
-  setDegradation('NATS', `${left} events wait in the outbox until it takes them (${why})`);
+  setDegradation('NATS', `${left} events are waiting in the outbox to be published (${why})`);
 }

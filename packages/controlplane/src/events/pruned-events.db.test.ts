@@ -19,7 +19,7 @@ afterAll(() => api.dispose());
 it('a reader whose place has gone is told so, and from where nothing is missing', async () => {
   const refused = await api.call<Problem>('GET', '/events?after=499');
   expect(refused).toMatchObject(GONE);
-  expect(refused.body.detail).toContain('between number 499 and 500 are no longer kept. Go on after 500');
+  expect(refused.body.detail).toContain('between number 499 and 500 are no longer kept. Resume with after=500');
   expect(await api.call<EventPage>('GET', '/events?after=500')).toMatchObject({ status: 200 });
 });
 

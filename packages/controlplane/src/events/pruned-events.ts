@@ -19,7 +19,7 @@ export async function assertNoGap(db: Db, after: number, only: EventFilter): Pro
     410,
     'events_pruned',
     `Some events between number ${after} and ${pruned} are no longer kept. ` +
-      `Go on after ${pruned}, from where nothing is missing; after 0 gives all that is kept.`,
+      `Resume with after=${pruned} to read without gaps, or use after=0 to read all retained events.`,
     { details: { go_on_after: pruned } },
   );
 }

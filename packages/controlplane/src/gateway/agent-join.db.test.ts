@@ -43,8 +43,8 @@ it('stores only the hash of a credential', async () => {
 });
 
 it.each([
-  ['unknown', async () => 'hcjoin_never_made', /join token is unknown: make a new one with `hoodctl node join-token/],
-  ['expired', async (nodeId: string) => tokenFor(nodeId, -1000), /has expired at .*make a new one/],
+  ['unknown', async () => 'hcjoin_never_made', /join token is unknown: create a new one with `hoodctl node join-token/],
+  ['expired', async (nodeId: string) => tokenFor(nodeId, -1000), / expired at .*create a new one/],
   ['empty', async () => '', /join_token is empty/],
 ])('refuses a token that is %s, saying what to do, and makes no credential', async (_, token, sentence) => {
   const nodeId = await insertNode(fixture.db);
@@ -59,7 +59,7 @@ it('gives one credential for one token when it is used many times at once', asyn
   const tries = await Promise.allSettled(Array.from({ length: 8 }, () => joinAt(gateway.address, token)));
   expect(tries.filter((one) => one.status === 'fulfilled')).toHaveLength(1);
   const refused = tries.find((one) => one.status === 'rejected');
-  expect(String(refused?.reason)).toMatch(/was used already .* good for one join: make a new one/);
+  expect(String(refused?.reason)).toMatch(/was already used .* can be used only once: create a new one/);
   expect(refused?.reason.code).toBe(status.UNAUTHENTICATED);
 });
 
@@ -72,7 +72,7 @@ it('revokes the old credential and ends its stream when the node joins anew', as
   again.hello();
   expect(await again.ended()).toMatchObject({
     code: status.UNAUTHENTICATED,
-    details: expect.stringMatching(/was revoked when the node joined anew/),
+    details: expect.stringMatching(/was revoked when the node joined again/),
   });
 });
 
@@ -84,7 +84,7 @@ it.each(['terminated', 'failed', 'terminating'] as const)('lets no agent join a 
 
 it.each([
   ['no credential', null, /no credential/],
-  ['an unknown one', 'hcagent_unknown', /credential is unknown: make a join token/],
+  ['an unknown one', 'hcagent_unknown', /credential is unknown: create a join token/],
 ])('refuses a stream with %s', async (_, credential, sentence) => {
   const agent = WireAgent.dial(gateway.address, credential);
   agent.hello();

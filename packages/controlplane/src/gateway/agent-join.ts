@@ -79,11 +79,11 @@ async function refusal(tx: Db, tokenHash: Buffer): Promise<JoinRefusedError> {
     .select(['nodes.name', 'join_tokens.used_at', 'join_tokens.expires_at'])
     .where('token_hash', '=', tokenHash)
     .executeTakeFirst();
-  const next = `make a new one with \`hoodctl node join-token ${token?.name ?? '<node>'}\``;
+  const next = `create a new one with \`hoodctl node join-token ${token?.name ?? '<node>'}\``;
   if (!token) return new JoinRefusedError(status.UNAUTHENTICATED, `the join token is unknown: ${next}`);
   const why = token.used_at
-    ? `was used already at ${token.used_at.toISOString()}, and it is good for one join`
-    : `has expired at ${token.expires_at.toISOString()}`;
+    ? `was already used at ${token.used_at.toISOString()} and can be used only once`
+    : `expired at ${token.expires_at.toISOString()}`;
   return new JoinRefusedError(status.UNAUTHENTICATED, `the join token of ${token.name} ${why}: ${next}`);
 }
 

@@ -27,7 +27,7 @@ export const SUPERSEDED: Departure = {
 };
 export const SHUTTING_DOWN: Departure = {
   reason: GoAway_Reason.SHUTTING_DOWN,
-  message: 'this gateway stops; connect again',
+  message: 'this gateway is shutting down; reconnect',
   sessionEnd: 'gateway_stopped',
 };
 export const QUARANTINED: Departure = {
@@ -37,7 +37,7 @@ export const QUARANTINED: Departure = {
 };
 export const CREDENTIAL_REVOKED: Departure = {
   reason: GoAway_Reason.CREDENTIAL_REVOKED,
-  message: 'the node has joined anew; this credential is void',
+  message: 'the node has joined again; this credential is revoked',
   sessionEnd: 'credential_revoked',
 };
 

@@ -48,7 +48,7 @@ function nodeOf(row: Awaited<ReturnType<typeof findCredentials>>[number]): Authe
   if (!row) throw new NotAuthenticatedError(`the credential is unknown: ${REJOIN}`);
   if (row.revoked_at) throw new NotAuthenticatedError(revokedSentence(row.name));
   if (row.state === 'terminated' || row.state === 'failed') {
-    throw new NotAuthenticatedError(`node ${row.name} is ${row.state}: its agent has nothing to do any more`);
+    throw new NotAuthenticatedError(`node ${row.name} is ${row.state}: its agent can no longer connect`);
   }
   return {
     nodeId: row.id,
@@ -59,9 +59,9 @@ function nodeOf(row: Awaited<ReturnType<typeof findCredentials>>[number]): Authe
   };
 }
 
-const REJOIN = 'make a join token with `hoodctl node join-token` and join the agent again';
+const REJOIN = 'create a join token with `hoodctl node join-token` and join the agent again';
 
 /** Why the credential of a node that joined anew is refused. */
 export function revokedSentence(nodeName: string): string {
-  return `the credential of ${nodeName} was revoked when the node joined anew: ${REJOIN}`;
+  return `the credential of ${nodeName} was revoked when the node joined again: ${REJOIN}`;
 }

@@ -61,7 +61,7 @@ export class CommandDelivery {
       // The stale sweep finds the same rows again.
       this.#options.log.warn(
         { err: error, nodes: nodeIds.length },
-        'commands could not be read; the sweep tries again',
+        'could not read commands; the next sweep will retry',
       );
     }
   }
@@ -112,6 +112,6 @@ function refusalOf(commandId: string, { attemptId, operation }: UpgradePayload, 
     operation,
     outcome: Outcome.REFUSED,
     errorCode: 'payload_too_large',
-    errorMessage: `The command has ${size} MB with its rendered configs and a stream carries ${limit} MB: change fewer or smaller config files.`,
+    errorMessage: `The command is ${size} MB with its rendered configs, and the limit is ${limit} MB. Change fewer or smaller config files.`,
   });
 }

@@ -103,7 +103,7 @@ export class ProgressBuffer {
     for (const { phase: to, actionName } of phases) {
       if (from === to) continue;
       if (from !== null && !isLaterPhase(from, to)) {
-        this.#log.warn({ command_id: command.id, from, to }, 'a phase that can not follow was ignored');
+        this.#log.warn({ command_id: command.id, from, to }, 'ignored an invalid phase transition');
         continue;
       }
       steps.push({ command, from, to, actionName });

@@ -93,8 +93,8 @@ it("another node's command is not touched", async () => {
 
 it.each([
   ['without an outcome', { outcome: Outcome.UNSPECIFIED }, /has no outcome/],
-  ['of another attempt', { attemptId: 'another' }, /names attempt another/],
-  ['of another operation', { operation: Operation.CONFIRM }, /another operation or attempt than UPGRADE/],
+  ['of another attempt', { attemptId: 'another' }, /\(attempt another\) does not match/],
+  ['of another operation', { operation: Operation.CONFIRM }, /does not match the command, which is UPGRADE/],
 ])('a result %s is refused and nothing is stored', async (_, result, sentence) => {
   const { agent, command, commandId } = await agentWithCommand();
   agent.result(command, result);

@@ -53,7 +53,7 @@ export async function recordResult(db: Database, nodeId: string, result: Command
     if (!command) return (await noteUnasked(tx, nodeId, result)) ? 'applied' : 'unknown';
     if (command.attempt_id !== result.attemptId || command.operation !== OPERATIONS[result.operation]) {
       throw new BadMessageError(
-        `result of command ${command.id} names attempt ${result.attemptId} and another operation or attempt than ` +
+        `result of command ${command.id} (attempt ${result.attemptId}) does not match the command, which is ` +
           `${command.operation} of ${command.attempt_id}`,
       );
     }

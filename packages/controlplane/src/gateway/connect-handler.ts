@@ -16,7 +16,7 @@ const HELLO_WITHIN_MS = 15_000;
 
 const OVERLOADED: Departure = {
   reason: GoAway_Reason.OVERLOADED,
-  message: 'too many agents connect at once; connect again within the window',
+  message: 'too many agents are connecting at once; retry within the reconnect window',
   sessionEnd: 'closed_by_agent',
 };
 
@@ -34,7 +34,7 @@ export async function serveConnect(parts: GatewayParts, admission: TokenBucket, 
   let session: ConnectSession | null = null;
   let end: 'closed_by_agent' | 'bad_message' = 'closed_by_agent';
   const helloTimer = setTimeout(() => {
-    sendError(call, new GatewayError(status.DEADLINE_EXCEEDED, 'no hello came on the stream'));
+    sendError(call, new GatewayError(status.DEADLINE_EXCEEDED, 'timed out waiting for hello'));
     call.destroy();
   }, HELLO_WITHIN_MS);
   try {
@@ -79,10 +79,10 @@ function reportFailure({ log }: GatewayParts, call: GrpcStream, error: unknown):
     log.warn({ code: error.code, peer: call.getPeer() }, error.details);
     sendError(call, error);
   } else if (call.cancelled || call.destroyed || isStreamEnd(error)) {
-    log.info({ peer: call.getPeer(), why: String(error) }, 'an agent stream broke');
+    log.info({ peer: call.getPeer(), why: String(error) }, 'agent connection lost');
   } else {
     log.error({ err: error, peer: call.getPeer() }, 'an agent stream failed');
-    sendError(call, new GatewayError(status.UNAVAILABLE, 'the control plane has trouble of its own; connect again'));
+    sendError(call, new GatewayError(status.UNAVAILABLE, 'internal error in the control plane; reconnect'));
   }
 }
 

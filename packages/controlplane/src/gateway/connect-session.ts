@@ -91,9 +91,9 @@ export class ConnectSession {
       case 'commandResult':
         return this.#result(message.value);
       case 'hello':
-        throw new BadMessageError('hello came twice on one stream');
+        throw new BadMessageError('hello was sent twice on one stream');
       case undefined:
-        throw new BadMessageError('a message of the stream is empty or of a kind that this gateway does not know');
+        throw new BadMessageError('the message is empty or of a type that this gateway does not know');
     }
   }
 
@@ -149,7 +149,7 @@ export class ConnectSession {
     const fate = await recordResult(db, this.#node.nodeId, result);
     countResult(fate);
     const fields = { command_id: result.commandId, node_id: this.#node.nodeId, fate };
-    if (fate === 'unknown') log.warn(fields, 'result of a command that is not known for this node; dropped');
+    if (fate === 'unknown') log.warn(fields, 'dropped the result of a command that is unknown for this node');
     else log.info(fields, 'command result received');
     this.#stream.resultAck(result.commandId);
   }
@@ -161,7 +161,10 @@ export class ConnectSession {
         await checksumSeen(this.#node.nodeId, binaryName, runningChecksum);
       } catch (error) {
         // A node without a name for its version is shown as unknown; it must not lose its stream for it.
-        log.warn({ err: error, node_id: this.#node.nodeId, binary_name: binaryName }, 'the version could not be named');
+        log.warn(
+          { err: error, node_id: this.#node.nodeId, binary_name: binaryName },
+          'could not identify the running version',
+        );
       }
     }
   }

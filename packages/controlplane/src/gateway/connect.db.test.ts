@@ -123,8 +123,8 @@ describe('a message that makes no sense ends the stream, says why, and stores no
   }
 
   it.each([
-    ['a second hello', (agent: WireAgent) => agent.hello(), /hello came twice/],
-    ['an empty message', (agent: WireAgent) => agent.send({ case: undefined }), /empty or of a kind/],
+    ['a second hello', (agent: WireAgent) => agent.hello(), /hello was sent twice/],
+    ['an empty message', (agent: WireAgent) => agent.send({ case: undefined }), /empty or of a type/],
     [
       'a component without a name',
       (agent: WireAgent) => agent.heartbeat(componentReport({ binaryName: '' })),
@@ -138,12 +138,12 @@ describe('a message that makes no sense ends the stream, says why, and stores no
     [
       'a component told twice',
       (agent: WireAgent) => agent.heartbeat(componentReport(), componentReport()),
-      /cometbft is there twice/,
+      /cometbft is listed twice/,
     ],
     [
       'an id that is none',
       (agent: WireAgent) => agent.send({ case: 'commandAck', value: { commandId: "'; drop table" } }),
-      /command_ack.command_id is no UUID/,
+      /command_ack.command_id is not a UUID/,
     ],
   ])('%s', async (_, say, sentence) => {
     expect(await refusedAfter(say)).toMatchObject({

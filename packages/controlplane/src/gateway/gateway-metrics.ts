@@ -7,33 +7,33 @@ const registers = [metrics];
 /** Streams that this process holds. */
 export const connectedAgents = new Gauge({
   name: 'hoodcloud_gateway_connected_agents',
-  help: 'Agent streams that this gateway holds.',
+  help: 'Agents connected to this gateway.',
   registers,
 });
 
 const refused = new Counter({
   name: 'hoodcloud_gateway_refused_streams_total',
-  help: 'Streams that were not let in or were ended for what came on them, by gRPC status.',
+  help: 'Agent streams that were rejected, or closed because of an invalid message, by gRPC status.',
   labelNames: ['status'],
   registers,
 });
 
 const heartbeats = new Counter({
   name: 'hoodcloud_gateway_heartbeats_total',
-  help: 'Heartbeats by whether they were stored, came on a session that was over, or were refused by the database.',
+  help: 'Heartbeats by result: stored, session_over (the session had closed) or refused (by the database).',
   labelNames: ['result'],
   registers,
 });
 
 const deliveries = new Counter({
   name: 'hoodcloud_gateway_command_deliveries_total',
-  help: 'Commands sent to agents; more than commands, since delivery is at least once.',
+  help: 'Command deliveries to agents, including redeliveries.',
   registers,
 });
 
 const results = new Counter({
   name: 'hoodcloud_gateway_command_results_total',
-  help: 'Results of agents by what became of them.',
+  help: 'Command results received from agents: applied, repeated, late (after the deadline) or unknown.',
   labelNames: ['fate'],
   registers,
 });

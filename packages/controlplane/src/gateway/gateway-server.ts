@@ -163,7 +163,7 @@ async function serveJoin(
     log.error({ err: error, peer: call.getPeer() }, 'join failed');
     answer({
       code: status.UNAVAILABLE,
-      details: 'the control plane has trouble of its own; join again, the token is still good',
+      details: 'internal error in the control plane; retry the join, the token is still valid',
     });
   }
 }

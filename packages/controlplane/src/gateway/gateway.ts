@@ -81,7 +81,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     repeat(PRESENCE_INTERVAL_MS, renew, log),
     repeat(COUNT_MS, () => fleet.refresh(), log),
   ];
-  log.info({ gateway_id: parts.gatewayId, address: server.address }, 'gateway listens for agents');
+  log.info({ gateway_id: parts.gatewayId, address: server.address }, 'gateway is listening for agents');
   return {
     gatewayId: parts.gatewayId,
     address: server.address,
@@ -150,7 +150,7 @@ function repeat(everyMs: number, work: () => Promise<void>, log: Logger): () => 
     if (busy) return;
     busy = true;
     running = work()
-      .catch((error: unknown) => log.warn({ err: error }, 'a periodic task of the gateway failed; it runs again'))
+      .catch((error: unknown) => log.warn({ err: error }, 'a periodic gateway task failed; retrying'))
       .finally(() => {
         busy = false;
       });

@@ -57,7 +57,7 @@ export class HeartbeatBuffer {
       const left = parts.flat();
       this.#options.log.warn(
         { err: error, heartbeats: left.length },
-        'heartbeats could not be stored; the next tick tries again',
+        'could not store heartbeats; retrying on the next flush',
       );
       this.#waiting = [...left, ...this.#waiting].slice(-MOST_WAITING);
     } finally {
@@ -83,7 +83,7 @@ export class HeartbeatBuffer {
       } else {
         countHeartbeats('refused', part.length);
         const which = part.length === 1 ? { node_id: part[0]?.nodeId } : { heartbeats: part.length };
-        this.#options.log.error({ err: refusal, ...which }, 'the database refuses what a heartbeat says; dropped');
+        this.#options.log.error({ err: refusal, ...which }, 'dropped heartbeat data that the database rejected');
       }
     }
   }

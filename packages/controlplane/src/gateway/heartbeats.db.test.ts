@@ -159,7 +159,7 @@ describe('a heartbeat', () => {
     agent.heartbeat();
     await eventually(() =>
       expect(fixture.log.lines.map((line) => line.message)).toContainEqual(
-        expect.stringMatching(/heartbeats could not be stored/),
+        expect.stringMatching(/could not store heartbeats/),
       ),
     );
     await fixture.db.schema.alterTable('heartbeats_away').renameTo('node_heartbeats').execute();

@@ -31,7 +31,7 @@ export function checkComponents(message: string, components: readonly ComponentR
     if (!binaryName || binaryName.length > 100 || binaryName.includes('\0')) {
       throw new BadMessageError(`${message}: a component's binary_name must have 1 to 100 characters`);
     }
-    if (names.has(binaryName)) throw new BadMessageError(`${message}: component ${binaryName} is there twice`);
+    if (names.has(binaryName)) throw new BadMessageError(`${message}: component ${binaryName} is listed twice`);
     names.add(binaryName);
     if (!RUNTIME_NAMES[component.runtimeType]) {
       throw new BadMessageError(`${message}: component ${binaryName} has no runtime_type`);
@@ -47,5 +47,5 @@ export function checkComponents(message: string, components: readonly ComponentR
 
 /** @throws BadMessageError when it can't be the id of a command */
 export function checkCommandId(message: string, commandId: string): void {
-  if (!UUID.test(commandId)) throw new BadMessageError(`${message}.command_id is no UUID`);
+  if (!UUID.test(commandId)) throw new BadMessageError(`${message}.command_id is not a UUID`);
 }

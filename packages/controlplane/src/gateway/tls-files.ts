@@ -49,7 +49,7 @@ export function watchTlsFiles(
       current = found;
       parts.changed(found);
       const { subject, validTo } = new X509Certificate(found.certificate);
-      parts.log.info({ subject, valid_to: validTo }, 'new connections of agents get the new certificate');
+      parts.log.info({ subject, valid_to: validTo }, 'reloaded the TLS certificate for new agent connections');
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error);
       if (message !== complained) parts.log.error({ err: error }, "the gateway's new key or certificate can't be used");

@@ -15,7 +15,12 @@ export function requireMatch(request: FastifyRequest, etag: string): void {
   const given = request.headers['if-match'];
   if (given === undefined || given === '*') return;
   if (given.split(',').some((tag) => tag.trim() === etag)) return;
-  throw new ProblemError(412, 'changed_meanwhile', 'It changed since you looked: read it again, then decide.', {
-    details: { etag },
-  });
+  throw new ProblemError(
+    412,
+    'changed_meanwhile',
+    'The resource has changed since you read it. Reload it and try again.',
+    {
+      details: { etag },
+    },
+  );
 }

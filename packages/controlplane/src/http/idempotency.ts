@@ -48,7 +48,7 @@ async function storedAnswer(tx: Transaction<Tables>, actor: string, key: string,
     throw new ProblemError(
       422,
       'idempotency_key_reused',
-      'This Idempotency-Key was used for another request; make a new one for each thing you do.',
+      'This Idempotency-Key was used for another request; use a new key for each operation.',
     );
   }
   return stored;

@@ -4,17 +4,18 @@ import type { OpenAPIV3_1 } from 'openapi-types';
 type Document = ReturnType<typeof jsonSchemaTransformObject>;
 
 const ANSWERS: Readonly<Record<string, string>> = {
-  '200': 'Done, or shown; of a dry run what would have been.',
+  '200': 'Success. For a dry run, the result that the request would have had.',
   '201': 'Created.',
-  '202': 'Taken up; it is done a moment later.',
+  '202': 'Accepted. The request is processed asynchronously.',
 };
 
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
-  dry_run: 'Make every check and change nothing.',
-  'idempotency-key': 'The same key with the same request does it once and gives the first answer again, for a day.',
-  'if-match': 'The ETag of what was looked at; refused with 412 when it changed since.',
-  cursor: '`next_cursor` of the page before.',
-  limit: 'How many at most.',
+  dry_run: 'Run all checks and return the result without changing anything.',
+  'idempotency-key':
+    'Makes retries safe. For one day, repeating the request with the same key returns the first response and has no further effect. Using the key for a different request fails with 422.',
+  'if-match': 'The ETag from an earlier read. The request fails with 412 if the resource has changed since.',
+  cursor: 'The `next_cursor` of the previous page.',
+  limit: 'Maximum number of items to return.',
 };
 
 /** What people read in the document, and without the schemas that no operation refers to. */

@@ -30,35 +30,35 @@ const always = (): boolean => true;
 const CASES: Readonly<Record<string, ProblemCase>> = {
   '400': {
     name: 'InvalidRequest',
-    description: 'The request does not fit its schema; `errors` names every field.',
+    description: 'The request does not match its schema. `errors` lists each invalid field.',
     code: 'invalid_request',
-    detail: 'The request does not fit its schema; see errors.',
+    detail: 'The request does not match its schema; see errors.',
     when: ({ input }) => input,
   },
   '401': {
     name: 'Unauthorized',
-    description: 'There are no credentials, or they do not hold.',
+    description: 'The credentials are missing or invalid.',
     code: 'unauthorized',
     detail: 'The API key is unknown or was revoked.',
     when: always,
   },
   '403': {
     name: 'Forbidden',
-    description: 'The caller lacks the scope, or must not do it as the person it is.',
+    description: 'The caller lacks the required scope, or the action must be taken by a different person.',
     code: 'scope_missing',
     detail: 'This needs the scope "admin"; key:reader has read.',
     when: always,
   },
   '404': {
     name: 'NotFound',
-    description: 'What the path names is not there.',
+    description: 'The resource does not exist.',
     code: 'node_not_found',
     detail: 'There is no node 5f0c8d1e-4f7b-4c56-9a68-0b5c0f8a9d11.',
     when: ({ path }) => path,
   },
   '409': {
     name: 'Conflict',
-    description: 'The present state does not allow it.',
+    description: 'The request conflicts with the current state.',
     code: 'rollout_active',
     detail: 'Another rollout is active on this chain.',
     when: ({ mutation }) => mutation,
@@ -66,22 +66,22 @@ const CASES: Readonly<Record<string, ProblemCase>> = {
   '410': {
     name: 'EventsPruned',
     description:
-      'Events after that number are no longer kept; `details.go_on_after` says from where nothing is missing.',
+      'Some of the requested events have been deleted. Resume after `details.go_on_after` to read without gaps.',
     code: 'events_pruned',
     detail:
-      'Some events between number 100 and 5000 are no longer kept. Go on after 5000, from where nothing is missing; after 0 gives all that is kept.',
+      'Some events between number 100 and 5000 are no longer kept. Resume with after=5000 to read without gaps, or use after=0 to read all retained events.',
     when: ({ follows }) => follows,
   },
   '412': {
     name: 'PreconditionFailed',
-    description: 'It changed since the state that If-Match names.',
+    description: 'The resource no longer matches the ETag in If-Match.',
     code: 'changed_meanwhile',
-    detail: 'It changed since you looked: read it again, then decide.',
+    detail: 'The resource has changed since you read it. Reload it and try again.',
     when: ({ conditional }) => conditional,
   },
   '413': {
     name: 'BodyTooLarge',
-    description: 'The body is larger than the server takes.',
+    description: 'The request body exceeds the size limit.',
     code: 'body_too_large',
     detail: 'The request body is too large.',
     when: ({ body }) => body,
@@ -95,16 +95,16 @@ const CASES: Readonly<Record<string, ProblemCase>> = {
   },
   '422': {
     name: 'RulesBroken',
-    description: 'The request has the right shape but breaks rules; `errors` names each.',
+    description: 'The request is well-formed but fails validation. `errors` lists each violation.',
     code: 'rules_broken',
     detail: 'The rollout breaks 1 rule.',
     when: ({ mutation }) => mutation,
   },
   '429': {
     name: 'TooManyRequests',
-    description: 'This caller sends more than it may; Retry-After says when to go on.',
+    description: 'The caller exceeded its rate limit. Retry-After says how long to wait.',
     code: 'rate_limited',
-    detail: 'Too many requests; go on in 12 seconds.',
+    detail: 'Too many requests; retry in 12 seconds.',
     when: always,
   },
   '500': {
@@ -116,9 +116,9 @@ const CASES: Readonly<Record<string, ProblemCase>> = {
   },
   '503': {
     name: 'Unavailable',
-    description: 'A store or the identity provider can not be reached, or the server is overloaded; try again.',
+    description: 'The database or the identity provider is unreachable, or the server is overloaded. Retry later.',
     code: 'database_unavailable',
-    detail: 'The database can not be reached; try again in some seconds.',
+    detail: 'The database is unreachable; try again in a few seconds.',
     when: always,
   },
 };
@@ -167,7 +167,7 @@ function responses(): Record<string, OpenAPIV3_1.ResponseObject> {
       const headers = ['429', '503'].includes(status)
         ? {
             'Retry-After': {
-              description: 'Seconds until a new try is worth it.',
+              description: 'Seconds to wait before retrying.',
               schema: { type: 'integer' as const },
             },
           }

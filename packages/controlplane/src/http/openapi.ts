@@ -24,7 +24,7 @@ export async function registerOpenApi(app: FastifyInstance): Promise<void> {
             scheme: 'bearer',
             description: 'An API key `hc_<id>.<secret>`, or a JWT of the configured issuer.',
           },
-          apiKey: { type: 'apiKey', in: 'header', name: 'X-API-Key' },
+          apiKey: { type: 'apiKey', in: 'header', name: 'X-API-Key', description: 'An API key `hc_<id>.<secret>`.' },
         },
       },
     },
@@ -37,14 +37,16 @@ export async function registerOpenApi(app: FastifyInstance): Promise<void> {
 }
 
 const TAGS = [
-  { name: 'rollouts', description: 'Upgrades of one binary over the nodes of a chain.' },
-  { name: 'chains', description: 'What the config folder says of each chain, and its upgrade manifests.' },
+  { name: 'rollouts', description: 'Upgrades of one binary across the nodes of a chain.' },
+  { name: 'rollout-groups', description: 'Coordinated upgrades of several binaries of a chain.' },
+  { name: 'policies', description: 'Rules that restrict when and how nodes may be upgraded.' },
+  { name: 'chains', description: 'Chain profiles and upgrade manifests from the config directory.' },
   { name: 'nodes', description: 'Hosts, what they run, and how their agents join.' },
-  { name: 'approvals', description: 'What stands still until a person acts.' },
-  { name: 'incidents', description: 'What needs a person.' },
-  { name: 'events', description: 'The history, as pages or as server-sent events.' },
-  { name: 'notifications', description: 'Channels that are told, and what became of each message.' },
-  { name: 'access', description: 'Who may call.' },
+  { name: 'approvals', description: 'Work that is waiting for an operator.' },
+  { name: 'incidents', description: 'Problems that an operator must resolve.' },
+  { name: 'events', description: 'The event history and audit log, as pages or as server-sent events.' },
+  { name: 'notifications', description: 'Notification channels and their deliveries.' },
+  { name: 'access', description: 'API keys, scope grants and the identity of the caller.' },
 ];
 
 /** Each operation names the scope it needs, for both kinds of credentials (OpenAPI 3.1 allows roles for any scheme). */

@@ -45,8 +45,8 @@ export function decodeCursor(cursor: string, kinds: readonly CursorKind[]): Curs
 }
 
 function badCursor(cause: unknown): ProblemError {
-  const errors = [{ field: 'querystring.cursor', code: 'invalid', message: 'take next_cursor of the page before' }];
-  return new ProblemError(400, 'invalid_cursor', 'The cursor is not one of this list.', { errors, cause });
+  const errors = [{ field: 'querystring.cursor', code: 'invalid', message: 'use next_cursor from the previous page' }];
+  return new ProblemError(400, 'invalid_cursor', 'The cursor is not valid for this list.', { errors, cause });
 }
 
 /** Cuts a page from rows that were asked for with one more than `limit`. */

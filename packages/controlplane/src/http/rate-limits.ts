@@ -28,7 +28,7 @@ export async function limitRates(api: FastifyInstance, requestsPerMinute: number
     if (!account.isExceeded) return;
     const seconds = Math.max(1, account.ttlInSeconds);
     reply.header('retry-after', seconds);
-    const message = `${actorOf(request)} sends more than ${account.max} requests a minute; go on in ${seconds} seconds.`;
+    const message = `${actorOf(request)} exceeded the limit of ${account.max} requests a minute; retry in ${seconds} seconds.`;
     throw new ProblemError(429, 'rate_limited', message, { details: { retry_after_seconds: seconds } });
   });
 }
@@ -40,7 +40,7 @@ export async function refuseUnderPressure(api: FastifyInstance): Promise<void> {
     retryAfter: RETRY_AFTER_SECONDS,
     pressureHandler: (_request, reply) => {
       reply.header('retry-after', RETRY_AFTER_SECONDS);
-      throw new ProblemError(503, 'overloaded', 'The API has more to do than it can; try again in some seconds.');
+      throw new ProblemError(503, 'overloaded', 'The API is overloaded; try again in a few seconds.');
     },
   });
 }

@@ -26,7 +26,7 @@ const UNIQUE: Readonly<Record<string, { code: string; detail: string }>> = {
   one_active_group_per_chain: { code: 'rollout_active', detail: 'Another group is active on this chain.' },
   rollouts_name_key: {
     code: 'rollout_name_taken',
-    detail: 'Another rollout has this name; a name is used once, also after its rollout has ended.',
+    detail: 'Another rollout has this name; names cannot be reused, even after a rollout has finished.',
   },
   nodes_name_key: { code: 'node_name_taken', detail: 'Another node has this name.' },
   one_standing_grant: { code: 'scope_granted_already', detail: 'The subject has this scope already.' },
@@ -65,7 +65,7 @@ export function toProblem(error: unknown): Problem {
   }
   if (error instanceof FileFormatError) {
     const errors = error.problems.map((message) => ({ field: '', code: error.code, message }));
-    return problem(422, error.code, 'A file of the config folder is wrong.', { errors });
+    return problem(422, error.code, 'A file in the config directory is invalid.', { errors });
   }
   return ofDatabase(error) ?? ofFastify(error) ?? internal();
 }
@@ -77,21 +77,21 @@ function internal(): Problem {
 function ofDatabase(error: unknown): Problem | null {
   if (error instanceof pg.DatabaseError && error.code === '23505') {
     const known = UNIQUE[error.constraint ?? ''];
-    return problem(409, known?.code ?? 'conflict', known?.detail ?? 'Something with this identity is there already.');
+    return problem(409, known?.code ?? 'conflict', known?.detail ?? 'A resource with this identity already exists.');
   }
   const code = (error as { code?: unknown } | null)?.code;
   if (typeof code !== 'string') return null;
   if (UNSTORABLE_TEXT.test(code))
-    return problem(400, 'invalid_text', 'A text of the request holds U+0000: leave it out.');
+    return problem(400, 'invalid_text', 'A string in the request contains U+0000, which is not allowed.');
   if (!DATABASE_AWAY.test(code)) return null;
-  return problem(503, 'database_unavailable', 'The database can not be reached; try again in some seconds.');
+  return problem(503, 'database_unavailable', 'The database is unreachable; try again in a few seconds.');
 }
 
 function ofFastify(error: unknown): Problem | null {
   const { code, statusCode, message } = error as Partial<FastifyError>;
   if (typeof statusCode !== 'number' || statusCode >= 500) return null;
   const known = FASTIFY[code ?? ''];
-  return problem(statusCode, known?.code ?? 'bad_request', known?.detail ?? message ?? 'The request is wrong.');
+  return problem(statusCode, known?.code ?? 'bad_request', known?.detail ?? message ?? 'The request is invalid.');
 }
 
 interface SchemaValidation {
@@ -109,9 +109,9 @@ function invalidRequest({ validation, validationContext = 'body' }: SchemaValida
   const errors: FieldError[] = validation.map(({ instancePath, keyword, message }) => ({
     field: [validationContext, ...instancePath.split('/').filter(Boolean)].join('.'),
     code: keyword,
-    message: message ?? 'is wrong',
+    message: message ?? 'is invalid',
   }));
-  return problem(400, 'invalid_request', 'The request does not fit its schema; see errors.', { errors });
+  return problem(400, 'invalid_request', 'The request does not match its schema; see errors.', { errors });
 }
 
 function problem(status: number, code: string, detail: string, more: Partial<Problem> = {}): Problem {

@@ -21,6 +21,21 @@ import { acknowledgeIncident, resolveIncident } from './incident-service.ts';
 const tags = ['incidents'];
 const one = { params: idParamsSchema, response: { 200: incidentSchema } };
 
+const CONTROL_DOCS = {
+  acknowledge: {
+    summary: 'Acknowledge an incident',
+    description:
+      'Records that an operator has seen the incident, which stays unresolved. Repeating the request has no ' +
+      'effect. Fails with 409 if the incident is already resolved.',
+  },
+  resolve: {
+    summary: 'Resolve an incident',
+    description:
+      'Closes the incident, so the same cause can open a new one. Nothing changes on the host. Repeating the ' +
+      'request has no effect.',
+  },
+};
+
 /**
  * `GET /incidents`, `GET /incidents/{id}`, `POST /incidents/{id}/acknowledge|resolve`.
  * @param runbooks where the runbooks are: a URL or a path
@@ -34,6 +49,8 @@ export function incidentRoutes(db: Database, runbooks = DEFAULT_RUNBOOKS): (api:
         ...needs('read'),
         schema: {
           operationId: 'listIncidents',
+          summary: 'List incidents',
+          description: 'Returns one page of the incidents that match the filters, newest first.',
           tags,
           querystring: incidentListQuerySchema,
           response: { 200: incidentPageSchema },
@@ -43,7 +60,18 @@ export function incidentRoutes(db: Database, runbooks = DEFAULT_RUNBOOKS): (api:
     );
     routes.get(
       '/incidents/:id',
-      { ...needs('read'), schema: { operationId: 'getIncident', tags, ...one } },
+      {
+        ...needs('read'),
+        schema: {
+          operationId: 'getIncident',
+          summary: 'Get an incident',
+          description:
+            'Returns the incident with a link to its runbook. Send the ETag of the response as If-Match to ' +
+            'acknowledge or resolve it only if it has not changed.',
+          tags,
+          ...one,
+        },
+      },
       async ({ params }, reply) => {
         const incident = await incidentById({ db, runbooks }, params.id);
         reply.header('etag', incidentEtag(incident));
@@ -57,6 +85,7 @@ export function incidentRoutes(db: Database, runbooks = DEFAULT_RUNBOOKS): (api:
           ...needs('operate'),
           schema: {
             operationId: `${kind}Incident`,
+            ...CONTROL_DOCS[kind],
             tags,
             ...conditionalMutationSchema,
             body: controlRequestSchema,

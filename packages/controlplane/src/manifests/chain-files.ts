@@ -144,12 +144,12 @@ export class ChainFiles {
     if (stamp === null)
       throw new ConfigFileNotFoundError(
         file,
-        'every chain needs it; see examples/chains (the folder is HOODCLOUD_CONFIG_DIR; npm start prints it)',
+        'every chain needs it; see examples/chains (the directory is HOODCLOUD_CONFIG_DIR; npm start prints it)',
       );
     const cached = this.#cache.get(file);
     if (cached?.stamp === stamp) return cached.value as Value;
     const bytes = await readConfigFile(this.#configDir(), file);
-    if (!bytes) throw new ConfigFileNotFoundError(file, 'it vanished while it was read');
+    if (!bytes) throw new ConfigFileNotFoundError(file, 'it was removed while it was being read');
     const value = parse(bytes.toString('utf8'));
     this.#cache.set(file, { stamp, value });
     return value;
@@ -160,7 +160,7 @@ export class ChainFiles {
 export function parseProfile(file: string, text: string, chainProfileId: string): LoadedProfile {
   const schema = chainProfileSchema.superRefine((profile, context) => {
     if (profile.chain_profile_id !== chainProfileId) {
-      const message = `is "${profile.chain_profile_id}" but the folder is named ${chainProfileId}`;
+      const message = `is "${profile.chain_profile_id}" but the directory is named ${chainProfileId}`;
       context.addIssue({ code: 'custom', path: ['chain_profile_id'], message });
     }
     const ofBinaries = profile.binaries.map(({ health }, index) => ({ health, at: ['binaries', index] }));
@@ -188,7 +188,7 @@ function dutyProblems(duties: ChainProfile['duties']): { path: (string | number)
       message === null ? [] : [{ path: ['duties', index, field], message }];
     const twice = duties.findIndex(({ name }) => name === duty.name) < index;
     return [
-      ...at('name', twice ? `is the name of another duty: give each its own` : null),
+      ...at('name', twice ? `is the name of another duty: names must be unique` : null),
       ...at('free_expression', expressionProblem(duty.free_expression)),
       ...at('wait_seconds_expression', expressionProblem(duty.wait_seconds_expression)),
       ...at('ask', secondQuestion(duties.slice(0, index), duty)),
@@ -200,7 +200,7 @@ function dutyProblems(duties: ChainProfile['duties']): { path: (string | number)
 function secondQuestion(before: ChainProfile['duties'], { ask }: ChainDuty): string | null {
   if (!ask) return null;
   const same = before.find(({ ask: other }) => other && meet(other.binaries, ask.binaries));
-  return same ? `asks for a component for which ${same.name} asks already: let one program ask both` : null;
+  return same ? `covers a component that ${same.name} already checks: combine both checks in one command` : null;
 }
 
 /** Left out: all. */

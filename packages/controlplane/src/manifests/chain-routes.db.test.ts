@@ -101,6 +101,6 @@ describe('manifests of a chain', () => {
       any: { url: 'https://example.org/node', checksum: `sha256:${'a'.repeat(64)}` },
     });
     expect(bad).toMatchObject({ upgrade_id: 'v3', signature: 'refused', upgrade: null });
-    expect(bad?.problems.join()).toMatch(/v3\.yaml\.minisig is not there.*upgrade_id.*is "v2"/s);
+    expect(bad?.problems.join()).toMatch(/v3\.yaml\.minisig does not exist.*upgrade_id.*is "v2"/s);
   });
 });

@@ -19,14 +19,34 @@ export function chainRoutes(sources: ChainSources): (api: FastifyInstance) => vo
     const routes = typedRoutes(api);
     routes.get(
       '/chains',
-      { ...needs('read'), schema: { operationId: 'listChains', tags, response: { 200: chainListSchema } } },
+      {
+        ...needs('read'),
+        schema: {
+          operationId: 'listChains',
+          summary: 'List chains',
+          description:
+            'Returns every chain that has a profile or nodes, ordered by ID. An invalid chain file does not fail ' +
+            'the request; its errors are listed in `problems`.',
+          tags,
+          response: { 200: chainListSchema },
+        },
+      },
       async () => ({ items: await listChains(sources) }),
     );
     routes.get(
       '/chains/:id',
       {
         ...needs('read'),
-        schema: { operationId: 'getChain', tags, params: chainParamsSchema, response: { 200: chainSchema } },
+        schema: {
+          operationId: 'getChain',
+          summary: 'Get a chain',
+          description:
+            'Returns the chain’s current profile, node counts, block height and active rollout or group. Fails with ' +
+            '404 if the chain has neither a profile nor nodes.',
+          tags,
+          params: chainParamsSchema,
+          response: { 200: chainSchema },
+        },
       },
       ({ params }) => chainById(sources, params.id),
     );
@@ -36,6 +56,10 @@ export function chainRoutes(sources: ChainSources): (api: FastifyInstance) => vo
         ...needs('read'),
         schema: {
           operationId: 'listManifests',
+          summary: 'List the upgrade manifests of a chain',
+          description:
+            'Returns every manifest file of the chain in the config directory. An invalid manifest, or one that ' +
+            'lacks a required signature, is included with its errors in `problems`.',
           tags,
           params: chainParamsSchema,
           response: { 200: manifestListSchema },

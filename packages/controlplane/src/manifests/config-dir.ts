@@ -9,7 +9,7 @@ export type ConfigDirProvider = () => string;
 /** A file of the config folder that should be there is not. */
 export class ConfigFileNotFoundError extends DomainError {
   constructor(file: string, hint: string) {
-    super('config_file_not_found', `${file} is not in the config folder: ${hint}`, { file });
+    super('config_file_not_found', `${file} is not in the config directory: ${hint}`, { file });
   }
 }
 

@@ -17,7 +17,7 @@ export class ManifestSignatureError extends DomainError {
   constructor(file: string, why: string) {
     super(
       'manifest_signature',
-      `${file} does not count, as HOODCLOUD_MANIFEST_KEYS demands a signature: ${why}. Sign it by minisign -Sm and publish both files.`,
+      `${file} is rejected because HOODCLOUD_MANIFEST_KEYS requires a signature: ${why}. Sign it with minisign -Sm and publish both files.`,
       { file },
     );
   }
@@ -70,7 +70,7 @@ export class FileReader implements ManifestReader {
   async #requireSigned(file: string, bytes: Buffer): Promise<string | null> {
     if (this.#keys.length === 0) return null;
     const signature = await readConfigFile(this.#configDir(), `${file}.minisig`);
-    if (signature === null) throw new ManifestSignatureError(file, `${file}.minisig is not there`);
+    if (signature === null) throw new ManifestSignatureError(file, `${file}.minisig does not exist`);
     const digest = () => createHash('blake2b512').update(bytes).digest();
     const why = await whyNotMinisigned(digest, signature.toString('utf8'), this.#keys);
     if (why !== null) throw new ManifestSignatureError(file, why);
@@ -141,7 +141,7 @@ export function parseManifest(file: string, text: string, chainProfileId: string
       context.addIssue({ code: 'custom', path: ['upgrade_id'], message });
     }
     if (manifest.chain_profile_id !== chainProfileId) {
-      const message = `is "${manifest.chain_profile_id}" but the file is in the folder of ${chainProfileId}`;
+      const message = `is "${manifest.chain_profile_id}" but the file is in the directory of ${chainProfileId}`;
       context.addIssue({ code: 'custom', path: ['chain_profile_id'], message });
     }
   });

@@ -79,7 +79,7 @@ describe('FileReader', () => {
     const file = 'upgrades/testchain/v2.yaml';
     await write(file, MANIFEST);
     const refused = (why: RegExp) => ({ code: 'manifest_signature', message: expect.stringMatching(why) });
-    await expect(reader.get('testchain', 'v2')).rejects.toMatchObject(refused(/v2\.yaml\.minisig is not there/));
+    await expect(reader.get('testchain', 'v2')).rejects.toMatchObject(refused(/v2\.yaml\.minisig does not exist/));
     await write(`${file}.minisig`, manifestSigner().sign(MANIFEST));
     await expect(reader.get('testchain', 'v2')).rejects.toMatchObject(refused(/none of those that count/));
     await write(`${file}.minisig`, sign(MANIFEST));
@@ -150,7 +150,7 @@ describe('ChainFiles', () => {
 
   it('says which file a chain lacks', async () => {
     const files = new ChainFiles(() => dir);
-    await expect(files.profile('testchain')).rejects.toThrow('testchain/profile.yaml is not in the config folder');
+    await expect(files.profile('testchain')).rejects.toThrow('testchain/profile.yaml is not in the config directory');
     expect(await files.runtime('testchain')).toBeNull();
   });
 });

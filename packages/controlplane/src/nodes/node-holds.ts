@@ -84,7 +84,7 @@ async function pinned(
   }
   const kept = version ?? component.binary_version;
   if (kept !== null) return { binary: component.binary_name, version: kept };
-  const message = `Nobody has named what ${component.binary_name} runs here: give version, or name it first.`;
+  const message = `The running version of ${component.binary_name} is unknown. Pass version, or record the version first.`;
   throw new UnknownPinError('version_unknown', message);
 }
 

@@ -58,7 +58,16 @@ export function nodeRoutes(db: Database, chains: ChainFiles): (api: FastifyInsta
       '/nodes',
       {
         ...needs('read'),
-        schema: { operationId: 'listNodes', tags, querystring: nodeListQuerySchema, response: { 200: nodePageSchema } },
+        schema: {
+          operationId: 'listNodes',
+          summary: 'List nodes',
+          description:
+            'Returns one page of the nodes that match the filters, ordered by name, with their components, holds ' +
+            'and pins.',
+          tags,
+          querystring: nodeListQuerySchema,
+          response: { 200: nodePageSchema },
+        },
       },
       ({ query }) => listNodes(db, query),
     );
@@ -68,6 +77,10 @@ export function nodeRoutes(db: Database, chains: ChainFiles): (api: FastifyInsta
         ...needs('admin'),
         schema: {
           operationId: 'createNode',
+          summary: 'Register a node',
+          description:
+            'Adds a node to a chain. The name must be unique, and the chain’s profile must define the node type. To ' +
+            'connect its agent, create a join token next.',
           tags,
           ...mutationSchema,
           body: createNodeSchema,
@@ -88,6 +101,8 @@ export function nodeRoutes(db: Database, chains: ChainFiles): (api: FastifyInsta
         ...needs('read'),
         schema: {
           operationId: 'getFleetSummary',
+          summary: 'Get a summary of the fleet',
+          description: 'Counts nodes by chain, state, zone and running version, for the whole fleet or one chain.',
           tags,
           querystring: fleetSummaryQuerySchema,
           response: { 200: fleetSummarySchema },
@@ -101,6 +116,8 @@ export function nodeRoutes(db: Database, chains: ChainFiles): (api: FastifyInsta
         ...needs('read'),
         schema: {
           operationId: 'listNodeUpgrades',
+          summary: 'List the upgrade history of a node',
+          description: 'Returns one page with an entry for each rollout that included the node, newest first.',
           tags,
           params: idParamsSchema,
           querystring: pageQuerySchema,
@@ -116,7 +133,16 @@ export function nodeRoutes(db: Database, chains: ChainFiles): (api: FastifyInsta
       '/nodes/:id',
       {
         ...needs('read'),
-        schema: { operationId: 'getNode', tags, params: idParamsSchema, response: { 200: nodeDetailSchema } },
+        schema: {
+          operationId: 'getNode',
+          summary: 'Get a node',
+          description:
+            'Returns the node with its components, holds and pins. `why` lists the reasons that explain its current ' +
+            'state.',
+          tags,
+          params: idParamsSchema,
+          response: { 200: nodeDetailSchema },
+        },
       },
       async ({ params }) => {
         const node = await nodeById(db, params.id);
@@ -129,6 +155,11 @@ export function nodeRoutes(db: Database, chains: ChainFiles): (api: FastifyInsta
         ...needs('admin'),
         schema: {
           operationId: 'createJoinToken',
+          summary: 'Create a join token',
+          description:
+            'Creates a single-use token that an agent exchanges for the node’s credential, and expires the node’s ' +
+            'other unused tokens. Joining revokes the previous credential and lifts any quarantine. The token is ' +
+            'returned only once: it is empty in a dry run and when a request is replayed by its Idempotency-Key.',
           tags,
           params: idParamsSchema,
           ...mutationSchema,
@@ -151,17 +182,51 @@ export function nodeRoutes(db: Database, chains: ChainFiles): (api: FastifyInsta
     );
     routes.post(
       '/nodes/:id/hold',
-      { ...needs('operate'), schema: { operationId: 'holdNode', ...ofNode, body: holdNodeSchema } },
+      {
+        ...needs('operate'),
+        schema: {
+          operationId: 'holdNode',
+          summary: 'Hold a node',
+          description:
+            'Stops rollouts from starting an upgrade on the node until the hold expires or is released. A new hold ' +
+            'replaces the previous one.',
+          ...ofNode,
+          body: holdNodeSchema,
+        },
+      },
       (request, reply) => keep(request, reply, (tx, id) => holdNode(tx, id, request.body, actorOf(request))),
     );
     routes.post(
       '/nodes/:id/pin',
-      { ...needs('operate'), schema: { operationId: 'pinNode', ...ofNode, body: pinNodeSchema } },
+      {
+        ...needs('operate'),
+        schema: {
+          operationId: 'pinNode',
+          summary: 'Pin a component to a version',
+          description:
+            'Stops rollouts from upgrading the component to any other version until the pin expires or is released. ' +
+            'The version defaults to the one that is running. `binary_name` is required if the node has several ' +
+            'components.',
+          ...ofNode,
+          body: pinNodeSchema,
+        },
+      },
       (request, reply) => keep(request, reply, (tx, id) => pinNode(tx, id, request.body, actorOf(request))),
     );
     routes.post(
       '/nodes/:id/release',
-      { ...needs('operate'), schema: { operationId: 'releaseNode', ...ofNode, body: controlRequestSchema } },
+      {
+        ...needs('operate'),
+        schema: {
+          operationId: 'releaseNode',
+          summary: 'Release the holds and pins of a node',
+          description:
+            'Removes the node’s hold and all its pins, so that rollouts waiting for it can continue. Succeeds even ' +
+            'if there are none.',
+          ...ofNode,
+          body: controlRequestSchema,
+        },
+      },
       (request, reply) => keep(request, reply, (tx, id) => releaseNode(tx, id, request.body.reason, actorOf(request))),
     );
     routes.post(
@@ -170,6 +235,11 @@ export function nodeRoutes(db: Database, chains: ChainFiles): (api: FastifyInsta
         ...needs('operate'),
         schema: {
           operationId: 'nameVersion',
+          summary: 'Record the running version of a component',
+          description:
+            'Records which version the component is running, for when no profile, manifest or earlier rollout has ' +
+            'its checksum. Nothing changes on the host. Fails with 404 if the agent has not reported this ' +
+            'component.',
           tags,
           params: nodeComponentParamsSchema,
           ...mutationSchema,

@@ -12,7 +12,7 @@ export class UnknownNodeTypeError extends DomainError {
   constructor(nodeType: string, chainProfileId: string, known: readonly string[]) {
     super(
       'unknown_node_type',
-      `The chain ${chainProfileId} has no node type "${nodeType}"; its profile knows ${known.join(', ')}.`,
+      `The chain ${chainProfileId} has no node type "${nodeType}"; its profile defines ${known.join(', ')}.`,
       { node_type: nodeType, known: [...known] },
     );
   }

@@ -79,7 +79,7 @@ const channel = async () => {
 };
 /** The pause after a failure is over. */
 const rested = () => database.pool.query('update notification_channels set next_attempt_at = now()');
-const down = () => new DeliveryError('the hook was not reached');
+const down = () => new DeliveryError('the webhook was not reached');
 
 it('tells what happens from its registration on, each event once, in order, whatever it does not want between them', async () => {
   await happen(3);
@@ -99,7 +99,7 @@ it('keeps its place while the receiver is down, and goes on in order without a g
   refuse = (message) => (seqOf(message) === 2 ? down() : null);
   await dispatch(hook)();
   expect(taken.map(seqOf)).toEqual([1]);
-  expect(await channel()).toMatchObject({ waiting: 3, last_error: 'the hook was not reached', dead_letters: 0 });
+  expect(await channel()).toMatchObject({ waiting: 3, last_error: 'the webhook was not reached', dead_letters: 0 });
   await dispatch(hook)(); // it rests: nothing is tried
   refuse = () => null;
   await dispatch(hook)();
@@ -139,7 +139,7 @@ it('gives a message up after its tries, shows it as a dead letter, and sends it 
   const query = { limit: 10, status: 'dead' } as const;
   const { items } = await listDeliveries(database.db, query);
   expect(items).toMatchObject([
-    { event_seq: 1, event_kind: 'rollout_paused', attempts: 3, last_error: 'the hook was not reached' },
+    { event_seq: 1, event_kind: 'rollout_paused', attempts: 3, last_error: 'the webhook was not reached' },
   ]);
   refuse = () => null;
   expect(await orderResend(database.db, { channel: 'ops' }, 'key:test')).toBe(1);
@@ -151,7 +151,8 @@ it('gives a message up after its tries, shows it as a dead letter, and sends it 
 it('gives a message that is refused for good up at once, and goes straight on', async () => {
   await registerChannels(database.db, [hook]);
   await happen(3);
-  refuse = (message) => (seqOf(message) === 1 ? new DeliveryError('the hook answered 422', { permanent: true }) : null);
+  refuse = (message) =>
+    seqOf(message) === 1 ? new DeliveryError('the webhook answered 422', { permanent: true }) : null;
   await dispatch(hook)();
   await dispatch(hook)();
   expect(taken.map(seqOf)).toEqual([2, 3]);
@@ -161,7 +162,7 @@ it('gives a message that is refused for good up at once, and goes straight on', 
 it('rests as long as the receiver asks for', async () => {
   await registerChannels(database.db, [hook]);
   await happen(1);
-  refuse = () => new DeliveryError('the hook answered 429', { retryAfterMs: 600_000 });
+  refuse = () => new DeliveryError('the webhook answered 429', { retryAfterMs: 600_000 });
   await dispatch(hook)();
   const { next_attempt_at } = await channel();
   expect(Date.parse(next_attempt_at ?? '')).toBeGreaterThan(Date.now() + 500_000);

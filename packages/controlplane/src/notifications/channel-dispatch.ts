@@ -92,7 +92,7 @@ function messagesOf(config: ChannelConfig, wanted: readonly EventView[], left: n
 function messageOf(events: readonly EventView[]): NotificationMessage {
   const [first] = events;
   const last = events.at(-1);
-  if (!first || !last) throw new Error('a message is about something');
+  if (!first || !last) throw new Error('a message needs at least one event');
   if (events.length === 1) return { kind: 'event', id: messageIdOf(first), event: first };
   return { kind: 'summary', id: `${messageIdOf(first)}_to_${last.seq}`, events };
 }
@@ -112,7 +112,7 @@ async function handleFailure(
   if (!error.permanent && attempts < config.max_attempts) {
     log.warn(
       { channel: name, attempts, pauseMs, seqs, reason: error.message },
-      'a notification was not delivered; tried again',
+      'notification delivery failed; retrying',
     );
     countNotification(name, 'failed');
     await noteFailure(db, name, error.message, attempts, pauseMs);
@@ -120,7 +120,7 @@ async function handleFailure(
   }
   log.warn(
     { channel: name, attempts, seqs, reason: error.message },
-    'a notification was given up: hoodctl notification dead-letters',
+    'notification moved to the dead letters; see hoodctl notification dead-letters',
   );
   countNotification(name, 'dead');
   // a refusal of one message says nothing against the next

@@ -3,7 +3,7 @@ import { metrics } from '../telemetry/registry.ts';
 
 const notifications = new Counter({
   name: 'hoodcloud_notifications_total',
-  help: 'Notifications by channel and what became of a try: delivered, failed (tried again), dead (given up).',
+  help: 'Delivery attempts by channel and result: delivered, failed (will be retried) or dead (not retried).',
   labelNames: ['channel', 'result'],
   registers: [metrics],
 });

@@ -38,7 +38,15 @@ function channelRoutes(api: FastifyInstance, db: Database): void {
     '/notifications/channels',
     {
       ...needs('read'),
-      schema: { operationId: 'listNotificationChannels', tags, response: { 200: notificationChannelListSchema } },
+      schema: {
+        operationId: 'listNotificationChannels',
+        summary: 'List notification channels',
+        description:
+          'Returns every channel that is or once was configured, ordered by name, with its filter, backlog, last ' +
+          'error and number of dead letters.',
+        tags,
+        response: { 200: notificationChannelListSchema },
+      },
     },
     async () => ({ items: await listChannels(db) }),
   );
@@ -46,7 +54,17 @@ function channelRoutes(api: FastifyInstance, db: Database): void {
     '/notifications/channels/:name/test',
     {
       ...needs('operate'),
-      schema: { operationId: 'testNotificationChannel', tags, params, ...mutationSchema, ...orderedDelivery },
+      schema: {
+        operationId: 'testNotificationChannel',
+        summary: 'Send a test notification',
+        description:
+          'Queues a test message, which is attempted once. Poll the returned delivery for the result. Fails with ' +
+          '409 if the channel is no longer configured.',
+        tags,
+        params,
+        ...mutationSchema,
+        ...orderedDelivery,
+      },
     },
     (request, reply) =>
       mutate(db, {
@@ -65,6 +83,10 @@ function channelRoutes(api: FastifyInstance, db: Database): void {
       ...needs('operate'),
       schema: {
         operationId: 'retryDeadLetters',
+        summary: 'Retry the dead letters of a channel',
+        description:
+          'Queues each dead letter of the channel for one more attempt and returns their number. Failed test ' +
+          'messages are not retried. Fails with 409 if the channel is no longer configured.',
         tags,
         params,
         ...mutationSchema,
@@ -93,6 +115,10 @@ function deliveryRoutes(api: FastifyInstance, db: Database): void {
       ...needs('read'),
       schema: {
         operationId: 'listNotificationDeliveries',
+        summary: 'List dead letters and test messages',
+        description:
+          'Returns one page of dead letters, their retries and test messages, newest first. Notifications that ' +
+          'were delivered normally are not listed.',
         tags,
         querystring: deliveryListQuerySchema,
         response: { 200: deliveryPageSchema },
@@ -104,7 +130,14 @@ function deliveryRoutes(api: FastifyInstance, db: Database): void {
     '/notifications/deliveries/:id',
     {
       ...needs('read'),
-      schema: { operationId: 'getNotificationDelivery', tags, params, response: { 200: notificationDeliverySchema } },
+      schema: {
+        operationId: 'getNotificationDelivery',
+        summary: 'Get a notification delivery',
+        description: 'Returns the status, number of attempts and last error of a dead letter or test message.',
+        tags,
+        params,
+        response: { 200: notificationDeliverySchema },
+      },
     },
     (request) => deliveryById(db, request.params.id),
   );
@@ -112,7 +145,17 @@ function deliveryRoutes(api: FastifyInstance, db: Database): void {
     '/notifications/deliveries/:id/retry',
     {
       ...needs('operate'),
-      schema: { operationId: 'retryDeadLetter', tags, params, ...mutationSchema, ...orderedDelivery },
+      schema: {
+        operationId: 'retryDeadLetter',
+        summary: 'Retry a dead letter',
+        description:
+          'Queues the dead letter for one more attempt. Poll the delivery for the result. Fails with 409 if it is ' +
+          'not the dead letter of an event, or if its channel is no longer configured.',
+        tags,
+        params,
+        ...mutationSchema,
+        ...orderedDelivery,
+      },
     },
     (request, reply) =>
       mutate(db, {
@@ -123,7 +166,7 @@ function deliveryRoutes(api: FastifyInstance, db: Database): void {
           const { id, channel } = await deliveryById(tx, request.params.id);
           await configuredChannel(tx, channel);
           if ((await orderResend(tx, { id }, actorOf(request))) === 0) {
-            throw new ProblemError(409, 'not_a_dead_letter', 'Only a message that was given up can be sent once more.');
+            throw new ProblemError(409, 'not_a_dead_letter', 'Only the dead letter of an event can be retried.');
           }
           return deliveryById(tx, id);
         },

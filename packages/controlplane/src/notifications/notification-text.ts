@@ -22,7 +22,7 @@ export function notificationText(message: NotificationMessage): NotificationText
     case 'test':
       return {
         subject: 'hoodcloud: test message',
-        body: `This is a test, ordered by ${message.orderedBy} at ${message.orderedAt}. Notifications of this channel arrive here.`,
+        body: `This is a test, requested by ${message.orderedBy} at ${readableTime(message.orderedAt)}. Notifications for this channel arrive here.`,
       };
   }
 }
@@ -31,9 +31,9 @@ function eventText(event: EventView): NotificationText {
   const facts = [
     event.reason?.sentence,
     typeof event.data.summary === 'string' ? event.data.summary : undefined,
-    event.rollout_id ? `Look: hoodctl rollout status ${event.rollout_id}` : undefined,
+    event.rollout_id ? `Details: hoodctl rollout status ${event.rollout_id}` : undefined,
     event.subject_type === 'incident' ? `Incident: hoodctl incident show ${event.subject_id}` : undefined,
-    `${event.occurred_at}, by ${event.actor}`,
+    `${readableTime(event.occurred_at)}, by ${event.actor}`,
   ];
   return { subject: `hoodcloud: ${headline(event)}`, body: facts.filter((fact) => fact).join('\n') };
 }
@@ -48,10 +48,10 @@ function summaryText(events: readonly EventView[]): NotificationText {
   return {
     subject: `hoodcloud: ${events.length} events at once`,
     body: [
-      'More happened than this channel may send one by one:',
+      'These events were combined to stay within the rate limit of this channel:',
       countsOf(events),
       ...lines,
-      ...(more > 0 ? [`… and ${more} more: hoodctl has them all.`] : []),
+      ...(more > 0 ? [`… and ${more} more; use hoodctl to list them all.`] : []),
     ].join('\n'),
   };
 }
@@ -70,6 +70,11 @@ function headline(event: EventView): string {
   const left = event.reason?.params.not_upgraded;
   const what = words(event.kind) + (left === undefined ? '' : `, ${left} skipped and not upgraded`);
   return about === '' ? `${chain}${what}` : `${chain}${what} (${about})`;
+}
+
+/** "2026-03-01 14:05:09 UTC". The time zone of the reader is unknown. */
+function readableTime(timestamp: string): string {
+  return timestamp.replace(/T(\d\d:\d\d:\d\d)(\.\d+)?Z$/, ' $1 UTC');
 }
 
 function words(kind: string): string {

@@ -50,7 +50,7 @@ async function openChannel(config: ChannelConfig, env: NodeJS.ProcessEnv): Promi
     case 'slack': {
       const url = await secret(config.url);
       if (/^https?:\/\//.test(url) && URL.canParse(url)) return slackChannel(config, url);
-      throw wrong(config.name, 'what its url names must hold an http or https URL');
+      throw wrong(config.name, 'the secret that url refers to must contain an http or https URL');
     }
     case 'email': {
       const { password } = config.smtp;

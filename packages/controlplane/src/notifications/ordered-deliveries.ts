@@ -45,7 +45,7 @@ async function tryOnce(
   channel: NotificationChannel,
   message: NotificationMessage | null,
 ): Promise<DeliveryError | null> {
-  if (!message) return new DeliveryError('its event is no longer there');
+  if (!message) return new DeliveryError('its event has been deleted');
   try {
     await channel.send(message);
     return null;

@@ -5,7 +5,7 @@ import { metrics } from '../telemetry/registry.ts';
 
 const prunedRows = new Counter({
   name: 'hoodcloud_retention_pruned_rows_total',
-  help: 'Rows that were old enough and went, by table; of rows that are only thinned, those.',
+  help: 'Rows that retention deleted or cleared of their details, by table.',
   labelNames: ['table'],
   registers: [metrics],
 });

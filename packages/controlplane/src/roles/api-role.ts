@@ -55,7 +55,7 @@ export async function startApiRole(parts: ProcessParts): Promise<RunningRole> {
 /** Asks the provider when the page is asked for; its troubles are told in the log, and API keys go on. */
 function signInAt(settings: OidcSettings, log: Logger): SignInSource {
   const discovery = new OidcDiscovery(settings, (error) =>
-    log.warn({ err: error, issuer: settings.issuer }, 'the OpenID provider can not be asked how people sign in'),
+    log.warn({ err: error, issuer: settings.issuer }, 'OpenID Connect discovery failed'),
   );
   return () => discovery.signIn();
 }

@@ -58,7 +58,7 @@ async function endAll(ends: readonly (() => Promise<void>)[]): Promise<void> {
       failures.push(error);
     }
   }
-  if (failures.length > 0) throw new AggregateError(failures, 'not everything ended as it should');
+  if (failures.length > 0) throw new AggregateError(failures, 'some components did not shut down cleanly');
 }
 
 async function startAll(dev: DevConfig, stop: AbortSignal, later: (end: () => Promise<void>) => void): Promise<void> {
@@ -95,12 +95,12 @@ async function startAll(dev: DevConfig, stop: AbortSignal, later: (end: () => Pr
   });
   say(`Dashboard        ${url}/`);
   say(`API key          ${apiKey}`);
-  say(`Log in by        HOODCLOUD_API_KEY=${apiKey} hoodctl login --url ${url}`);
+  say(`Log in with      HOODCLOUD_API_KEY=${apiKey} hoodctl login --url ${url}`);
   say(`Chain files in   ${config.configDir}`);
-  say(`Agents join at   ${gateway}${config.gatewayTls === null ? ' (of this machine only, without TLS)' : ''}`);
-  say(`Temporal's pages ${temporal.ui || '(of the server at TEMPORAL_ADDRESS)'}`);
-  say(`Events in NATS   ${natsUrl ?? '(no nats-server on this machine; API and hoodctl have them)'}`);
-  say('Ready. Ctrl-C ends it; what was stored stays.');
+  say(`Agents join at   ${gateway}${config.gatewayTls === null ? ' (local agents only, without TLS)' : ''}`);
+  say(`Temporal UI      ${temporal.ui || '(see the server at TEMPORAL_ADDRESS)'}`);
+  say(`Events in NATS   ${natsUrl ?? '(no nats-server on this machine; read events with the API or hoodctl)'}`);
+  say('Ready. Press Ctrl-C to stop; your data is kept.');
   await Promise.race([aborted(stop), ...roles.map(({ failed }) => failed)]);
   say('Stopping …');
 }

@@ -26,7 +26,7 @@ export interface ProcessParts extends Parts {
 export async function openProcessParts(config: Config, log: Logger): Promise<ProcessParts> {
   const pool = openPool(config.databaseUrl, {
     max: config.databaseConnections,
-    onIdleError: (error) => log.warn({ err: error }, 'an idle database connection broke; the next query makes another'),
+    onIdleError: (error) => log.warn({ err: error }, 'idle database connection lost; the next query reconnects'),
   });
   const db = openDatabase(pool);
   const chains = new ChainFiles(() => config.configDir, config.manifestKeys);
@@ -34,7 +34,7 @@ export async function openProcessParts(config: Config, log: Logger): Promise<Pro
   const engine = openEngineClient(config.engine);
   const eventPublisher = config.nats && new NatsPublisher(config.nats);
   const notifications = await Notifications.open(config.databaseUrl, (error) =>
-    log.warn({ err: error }, 'the connection that hears of news was lost; it is made again'),
+    log.warn({ err: error }, 'Postgres LISTEN connection lost; reconnecting'),
   );
   return {
     config,

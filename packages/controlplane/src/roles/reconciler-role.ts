@@ -18,6 +18,6 @@ export async function startReconcilerRole(parts: ProcessParts): Promise<RunningR
   const reconcilers = composeFeatures({ ...parts, channels }).flatMap((feature) => feature.reconcilers ?? []);
   const runner = new ReconcilerRunner({ databaseUrl: config.databaseUrl, log, reconcilers });
   await runner.start();
-  log.info({ reconcilers: reconcilers.map(({ name }) => name) }, 'reconcilers run');
+  log.info({ reconcilers: reconcilers.map(({ name }) => name) }, 'reconcilers started');
   return { name: 'reconciler', address: '', failed: NEVER_FAILS, stop: () => runner.stop() };
 }

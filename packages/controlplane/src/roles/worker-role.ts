@@ -16,7 +16,7 @@ export async function startWorkerRole(parts: ProcessParts, bundleCache?: string)
     activities,
     buildId: config.workerBuildId,
   });
-  log.info({ task_queue: config.engine.taskQueue, activities: Object.keys(activities) }, 'worker takes tasks');
+  log.info({ task_queue: config.engine.taskQueue, activities: Object.keys(activities) }, 'worker is polling for tasks');
   return {
     name: 'worker',
     address: '',

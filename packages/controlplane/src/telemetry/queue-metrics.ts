@@ -16,21 +16,21 @@ export function queueInstruments(registry: Registry, lead: () => boolean = () =>
   return {
     waiting: new Gauge({
       name: 'hoodcloud_queue_messages',
-      help: 'Rows that wait to be brought out, by queue.',
+      help: 'Messages waiting for delivery, by queue.',
       labelNames: ['queue'],
       registers,
       collect,
     }),
     oldest: new Gauge({
       name: 'hoodcloud_queue_oldest_seconds',
-      help: 'Age of the oldest row that waits, by queue; 0 when none does.',
+      help: 'Age of the oldest waiting message, by queue; 0 when the queue is empty.',
       labelNames: ['queue'],
       registers,
       collect,
     }),
     incidents: new Gauge({
       name: 'hoodcloud_incidents_open',
-      help: 'Incidents that nobody has resolved, by category and severity.',
+      help: 'Unresolved incidents, by category and severity.',
       labelNames: ['category', 'severity'],
       registers,
       collect,

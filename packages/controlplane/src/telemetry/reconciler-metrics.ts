@@ -3,21 +3,21 @@ import { metrics } from './registry.ts';
 
 const runs = new Counter({
   name: 'hoodcloud_reconciler_runs_total',
-  help: 'Runs of a reconciler by how they ended.',
+  help: 'Reconciler runs, by result.',
   labelNames: ['reconciler', 'result'],
   registers: [metrics],
 });
 
 const done = new Counter({
   name: 'hoodcloud_reconciler_done_total',
-  help: 'Things a reconciler did.',
+  help: 'Items that a reconciler processed.',
   labelNames: ['reconciler'],
   registers: [metrics],
 });
 
 const seconds = new Histogram({
   name: 'hoodcloud_reconciler_run_duration_seconds',
-  help: 'How long a run of a reconciler took.',
+  help: 'Duration of a reconciler run.',
   labelNames: ['reconciler'],
   buckets: [0.01, 0.05, 0.25, 1, 5, 30],
   registers: [metrics],
@@ -25,7 +25,7 @@ const seconds = new Histogram({
 
 const lastRun = new Gauge({
   name: 'hoodcloud_reconciler_last_success_timestamp_seconds',
-  help: 'When a reconciler last ran to its end here.',
+  help: 'Unix time of the last successful run of a reconciler in this process.',
   labelNames: ['reconciler'],
   registers: [metrics],
 });

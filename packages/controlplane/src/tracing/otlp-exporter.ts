@@ -29,7 +29,7 @@ export class OtlpExporter {
     await new Promise<void>((resolve, reject) => {
       this.#exporter.export(made, ({ error, code }) => {
         if (code === 0) resolve();
-        else reject(error ?? new Error('the receiver of traces did not take them'));
+        else reject(error ?? new Error('the OTLP receiver did not accept the traces'));
       });
     });
   }

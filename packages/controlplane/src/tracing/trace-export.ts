@@ -31,7 +31,7 @@ export function traceExport(db: Database, open: () => Promise<Pick<OtlpExporter,
         return did;
       } catch (error) {
         const why = error instanceof Error ? error.message : String(error);
-        setDegradation('traces', `what ended since waits until the receiver takes it (${why})`);
+        setDegradation('traces', `export failed; traces are queued until the receiver accepts them (${why})`);
         throw error;
       }
     },

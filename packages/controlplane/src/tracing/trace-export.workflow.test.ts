@@ -117,7 +117,7 @@ it('a receiver that takes nothing delays nobody, and has the trace under the sam
   };
   await oneNode();
   await expect(exportTraces()).rejects.toThrow();
-  expect(degradations()).toEqual([expect.stringMatching(/^traces: what ended since waits/)]);
+  expect(degradations()).toEqual([expect.stringMatching(/^traces: export failed; traces are queued/)]);
   receiver.answer = () => ({ status: 200, text: '{}' });
   await exportTraces();
   expect(degradations()).toEqual([]);

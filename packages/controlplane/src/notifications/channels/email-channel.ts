@@ -48,5 +48,8 @@ function mailOf({ from, to }: EmailConfig, message: NotificationMessage) {
 function refused(error: unknown): DeliveryError {
   const { code, responseCode, message } = error as { code?: string; responseCode?: number; message?: string };
   const permanent = (code === 'EENVELOPE' || code === 'EMESSAGE') && responseCode !== undefined && responseCode >= 500;
-  return new DeliveryError(`the mail server did not take it: ${message ?? String(error)}`, { permanent, cause: error });
+  return new DeliveryError(`the mail server did not accept the message: ${message ?? String(error)}`, {
+    permanent,
+    cause: error,
+  });
 }

@@ -44,7 +44,7 @@ for (const [network, prefix] of [
 export function refusalOf(address: string): string | null {
   const family = isIP(address) === 6 ? 'ipv6' : 'ipv4';
   if (!INSIDE.check(address, family)) return null;
-  return 'its address is inside a private network; allow_private_addresses permits that';
+  return 'its address is inside a private network; set allow_private_addresses to permit this';
 }
 
 /**
@@ -55,11 +55,11 @@ export function refusalOf(address: string): string | null {
 export async function guardedPost(hook: HookAddress, body: string, headers: Record<string, string>): Promise<void> {
   const url = new URL(hook.url);
   if (url.protocol !== 'https:' && !hook.allow_http) {
-    throw new DeliveryError('the hook is not called without TLS; give it an https URL, or set allow_http');
+    throw new DeliveryError('the webhook is not called without TLS; use an https URL, or set allow_http');
   }
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
   const refusal = !hook.allow_private_addresses && isIP(host) !== 0 ? refusalOf(host) : null;
-  if (refusal) throw new DeliveryError(`the hook is not called: ${refusal}`);
+  if (refusal) throw new DeliveryError(`the webhook is not called: ${refusal}`);
   const answer = await post(url, body, headers, hook.allow_private_addresses);
   if (answer.status >= 200 && answer.status < 300) return;
   throw refused(answer);
@@ -78,7 +78,7 @@ function post(url: URL, body: string, headers: Record<string, string>, anywhere:
       reject(
         cause instanceof DeliveryError
           ? cause
-          : new DeliveryError(`the hook was not reached: ${cause.message}`, { cause }),
+          : new DeliveryError(`the webhook was not reached: ${cause.message}`, { cause }),
       );
     };
     const sent = request(url, {
@@ -113,7 +113,7 @@ const guardedLookup: LookupFunction = (hostname, options, done) => {
   resolveName(hostname, { ...options, all: true }, (error, addresses) => {
     if (error) return done(error, '', 0);
     const refusal = addresses.map(({ address }) => refusalOf(address)).find((why) => why !== null);
-    if (refusal) return done(new DeliveryError(`the hook is not called: ${refusal}`), '', 0);
+    if (refusal) return done(new DeliveryError(`the webhook is not called: ${refusal}`), '', 0);
     const [first] = addresses;
     if (options.all || !first) return done(null, addresses);
     return done(null, first.address, first.family);
@@ -128,7 +128,7 @@ function refused({ status, retryAfter, text }: HookAnswer): DeliveryError {
   const what = status >= 300 && status < 400 ? `${status} (a redirect, which is not followed)` : String(status);
   const seconds = Number(retryAfter);
   const retryAfterMs = retryAfter !== undefined && Number.isFinite(seconds) ? Math.min(seconds, 3600) * 1000 : null;
-  return new DeliveryError(`the hook answered ${what}${text ? `: ${text.replace(/\s+/g, ' ')}` : ''}`, {
+  return new DeliveryError(`the webhook answered ${what}${text ? `: ${text.replace(/\s+/g, ' ')}` : ''}`, {
     permanent,
     retryAfterMs,
   });

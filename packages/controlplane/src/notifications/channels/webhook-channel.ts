@@ -23,6 +23,6 @@ function webhookBody(message: NotificationMessage) {
     case 'test':
       return { type: 'test', timestamp: message.orderedAt, data: { ordered_by: message.orderedBy } };
     case 'summary':
-      throw new Error('a webhook gets every event by itself');
+      throw new Error('webhooks receive single events, not summaries');
   }
 }
