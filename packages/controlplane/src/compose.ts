@@ -55,11 +55,11 @@ export interface Parts extends Services {
   readonly chainHealth: ChainHealthSource;
   /** Null: NATS is not configured. */
   readonly eventPublisher: NatsPublisher | null;
-  /** Opened by the reconciler alone: their secrets are nobody else's. */
+  /** Only the reconciler opens channels, so other roles do not need their secrets. */
   readonly channels?: readonly OpenChannel[];
 }
 
-/** Every feature of the control plane; a role takes from each what it runs (design, "a role is a filter over features"). */
+/** Every feature of the control plane. Each role picks the parts that it runs. */
 export function composeFeatures(parts: Parts): Feature[] {
   const { db, chains, chainHealth, manifests } = parts;
   return [

@@ -23,7 +23,7 @@ To keep a secret out of the environment and the settings file, set \`NAME_FILE\`
 prints this page.
 `;
 
-/** Every setting as a page of Markdown. */
+/** Renders the settings reference as Markdown. */
 export function configReference(): string {
   return [
     HEAD,
@@ -43,7 +43,6 @@ function table(shape: Readonly<Record<string, z.ZodType>>): string {
   return ['| name | default | description |', '|---|---|---|', ...rows].join('\n');
 }
 
-/** What a setting is when nothing names it. */
 function defaultOf(field: z.ZodType): string {
   const empty = field.safeParse(undefined);
   if (!empty.success) return 'must be set';

@@ -29,7 +29,7 @@ const manifestKeys = z
   .transform((keys) => keys.split(',').map((key) => minisignKey(key)))
   .refine((keys) => keys.every((key) => key !== null), 'must be minisign public keys (RW…), separated by commas');
 
-/** Every setting of the roles, with what `docs/reference/configuration.md` says of it. */
+/** The settings of all roles. The descriptions generate `docs/reference/configuration.md`. */
 export const SETTINGS = z.object({
   DATABASE_URL: z
     .string()
@@ -164,7 +164,7 @@ export const SETTINGS = z.object({
     .describe('Full URL for traces, used without appending a path. Overrides `OTEL_EXPORTER_OTLP_ENDPOINT`.'),
 });
 
-/** Each may be given by a file as well: `NAME_FILE` names it, and its last line end does not count. */
+/** Settings that can also be read from the file named by `NAME_FILE`. A trailing newline is ignored. */
 export const SECRETS = [
   'DATABASE_URL',
   'HOODCLOUD_DATABASE_PASSWORD',
@@ -172,7 +172,7 @@ export const SECRETS = [
   'HOODCLOUD_NATS_URL',
 ] as const;
 
-/** What the dev role may be told; the rest it decides itself. */
+/** The settings of the dev role. It chooses the others itself. */
 export const DEV_SETTINGS = z.object({
   HOODCLOUD_API_PORT: port.default(8080).describe('API port, on loopback.'),
   HOODCLOUD_GATEWAY_PORT: port.default(9090).describe('Port for agent connections, on loopback.'),

@@ -6,12 +6,12 @@ import { SECRETS, SETTINGS } from './config-schema.ts';
 
 type Values = Record<string, string>;
 
-/** Names a configuration file where no `--config` does. */
+/** Names the configuration file when `--config` is not given. */
 export const CONFIG_FILE_VARIABLE = 'HOODCLOUD_CONFIG';
 
 const fileOf = (secret: string) => `${secret}_FILE`;
 
-/** A scalar as YAML has it, or a list where the environment takes several by commas. */
+/** A YAML scalar, or a list in place of a comma-separated string. */
 const value = z
   .union([z.string(), z.number(), z.boolean(), z.array(z.string())], {
     error: 'must be a string, a number, a boolean or a list of strings',
@@ -25,11 +25,10 @@ const fileSchema = z.preprocess(
 );
 
 /**
- * Puts the settings together: those of the file, over them those of the environment, each secret from its own file where
- * `NAME_FILE` says so.
- * @param file what `--config` names; left out: what HOODCLOUD_CONFIG names, or none
- * @returns by their names, for `readConfig`
- * @throws ConfigError: a file that can't be read, an unknown name with file and line, a secret that is given twice
+ * Merges the settings file and the environment, which takes precedence, and reads the secrets named by `NAME_FILE`.
+ * @param file the value of `--config`; defaults to HOODCLOUD_CONFIG
+ * @returns the settings by name, for `readConfig`
+ * @throws ConfigError for an unreadable file, an unknown name in the file, or a secret that is set twice
  */
 export function settingsFrom(env: NodeJS.ProcessEnv, file?: string): Values {
   const named = file ?? (env[CONFIG_FILE_VARIABLE] || undefined);

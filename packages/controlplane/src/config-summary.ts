@@ -3,8 +3,8 @@ import { SECRETS, SETTINGS } from './config-schema.ts';
 const HIDDEN: ReadonlySet<string> = new Set(SECRETS);
 
 /**
- * Which settings hold, one a line, and the variables of the environment that look like settings and are none.
- * @param settings what `settingsFrom` put together
+ * Lists the settings that are set, one per line, followed by any unknown `HOODCLOUD_` variables.
+ * @param settings the result of `settingsFrom`
  */
 export function configSummary(settings: Readonly<Record<string, string>>): string[] {
   const names = Object.keys(SETTINGS.shape);

@@ -7,7 +7,7 @@ import { jwtSettings } from './auth/jwt-settings.ts';
 import type { OidcSettings } from './auth/oidc-discovery.ts';
 import { DEV_SETTINGS, SETTINGS } from './config-schema.ts';
 
-/** A setting is missing or wrong; the message names the variable and says what it takes. */
+/** A setting is missing or invalid. The message names the variable and the expected value. */
 export class ConfigError extends Error {
   readonly code = 'config';
   constructor(problems: readonly string[]) {
@@ -29,11 +29,11 @@ export interface NatsSettings {
   readonly stream: string;
   /** A file of `nsc` with the user's credentials; null: those of the URL, or none. */
   readonly credentialsFile: string | null;
-  /** PEM file of the authority that signed the servers' certificates; null: the system's. */
+  /** PEM file with the CA certificate of the servers. If null, the system's trust store is used. */
   readonly authorityFile: string | null;
 }
 
-/** Everything a role may be told from outside. */
+/** The validated settings of a role. */
 export interface Config {
   readonly databaseUrl: string;
   readonly databaseConnections: number;
@@ -49,41 +49,41 @@ export interface Config {
     readonly certificate: string;
     readonly clientAuthority: string | null;
   } | null;
-  /** The first seals what agents are sent, all open it; empty: stored as it is. */
+  /** The first key encrypts stored commands and any key can decrypt them. If empty, they are not encrypted. */
   readonly payloadKeys: readonly Buffer[];
-  /** Whose signatures of manifests count; empty: none is demanded. */
+  /** Keys that may sign manifests. If empty, no signature is required. */
   readonly manifestKeys: readonly MinisignKey[];
-  /** How much one key or user may ask of one API process. */
+  /** Rate limit for each key or user, per API process. */
   readonly requestsPerMinute: number;
   /** null: API keys only. */
   readonly jwt: (JwtSettings & { readonly jwks: string }) | null;
   /** How people sign in to the dashboard at the issuer; null: by API key only. */
   readonly oidc: OidcSettings | null;
   readonly maintenanceCleanupMs: number;
-  /** How often agents report; a third of what makes a node count as offline, at most. */
+  /** At most a third of the time after which a node is considered offline. */
   readonly heartbeatIntervalMs: number;
-  /** How long what has ended is kept. */
+  /** Retention periods. */
   readonly keep: Keep;
   readonly logLevel: string;
   /** Where bundled workflow code is kept between starts of a worker; null: it is bundled at each start. */
   readonly cacheDir: string | null;
   /** Where the built dashboard is; null: where `npm run build:dashboard` puts it. */
   readonly dashboardDir: string | null;
-  /** Where incidents say their runbooks are: a URL, or a path in the source tree. */
+  /** Base URL or path of the runbooks that incidents link to. */
   readonly runbooks: string;
   /** Where events are published; null: they stay in the outbox, from which API and notifications serve them. */
   readonly nats: NatsSettings | null;
   /** Where traces of node upgrades are posted (OTLP over HTTP); null: none are made. */
   readonly tracesUrl: string | null;
-  /** Who is told what, and how; null: nobody. */
+  /** The file that defines notification channels, if any. */
   readonly notificationsFile: string | null;
   /** Names this process in logs. */
   readonly instance: string;
 }
 
 /**
- * Reads settings by their names: the environment, or what `settingsFrom` makes of it and a file.
- * @throws ConfigError naming every variable that is missing or wrong
+ * Validates settings from the environment or from `settingsFrom`.
+ * @throws ConfigError listing every variable that is missing or invalid
  */
 export function readConfig(env: NodeJS.ProcessEnv): Config {
   const given = Object.fromEntries(Object.entries(env).filter(([, value]) => value !== ''));
@@ -126,7 +126,7 @@ function problem(issue: z.core.$ZodIssue, given: NodeJS.ProcessEnv): string {
   return `${name} ${what}${hint ? ` (${hint})` : ''}`;
 }
 
-/** So that the password can be a secret of its own, which the database server reads too. */
+/** Lets the password be a separate secret that is shared with the database server. */
 function withPassword(databaseUrl: string, password: string | undefined): string {
   if (password === undefined) return databaseUrl;
   const url = new URL(databaseUrl);
@@ -134,7 +134,7 @@ function withPassword(databaseUrl: string, password: string | undefined): string
   return url.href;
 }
 
-/** @throws ConfigError when the audit would go before what the control plane did by itself */
+/** @throws ConfigError when audit events would be deleted before system events */
 function readKeep(it: Settings): Keep {
   const { HOODCLOUD_KEEP_EVENTS_DAYS: eventsDays, HOODCLOUD_KEEP_AUDIT_DAYS: auditDays } = it;
   if (auditDays < eventsDays) {
@@ -161,7 +161,7 @@ function natsSettings(it: Settings): NatsSettings | null {
   };
 }
 
-/** As the OpenTelemetry specification has it: the endpoint of all signals gets a path, that of traces is taken as it is. */
+/** Per the OpenTelemetry specification, the general endpoint gets a path appended and the traces endpoint does not. */
 function tracesUrl(it: Settings): string | null {
   if (it.OTEL_EXPORTER_OTLP_TRACES_ENDPOINT !== undefined) return it.OTEL_EXPORTER_OTLP_TRACES_ENDPOINT;
   if (it.OTEL_EXPORTER_OTLP_ENDPOINT === undefined) return null;
@@ -186,7 +186,7 @@ function tlsFiles(it: Settings): Config['gatewayTls'] {
   return { key, certificate, clientAuthority: it.HOODCLOUD_GATEWAY_TLS_CLIENT_CA ?? null };
 }
 
-/** What the dev role may be told; the rest it decides itself. */
+/** The settings of the dev role. It chooses the others itself. */
 export interface DevConfig {
   readonly apiPort: number;
   /** host:port for agents; on loopback unless a setting says otherwise. */

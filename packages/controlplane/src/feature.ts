@@ -1,7 +1,7 @@
 import type { FastifyInstance } from 'fastify';
 import type { Database } from './db/database.ts';
 
-/** A role is a filter over features: api mounts the routes, gateway the streams, worker the activities, reconciler the loops. */
+/** Each role runs one part of every feature: api the routes, worker the activities, reconciler the loops. */
 export interface Feature {
   readonly name: string;
   readonly routes?: (api: FastifyInstance) => void;
@@ -10,21 +10,21 @@ export interface Feature {
   readonly reconcilers?: readonly Reconciler[];
 }
 
-/** A loop that compares rows with the world and acts on the difference; idempotent. */
+/** An idempotent loop that compares the stored state with the actual state and acts on the difference. */
 export interface Reconciler {
   readonly name: string;
-  /** Longest pause between two runs; asked after each run, so a loop that knows when something falls due may tell. */
+  /** Maximum delay between runs. It is read after each run, so a loop can return the time until its next deadline. */
   readonly intervalMs: number;
-  /** NOTIFY channel that wakes it early; null when only time does. */
+  /** The NOTIFY channel that wakes the loop early, if any. */
   readonly wokenBy: string | null;
   /**
-   * Least pause between two runs, however much news comes: what comes meanwhile is one run's work. 0 when left out. For
-   * loops that do as much for one piece of news as for a hundred.
+   * Minimum delay between runs, 0 by default. It batches notifications for loops whose cost does not depend on how many
+   * arrived.
    */
   readonly restMs?: number;
   /** `leader`: one instance at a time, by an advisory lock; `shared`: any number, by SKIP LOCKED. */
   readonly runs: 'leader' | 'shared';
-  /** @returns how many things it did; more than 0 makes it run again at once. */
+  /** @returns the number of items processed; if it is above 0, the loop runs again immediately */
   readonly run: (now: Date) => Promise<number>;
 }
 

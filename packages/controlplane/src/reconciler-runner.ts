@@ -13,9 +13,9 @@ export interface ReconcilerRunnerOptions {
 }
 
 /**
- * Runs loops until it is stopped. A `leader` loop runs on one instance at a time, by an advisory lock on the runner's own
- * connection; when that connection breaks, the lock is gone and so is the lead. An error is logged, counted and backed
- * off from; it never ends a loop.
+ * Runs reconciler loops until stopped. A `leader` loop runs on one instance at a time, elected by an advisory lock on a
+ * dedicated connection; losing the connection loses the leadership. Errors are logged, counted and retried with
+ * backoff, and never stop a loop.
  */
 export class ReconcilerRunner {
   readonly #options: ReconcilerRunnerOptions;
@@ -41,7 +41,7 @@ export class ReconcilerRunner {
     this.#running = Promise.all(this.#loops.map((loop) => loop.run()));
   }
 
-  /** Lets the runs under way end, then gives up the lead. */
+  /** Waits for the current runs to finish, then releases the leadership. */
   async stop(): Promise<void> {
     for (const loop of this.#loops) loop.stop();
     await this.#running;
@@ -125,15 +125,15 @@ class Loop {
   }
 }
 
-/** Advisory locks, one a loop, all on one connection of its own. */
+/** Leader election with one advisory lock per loop, all on one dedicated connection. */
 class Leadership {
   readonly #databaseUrl: string;
   readonly #log: Logger;
   readonly #held = new Set<string>();
   #client: Promise<pg.Client> | null = null;
-  /** The connection that counts: an earlier one may tell of its end when this one is made already. */
+  /** The current connection. An earlier one may still emit `end` after this one was opened. */
   #current: pg.Client | null = null;
-  /** The connection answers one question at a time. */
+  /** Serializes queries on the connection. */
   #asked: Promise<unknown> = Promise.resolve();
 
   constructor(databaseUrl: string, log: Logger) {
@@ -141,7 +141,7 @@ class Leadership {
     this.#log = log;
   }
 
-  /** Whether this instance leads the loop; takes the lead when nobody has it. */
+  /** Whether this instance is the leader for the loop. Acquires the lock if it is free. */
   async holds(name: string): Promise<boolean> {
     if (this.#held.has(name)) return true;
     const asking = this.#asked.then(
@@ -193,7 +193,7 @@ class Leadership {
       this.#current = null;
       this.#client = null;
       this.#held.clear();
-      client.end().catch(() => undefined); // half broken it would keep the locks; wholly broken it can't be ended
+      client.end().catch(() => undefined); // A half-open connection would keep the locks. Closing a dead one may fail.
       this.#log.warn({ err: error }, 'Postgres connection for leader election lost');
     };
     client.on('error', lost);

@@ -8,7 +8,7 @@ import { apiKeyRoutes } from './api-key-routes.ts';
 import { needs } from './route-scope.ts';
 import { scopeGrantRoutes } from './scope-grant-routes.ts';
 
-/** Who may call: API keys, and what is granted to people with a JWT; and who the caller is. */
+/** Routes for API keys, scope grants and the identity of the caller. */
 export function accessRoutes(db: Database): (api: FastifyInstance) => void {
   return (api) => {
     typedRoutes(api).get(

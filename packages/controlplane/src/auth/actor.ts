@@ -3,15 +3,14 @@ import type { FastifyRequest } from 'fastify';
 
 /** Who sent a request. */
 export interface Identity {
-  /** `key:<name>` or `user:<subject>`: what the history shows. */
+  /** `key:<name>` or `user:<subject>`, as recorded in the audit log. */
   readonly actor: string;
-  /** Granted by the backend; never taken from what the caller says about itself. */
+  /** Granted by the control plane, never taken from the caller's own claims. */
   readonly scopes: readonly Scope[];
 }
 
 const identities = new WeakMap<FastifyRequest, Identity>();
 
-/** Remembers who sent the request, once it is known. */
 export function setIdentity(request: FastifyRequest, identity: Identity): void {
   identities.set(request, identity);
 }
@@ -28,7 +27,7 @@ export function actorOf(request: FastifyRequest): string {
   return identityOf(request).actor;
 }
 
-/** Whether the caller may create rollouts, whatever the route asks. */
+/** Whether the caller may create rollouts, regardless of the scope that the route requires. */
 export function mayCreate(request: FastifyRequest): boolean {
   return includesScope(identityOf(request).scopes, 'admin');
 }

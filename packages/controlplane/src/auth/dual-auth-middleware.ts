@@ -3,18 +3,18 @@ import type { FastifyRequest } from 'fastify';
 import { ProblemError } from '../http/problem-error.ts';
 import { type Identity, setIdentity } from './actor.ts';
 
-/** One way to tell who sends a request: API keys, and JWT when an issuer is configured. */
+/** An authentication method: API keys, or JWTs when an issuer is configured. */
 export interface Authenticator {
   /**
-   * @returns null when the credentials are not of this kind
-   * @throws ProblemError 401 when they are, but don't hold
+   * @returns null when the credentials are of another type
+   * @throws ProblemError 401 when they are of this type but invalid
    */
   authenticate(credentials: string): Promise<Identity | null>;
 }
 
 /**
- * The specification's `DualAuthMiddleware`: the first authenticator that knows the credentials decides who it is; then the
- * scope that the route states is checked.
+ * The specification's `DualAuthMiddleware`. The first authenticator that recognizes the credentials identifies the
+ * caller, and then the route's scope is checked.
  */
 export function dualAuthMiddleware(authenticators: readonly Authenticator[]) {
   return async (request: FastifyRequest): Promise<void> => {
@@ -41,7 +41,7 @@ function requireScope({ actor, scopes }: Identity, needed: Scope): void {
   });
 }
 
-/** 401 that says nothing about which part was wrong. */
+/** A 401 error. The detail must not reveal which part of the credentials was wrong. */
 export function unauthorized(detail: string): ProblemError {
   return new ProblemError(401, 'unauthorized', detail);
 }

@@ -2,11 +2,11 @@ import { readFile } from 'node:fs/promises';
 import { createLocalJWKSet, errors, type JSONWebKeySet, type JWTVerifyGetKey } from 'jose';
 import { z } from 'zod';
 
-/** How old keys may be before they are read again. */
+/** Cached keys are refreshed after this time. */
 const FRESH_MS = 10 * 60_000;
-/** How old they may be while the issuer can't be reached: longer, and a withdrawn key would still open. */
+/** How long cached keys are used while the issuer is unreachable. Limits how long a withdrawn key is accepted. */
 const USABLE_MS = 60 * 60_000;
-/** A token with an unknown `kid` makes us read again, but not more often than this: anybody can send one. */
+/** An unknown `kid` triggers a refresh, but at most this often, because anyone can send such a token. */
 const UNKNOWN_KEY_EVERY_MS = 30_000;
 const TIMEOUT_MS = 5_000;
 const MOST_BYTES = 256 * 1024;
@@ -18,7 +18,7 @@ const jwksSchema = z.object({
     .max(100),
 });
 
-/** The issuer's keys can't be had, which says nothing about the token. */
+/** The issuer's keys could not be fetched. The token itself may be valid. */
 export class KeysUnavailableError extends Error {
   constructor(location: string, cause: unknown) {
     super(`the keys of the JWT issuer can't be read from ${location}`, { cause });
@@ -27,13 +27,13 @@ export class KeysUnavailableError extends Error {
 }
 
 export interface JwksSourceParts {
-  /** An https URL, or a file; the file is read again like the URL, so that keys rotate without a restart. */
+  /** An HTTPS URL or a file. Both are reloaded, so keys can rotate without a restart. */
   readonly location: string;
   readonly now?: () => number;
   readonly fetch?: typeof fetch;
 }
 
-/** The public keys of a JWT issuer, read when they are first needed, when they are old, and when a key is unknown. */
+/** The public keys of a JWT issuer. They are loaded on first use and refreshed when stale or when a key is unknown. */
 export class JwksSource {
   readonly #location: string;
   readonly #now: () => number;
@@ -50,8 +50,8 @@ export class JwksSource {
   }
 
   /**
-   * The key that a token's header names, for jose's `jwtVerify`.
-   * @throws KeysUnavailableError when no keys can be had, jose's JWKSNoMatchingKey when there is no such key
+   * Resolves the key that a token's header names, for jose's `jwtVerify`.
+   * @throws KeysUnavailableError when the keys cannot be fetched, or jose's JWKSNoMatchingKey for an unknown key
    */
   readonly key: JWTVerifyGetKey = async (header, token) => {
     const keys = await this.#current();
@@ -70,7 +70,7 @@ export class JwksSource {
     const mayTry = this.#keys === null || this.#now() - this.#triedAt >= UNKNOWN_KEY_EVERY_MS;
     if (age >= FRESH_MS && mayTry) {
       await this.#read().catch((error: unknown) => {
-        if (this.#keys === null || age >= USABLE_MS) throw error; // else the keys of before are still good
+        if (this.#keys === null || age >= USABLE_MS) throw error; // otherwise keep using the cached keys
       });
     }
     if (this.#keys === null || this.#now() - this.#readAt >= USABLE_MS) {
@@ -79,7 +79,7 @@ export class JwksSource {
     return this.#keys;
   }
 
-  /** Many requests at once wait for one reading. */
+  /** Concurrent requests share one fetch. */
   #read(): Promise<void> {
     this.#reading ??= this.#readOnce().finally(() => {
       this.#reading = null;

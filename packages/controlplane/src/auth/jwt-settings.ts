@@ -26,7 +26,7 @@ const roles = z.string().transform((text, context) => {
   return found;
 });
 
-/** The variables that say whose JWTs are taken. */
+/** Settings for JWT authentication and dashboard sign-in. */
 export const JWT_VARIABLES = {
   HOODCLOUD_JWT_ISSUER: z
     .string()
@@ -78,14 +78,14 @@ export const JWT_VARIABLES = {
 type Values = z.infer<z.ZodObject<typeof JWT_VARIABLES>>;
 
 export interface JwtSettingsRead {
-  /** null: no JWT is taken. */
+  /** Null when JWTs are not accepted. */
   readonly settings: (JwtSettings & { readonly jwks: string }) | null;
-  /** null: people sign in to the dashboard by API key only. */
+  /** Null when the dashboard only offers sign-in with an API key. */
   readonly oidc: OidcSettings | null;
   readonly problems: readonly string[];
 }
 
-/** Puts the variables together; issuer, audience and keys belong together, and so do claim and roles. */
+/** Validates the settings that must be set together: issuer, audience and keys; and claim and roles. */
 export function jwtSettings(it: Values): JwtSettingsRead {
   const { HOODCLOUD_JWT_ISSUER: issuer, HOODCLOUD_JWT_AUDIENCE: audience, HOODCLOUD_JWT_JWKS: jwks } = it;
   const { HOODCLOUD_JWT_ROLES_CLAIM: rolesClaim, HOODCLOUD_JWT_ROLES: rolesOfClaim } = it;

@@ -4,37 +4,37 @@ import { ProblemError } from '../http/problem-error.ts';
 import { type Authenticator, unauthorized } from './dual-auth-middleware.ts';
 import { KeysUnavailableError } from './jwks-source.ts';
 
-/** No symmetric algorithm and no `none`: whoever holds the issuer's public keys must not be able to make a token. */
+/** Excludes symmetric algorithms and `none`, so that the issuer's public keys cannot be used to forge a token. */
 const ALGORITHMS = ['RS256', 'EdDSA'];
-/** What fits into a column and a log line. */
+/** Subjects must be safe to store and to log. */
 const SUBJECT = /^[\x21-\x7e]{1,200}$/;
-/** No token of an issuer is near it; checked before anything is decoded. */
+/** Far larger than any real token. Checked before decoding. */
 const MOST_CHARACTERS = 16_384;
 
 export interface JwtSettings {
   readonly issuer: string;
   /** What a token's `aud` must name. */
   readonly audience: string;
-  /** Clients whose tokens are taken (`azp`); empty: any, unless the token is meant for several audiences. */
+  /** Accepted clients (`azp`). If empty, any client is accepted unless the token has several audiences. */
   readonly authorizedParties: readonly string[];
   readonly clockToleranceSeconds: number;
-  /** Path to a claim that the issuer alone writes, e.g. `realm_access.roles`; null: only the grant table counts. */
+  /** Path to a claim that only the issuer can set, such as `realm_access.roles`. If null, only grants apply. */
   readonly rolesClaim: string | null;
-  /** What a value of that claim grants. */
+  /** The scope that each value of that claim grants. */
   readonly roles: Readonly<Record<string, Scope>>;
 }
 
 export interface JwtParts {
   readonly settings: JwtSettings;
   readonly key: JWTVerifyGetKey;
-  /** What the backend has granted this subject (table `scope_grants`). */
+  /** The scopes granted to a subject in the `scope_grants` table. */
   readonly grantsOf: (subject: string) => Promise<readonly Scope[]>;
   readonly now?: () => Date;
 }
 
 /**
- * Tells who sends a JWT. Scopes come from the grant table and from the roles claim that the settings name; the token's own
- * `scope` is read by nobody, since a client asks for it itself (spec "API Surface": users cannot self-assign `admin`).
+ * Authenticates JWTs. Scopes come from the grant table and the configured roles claim. The token's own `scope` is
+ * ignored because the client chooses it (spec "API Surface": users cannot self-assign `admin`).
  */
 export function jwtAuthenticator({ settings, key, grantsOf, now = () => new Date() }: JwtParts): Authenticator {
   return {
@@ -83,7 +83,7 @@ async function verified(
   }
 }
 
-/** OpenID Connect Core 3.1.3.7: a token for several audiences must say for whom it was made, and we must know them. */
+/** A token with several audiences must name an authorized party that we accept (OpenID Connect Core 3.1.3.7). */
 function requireParty({ azp, aud }: JWTPayload, { authorizedParties }: JwtSettings): void {
   const severalAudiences = Array.isArray(aud) && aud.length > 1;
   if (authorizedParties.length === 0 && !severalAudiences) return;

@@ -1,15 +1,15 @@
 import type { DashboardSignIn } from '@hoodcloud/contracts/http/dashboard-sign-in';
 import { z } from 'zod';
 
-/** How long what the provider says of itself is taken as it is. */
+/** How long the provider's metadata is cached. */
 const FRESH_MS = 10 * 60_000;
-/** A provider that does not answer is asked again no sooner. */
+/** Minimum delay before retrying a provider that did not respond. */
 const TRY_AGAIN_MS = 15_000;
 const TIMEOUT_MS = 5_000;
 const LOOPBACK = /^http:\/\/(127\.0\.0\.1|localhost|\[::1\])[:/]/;
 
 const endpoint = z.url().refine((url) => url.startsWith('https://') || LOOPBACK.test(url), 'must be an https URL');
-/** OpenID Connect Discovery 1.0, section 3; what the dashboard needs of it. */
+/** The fields of OpenID Connect Discovery 1.0, section 3, that the dashboard needs. */
 const metadataSchema = z.object({
   issuer: z.string(),
   authorization_endpoint: endpoint,
@@ -25,8 +25,8 @@ export interface OidcSettings {
 }
 
 /**
- * What the page needs to sign people in by OpenID Connect. The server asks the provider, not the page: the page's policy
- * must name where it may connect to before it runs.
+ * Fetches the endpoints that the dashboard needs for OpenID Connect sign-in. Discovery runs on the server because the
+ * page's Content-Security-Policy must name the token endpoint before the page loads.
  */
 export class OidcDiscovery {
   readonly #settings: OidcSettings;
@@ -35,19 +35,19 @@ export class OidcDiscovery {
   #askAfter = 0;
   #asking: Promise<void> = Promise.resolve();
 
-  /** @param onTrouble told when the provider can't be asked; the page then has what was known before */
+  /** @param onTrouble called when discovery fails; the cached metadata stays in use */
   constructor(settings: OidcSettings, onTrouble: (error: unknown) => void) {
     this.#settings = settings;
     this.#onTrouble = onTrouble;
   }
 
-  /** null: the provider has never answered; an API key still opens. */
+  /** Null if discovery has never succeeded. Sign-in with an API key still works. */
   async signIn(now = Date.now()): Promise<DashboardSignIn | null> {
     if (now >= this.#askAfter) {
       this.#askAfter = now + TRY_AGAIN_MS;
       this.#asking = this.#learn(now);
     }
-    // what is known is good enough while it is asked for anew
+    // Serve cached metadata while it is being refreshed.
     if (this.#known === null) await this.#asking;
     return this.#known;
   }

@@ -3,7 +3,7 @@ import type { FastifyInstance, RouteOptions } from 'fastify';
 
 declare module 'fastify' {
   interface FastifyContextConfig {
-    /** What a caller must have been granted; every route under `/api/v1` states it. */
+    /** The scope that a caller needs. Every route under `/api/v1` must declare one. */
     scope?: Scope;
   }
 }
@@ -13,7 +13,7 @@ export function needs(scope: Scope): { readonly config: { readonly scope: Scope 
   return { config: { scope } };
 }
 
-/** A server with a route whose scope nobody thought of does not start. */
+/** Fails startup if a route declares no scope. */
 export function demandScopes(api: FastifyInstance): void {
   api.addHook('onRoute', ({ method, url, config }: RouteOptions) => {
     if (!config?.scope) {

@@ -1,20 +1,20 @@
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 
-/** Whether an actor is somebody: a key's holder or who signed in, not the control plane's own parts nor a signal by hand. */
+/** Whether an actor is an API key or a signed-in user, as opposed to the control plane or a manual signal. */
 export function isPerson(actor: string): boolean {
   return actor.startsWith('key:') || actor.startsWith('user:');
 }
 
 /**
- * Whether one person may be behind both actors: they are the same, or one is an API key that the other made, at whatever
- * remove, since who makes a key has held its secret.
+ * Whether both actors may be the same person: they are equal, or one is an API key that the other created, directly or
+ * through other keys. The creator of a key has seen its secret.
  */
 export async function isSamePerson(db: Db, one: string, other: string): Promise<boolean> {
   return one === other || (await made(db, one, other)) || (await made(db, other, one));
 }
 
-/** Whether `maker` is among those who made the key `actor`, its maker's key, and so on. */
+/** Whether `maker` created the key `actor`, directly or through other keys. */
 async function made(db: Db, maker: string, actor: string): Promise<boolean> {
   const { rows } = await sql<{ found: boolean }>`
     with recursive makers(actor) as (

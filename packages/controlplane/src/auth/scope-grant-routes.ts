@@ -19,7 +19,7 @@ import { grantScope, revokeScope, scopeGrantView } from './scope-grants.ts';
 
 const tags = ['access'];
 
-/** `GET|POST /scope-grants`, `DELETE /scope-grants/{id}`: what people with a JWT may do. */
+/** Routes that manage the scopes granted to JWT subjects. */
 export function scopeGrantRoutes(db: Database): (api: FastifyInstance) => void {
   return (api) => {
     const routes = typedRoutes(api);

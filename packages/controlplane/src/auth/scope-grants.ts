@@ -14,7 +14,11 @@ export interface NewScopeGrant {
   readonly reason?: string | undefined;
 }
 
-/** Grants a scope to who comes with tokens of this subject. @returns the grant's id. @throws a unique violation when it stands */
+/**
+ * Grants a scope to a JWT subject.
+ * @returns the ID of the grant
+ * @throws a unique violation when the same grant is already active
+ */
 export async function grantScope(db: Db, { subject, scope, actor, reason }: NewScopeGrant): Promise<string> {
   const { id } = await db
     .insertInto('scope_grants')
@@ -26,7 +30,7 @@ export async function grantScope(db: Db, { subject, scope, actor, reason }: NewS
   return id;
 }
 
-/** Takes a grant back at once; said again it changes nothing. */
+/** Revokes a grant immediately. Idempotent. */
 export async function revokeScope(db: Db, id: string, actor: string): Promise<void> {
   const row = await db
     .updateTable('scope_grants')
@@ -39,7 +43,7 @@ export async function revokeScope(db: Db, id: string, actor: string): Promise<vo
   await appendEvent(db, { kind: 'scope_revoked', subjectType: 'scope_grant', subjectId: id, actor, data: { ...row } });
 }
 
-/** What stands for a subject now; asked at every request, so that a revocation counts at once. */
+/** The active grants of a subject. Read on every request, so that a revocation takes effect immediately. */
 export async function grantsOf(db: Db, subject: string): Promise<Scope[]> {
   const rows = await db
     .selectFrom('scope_grants')

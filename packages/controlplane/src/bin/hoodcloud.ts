@@ -128,7 +128,7 @@ async function withDatabase(work: (db: Database) => Promise<void>): Promise<void
   }
 }
 
-/** Aborts at SIGTERM and SIGINT; a second one ends the process at once. */
+/** Aborts on SIGTERM or SIGINT. A second signal exits immediately. */
 function stopSignal(): AbortSignal {
   const controller = new AbortController();
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {

@@ -9,7 +9,7 @@ export interface TemplateRequest {
   readonly vars: Readonly<Record<string, unknown>>;
 }
 
-/** A template that can't be rendered; the message has Go's own words: template name, line, column, what is wrong. */
+/** A template failed to render. The message is Go's, with the template name, line and column. */
 export class TemplateError extends DomainError {
   constructor(message: string) {
     super('template', message, {});
@@ -28,8 +28,8 @@ interface Rendered {
 }
 
 /**
- * Real Go `text/template` as WASM in a worker thread, so that rendering blocks nobody. What is asked for while the
- * worker is busy goes to it as one batch: the program's start costs more than a thousand templates.
+ * Runs Go's `text/template` as WASM in a worker thread, so rendering does not block the event loop. Requests that
+ * arrive while the worker is busy are batched, because starting the module costs more than a thousand templates.
  */
 export class GoTemplateRenderer {
   readonly #limitMs: number;
@@ -38,7 +38,7 @@ export class GoTemplateRenderer {
   #busy = false;
   #closed = false;
 
-  /** @param limitMs a batch that takes longer is given up, and its templates are tried one by one */
+  /** @param limitMs timeout of a batch, after which its templates are retried one by one */
   constructor(limitMs = 10_000) {
     this.#limitMs = limitMs;
   }
@@ -112,11 +112,11 @@ export class GoTemplateRenderer {
   }
 }
 
-/** Resolves when the program is compiled: how long that takes on a busy machine is no template's fault. */
+/** Resolves once the module is compiled, so that compile time does not count against the render timeout. */
 async function startWorker(): Promise<Worker> {
   const worker = new Worker(new URL('./go-template-worker.mjs', import.meta.url), { execArgv: ['--no-warnings'] });
   await once(worker, 'message');
-  // between two batches nobody waits for it; the next batch finds it gone and fails by itself
+  // An idle worker has no other error listener. If it crashes, the next batch fails and reports that.
   return worker.on('error', (error) => process.emitWarning(`template worker: ${error.message}`));
 }
 

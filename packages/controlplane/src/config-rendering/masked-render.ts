@@ -2,7 +2,7 @@ import { type RenderedNode, type RenderedRollout, templateVars } from './render-
 import { isSecretVariable, maskLiterals, maskOf } from './secret-masks.ts';
 import type { StoredConfigChange } from './stored-config-change.ts';
 
-/** A config file as one rollout makes it for one node. */
+/** The inputs that determine one config file for one node in one rollout. */
 export interface ConfigSource {
   readonly rollout: RenderedRollout;
   readonly change: StoredConfigChange;
@@ -18,13 +18,13 @@ export interface MaskedConfig {
   readonly secrets: boolean;
 }
 
-/** Values of fewer characters stand in too many places by chance. */
+/** Shorter values would match unrelated text too often. */
 const LEAST_SECRET_LENGTH = 6;
 
 /**
- * What stands in a file before and after, for people: the templates are rendered with masks in place of the secrets'
- * values, so that no value gets into the text, whatever a template makes of it. A secret that changes is told as new.
- * @param before null: unknown, or nothing
+ * Renders the old and new content of a file for display. Secret variables are replaced with masks before rendering, so
+ * no template function can leak their values. A secret that changes is marked as new.
+ * @param before null when the old content is unknown or does not exist
  */
 export async function renderMasked(
   render: RenderWith,
@@ -52,7 +52,7 @@ export async function renderMasked(
   };
 }
 
-/** By name: the values of secret variables that aren't empty. What either rollout calls secret is so in both. */
+/** The non-empty secret variables, by name. A variable that is secret in either rollout is secret in both. */
 function secretsOf({ rollout, change, node }: ConfigSource, other: ConfigSource | null): Map<string, string> {
   const named = [...change.secret_variables, ...(other?.change.secret_variables ?? [])];
   const variables = Object.entries(templateVars(change, rollout, node));
@@ -66,7 +66,7 @@ function masks(
   return Object.fromEntries([...secrets.keys()].map((name) => [name, maskOf(name, !unchanged(name))]));
 }
 
-/** A value that a template or another variable holds once more, outside of its variable. */
+/** Masks copies of a secret value that appear in the template text or in another variable. */
 function withoutValues(text: string, secrets: readonly (readonly [string, string])[]): string {
   return secrets.reduce(
     (masked, [name, value]) =>

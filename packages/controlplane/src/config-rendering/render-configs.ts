@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto';
 import type { TemplateRequest } from './go-template-renderer.ts';
 import { parseConfigChanges, type StoredConfigChange } from './stored-config-change.ts';
 
-/** What renders one template; `GoTemplateRenderer` in the product. */
+/** Implemented by `GoTemplateRenderer` in production. */
 export interface TemplateRenderer {
   render(request: TemplateRequest): Promise<string>;
 }
 
-/** A file as the agent is to write it. */
+/** A file for the agent to write. */
 export interface RenderedConfig {
   readonly path: string;
   readonly content: Buffer;
@@ -32,9 +32,9 @@ export interface RenderedNode {
 }
 
 /**
- * Renders every config file that a rollout changes for one node (spec "Config Rendering Pipeline"). Variables, the later
- * ones win: what is known of node and rollout, the chain's, the node's own, the manifest's overrides.
- * @throws TemplateError naming template, line and column; a missing variable is an error
+ * Renders every config file that a rollout changes for one node (spec "Config Rendering Pipeline"). Variables, in
+ * increasing precedence: built-in node and rollout values, chain variables, node variables, manifest overrides.
+ * @throws TemplateError with the template, line and column; a missing variable is an error
  */
 export async function renderConfigs(
   renderer: TemplateRenderer,
@@ -52,7 +52,7 @@ export async function renderConfigs(
   );
 }
 
-/** The variables of one template; all are texts. */
+/** The variables of one template. All values are strings. */
 export function templateVars(
   change: Pick<StoredConfigChange, 'variables' | 'overrides'>,
   rollout: RenderedRollout,

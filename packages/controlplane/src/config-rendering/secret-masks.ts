@@ -1,24 +1,27 @@
-/** Names of what nobody may read: of variables, and of keys in a config file. */
+/** Words that mark a variable or a config key as secret. */
 const SECRET_WORDS =
   'pass(?:word|wd|phrase)?|secret|token|private|mnemonic|credential|jwt|api[_-]?key|auth[_-]?key|access[_-]?key|signing[_-]?key';
 const SECRET_NAME = new RegExp(SECRET_WORDS, 'i');
-/** `rpc_password = "…"`, `"apiToken": "…",`, `PASSWORD=…`: key with its sign, then all that follows on the line. */
+/** Matches `rpc_password = "…"`, `"apiToken": "…",` and `PASSWORD=…`: the key and separator, then the value. */
 const SECRET_LINE = new RegExp(`^([^:=#]*(?:${SECRET_WORDS})[\\w.\\-]*["']?\\s*[:=]\\s*)(\\S.*?)(\\s*,?\\s*)$`, 'i');
 /** `--rpc.password=…` and `--rpc.password …` anywhere in a line. */
 const SECRET_FLAG = new RegExp(`(--[\\w.\\-]*(?:${SECRET_WORDS})[\\w.\\-]*[= ])("[^"]*"|'[^']*'|\\S+)`, 'gi');
 /** `postgres://name:…@host`. */
 const URL_PASSWORD = /(:\/\/[^\s:@/]*:)([^\s@/]+)(@)/g;
 const PRIVATE_KEY = /(-----BEGIN [A-Z ]*PRIVATE KEY-----)([\s\S]*?)(-----END [A-Z ]*PRIVATE KEY-----)/g;
-/** Values that can't be a secret and say something. */
+/** Empty, boolean and null values are not secret and are useful to see. */
 const TELLING = /^["']?(?:true|false|null)?["']?$/i;
 const MASK = /<secret\b[^>]*>/;
 
-/** Whether a variable's value is shown to nobody: the chain's profile says so, or its name does. */
+/** Whether a variable is secret, either because the chain profile lists it or because of its name. */
 export function isSecretVariable(name: string, secretVariables: readonly string[]): boolean {
   return secretVariables.includes(name) || SECRET_NAME.test(name);
 }
 
-/** What stands for a variable's value. @param changed the value is another one than before */
+/**
+ * The placeholder for a secret value.
+ * @param changed whether the value differs from the previous one
+ */
 export function maskOf(name: string, changed: boolean): string {
   return changed ? `<secret ${name}, new value>` : `<secret ${name}>`;
 }
@@ -30,9 +33,9 @@ export interface MaskedText {
 }
 
 /**
- * Masks what a text itself gives away: values of keys and flags whose names say that they are secret, passwords in
- * addresses, private keys.
- * @param earlier values masked in the text before; a value that is not among them is told as new. null: there is no text before
+ * Masks secrets that appear literally in a text: values of keys and flags with secret-looking names, passwords in URLs,
+ * and private keys.
+ * @param earlier the values masked in the previous text, or null if there is none; other values are marked as new
  */
 export function maskLiterals(text: string, earlier: ReadonlySet<string> | null): MaskedText {
   const values = new Set<string>();

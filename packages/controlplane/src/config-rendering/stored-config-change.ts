@@ -1,8 +1,8 @@
 import { z } from 'zod';
 
 /**
- * One entry of `rollouts.config_changes`: everything that rendering needs, as it was when the rollout was created, so that a
- * file that changes later changes nothing about a rollout.
+ * One entry of `rollouts.config_changes`. It holds a snapshot of everything that rendering needs, so that editing a
+ * chain file does not affect an existing rollout.
  */
 export const storedConfigChangeSchema = z.object({
   path: z.string(),
@@ -18,7 +18,7 @@ export const storedConfigChangeSchema = z.object({
 });
 export type StoredConfigChange = z.infer<typeof storedConfigChangeSchema>;
 
-/** Reads the column. @throws ZodError when somebody else wrote it */
+/** @throws ZodError when the column does not match the schema */
 export function parseConfigChanges(column: unknown): StoredConfigChange[] {
   return z.array(storedConfigChangeSchema).parse(column);
 }

@@ -6,13 +6,13 @@ import { DASHBOARD_PATHS } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { DashboardSignIn } from '@hoodcloud/contracts/http/dashboard-sign-in';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 
-/** Stands in the built page where each answer gets its own nonce. */
+/** Placeholder in the built page for the nonce of each response. */
 const NONCE_PLACE = '__STYLE_NONCE__';
 
-/** Stands where the page is told how people sign in. */
+/** Placeholder in the built page for the sign-in settings. */
 const OIDC_PLACE = '__OIDC__';
 
-/** How people sign in at an OpenID provider; null: by API key only, for now at least. */
+/** Returns the OpenID Connect sign-in settings, or null while only API keys can be used. */
 export type SignInSource = () => Promise<DashboardSignIn | null>;
 
 const NOT_BUILT = `<!doctype html>
@@ -24,8 +24,8 @@ then restart the api role. If you built them elsewhere, set <code>HOODCLOUD_DASH
 `;
 
 /**
- * Serves the dashboard from `folder`: its page for each of its own paths and no other, and the hashed files that it loads,
- * which never change. Where the folder holds no page, the same paths say so (503).
+ * Serves the dashboard from `folder`: the page on each dashboard path, and its immutable, hashed assets. If the
+ * dashboard has not been built, these paths return 503 with instructions.
  */
 export async function dashboardPages(
   app: FastifyInstance,
@@ -79,10 +79,7 @@ function asAttribute(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('"', '&quot;').replaceAll('<', '&lt;');
 }
 
-/**
- * Nothing but our own files runs, nothing is fetched from elsewhere but tokens from the provider that is configured, nobody
- * puts the page into a frame.
- */
+/** Allows only our own scripts, no cross-origin requests except to the provider's token endpoint, and no framing. */
 function policy(nonce: string, signIn: DashboardSignIn | null): string {
   const provider = signIn === null ? '' : ` ${new URL(signIn.tokenEndpoint).origin}`;
   return [

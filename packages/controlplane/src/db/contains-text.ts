@@ -1,6 +1,6 @@
 import { sql } from 'kysely';
 
-/** Whether a column, e.g. `n.name`, holds `part` somewhere, in any case; `%` and `_` mean themselves. */
+/** Case-insensitive substring match on a column such as `n.name`. `%` and `_` are not wildcards. */
 export function containsText(column: string, part: string) {
   return sql<boolean>`position(lower(${part}) in lower(${sql.ref(column)})) > 0`;
 }

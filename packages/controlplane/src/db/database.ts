@@ -10,8 +10,8 @@ export type Db = Kysely<Tables> | Transaction<Tables>;
 pg.types.setTypeParser(pg.types.builtins.INT8, Number);
 
 /**
- * Opens a pool. Connections that break are replaced by the next query, so their error is only passed on: for one that is
- * lent, between two queries of a transaction, an error that nobody hears would end the process; the next query fails.
+ * Opens a pool. The next query replaces a broken connection, so its error is only reported. Every client needs an error
+ * listener: an unhandled error between two queries of a transaction would crash the process.
  */
 export function openPool(
   connectionString: string,
@@ -19,11 +19,11 @@ export function openPool(
 ): pg.Pool {
   const pool = new pg.Pool({ connectionString, max: options.max, application_name: 'hoodcloud' });
   pool.on('connect', (client) => client.on('error', options.onIdleError));
-  pool.on('error', () => undefined); // the same error of an idle connection, which the line above has passed on
+  pool.on('error', () => undefined); // already reported by the client's listener above
   return pool;
 }
 
-/** Kysely over a pool; destroying it ends the pool. */
+/** Destroying the returned instance closes the pool. */
 export function openDatabase(pool: pg.Pool): Database {
   return new Kysely<Tables>({ dialect: new PostgresDialect({ pool }) });
 }

@@ -6,8 +6,8 @@ export type NotificationListener = (payload: string | null) => void;
 const RECONNECT_MS = 500;
 
 /**
- * NOTIFY on a connection of its own. A lost connection is made again by itself, and then every listener is woken, since
- * what was sent in between is gone: a listener must look at rows, never rely on the message alone.
+ * Listens for NOTIFY on a dedicated connection. After a reconnect every listener is woken, because notifications sent
+ * in the meantime are lost. Listeners must therefore read the tables and never rely on the payload alone.
  */
 export class Notifications {
   readonly #connectionString: string;
@@ -22,14 +22,14 @@ export class Notifications {
     this.#onError = onError;
   }
 
-  /** Connects; a database that is down at first is tried again like one that is lost later. */
+  /** Connects. If the database is down, retries in the background as it does after a lost connection. */
   static async open(connectionString: string, onError: (error: Error) => void): Promise<Notifications> {
     const notifications = new Notifications(connectionString, onError);
     await notifications.#connect();
     return notifications;
   }
 
-  /** @returns takes the listener away again */
+  /** @returns a function that removes the listener */
   async listen(channel: string, listener: NotificationListener): Promise<() => void> {
     const listeners = this.#listeners.get(channel) ?? new Set();
     this.#listeners.set(channel, listeners.add(listener));
@@ -69,7 +69,7 @@ export class Notifications {
 
   async #subscribe(channel: string): Promise<void> {
     const client = this.#client;
-    if (!client) return; // the next connection listens to every channel there is
+    if (!client) return; // the next connection subscribes to every channel
     try {
       await client.query(`listen ${pg.escapeIdentifier(channel)}`);
     } catch (error) {
@@ -81,7 +81,7 @@ export class Notifications {
     if (this.#closed || this.#client !== client) return;
     this.#client = null;
     this.#onError(error);
-    // the broken client may still hold a socket; how its end goes changes nothing
+    // The broken client may still hold a socket.
     client.end().catch((endError: Error) => this.#onError(endError));
     this.#retry = setTimeout(() => this.#connect(), RECONNECT_MS);
   }

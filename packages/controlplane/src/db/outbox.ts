@@ -2,24 +2,24 @@ import type { Transaction } from 'kysely';
 import type { Database } from './database.ts';
 import type { Tables } from './generated/tables.ts';
 
-/** What the three outboxes share: rows that leave a transaction, in the order of their ids (design: "one shape"). */
+/** A transactional outbox: rows written in a transaction and delivered afterwards, in ID order. */
 export interface Outbox<Row> {
   /** Locks up to `limit` due rows with FOR UPDATE SKIP LOCKED, so that any number of relays share the work. */
   claim(tx: Transaction<Tables>, limit: number): Promise<Row[]>;
   /** Rows of one address are delivered once per batch. */
   addressOf(row: Row): string;
-  /** Brings it out; throwing means not delivered. May happen again after a crash: the receiver must bear that. */
+  /** Throws if delivery fails. A row may be redelivered after a crash, so the receiver must tolerate duplicates. */
   deliver(row: Row): Promise<void>;
   /** These rows are delivered: they must not be claimed again. */
   settle(tx: Transaction<Tables>, rows: readonly Row[]): Promise<void>;
-  /** Not delivered: keep the rows with the error and say when to try again. */
+  /** Keeps undelivered rows, records the error and schedules a retry. */
   postpone(tx: Transaction<Tables>, rows: readonly Row[], error: Error): Promise<void>;
 }
 
 /**
- * Delivers one batch at least once. The claim's locks are held until every row is settled or postponed; when the process
- * dies in between, the database lets go of them and another relay delivers again.
- * @returns how many rows were claimed; 0 means nothing is due
+ * Delivers one batch at least once. Row locks are held until every row is settled or postponed. If the process dies
+ * first, Postgres releases the locks and another relay redelivers the rows.
+ * @returns the number of rows claimed; 0 means that nothing is due
  */
 export async function deliverBatch<Row>(db: Database, outbox: Outbox<Row>, limit: number): Promise<number> {
   return db.transaction().execute(async (tx) => {
@@ -34,7 +34,7 @@ export async function deliverBatch<Row>(db: Database, outbox: Outbox<Row>, limit
   });
 }
 
-/** When to try for the `attempts`-th time again: doubling from 0.5 s, at most 30 s, and by a random part apart. */
+/** Exponential backoff with jitter, from 0.5 s up to 30 s. */
 export function retryDelayMs(attempts: number, random: () => number = Math.random): number {
   const cap = Math.min(30_000, 500 * 2 ** Math.min(attempts, 10));
   return Math.round(cap * (0.5 + random() / 2));

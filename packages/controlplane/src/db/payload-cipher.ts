@@ -1,13 +1,16 @@
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
 
-/** Seals what must not be read from a copy of the database: rendered configs may hold secrets. */
+/** Encrypts command payloads at rest, because rendered configs may contain secrets. */
 export interface PayloadCipher {
   seal(plain: Buffer): Buffer;
-  /** Opens what any configured key sealed, and what was stored before there was one. @throws UnknownPayloadKeyError */
+  /**
+   * Decrypts with any configured key. Unencrypted payloads are returned unchanged.
+   * @throws UnknownPayloadKeyError
+   */
   open(stored: Buffer): Buffer;
 }
 
-/** A stored payload was sealed by a key that this process does not have. */
+/** A stored payload was encrypted with a key that this process does not have. */
 export class UnknownPayloadKeyError extends Error {
   readonly code = 'unknown_payload_key';
 
@@ -24,8 +27,8 @@ const TAG_BYTES = 16;
 const HEADER_BYTES = MAGIC.length + KEY_ID_BYTES + IV_BYTES + TAG_BYTES;
 
 /**
- * AES-256-GCM with the first key; the others open what they sealed earlier, so that keys can be changed without a pause.
- * @param keys of 32 bytes each; none: payloads are stored as they are
+ * Encrypts with AES-256-GCM and the first key. The other keys still decrypt, so keys can rotate without downtime.
+ * @param keys 32 bytes each; if empty, payloads are stored unencrypted
  */
 export function payloadCipher(keys: readonly Buffer[]): PayloadCipher {
   const [first] = keys;

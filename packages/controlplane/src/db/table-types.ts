@@ -34,7 +34,7 @@ const TYPES: Readonly<Record<string, string>> = {
   'timestamp with time zone': 'Date',
 };
 
-/** `'a' | 'b'` from a check `= ANY (ARRAY['a'::varchar, …])`, so that the compiler holds SQL and code together. */
+/** Derives `'a' | 'b'` from a check `= ANY (ARRAY['a'::varchar, …])`, so the compiler keeps code and SQL in sync. */
 function literalUnion(check: string): string {
   return [...check.matchAll(/'([^']*)'::/g)].map((match) => `'${match[1]}'`).join(' | ');
 }

@@ -5,17 +5,17 @@ import { createServer, type Server } from 'node:net';
 const POLL_MS = 25;
 const LOG_TAIL_LINES = 15;
 
-/** A store that was started as a child process ended or stayed silent; the message carries the end of its log. */
+/** A child server exited or did not respond during startup. The message includes the end of its log. */
 export class StoreNotReadyError extends Error {
   readonly code = 'STORE_NOT_READY';
 }
 
 export interface ChildServerOptions {
-  /** What people call it, e.g. "Postgres". */
+  /** Display name, such as "Postgres". */
   name: string;
   program: string;
   args: readonly string[];
-  /** Asks it to end in order, SIGTERM by default. It gets this signal too when we are killed, where the system can do that (Linux). */
+  /** The signal for a graceful shutdown, SIGTERM by default. On Linux it is also sent if this process is killed. */
   endSignal?: 'SIGINT' | 'SIGTERM';
   /** Both output streams are appended here. */
   logFile: string;
@@ -25,7 +25,7 @@ export interface ChildServerOptions {
   gid?: number;
 }
 
-/** A server program as our child: started, watched until ready, ended by a signal of its own liking or by SIGKILL. */
+/** A server that runs as a child process, with a readiness check and a graceful shutdown. */
 export class ChildServer {
   readonly #name: string;
   readonly #logFile: string;
@@ -40,7 +40,7 @@ export class ChildServer {
     this.#name = name;
     this.#logFile = logFile;
     this.#endSignal = endSignal;
-    // A session of its own: Ctrl-C reaches everything in ours at once, and who uses the server must end before it.
+    // Detached, so that Ctrl-C does not stop the server before its clients have shut down.
     const [command, ...words] = diesWithUs([program, ...args], endSignal);
     this.#child = spawn(command, words, { ...spawnOptions, stdio: ['ignore', log, log], detached: true });
     closeSync(log); // the child has its own copy
@@ -81,7 +81,7 @@ export class ChildServer {
     }
   }
 
-  /** Asks by `signal` (the server's own by default), waits, and ends it by force when it takes longer than `graceMs`. */
+  /** Sends `signal` and waits for the server to exit. Sends SIGKILL after `graceMs`. */
   async stop(signal: NodeJS.Signals = this.#endSignal, graceMs = 10_000): Promise<void> {
     if (!this.#running) return;
     this.#child.kill(signal);
@@ -102,7 +102,7 @@ export class ChildServer {
 
 const SETPRIV = '/usr/bin/setpriv';
 
-/** Wraps a command so that the kernel signals it when its parent is gone; setpriv becomes the program, the pid stays. */
+/** Wraps a command so that the kernel signals it when its parent exits. setpriv execs it, so the PID is unchanged. */
 function diesWithUs(command: [string, ...string[]], signal: string): [string, ...string[]] {
   if (process.platform !== 'linux' || !existsSync(SETPRIV)) return command;
   return [SETPRIV, '--pdeathsig', signal.replace('SIG', ''), '--', ...command];
@@ -115,7 +115,7 @@ export async function freePort(): Promise<number> {
   return port;
 }
 
-/** Ports, each another one, that nothing listens on at any address of this machine. */
+/** Distinct ports that are free on every address of this machine. */
 export async function freePorts(count: number): Promise<number[]> {
   const servers = Array.from({ length: count }, () => createServer());
   try {
@@ -126,7 +126,7 @@ export async function freePorts(count: number): Promise<number[]> {
 }
 
 async function listenedPort(server: Server): Promise<number> {
-  // at every address: one that is taken at a lab's address alone would be offered again
+  // Bind all addresses, or a port that is in use only on a test lab's address would appear free.
   await new Promise<void>((done, fail) => server.once('error', fail).listen(0, '0.0.0.0', done));
   const address = server.address();
   if (address === null || typeof address === 'string') throw new Error('a TCP listener has an address');

@@ -11,7 +11,7 @@ export function temporalFolder(dataDir: string): string {
   return join(dataDir, 'temporal');
 }
 
-/** Root's home can't be reached by the user that Postgres runs as. */
+/** The user that Postgres runs as cannot access root's home directory. */
 function defaultDataDir(): string {
   if (process.getuid?.() === 0) return '/var/lib/hoodcloud-dev';
   return join(process.env.XDG_DATA_HOME || join(homedir(), '.local/share'), 'hoodcloud-dev');

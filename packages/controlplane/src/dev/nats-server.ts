@@ -5,17 +5,17 @@ import { ChildServer, freePort, StoreNotReadyError } from './child-server.ts';
 
 const START_MS = 30_000;
 const BIND_ATTEMPTS = 5;
-/** Debian keeps it where a user's PATH doesn't lead. */
+/** Debian installs the server outside a regular user's PATH. */
 const MORE_FOLDERS = ['/usr/sbin', '/usr/local/sbin'];
 
 export interface NatsServerOptions {
-  /** Holds what streams keep and the log; made when missing, kept by stop(). */
+  /** Directory for stream data and the log. Created if missing and kept by stop(). */
   folder: string;
-  /** 0 or left out: a free one. */
+  /** A free port is chosen if this is 0 or omitted. */
   port?: number;
 }
 
-/** The program `nats-server` of this machine; null when it has none. */
+/** The path of the `nats-server` binary, or null if it is not installed. */
 export function natsProgram(): string | null {
   const folders = [...(process.env.PATH ?? '').split(delimiter), ...MORE_FOLDERS];
   return folders.map((folder) => join(folder, 'nats-server')).find(isExecutable) ?? null;
@@ -37,7 +37,7 @@ export class NatsServer {
     this.#port = port;
   }
 
-  /** @throws StoreNotReadyError when there is no such program here, or it doesn't come up */
+  /** @throws StoreNotReadyError when nats-server is not installed or does not start */
   static async start(options: NatsServerOptions): Promise<NatsServer> {
     const program = natsProgram();
     if (program === null) {
@@ -86,13 +86,13 @@ export class NatsServer {
     await this.#server?.stop();
   }
 
-  /** Ends it as a crash would. */
+  /** Simulates a crash. */
   async kill(): Promise<void> {
     await this.#server?.stop('SIGKILL');
   }
 }
 
-/** A NATS server speaks first. */
+/** A NATS server sends INFO as soon as a client connects. */
 function greeted(port: number): Promise<void> {
   return new Promise((resolve, reject) => {
     const socket = connect(port, '127.0.0.1');
@@ -111,6 +111,6 @@ function isExecutable(path: string): boolean {
     accessSync(path, constants.X_OK);
     return true;
   } catch {
-    return false; // not in this folder: the next one is asked
+    return false;
   }
 }

@@ -10,14 +10,14 @@ const START_MS = 120_000;
 const BIND_ATTEMPTS = 5;
 
 export interface PostgresServerOptions {
-  /** Holds the cluster (`data/`) and the log; made when missing, kept by stop(). */
+  /** Directory for the cluster (`data/`) and the log. Created if missing and kept by stop(). */
   folder: string;
-  /** 0 or left out: a free one. */
+  /** A free port is chosen if this is 0 or omitted. */
   port?: number;
   /**
-   * True for people's data: every commit reaches the disk, and connecting takes a password, made with the cluster and kept
-   * beside it for its owner's eyes. False for tests: fsync is off (a killed server loses nothing, a power cut may), and
-   * whoever reaches the loopback port may connect.
+   * True for real data: commits are flushed to disk, and connections need a password that is stored next to the
+   * cluster, readable only by its owner. False for tests: fsync is off (data survives a killed server but maybe not a
+   * power cut), and any local connection is trusted.
    */
   durable: boolean;
 }
@@ -39,7 +39,7 @@ export class PostgresServer {
     this.#port = options.port ?? 0;
   }
 
-  /** Makes the cluster when the folder holds none, starts it, and answers when it takes connections. */
+  /** Creates the cluster if needed, starts it and resolves when it accepts connections. */
   static async start(options: PostgresServerOptions): Promise<PostgresServer> {
     const server = new PostgresServer(options);
     server.#initialise();
@@ -61,8 +61,8 @@ export class PostgresServer {
   }
 
   /**
-   * Starts the stopped or killed cluster again on its port. Tried several times: a port found free may be taken in the
-   * same moment, and after kill() the old server's last processes may hold its shared memory for a blink.
+   * Starts the cluster on its port. Retries, because another process may take a free port first, and after kill() the
+   * old backends may briefly hold the shared memory.
    */
   async start(): Promise<void> {
     const wanted = this.#port;
@@ -76,14 +76,14 @@ export class PostgresServer {
     }
   }
 
-  /** Ends the cluster as a crash would: SIGKILL to the postmaster; its children notice and end. */
+  /** Simulates a crash by sending SIGKILL to the postmaster. Its children then exit. */
   async kill(): Promise<void> {
     await this.#server?.stop('SIGKILL');
     this.#server = undefined;
     rmSync(join(this.#folder, 'data/postmaster.pid'), { force: true }); // names a pid that a new process may get
   }
 
-  /** Ends the cluster in order, cutting open connections ("fast" shutdown). */
+  /** Shuts down cleanly and closes open connections ("fast" shutdown). */
   async stop(): Promise<void> {
     await this.#server?.stop();
     this.#server = undefined;
@@ -121,7 +121,7 @@ export class PostgresServer {
     if (user) chownSync(forInitdb, user.uid, user.gid);
   }
 
-  /** A cluster of a test, or one that is older than its password file, has none. */
+  /** Test clusters, and clusters created before passwords were introduced, have no password. */
   #readPassword(): void {
     const kept = existsSync(this.#passwordFile());
     this.#password = kept ? readFileSync(this.#passwordFile(), 'utf8').trim() : undefined;
@@ -142,7 +142,7 @@ export class PostgresServer {
       args: ['-D', join(this.#folder, 'data'), '-p', String(this.#port), ...settings.flatMap((it) => ['-c', it])],
       endSignal: 'SIGINT',
       logFile: join(this.#folder, 'postgres.log'),
-      cwd: '/', // the user postgres may not be allowed to stand in the caller's folder
+      cwd: '/', // the postgres user may not have access to the caller's directory
       env: this.#environment(),
       ...postgresUser(),
     });
@@ -157,7 +157,7 @@ export class PostgresServer {
 
   async #ping(): Promise<void> {
     const client = new Client({ connectionString: this.url(), connectionTimeoutMillis: START_MS });
-    client.on('error', () => undefined); // a server that ends while we ask: the rejected query says so
+    client.on('error', () => undefined); // the rejected query reports the same error
     try {
       await client.connect();
       await client.query('select 1');

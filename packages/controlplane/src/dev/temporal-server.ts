@@ -11,13 +11,13 @@ const NAMESPACE = 'default';
 const INNER_PORTS = [0, 1, 2, 3, 100, 101, 102, 103];
 const PORT_TRIES = 50;
 const FIRST_PORT = 12_000;
-const PORT_SPAN = 18_000; // ends below the range from which systems hand out ports of their own accord
+const PORT_SPAN = 18_000; // stays below the ephemeral port range
 const ONE_PARTITION = ['matching.numTaskqueueReadPartitions=1', 'matching.numTaskqueueWritePartitions=1'];
 
 /** The keyword search attributes of the product's workflows (spec, "Search attributes"). */
 export const SEARCH_ATTRIBUTES = ['GroupID', 'ChainProfileID', 'RolloutID', 'Strategy', 'NodeID', 'CorrelationID'];
 
-/** No program that runs a Temporal server is known here. */
+/** No Temporal server binary was found. */
 export class TemporalProgramMissingError extends Error {
   readonly code = 'TEMPORAL_PROGRAM_MISSING';
   constructor() {
@@ -28,11 +28,11 @@ export class TemporalProgramMissingError extends Error {
 }
 
 export interface TemporalServerOptions {
-  /** Holds the SQLite file and the log; made when missing, kept by stop(). */
+  /** Directory for the SQLite file and the log. Created if missing and kept by stop(). */
   folder: string;
-  /** 0 or left out: a free one. */
+  /** A free port is chosen if this is 0 or omitted. */
   port?: number;
-  /** The web UI's port; left out: no UI. */
+  /** The port of the web UI. If omitted, the UI is disabled. */
   uiPort?: number;
   /** True: every commit reaches the disk before the server answers (SQLite synchronous FULL). Half as fast. */
   durable: boolean;
@@ -50,7 +50,7 @@ export class TemporalServer {
   }
 
   /**
-   * Starts the server and answers when its namespace takes requests.
+   * Starts the server and resolves when its namespace accepts requests.
    * @throws TemporalProgramMissingError, TemporalDataError, StoreNotReadyError
    */
   static async start(options: TemporalServerOptions): Promise<TemporalServer> {
@@ -93,7 +93,7 @@ export class TemporalServer {
     await this.#server.stop();
   }
 
-  /** Ends it as a crash would. */
+  /** Simulates a crash. */
   async kill(): Promise<void> {
     await this.#server.stop('SIGKILL');
   }
@@ -114,7 +114,7 @@ function isExecutable(path: string): boolean {
     accessSync(path, constants.X_OK);
     return true;
   } catch {
-    return false; // not in this folder of PATH: the next one is asked
+    return false;
   }
 }
 

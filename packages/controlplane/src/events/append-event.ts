@@ -4,7 +4,7 @@ import { type Reason, type ReasonSeverity, severityOf } from '@hoodcloud/domain/
 import type { Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
 
-/** A statement takes 65,535 parameters, and an event has ten. */
+/** Postgres allows 65,535 parameters per statement, and each event uses ten. */
 const MOST_PER_STATEMENT = 1_000;
 
 export interface NewEvent<Kind extends EventKind> {
@@ -14,11 +14,11 @@ export interface NewEvent<Kind extends EventKind> {
   readonly rolloutId?: string | null;
   readonly nodeId?: string | null;
   readonly reason?: Reason | null;
-  /** Left out: that of the reason, or `info`. */
+  /** Defaults to the severity of the reason, or `info`. */
   readonly severity?: ReasonSeverity;
   /** Who did it: `user:<id>`, `key:<name>`, or `system:<part>`. */
   readonly actor: string;
-  /** What its kind's schema says. */
+  /** Must match the schema of the event kind. */
   readonly data?: Readonly<EventData[Kind]>;
 }
 
@@ -27,7 +27,7 @@ export async function appendEvent<Kind extends EventKind>(db: Db, event: NewEven
   await appendEvents(db, [event]);
 }
 
-/** The same for any number, in their order, by few statements. */
+/** Appends events in order, using multi-row inserts. */
 export async function appendEvents<Kind extends EventKind>(db: Db, events: readonly NewEvent<Kind>[]): Promise<void> {
   for (let start = 0; start < events.length; start += MOST_PER_STATEMENT) {
     const rows = events.slice(start, start + MOST_PER_STATEMENT).map(rowOf);

@@ -1,7 +1,7 @@
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 
-/** The last event that a consumer has had; 0 for one that has had none, so that it begins with the first event there is. */
+/** The sequence number of the last event that a consumer processed. A new consumer starts at 0. */
 export async function readCursor(db: Db, consumer: string): Promise<number> {
   const row = await db
     .selectFrom('event_cursors')
@@ -11,7 +11,7 @@ export async function readCursor(db: Db, consumer: string): Promise<number> {
   return row?.last_seq ?? 0;
 }
 
-/** As `readCursor`, but one that has had none begins with what comes from now on. */
+/** Like `readCursor`, but a new consumer starts after the latest event. */
 export async function cursorFromNow(db: Db, consumer: string): Promise<number> {
   await db
     .insertInto('event_cursors')
@@ -29,7 +29,7 @@ export async function cursorFromNow(db: Db, consumer: string): Promise<number> {
   return readCursor(db, consumer);
 }
 
-/** Remembers that a consumer has had everything up to `lastSeq`; the place never goes back. */
+/** Records that a consumer has processed every event up to `lastSeq`. The cursor never moves backwards. */
 export async function moveCursor(db: Db, consumer: string, lastSeq: number): Promise<void> {
   await db
     .insertInto('event_cursors')
@@ -43,7 +43,7 @@ export async function moveCursor(db: Db, consumer: string, lastSeq: number): Pro
     .execute();
 }
 
-/** How many published events a consumer has not had yet. */
+/** The number of published events after a cursor. */
 export async function countWaiting(db: Db, after: number): Promise<number> {
   const { waiting } = await db
     .selectFrom('events')

@@ -4,9 +4,9 @@ import type { Notifications } from '../db/notifications.ts';
 import { type EventFilter, eventsAfter, newestSeq, type PublishedEvent } from './event-read-model.ts';
 import { EVENTS_PUBLISHED } from './event-relay.ts';
 
-/** Looked at anyway, should a notification be missed. */
+/** Fallback poll interval in case a notification is missed. */
 const POLL_MS = 5_000;
-/** So many are kept: who is further behind reads from the database until it has caught up. */
+/** The number of events kept in memory. A follower that is further behind reads from the database. */
 const KEPT = 2_000;
 const BATCH = 1_000;
 
@@ -15,16 +15,15 @@ export interface FeedParts {
   readonly notifications: Pick<Notifications, 'listen'>;
 }
 
-/** What follows a cursor, and the cursor after it. */
+/** A page of events and the cursor for the next page. */
 export interface FeedPage {
   readonly items: readonly EventView[];
   readonly nextAfter: number;
 }
 
 /**
- * The newest published events, read once for everybody who follows them: a hundred open pages cost the database what one
- * does. Reads only while somebody follows. Numbers are published in order, so what follows a number that is in
- * memory is in memory too.
+ * An in-memory cache of the latest published events, shared by all followers, so that database load does not grow with
+ * their number. It reads only while there is a follower. Events are published in order, so the cache has no gaps.
  */
 export class EventFeed {
   readonly #parts: FeedParts;
@@ -35,7 +34,10 @@ export class EventFeed {
     this.#parts = parts;
   }
 
-  /** Begins to follow; `stop` it in the end. @throws when the database can't be asked */
+  /**
+   * Starts following. The caller must `stop` the follower.
+   * @throws when the database is unavailable
+   */
   async follow(): Promise<Follower> {
     const follower = new Follower((left) => void this.#leave(left));
     this.#followers.add(follower);
@@ -54,7 +56,7 @@ export class EventFeed {
     }
   }
 
-  /** Whoever follows is told and comes back with its last number: nothing is lost by it. */
+  /** Fails every follower. Nothing is lost, because clients reconnect with their last sequence number. */
   #fail(error: unknown): void {
     const followers = [...this.#followers];
     this.#followers.clear();
@@ -73,7 +75,7 @@ export class EventFeed {
   }
 }
 
-/** One who follows, at its own pace. */
+/** A reader of the feed that advances at its own pace. */
 export class Follower {
   feed: OpenFeed | null = null;
   readonly #leave: (follower: Follower) => void;
@@ -85,24 +87,27 @@ export class Follower {
     this.#leave = leave;
   }
 
-  /** What comes after a number; from memory, unless it is too long ago. */
+  /** The events after a sequence number, or null if they are no longer in memory. */
   page(after: number, limit: number, only: EventFilter): FeedPage | null {
     return this.feed?.page(after, limit, only) ?? null;
   }
 
-  /** All after this number is in memory. */
+  /** Every event after this sequence number is in memory. */
   get reach(): number {
     return this.feed?.reach ?? 0;
   }
 
-  /** There is news, or an end. */
+  /** Signals new events, a closed stream or an error. */
   readonly wake = (error: unknown): void => {
     this.#error ??= error;
     this.#woken = true;
     this.#wake();
   };
 
-  /** Until there is news since the last time this was asked. @throws what ended the feed */
+  /**
+   * Waits until the follower has been woken since the previous call.
+   * @throws the error that closed the feed
+   */
   async news(): Promise<void> {
     if (!this.#woken) {
       await new Promise<void>((resolve) => {
@@ -120,16 +125,16 @@ export class Follower {
 
 interface FeedTidings {
   readonly news: () => void;
-  /** It reads no more. */
+  /** The feed has stopped reading. */
   readonly failed: (error: unknown) => void;
 }
 
-/** The feed while somebody follows it. */
+/** The state of the feed while it has followers. */
 export class OpenFeed {
   readonly #db: Database;
   readonly #tell: FeedTidings;
   readonly #recent: PublishedEvent[] = [];
-  /** All after this number, up to the newest, are in memory. */
+  /** Every event after this sequence number is in memory. */
   #from: number;
   #newest: number;
   #stopListening: () => void = () => undefined;
@@ -149,7 +154,7 @@ export class OpenFeed {
     const feed = new OpenFeed(db, await newestSeq(db), tell);
     feed.#stopListening = await notifications.listen(EVENTS_PUBLISHED, () => feed.#look());
     feed.#poll = setInterval(() => feed.#look(), POLL_MS);
-    feed.#look(); // what came between the number and the listening
+    feed.#look(); // catch events published before LISTEN took effect
     return feed;
   }
 
@@ -157,11 +162,11 @@ export class OpenFeed {
     return this.#from;
   }
 
-  /** Null: that is further back than memory reaches. */
+  /** Null when `after` is older than the events in memory. */
   page(after: number, limit: number, only: EventFilter): FeedPage | null {
     if (after < this.#from) return null;
     const items: EventView[] = [];
-    // who has caught up looks at the last few alone, however many are kept
+    // Search from the end, because most followers are nearly caught up.
     const first = this.#recent.findLastIndex(({ view }) => view.seq <= after) + 1;
     for (const { view, groupId } of this.#recent.slice(first)) {
       if (!isWanted(view, groupId, only)) continue;
@@ -177,7 +182,7 @@ export class OpenFeed {
     this.#stopListening();
   }
 
-  /** One look at a time; news that comes meanwhile is looked at afterwards. */
+  /** Runs one read at a time. A notification during a read triggers another read afterwards. */
   #look(): void {
     this.#again = true;
     if (this.#reading || this.#closed) return;
@@ -210,7 +215,7 @@ export class OpenFeed {
   }
 }
 
-/** As `listEvents` selects. */
+/** Must match the filters of `listEvents`. */
 function isWanted(view: EventView, group: string | null, { rolloutId, groupId, nodeId }: EventFilter): boolean {
   if (rolloutId && view.rollout_id !== rolloutId) return false;
   if (groupId && group !== groupId) return false;

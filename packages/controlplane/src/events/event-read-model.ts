@@ -8,7 +8,7 @@ import { decodeCursor, toPage } from '../http/page-cursor.ts';
 import { storedReason } from '../http/reason-view.ts';
 import { timestamp } from '../http/timestamps.ts';
 
-/** Which events are wanted; of everything when all is left out. */
+/** An empty filter matches every event. */
 export interface EventFilter {
   /** Only of this rollout. */
   readonly rolloutId?: string;
@@ -26,7 +26,7 @@ export interface EventQuery extends EventFilter {
   readonly newest?: boolean;
 }
 
-/** Published events in their order; an event without its number yet is not shown. */
+/** Lists published events in order. Events without a sequence number are not visible yet. */
 export async function listEvents(db: Db, { after, limit, ...only }: EventQuery): Promise<EventPage> {
   const order = only.newest ? 'desc' : 'asc';
   let select = selectEvents(db).where('e.published_seq', '>', after).orderBy('e.published_seq', order).limit(limit);
@@ -43,7 +43,7 @@ export async function listEvents(db: Db, { after, limit, ...only }: EventQuery):
   return { items, next_after: items.at(-1)?.seq ?? after };
 }
 
-/** An event with the group that it is about; null: none. */
+/** An event and the group that it belongs to, if any. */
 export interface PublishedEvent {
   readonly view: EventView;
   readonly groupId: string | null;
@@ -60,7 +60,7 @@ export async function eventsAfter(db: Db, after: number, limit: number): Promise
   return rows.map((row) => ({ view: eventView(row), groupId: row.group_id }));
 }
 
-/** The newest published number; 0 before the first. */
+/** The latest sequence number, or 0 if nothing has been published. */
 export async function newestSeq(db: Db): Promise<number> {
   const { newest } = await db
     .selectFrom('events')
@@ -69,7 +69,7 @@ export async function newestSeq(db: Db): Promise<number> {
   return newest ?? 0;
 }
 
-/** One page of who did what, the newest first. */
+/** One page of the audit log, newest first. */
 export async function listAudit(db: Db, query: AuditQuery): Promise<Page<EventView>> {
   let select = selectEvents(db)
     .where('e.published_seq', 'is not', null)
@@ -78,7 +78,7 @@ export async function listAudit(db: Db, query: AuditQuery): Promise<Page<EventVi
   if (query.cursor) {
     select = select.where('e.published_seq', '<', Number(decodeCursor(query.cursor, ['number'])[0]));
   }
-  // written as in the index `events_by_people`
+  // This must match the predicate of the index `events_by_people`.
   if (query.by === 'people') select = select.where(sql<boolean>`e.actor not like 'system:%'`);
   if (query.by === 'system') select = select.where(sql<boolean>`e.actor like 'system:%'`);
   if (query.actor) select = select.where(containsText('e.actor', query.actor));

@@ -2,27 +2,27 @@ import { sql } from 'kysely';
 import type { Database } from '../db/database.ts';
 import type { Reconciler } from '../feature.ts';
 
-/** Channel that is notified when events got their numbers. */
+/** The channel that is notified when events are published. */
 export const EVENTS_PUBLISHED = 'events_published';
 
-/** Number of the advisory lock that makes publishing one at a time. */
+/** The advisory lock that serializes publishing. */
 const PUBLISH_LOCK = 4_711_001;
 const BATCH = 1000;
 /**
- * A rollout writes events in ones and twos, and each number given wakes every reader of events; so many milliseconds of them
- * go out together. Small beside the 250 ms in which a watcher should see what an agent told.
+ * Rollouts write events one or two at a time, and each publication wakes every reader, so events are batched for this
+ * long. It is small compared with the target of 250 ms from an agent's report to a watcher.
  */
 const REST_MS = 40;
 
 /**
- * Gives waiting events their `published_seq`. Ids of concurrent transactions commit out of order, so a reader that
- * follows ids would miss the late ones; numbers given here only ever grow in the order readers see them.
- * @returns how many events were published
+ * Assigns `published_seq` to unpublished events. Concurrent transactions commit IDs out of order, so a reader that
+ * followed IDs would miss late commits. Sequence numbers become visible strictly in order.
+ * @returns the number of events published
  */
 export async function publishEvents(db: Database): Promise<number> {
   return db.transaction().execute(async (tx) => {
     await sql`select pg_advisory_xact_lock(${PUBLISH_LOCK})`.execute(tx);
-    // "is null" said twice: by the ids alone a plan made before a rollout may walk the whole history each time
+    // "is null" is repeated because, with stale statistics, a join on IDs alone may scan the whole table each time.
     const { numAffectedRows = 0n } = await sql`
       with waiting as (
         select id, row_number() over (order by id) as place from events where published_seq is null order by id limit ${BATCH}

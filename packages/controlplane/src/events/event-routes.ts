@@ -29,8 +29,8 @@ export interface EventRouteParts {
 }
 
 /**
- * `GET /events`, `GET /rollouts/{id}/events` and `GET /rollout-groups/{id}/events`: a JSON list, or server-sent events when the client accepts
- * `text/event-stream`. `GET /audit` is the same history for people, the newest first.
+ * The event routes return JSON, or server-sent events when the client accepts `text/event-stream`. `GET /audit` returns
+ * the same events, newest first.
  */
 export function eventRoutes(given: EventRouteParts): (api: FastifyInstance) => void {
   const parts = { ...given, feed: new EventFeed(given) };
@@ -137,13 +137,13 @@ async function answer(
   try {
     await streamEvents(reply.raw, parts, { after, ...only });
   } catch (error) {
-    // the head is sent, so no problem can be: the client finds the stream ended and goes on after its last event
+    // The headers are already sent, so there can be no error response. The client reconnects with Last-Event-ID.
     parts.log.warn({ err: error, request_id: request.id }, 'event stream closed after an error');
   }
   return reply;
 }
 
-/** Where a client that lost its stream goes on; null when the header is absent or none of ours. */
+/** Where a reconnecting client resumes. Null when the header is missing or invalid. */
 function lastEventId(request: FastifyRequest): number | null {
   const id = Number(request.headers['last-event-id'] ?? Number.NaN);
   return Number.isSafeInteger(id) && id >= 0 ? id : null;

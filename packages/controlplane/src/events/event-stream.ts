@@ -4,7 +4,7 @@ import type { Database } from '../db/database.ts';
 import type { EventFeed, FeedPage, Follower } from './event-feed.ts';
 import { type EventFilter, listEvents } from './event-read-model.ts';
 
-/** A comment now and then keeps proxies from closing a quiet stream. */
+/** Periodic comments keep proxies from closing an idle stream. */
 const KEEP_ALIVE_MS = 15_000;
 const BATCH = 200;
 
@@ -13,8 +13,8 @@ export interface EventStreamOptions extends EventFilter {
 }
 
 /**
- * Writes events as server-sent events until the client goes away: first what is stored after `after`, then what comes.
- * `id:` is the event's number, so a client that lost the stream continues with Last-Event-ID and misses nothing.
+ * Sends stored events after `after`, then new ones, as server-sent events until the client disconnects. `id:` is the
+ * sequence number, so a client can resume with Last-Event-ID without missing events.
  */
 export async function streamEvents(
   response: ServerResponse,
@@ -43,15 +43,15 @@ export async function streamEvents(
 }
 
 /**
- * Of who is further behind than memory reaches.
- * @param reach all after this number is in memory: who has read everything before goes on there
+ * Reads from the database for a client that is behind the in-memory feed.
+ * @param reach where the feed starts; a client that has read everything before it continues there
  */
 async function stored(db: Database, after: number, only: EventFilter, reach: number): Promise<FeedPage> {
   const { items, next_after: next } = await listEvents(db, { after, limit: BATCH, ...only });
   return { items, nextAfter: items.length < BATCH ? Math.max(next, reach) : next };
 }
 
-/** A client that reads slowly is waited for: what it has not read stays in the database, not in our memory. */
+/** Applies backpressure, so that a slow client's backlog stays in the database and not in memory. */
 async function drained(response: ServerResponse): Promise<void> {
   while (!response.destroyed && response.writableNeedDrain) {
     await new Promise<void>((resolve) => {
@@ -66,7 +66,7 @@ async function drained(response: ServerResponse): Promise<void> {
   }
 }
 
-/** Texts of events that many follow: the feed gives all of them the same object. */
+/** Caches serialized events. The feed gives every follower the same objects. */
 const texts = new WeakMap<EventView, string>();
 
 function serverSentEvent(event: EventView): string {

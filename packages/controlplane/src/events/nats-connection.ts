@@ -20,22 +20,22 @@ const CONNECT_MS = 5000;
 const STREAM_NOT_FOUND = 10_059;
 const SUBJECTS_TAKEN = 10_065;
 const DAY_MS = 86_400_000;
-/** NATS drops a message whose id it has had within this time: longer than any of our own tries again takes. */
+/** NATS deduplicates message IDs within this window, which is longer than any of our retries take. */
 const DUPLICATE_WINDOW_MS = 3_600_000;
 
-/** A connection to NATS and its JetStream, which no longer exists once `lost` settles. */
+/** A JetStream connection. It is unusable once `lost` settles. */
 export interface NatsLink {
   readonly stream: JetStreamClient;
-  /** Settles when the connection is gone, with why. */
+  /** Settles when the connection closes, with the error if there was one. */
   readonly lost: Promise<Error | null>;
   close(): Promise<void>;
 }
 
 /**
- * Connects and makes sure that the stream is there. An existing stream stays as its operator set it,
- * but for subjects that it lacks. The connection is
- * never made again by itself: a message that waited in it could overtake one that is sent again (in order per rollout).
- * @throws the reason when no server answers, the credentials don't hold, or the stream can't be made
+ * Connects and ensures that the stream exists. An existing stream keeps its configuration, except that missing subjects
+ * are added. Automatic reconnects are off, because a buffered message could overtake a retried one and break the order
+ * of a rollout's events.
+ * @throws when no server responds, the credentials are rejected or the stream cannot be created
  */
 export async function linkToNats(settings: NatsSettings): Promise<NatsLink> {
   const connection = await connect(await connectionOptions(settings));
@@ -75,7 +75,7 @@ async function ensureStream(connection: NatsConnection, name: string): Promise<v
   try {
     const { config } = await streams.info(name);
     const lacking = STREAM_SUBJECTS.filter((subject) => !config.subjects.some((kept) => covers(kept, subject)));
-    // a later version has more kinds of events: one that no stream takes would hold up all that follow
+    // A new release may add subjects. An event that no stream captures would block all later events.
     if (lacking.length > 0) await streams.update(name, { subjects: [...config.subjects, ...lacking] });
   } catch (error) {
     if (!(error instanceof JetStreamApiError) || error.code !== STREAM_NOT_FOUND) throw error;
@@ -83,7 +83,7 @@ async function ensureStream(connection: NatsConnection, name: string): Promise<v
   }
 }
 
-/** Whether what a stream keeps has all of a subject that ends in `>`. */
+/** Whether a stream's subject filter covers a subject that ends in `>`. */
 function covers(kept: string, subject: string): boolean {
   return kept === subject || (kept.endsWith('>') && subject.startsWith(kept.slice(0, -1)));
 }

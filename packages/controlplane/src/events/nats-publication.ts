@@ -23,9 +23,8 @@ const waiting = new Gauge({
 });
 
 /**
- * Publishes events to NATS in the order of their numbers, each only after the one before is stored, and remembers how far
- * it came: at least once, in order, whatever ends in between. While NATS is away everything else goes on; the runner
- * tries again with growing pauses.
+ * Publishes events to NATS in order and at least once: each event is sent only after the previous one is stored, and a
+ * cursor records the progress. A NATS outage blocks nothing else, and the runner retries with backoff.
  */
 export function natsPublication(db: Database, publisher: Pick<NatsPublisher, 'connect' | 'publish'>): Reconciler {
   return {

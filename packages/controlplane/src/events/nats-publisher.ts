@@ -6,7 +6,7 @@ import { linkToNats, type NatsLink } from './nats-connection.ts';
 
 const ACKNOWLEDGE_MS = 5000;
 
-/** Publishes events one after the other; each counts once JetStream has stored it. */
+/** Publishes events one at a time and waits for JetStream to acknowledge each. */
 export class NatsPublisher {
   readonly #settings: NatsSettings;
   #link: NatsLink | null = null;
@@ -15,7 +15,10 @@ export class NatsPublisher {
     this.#settings = settings;
   }
 
-  /** Connects unless connected. @throws when NATS can't be reached or the stream is not to be had */
+  /**
+   * Connects if needed.
+   * @throws when NATS is unreachable or the stream is unavailable
+   */
   async connect(): Promise<void> {
     if (this.#link) return;
     const link = await linkToNats(this.#settings);
@@ -26,7 +29,7 @@ export class NatsPublisher {
     link.lost.then(forget, forget);
   }
 
-  /** @throws when JetStream did not say that it has stored the event; then it may have it or not, and gets it again by the same id */
+  /** @throws without an acknowledgement; the event may have been stored, so a retry uses the same message ID */
   async publish(event: EventView): Promise<void> {
     await this.connect();
     const link = this.#link;
@@ -37,7 +40,7 @@ export class NatsPublisher {
         timeout: ACKNOWLEDGE_MS,
       });
     } catch (error) {
-      // the next try begins with a new connection, which looks for the stream too
+      // The next attempt opens a new connection, which also checks that the stream exists.
       await this.close();
       throw error;
     }

@@ -3,13 +3,13 @@ import { ProblemError } from '../http/problem-error.ts';
 import { readCursor } from './event-cursor.ts';
 import type { EventFilter } from './event-read-model.ts';
 
-/** The place up to which old events have gone; not all before it have: what people did stays longer. */
+/** The cursor of the latest pruned event. Earlier audit events may remain, because they are kept longer. */
 export const PRUNED_EVENTS = 'retention';
 
 /**
- * Refuses to go on after a number when events behind it have gone, since a reader would take the gap for quiet. From 0 on
- * a reader asks for what is there; of a rollout or group that is open nothing has gone.
- * @throws ProblemError 410 `events_pruned`, with the number after which nothing is missing
+ * Rejects a read that would silently skip pruned events. Reading from 0 is always allowed and returns what is retained.
+ * The events of an unfinished rollout or group are never pruned.
+ * @throws ProblemError 410 `events_pruned`, with the sequence number from which there are no gaps
  */
 export async function assertNoGap(db: Db, after: number, only: EventFilter): Promise<void> {
   if (after === 0) return;

@@ -13,15 +13,16 @@ const ACTOR = 'system:gateway';
 export interface JoinedNode {
   readonly nodeId: string;
   readonly nodeName: string;
-  /** Goes to the agent and is forgotten here. */
+  /** Returned to the agent. Only its hash is stored. */
   readonly credential: string;
 }
 
 /**
- * Exchanges a one-time join token for the node's own credential. The exchange is one transaction: a token is never
- * used up without a credential, nor a credential made twice. The node's old credential is revoked, its streams end, and
- * a quarantine is lifted, since a clone can't know the new credential.
- * @throws JoinRefusedError (UNAUTHENTICATED: unknown, used or expired token; FAILED_PRECONDITION: the node is no more)
+ * Exchanges a single-use join token for the node's credential in one transaction, so a token yields exactly one
+ * credential. Revokes the old credential and closes its streams. Also lifts a quarantine, because a clone cannot know
+ * the new credential.
+ * @throws JoinRefusedError: UNAUTHENTICATED for an unknown, used or expired token; FAILED_PRECONDITION for a node that
+ * is terminating, terminated or failed
  */
 export async function joinAgent(db: Database, request: JoinRequest): Promise<JoinedNode> {
   const tokenHash = hashAgentSecret(request.joinToken);
@@ -71,7 +72,7 @@ export async function joinAgent(db: Database, request: JoinRequest): Promise<Joi
   });
 }
 
-/** Says why the token was not taken: each case needs something else of the operator. */
+/** Explains why the token was rejected. */
 async function refusal(tx: Db, tokenHash: Buffer): Promise<JoinRefusedError> {
   const token = await tx
     .selectFrom('join_tokens')

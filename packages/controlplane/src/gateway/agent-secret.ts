@@ -1,6 +1,6 @@
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 
-/** Bytes of randomness in a credential: far beyond guessing, so a plain hash of it may be stored. */
+/** Too long to guess, so storing an unsalted hash is safe. */
 const SECRET_BYTES = 32;
 
 /** SHA-256 of a join token's or credential's text; only this is stored. */
@@ -14,7 +14,7 @@ export function newAgentCredential(): { secret: string; hash: Buffer } {
   return { secret, hash: hashAgentSecret(secret) };
 }
 
-/** Compares two hashes in a time that does not depend on where they differ. */
+/** Compares two hashes in constant time. */
 export function sameHash(one: Buffer, other: Buffer): boolean {
   return one.length === other.length && timingSafeEqual(one, other);
 }

@@ -1,7 +1,7 @@
 import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 
-/** Postgres channel by which gateways tell one another that a node's streams must end. */
+/** The NOTIFY channel on which gateways ask each other to close a node's streams. */
 export const SESSION_CHANNEL = 'agent_sessions';
 
 export type SessionEnd =
@@ -13,19 +13,19 @@ export type SessionEnd =
   | 'heartbeat_timeout'
   | 'gateway_stopped';
 
-/** Payload of the channel: every stream of the node but the one of `keepSessionId` ends for this reason. */
+/** Closes every stream of the node except that of `keepSessionId`. */
 export interface StreamsMustEnd {
   readonly nodeId: string;
   readonly keepSessionId: string | null;
   readonly reason: 'superseded' | 'credential_revoked' | 'quarantined';
 }
 
-/** Ends these sessions' rows; one that has ended already keeps its reason. */
+/** Marks sessions as ended. A session that has already ended keeps its reason. */
 export async function endSessions(db: Db, sessionIds: readonly string[], reason: SessionEnd): Promise<void> {
   await endOpenSessions(db, sql`id = any(${sessionIds}::uuid[])`, reason);
 }
 
-/** Ends every session this gateway holds: it stops. */
+/** Ends every session of a gateway that is shutting down. */
 export async function endSessionsOfGateway(db: Db, gatewayId: string): Promise<void> {
   await endOpenSessions(db, sql`gateway_id = ${gatewayId}`, 'gateway_stopped');
 }
@@ -35,7 +35,7 @@ export async function endSessionsOfNodes(db: Db, nodeIds: readonly string[], rea
   await endOpenSessions(db, sql`node_id = any(${nodeIds}::uuid[])`, reason);
 }
 
-/** Locked in order: one gateway ends the sessions of a fleet while another supersedes them. */
+/** Locks rows in order to avoid a deadlock when one gateway ends sessions while another supersedes them. */
 async function endOpenSessions(db: Db, which: RawBuilder<unknown>, reason: SessionEnd): Promise<void> {
   await sql`
     update agent_sessions set ended_at = clock_timestamp(), end_reason = ${reason}
@@ -43,7 +43,7 @@ async function endOpenSessions(db: Db, which: RawBuilder<unknown>, reason: Sessi
                            order by node_id for no key update))`.execute(db);
 }
 
-/** Ends the node's session and tells every gateway to end its streams, once the caller's transaction is committed. */
+/** Ends the node's session. Every gateway closes the node's streams when the caller's transaction commits. */
 export async function closeStreamsOfNode(
   tx: Db,
   nodeId: string,
@@ -53,13 +53,13 @@ export async function closeStreamsOfNode(
   await notifyGateways(tx, [{ nodeId, keepSessionId: null, reason }]);
 }
 
-/** Heard by every gateway once the caller's transaction is committed. */
+/** Every gateway receives the messages when the caller's transaction commits. */
 export async function notifyGateways(tx: Db, messages: readonly StreamsMustEnd[]): Promise<void> {
   const payloads = messages.map((message) => JSON.stringify(message));
   await sql`select pg_notify(${SESSION_CHANNEL}, payload) from unnest(${payloads}::text[]) payload`.execute(tx);
 }
 
-/** How many agents may connect, whether they do now or not. */
+/** The number of agents with a valid credential, connected or not. */
 export async function countAgents(db: Db): Promise<number> {
   const { count } = await db
     .selectFrom('agent_credentials')

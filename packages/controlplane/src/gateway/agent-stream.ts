@@ -13,7 +13,7 @@ import type { GatewayError } from './gateway-error.ts';
 
 export type GrpcStream = ServerDuplexStream<ConnectRequest, ConnectResponse>;
 
-/** Why a stream is ended by the gateway: what the agent is told, and what the session's row will say. */
+/** Why the gateway closes a stream: the message for the agent and the end reason stored for the session. */
 export interface Departure {
   readonly reason: GoAway_Reason;
   readonly message: string;
@@ -45,7 +45,7 @@ export const CREDENTIAL_REVOKED: Departure = {
 export class AgentStream {
   readonly nodeId: string;
   readonly sessionId: string;
-  /** Grows with each session of the node. */
+  /** Increases with each session of the node. */
   readonly openedAt: number;
   readonly #call: GrpcStream;
   #departure: Departure | null = null;
@@ -74,7 +74,7 @@ export class AgentStream {
     this.#send({ case: 'resultAck', value: { $typeName: 'hoodcloud.agent.v1.ResultAck', commandId } });
   }
 
-  /** Says good-bye and ends the stream; only the first reason counts. */
+  /** Sends GoAway and closes the stream. Later calls have no effect. */
   goAway(departure: Departure, reconnectWindowMs: number): void {
     if (this.#departure) return;
     sendGoAway(this.#call, departure, reconnectWindowMs);
@@ -86,7 +86,7 @@ export class AgentStream {
   }
 }
 
-/** Tells an agent to go, and when to come back, and ends its stream. */
+/** Sends GoAway with the reconnect window and closes the stream. */
 export function sendGoAway(call: GrpcStream, departure: Departure, reconnectWindowMs: number): void {
   const { reason, message } = departure;
   write(call, {
@@ -96,12 +96,12 @@ export function sendGoAway(call: GrpcStream, departure: Departure, reconnectWind
   if (isOpen(call)) call.end();
 }
 
-/** Ends a stream with a gRPC status and the sentence that the agent logs. */
+/** Closes a stream with a gRPC status and a message that the agent logs. */
 export function sendError(call: GrpcStream, error: GatewayError): void {
   if (isOpen(call)) call.emit('error', error);
 }
 
-/** A message to a stream that is gone is dropped: what matters is in rows and is sent again to the next stream. */
+/** Drops messages for a closed stream. Commands are stored and are sent again on the next stream. */
 function write(call: GrpcStream, message: ConnectResponse['message']): void {
   if (isOpen(call)) call.write(create(ConnectResponseSchema, { message }));
 }

@@ -3,7 +3,7 @@ import { hashAgentSecret, sameHash } from './agent-secret.ts';
 import { batched } from './batched.ts';
 import { NotAuthenticatedError } from './gateway-error.ts';
 
-/** Who a credential speaks for. */
+/** The node that a credential belongs to. */
 export interface AuthenticatedNode {
   readonly nodeId: string;
   readonly nodeName: string;
@@ -13,13 +13,13 @@ export interface AuthenticatedNode {
   readonly credentialCreatedAt: Date;
 }
 
-/** The node of a credential. @throws NotAuthenticatedError when it is unknown or revoked, or the node is no more */
+/** @throws NotAuthenticatedError when the credential is unknown or revoked, or the node is terminated or failed */
 export type AuthenticateAgent = (secret: string) => Promise<AuthenticatedNode>;
 
-/** Agents that dial within so many milliseconds go through all statements of a connect together. */
+/** Agents that connect within this interval share the same database statements. */
 const REST_MS = 100;
 
-/** Looks up the credentials of many agents by one statement. */
+/** Looks up the credentials of many agents in one query. */
 export function agentAuthenticator(db: Db): AuthenticateAgent {
   const find = batched((hashes: Buffer[]) => findCredentials(db, hashes), { restMs: REST_MS });
   return async (secret) => nodeOf(await find(hashAgentSecret(secret)));
@@ -61,7 +61,7 @@ function nodeOf(row: Awaited<ReturnType<typeof findCredentials>>[number]): Authe
 
 const REJOIN = 'create a join token with `hoodctl node join-token` and join the agent again';
 
-/** Why the credential of a node that joined anew is refused. */
+/** The error message for a credential that a later join replaced. */
 export function revokedSentence(nodeName: string): string {
   return `the credential of ${nodeName} was revoked when the node joined again: ${REJOIN}`;
 }

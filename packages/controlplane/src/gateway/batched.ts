@@ -1,12 +1,12 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 
-/** A batch's rows are locked together and its answers come in one turn of the event loop. */
+/** Bounded, because a batch locks its rows together and resolves its callers in one turn of the event loop. */
 const LARGEST_BATCH = 250;
 
 export interface BatchOptions<Item> {
-  /** Milliseconds between the end of a batch and the next one. Who comes after a quiet time doesn't wait. */
+  /** Delay between batches. The first call after an idle period does not wait. */
   readonly restMs?: number;
-  /** Items of one key go into batches one after the other, in the order they came. */
+  /** Items with the same key go into separate batches, in arrival order. */
   readonly keyOf?: (item: Item) => string;
 }
 
@@ -17,9 +17,9 @@ interface Call<Item, Answer> {
 }
 
 /**
- * Makes a function of one item from work that is done for many. One batch runs at a time, so a storm takes one connection of
- * the pool, and the slower the database, the more callers share a statement.
- * @param work answers in the order of the items, or not at all. What it throws, all callers of the batch get.
+ * Turns a batch function into a function of one item. One batch runs at a time, so a burst uses a single pooled
+ * connection, and batches grow as the database slows down.
+ * @param work returns results in the order of the items, or nothing; if it throws, every caller in the batch fails
  */
 export function batched<Item, Answer = void>(
   work: (items: Item[]) => Promise<readonly Answer[]> | Promise<void>,

@@ -18,7 +18,7 @@ import { type DeliverableCommand, type DeliveryScope, findUnanswered, takeDelive
 import { countDelivery } from './gateway-metrics.ts';
 import type { StreamRegistry } from './stream-registry.ts';
 
-/** Largest uint32: a deadline beyond it is as good as none. */
+/** The largest uint32. A later deadline is effectively none. */
 const MAX_EXPIRES_MS = 0xffff_ffff;
 
 export interface CommandDeliveryOptions {
@@ -26,13 +26,13 @@ export interface CommandDeliveryOptions {
   readonly log: Logger;
   readonly gatewayId: string;
   readonly streams: StreamRegistry;
-  /** Sends a command again that was not acknowledged for so long. */
+  /** An unacknowledged command is sent again after this time. */
   readonly redeliverAfterMs: number;
-  /** Reads a command's payload as stored; identity unless payloads are encrypted at rest. */
+  /** Decrypts a stored payload, if payloads are encrypted at rest. */
   readonly openPayload: (stored: Buffer) => Uint8Array;
 }
 
-/** Sends command rows to the streams this gateway holds. Many wake-ups become one query. */
+/** Sends stored commands to the agents connected to this gateway. Concurrent wake-ups share one query. */
 export class CommandDelivery {
   readonly #options: CommandDeliveryOptions;
   readonly #deliverDue = batched((nodeIds: string[]) => this.#tryToDeliver(nodeIds));
@@ -46,10 +46,10 @@ export class CommandDelivery {
     if (this.#options.streams.ofNode(nodeId)) void this.#deliverDue(nodeId);
   }
 
-  /** Everything that is open goes to a stream that is new. */
+  /** Sends every unfinished command to a newly connected agent. */
   readonly deliverAll = batched((nodeIds: string[]) => this.#deliver({ kind: 'hello', nodeIds }));
 
-  /** What was not acknowledged, and what a lost notification has left. */
+  /** Sends unacknowledged commands and those whose notification was lost. */
   deliverStale(): Promise<void> {
     return this.#deliver({ kind: 'stale', unacknowledgedForMs: this.#options.redeliverAfterMs });
   }
@@ -72,13 +72,13 @@ export class CommandDelivery {
     const unanswered = scope.kind === 'hello' ? await findUnanswered(db, gatewayId, scope.nodeIds) : [];
     for (const row of [...unanswered, ...open]) {
       const stream = streams.ofSession(row.nodeId, row.sessionId);
-      if (!stream) continue; // it has just ended: the next hello takes the command
+      if (!stream) continue; // the stream just closed, so the command is sent after the next hello
       const fields = { command_id: row.id, node_id: row.nodeId, session_id: row.sessionId };
       try {
         await this.#send(stream, row);
         log.info(fields, 'command delivered');
       } catch (error) {
-        // Other nodes' commands must not wait for it; the sweep comes back to it until its deadline.
+        // Do not block other nodes' commands. The sweep retries this one until its deadline.
         log.error({ err: error, ...fields }, 'a command could not be delivered');
       }
     }
@@ -88,7 +88,7 @@ export class CommandDelivery {
     const upgrade = decodeUpgradePayload(this.#options.openPayload(row.payload));
     const command = create(CommandSchema, {
       commandId: row.id,
-      // an agent that knows no steps of the vendor must not leave them out: it refuses a type that it doesn't know
+      // An agent without hook support must not silently skip hooks, so use a command type that it rejects.
       type: upgrade.hooks.length > 0 ? CommandType.UPGRADE_WITH_HOOKS : CommandType.UPGRADE,
       expiresInMs: Math.min(MAX_EXPIRES_MS, Math.max(0, Math.ceil(row.expiresInMs))),
       upgrade,
@@ -103,7 +103,7 @@ export class CommandDelivery {
   }
 }
 
-/** A command that no stream can carry ends at once, with a sentence, instead of being tried until its deadline. */
+/** An oversized command fails immediately with an explanation instead of being retried until its deadline. */
 function refusalOf(commandId: string, { attemptId, operation }: UpgradePayload, bytes: number): CommandResult {
   const [size, limit] = [bytes, MAX_MESSAGE_BYTES].map((count) => (count / 1024 / 1024).toFixed(1));
   return create(CommandResultSchema, {

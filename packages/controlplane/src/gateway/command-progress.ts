@@ -9,22 +9,22 @@ import { batched } from './batched.ts';
 import { lockPhases, type OpenCommand, type PendingProgress, writePhases, writeProgress } from './progress-rows.ts';
 import { storableText } from './storable-json.ts';
 
-/** Progress is what people watch: written at once, and what comes meanwhile together after so many milliseconds. */
+/** Operators watch progress live, so it is written immediately and later reports are batched for only this long. */
 const REST_MS = 10;
 
-/** Phases an agent may report; the others tell what the control plane finds out (validation, the end). */
+/** The phases that an agent may report. The control plane sets validation and the final phases. */
 const AGENT_PHASES: readonly UpgradePhase[] = ['PREPARING', 'STOPPED', 'MUTATING', 'STARTING', 'ROLLBACKING'];
 
 /**
- * Whether the table leads from one phase to the other, if need be over phases in between: a stream that was cut may have
- * swallowed one, but no attempt ever goes back.
+ * Whether `to` is reachable from `from`. Phases may be skipped, because a report can be lost with its stream, but an
+ * attempt never moves backwards.
  */
 export function isLaterPhase(from: UpgradePhase, to: UpgradePhase): boolean {
   if (canTransition(UPGRADE_PHASE_TRANSITIONS, from, to)) return true;
   return UPGRADE_PHASE_TRANSITIONS[from].some((next) => isLaterPhase(next, to));
 }
 
-/** Gathers progress and writes the newest of each command in one statement. */
+/** Buffers progress reports and writes the latest of each command in one statement. */
 export class ProgressBuffer {
   readonly #db: Database;
   readonly #log: Logger;
@@ -48,17 +48,17 @@ export class ProgressBuffer {
     this.#pending.set(progress.commandId, pending);
   }
 
-  /** Whether something of the command is not stored yet. */
+  /** Whether any progress of the command is not stored yet. */
   has(commandId: string): boolean {
     return this.#pending.has(commandId) || this.#writing.has(commandId);
   }
 
-  /** Writes what was gathered, after what is being written: side by side a later phase could overtake an earlier one. */
+  /** Writes the buffer after any write in progress, so that a later phase cannot overtake an earlier one. */
   async flush(): Promise<void> {
     if (this.#pending.size + this.#writing.size > 0) await this.#writeInTurn();
   }
 
-  /** Progress is for people: when the database is away it is dropped, the next one tells more. */
+  /** Progress is informational. It is dropped if the database is unavailable, and the next report replaces it. */
   async #write(): Promise<void> {
     if (this.#pending.size === 0) return;
     const batch = this.#pending;
@@ -77,7 +77,7 @@ export class ProgressBuffer {
     }
   }
 
-  /** Carries the phases of all into their rows and the history: a few statements, however many there are. */
+  /** Stores the phase changes and their events with a constant number of statements. */
   async #enterPhases(
     tx: Db,
     commands: readonly OpenCommand[],
@@ -96,7 +96,7 @@ export class ProgressBuffer {
     await appendEvents(tx, steps.map(phaseEvent));
   }
 
-  /** The steps from a phase that may be taken, in their order. */
+  /** The valid transitions among the reported phases, in order. */
   #stepsOf(command: OpenCommand, before: UpgradePhase | null, phases: PendingProgress['phases']): PhaseStep[] {
     let from = before;
     const steps: PhaseStep[] = [];

@@ -14,7 +14,7 @@ import { OPEN_COMMAND_STATUSES } from './command-store.ts';
 import { BadMessageError } from './gateway-error.ts';
 import { storableJson } from './storable-json.ts';
 
-/** What became of a result. `unknown`: no such command of this node, e.g. after the database was restored. */
+/** How a result was handled. `unknown` means that the node has no such command, such as after a database restore. */
 export type ResultFate = 'applied' | 'repeated' | 'late' | 'unknown';
 
 const OUTCOMES: Readonly<Record<Outcome, OperationOutcome | null>> = {
@@ -35,9 +35,9 @@ const OPERATIONS: Readonly<Record<Operation, AgentOperation | StagingOperation |
 };
 
 /**
- * Stores an agent's result: the row ends and the engine is told in one transaction. A row that has ended is never
- * rewritten: the same result again is nothing new, one that comes after the deadline is kept beside it and shown.
- * @throws BadMessageError when it says nothing, or is of another attempt or operation than the command; nothing is stored
+ * Stores an agent's result and queues the Temporal activity completion in one transaction. A finished command is never
+ * overwritten: a duplicate is ignored, and a result after the deadline is stored separately as a late result.
+ * @throws BadMessageError when the result has no outcome or names another attempt or operation; nothing is stored
  */
 export async function recordResult(db: Database, nodeId: string, result: CommandResult): Promise<ResultFate> {
   const outcome = OUTCOMES[result.outcome];
@@ -96,7 +96,7 @@ async function endCommand(
       outcome,
       result: resultJson(result),
       acknowledged_at: sql<Date>`coalesce(acknowledged_at, clock_timestamp())`,
-      // The moment "fresh" is counted from, so not the transaction's start.
+      // Heartbeats are fresh only after this moment, so do not use the transaction's start time.
       ended_at: sql<Date>`clock_timestamp()`,
     })
     .where('id', '=', command.id)
@@ -115,7 +115,7 @@ async function keepLate(tx: Db, commandId: string, result: CommandResult): Promi
     .execute();
 }
 
-/** CommandResult as JSON with the wire's snake_case names; every field is there, also when it is empty. */
+/** CommandResult as JSON with the protobuf field names, including empty fields. */
 function resultJson(result: CommandResult) {
   const value = toJson(CommandResultSchema, result, { useProtoFieldName: true, alwaysEmitImplicit: true });
   return sql<unknown>`${storableJson(value)}::jsonb`;

@@ -2,32 +2,31 @@ import type { CommandStatus } from '@hoodcloud/domain/agent-operation';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 
-/** A command an agent may still have to do. */
+/** The statuses of a command that an agent may still have to run. */
 export const OPEN_COMMAND_STATUSES = ['pending', 'delivered', 'acknowledged'] as const satisfies CommandStatus[];
 
-/** What a delivery needs of a command's row. */
 export interface DeliverableCommand {
   readonly id: string;
   readonly nodeId: string;
   readonly sessionId: string;
-  /** UpgradePayload of the wire. */
+  /** The encoded UpgradePayload. */
   readonly payload: Buffer;
   /** From now to the deadline, by the database's clock. */
   readonly expiresInMs: number;
 }
 
 /**
- * Which commands a gateway should send now. `nodes`: not yet sent ones of these nodes; `hello`: every open one of a node
- * whose stream is new, acknowledged ones too, since its host may have lost them; `stale`: sent by this gateway but
- * not acknowledged for `unacknowledgedForMs`, and such whose notification was lost.
+ * Which commands to send. `nodes`: the pending commands of these nodes. `hello`: every unfinished command of newly
+ * connected nodes, including acknowledged ones, because the host may have lost them. `stale`: commands unacknowledged
+ * for `unacknowledgedForMs`, and those whose notification was lost.
  */
 export type DeliveryScope =
   | { readonly kind: 'nodes' | 'hello'; readonly nodeIds: readonly string[] }
   | { readonly kind: 'stale'; readonly unacknowledgedForMs: number };
 
 /**
- * Takes the commands of nodes whose current session this gateway holds and marks them delivered, before they are sent:
- * a crash in between leads to a second delivery, never to none.
+ * Claims commands for the nodes connected to this gateway and marks them delivered before they are sent. A crash in
+ * between causes a redelivery, never a lost command.
  */
 export async function takeDeliverable(db: Db, gatewayId: string, scope: DeliveryScope): Promise<DeliverableCommand[]> {
   const result = await sql<DeliverableCommand>`
@@ -74,12 +73,12 @@ function scopeCondition(scope: DeliveryScope) {
   }
 }
 
-/** Said of both: a gateway that the statistics don't know yet seems to hold one session, and all of its would be walked. */
+/** Filters both tables. The planner assumes that a new gateway has one session, and would scan all its sessions. */
 function ofNodes(nodeIds: readonly string[]) {
   return sql`c.node_id = any(${nodeIds}::uuid[]) and s.node_id = any(${nodeIds}::uuid[])`;
 }
 
-/** The agent has the command safe on its disk. A command that has ended, or another node's, stays as it is. */
+/** Records that the agent has persisted the command. Ignores finished commands and those of other nodes. */
 export async function acknowledgeCommand(db: Db, nodeId: string, commandId: string): Promise<void> {
   await db
     .updateTable('agent_commands')

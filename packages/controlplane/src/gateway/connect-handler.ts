@@ -11,7 +11,7 @@ import type { GatewayParts } from './gateway-parts.ts';
 import { checkHello } from './message-checks.ts';
 import type { TokenBucket } from './token-bucket.ts';
 
-/** An agent that has dialled says hello within so many milliseconds, or makes room. */
+/** An agent is disconnected if it sends no hello within this time. */
 const HELLO_WITHIN_MS = 15_000;
 
 const OVERLOADED: Departure = {
@@ -21,9 +21,8 @@ const OVERLOADED: Departure = {
 };
 
 /**
- * Serves one stream from its first byte to its last: authentication, hello, then its messages strictly one after the
- * other, so that a result never overtakes the progress before it, and a slow database slows the agent down instead of
- * filling memory.
+ * Serves one stream: authentication, hello, then its messages strictly in order. A result therefore never overtakes
+ * earlier progress, and a slow database applies backpressure to the agent instead of filling memory.
  */
 export async function serveConnect(parts: GatewayParts, admission: TokenBucket, call: GrpcStream): Promise<void> {
   if (!admission.take(performance.now())) {
@@ -72,7 +71,7 @@ function helloOf({ message }: ConnectRequest): Hello {
   return message.value;
 }
 
-/** A refusal goes to the agent; a stream that broke is a normal end; the rest is the gateway's own trouble. */
+/** Rejections are sent to the agent. A broken stream is normal. Anything else is an internal error. */
 function reportFailure({ log }: GatewayParts, call: GrpcStream, error: unknown): void {
   if (error instanceof GatewayError) {
     countRefusedStream(status[error.code] ?? 'UNKNOWN');

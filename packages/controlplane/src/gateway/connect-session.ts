@@ -16,7 +16,7 @@ import type { GatewayParts } from './gateway-parts.ts';
 import { ChecksumWatch } from './heartbeat-buffer.ts';
 import { checkCommandId, checkComponents } from './message-checks.ts';
 
-/** One agent's session on this gateway: opened by its hello, fed by its messages, closed with its stream. */
+/** One agent's session on this gateway, from its hello until its stream closes. */
 export class ConnectSession {
   readonly #parts: GatewayParts;
   readonly #node: AuthenticatedNode;
@@ -31,9 +31,9 @@ export class ConnectSession {
   }
 
   /**
-   * Opens the session and says welcome; every open command follows.
-   * @returns null when the node is quarantined: the agent was told to go
-   * @throws NotAuthenticatedError when the credential was revoked meanwhile
+   * Opens the session and sends the welcome, followed by every unfinished command.
+   * @returns null when the node is quarantined and the agent was sent GoAway
+   * @throws NotAuthenticatedError when the credential has been revoked since authentication
    */
   static async open(
     parts: GatewayParts,
@@ -60,12 +60,12 @@ export class ConnectSession {
     return session;
   }
 
-  /** Whether the gateway has sent the agent away: what still comes on the stream is not heard. */
+  /** Whether the gateway has sent GoAway. Later messages on the stream are ignored. */
   get isOver(): boolean {
     return this.#stream.departure !== null;
   }
 
-  /** @throws BadMessageError when the message can't be what an agent means */
+  /** @throws BadMessageError when the message is invalid */
   async receive({ message }: ConnectRequest): Promise<void> {
     const { db, progress } = this.#parts;
     switch (message.case) {
@@ -97,7 +97,7 @@ export class ConnectSession {
     }
   }
 
-  /** The stream is gone: so is the session, unless a newer one has ended it before. */
+  /** Ends the session after its stream has closed, unless a newer session has superseded it. */
   async close(reason: 'closed_by_agent' | 'bad_message'): Promise<void> {
     this.#parts.streams.remove(this.#stream);
     connectedAgents.dec();
@@ -138,8 +138,8 @@ export class ConnectSession {
   }
 
   /**
-   * What came before the result on the stream is stored before it: progress, so that no phase is lost, and heartbeats,
-   * so that none that was sent before counts as "after the result". The acknowledgement follows the commit.
+   * Stores earlier messages first: progress, so that no phase is lost, and heartbeats, so that none of them counts as
+   * sent after the result. The result is acknowledged after the commit.
    */
   async #result(result: Parameters<typeof recordResult>[2]): Promise<void> {
     checkCommandId('command_result', result.commandId);
@@ -160,7 +160,7 @@ export class ConnectSession {
       try {
         await checksumSeen(this.#node.nodeId, binaryName, runningChecksum);
       } catch (error) {
-        // A node without a name for its version is shown as unknown; it must not lose its stream for it.
+        // The version is shown as unknown, which is no reason to close the stream.
         log.warn(
           { err: error, node_id: this.#node.nodeId, binary_name: binaryName },
           'could not identify the running version',

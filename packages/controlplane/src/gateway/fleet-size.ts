@@ -4,8 +4,8 @@ import { countAgents } from './agent-session-store.ts';
 import { reconnectWindowMs } from './reconnect-window.ts';
 
 /**
- * How many agents there are, counted now and then, for the window in which lost ones come back. Those that are not
- * connected count too: right after a restart few are, and all are about to be.
+ * A periodically refreshed count of agents, which sizes the reconnect window. It includes disconnected agents, because
+ * right after a restart almost all of them are about to reconnect.
  */
 export class FleetSize {
   readonly #db: Database;

@@ -1,6 +1,6 @@
 import { status } from '@grpc/grpc-js';
 
-/** A refusal that the agent's operator reads: a gRPC status, and a sentence that says what to do. */
+/** An error for the agent's operator: a gRPC status and a message that says what to do. */
 export class GatewayError extends Error {
   readonly code: number;
   readonly details: string;
@@ -23,7 +23,7 @@ export class NotAuthenticatedError extends GatewayError {
   }
 }
 
-/** A message that can't be what an agent means: nothing of it is stored and the stream ends. */
+/** An invalid message from an agent. It is not stored, and the stream is closed. */
 export class BadMessageError extends GatewayError {
   constructor(details: string) {
     super(status.INVALID_ARGUMENT, details);

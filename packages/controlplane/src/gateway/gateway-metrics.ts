@@ -4,7 +4,6 @@ import type { ResultFate } from './command-result.ts';
 
 const registers = [metrics];
 
-/** Streams that this process holds. */
 export const connectedAgents = new Gauge({
   name: 'hoodcloud_gateway_connected_agents',
   help: 'Agents connected to this gateway.',

@@ -32,16 +32,16 @@ import { TokenBucket } from './token-bucket.ts';
 export interface GatewayTls {
   readonly key: string;
   readonly certificate: string;
-  /** With it agents must show a certificate signed by this authority (mTLS, B3). */
+  /** If set, agents must present a certificate signed by this CA (mTLS). */
   readonly clientAuthority: string | null;
 }
 
-/** How long streams may take to end by themselves when the gateway stops. */
+/** The grace period for open streams at shutdown. */
 const SHUTDOWN_MS = 5_000;
 
 /**
- * The grpc-js server that agents dial: Join and Connect. It is given its connections by a listener of our own, since
- * grpc-js's own way to end one by force waits for the peer, which a frozen host never is.
+ * The gRPC server for Join and Connect. It accepts connections through our own listener, because the forced shutdown of
+ * grpc-js waits for the peer and would hang on a frozen host.
  */
 export class GatewayServer {
   readonly #server: Server;
@@ -80,7 +80,7 @@ export class GatewayServer {
     const server = new Server({
       'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
       'grpc.max_send_message_length': MAX_MESSAGE_BYTES,
-      // A host that vanished without a word is noticed though nothing is sent to it.
+      // Keepalives detect a dead host even when the stream is idle.
       'grpc.keepalive_time_ms': 20_000,
       'grpc.keepalive_timeout_ms': 10_000,
     });
@@ -123,7 +123,7 @@ export class GatewayServer {
     this.#certificates.replace(tls);
   }
 
-  /** Waits for the streams that were told to go; what is still there after a while is cut, whatever its peer does. */
+  /** Waits for streams to close, and destroys the remaining sockets after the grace period. */
   async stop(): Promise<void> {
     this.#listener.close();
     await new Promise<void>((resolve) => {

@@ -24,15 +24,15 @@ export interface GatewayOptions {
   readonly chainHealth: ChainHealthSource;
   /** `host:port`; port 0 takes a free one. */
   readonly listen: string;
-  /** Null: plain text, for loopback and for a proxy that ends TLS. */
+  /** Null disables TLS, for loopback or behind a proxy that terminates TLS. */
   readonly tls: GatewayTls | null;
-  /** A component runs something new: name its version. */
+  /** Called when a component reports a new checksum, to identify its version. */
   readonly checksumSeen?: ChecksumSeen;
   /** Reads a command's payload as stored. */
   readonly openPayload?: (stored: Buffer) => Uint8Array;
   readonly heartbeatIntervalMs?: number;
   readonly redeliverAfterMs?: number;
-  /** New streams a second. */
+  /** Rate limit for new streams. */
   readonly connectsPerSecond?: number;
 }
 
@@ -42,13 +42,12 @@ export interface Gateway {
   readonly address: string;
   /** Certificates rotate without a restart: what connects from now on gets these. */
   replaceTls(tls: GatewayTls): void;
-  /** Streams it holds now. */
   streamCount(): number;
-  /** Sends every agent away, stores what they said last, ends their sessions. */
+  /** Disconnects every agent, flushes buffered reports and ends the sessions. */
   stop(): Promise<void>;
 }
 
-/** Heartbeats are stored so often. */
+/** The flush interval for heartbeats. */
 const HEARTBEATS_MS = 250;
 const SWEEP_MS = 1_000;
 const COUNT_MS = 10_000;
@@ -59,7 +58,7 @@ const DEPARTURES: Readonly<Record<StreamsMustEnd['reason'], Departure>> = {
   credential_revoked: CREDENTIAL_REVOKED,
 };
 
-/** Starts a gateway: agents' streams on one side, rows on the other; it knows nothing of Temporal. */
+/** Starts a gateway, which connects agent streams to Postgres. It does not talk to Temporal. */
 export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const parts = assemble(options);
   const { streams, delivery, heartbeats, progress, fleet, db, log } = parts;
@@ -134,7 +133,7 @@ function assemble(options: GatewayOptions): GatewayParts {
   };
 }
 
-/** Another gateway, or a join, says that streams must end. What is missed here shows with the next heartbeat. */
+/** Closes streams on behalf of another gateway or a join. The next heartbeat catches a missed notification. */
 function endStreams({ streams, fleet }: GatewayParts, payload: string | null): void {
   if (payload === null) return;
   const { nodeId, keepSessionId, reason } = JSON.parse(payload) as StreamsMustEnd;
@@ -142,7 +141,10 @@ function endStreams({ streams, fleet }: GatewayParts, payload: string | null): v
   if (stream && stream.sessionId !== keepSessionId) stream.goAway(DEPARTURES[reason], fleet.reconnectWindowMs());
 }
 
-/** Runs again and again, never twice at once. @returns stops it and waits for the run under way */
+/**
+ * Runs `work` periodically, without overlap.
+ * @returns a function that stops the timer and waits for the current run
+ */
 function repeat(everyMs: number, work: () => Promise<void>, log: Logger): () => Promise<void> {
   let running = Promise.resolve();
   let busy = false;

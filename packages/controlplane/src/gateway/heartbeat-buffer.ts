@@ -7,12 +7,12 @@ import { type ReceivedHeartbeat, storeHeartbeats } from '../health/heartbeat-ing
 import { batched } from './batched.ts';
 import { countHeartbeats } from './gateway-metrics.ts';
 
-/** Beyond so many the oldest are dropped: the database has been away for long, and newer ones say more. */
+/** Beyond this limit the oldest heartbeats are dropped. It is only reached in a long database outage. */
 const MOST_WAITING = 50_000;
-/** Halvings a tick: enough to single out a few heartbeats of thousands, without a transaction for each when all are refused. */
+/** Splits per flush: enough to isolate a few bad heartbeats among thousands, but bounded if all are rejected. */
 const MOST_SPLITS = 32;
 
-/** Called when a component is seen to run something for the first time on its stream: it may need a name. */
+/** Called when a stream reports a new running checksum for a component, so that its version can be identified. */
 export type ChecksumSeen = (nodeId: string, binaryName: string, runningChecksum: string) => Promise<void>;
 
 export interface HeartbeatBufferOptions {
@@ -23,7 +23,7 @@ export interface HeartbeatBufferOptions {
   readonly onClosedSession: (nodeId: string, sessionId: string) => void;
 }
 
-/** Gathers the heartbeats of many agents and stores them by a few statements a tick. */
+/** Buffers heartbeats from many agents and stores them in batches. */
 export class HeartbeatBuffer {
   readonly #options: HeartbeatBufferOptions;
   #waiting: ReceivedHeartbeat[] = [];
@@ -42,7 +42,7 @@ export class HeartbeatBuffer {
     return [this.#waiting, this.#storing].some((batch) => batch.some((heartbeat) => heartbeat.nodeId === nodeId));
   }
 
-  /** Stores what has come; what can't be stored now is kept for the next tick. Flushes never overlap. */
+  /** Stores the buffer, and keeps it for the next flush on failure. Flushes never overlap. */
   readonly flush = batched<void>(() => this.#flushOnce());
 
   async #flushOnce(): Promise<void> {
@@ -66,9 +66,9 @@ export class HeartbeatBuffer {
   }
 
   /**
-   * A part that the database refuses is halved until what it refuses stands alone: agents beat in step, so the same neighbours
-   * would lose every heartbeat and seem down.
-   * @param parts emptied from the front; when this throws, they are what is not stored
+   * Bisects a batch that the database rejects to isolate the bad heartbeats. Agents report in step, so dropping the
+   * whole batch would make the same healthy neighbors appear down.
+   * @param parts consumed from the front; if this throws, the remaining parts have not been stored
    */
   async #storeParts(parts: ReceivedHeartbeat[][]): Promise<void> {
     let splits = 0;
@@ -88,7 +88,7 @@ export class HeartbeatBuffer {
     }
   }
 
-  /** @returns the database's refusal of their data, if any: none of them is stored then */
+  /** @returns the error if the database rejected the data, in which case nothing is stored */
   async #store(heartbeats: readonly ReceivedHeartbeat[]): Promise<pg.DatabaseError | null> {
     const { db, judges, onClosedSession } = this.#options;
     try {
@@ -110,7 +110,7 @@ function isRefusalOfData(error: unknown): error is pg.DatabaseError {
   return error instanceof pg.DatabaseError && /^2[23]/.test(error.code ?? '');
 }
 
-/** Tells of running checksums that are new on a stream. */
+/** Detects changes of the running checksums on a stream. */
 export class ChecksumWatch {
   readonly #seen = new Map<string, string>();
 

@@ -10,9 +10,9 @@ import { storableText } from './storable-json.ts';
 const ACTOR = 'system:gateway';
 
 /**
- * Whether an instance comes back after another one took its place (A, B, A). A restarted agent makes a new nonce, so
- * only two hosts that are alive with one identity can do that.
- * @param earlier nonces of the node's sessions, newest first
+ * Whether an agent instance reappears after another replaced it (A, B, A). A restarted agent uses a new nonce, so this
+ * only happens when two live hosts share one identity.
+ * @param earlier the nonces of the node's sessions, newest first
  */
 export function alternates(earlier: readonly string[], nonce: string): boolean {
   const lastOther = earlier.findIndex((one) => one !== nonce);
@@ -20,8 +20,8 @@ export function alternates(earlier: readonly string[], nonce: string): boolean {
 }
 
 /**
- * Two hosts speak with one node's credential: neither may be upgraded until an operator says which is the node, by
- * joining that one with a new token. Raises one incident however often it is seen.
+ * Quarantines a node whose credential is used by two hosts. Neither is upgraded until an operator joins the right one
+ * with a new token. Opens at most one incident.
  */
 export async function quarantineClone(tx: Db, node: AuthenticatedNode, hello: Hello): Promise<void> {
   await tx

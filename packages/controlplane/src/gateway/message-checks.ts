@@ -45,7 +45,7 @@ export function checkComponents(message: string, components: readonly ComponentR
   }
 }
 
-/** @throws BadMessageError when it can't be the id of a command */
+/** @throws BadMessageError when the ID is not a UUID */
 export function checkCommandId(message: string, commandId: string): void {
   if (!UUID.test(commandId)) throw new BadMessageError(`${message}.command_id is not a UUID`);
 }

@@ -7,7 +7,7 @@ import type { AuthenticatedNode } from './authenticate-agent.ts';
 import { alternates, quarantineClone } from './identity-quarantine.ts';
 import { platformOf, storableJson, storableText } from './storable-json.ts';
 
-/** An agent that has shown its credential and said hello. */
+/** An authenticated agent that has sent hello. */
 export interface Arrival {
   readonly node: AuthenticatedNode;
   readonly hello: Hello;
@@ -16,19 +16,19 @@ export interface Arrival {
 interface NewSession {
   readonly nodeId: string;
   readonly sessionId: string;
-  /** Grows with each session of a node. */
+  /** Increases with each session of a node. */
   readonly openedAt: number;
 }
 
-/** `credential_revoked`: the node has joined anew since it was authenticated. */
+/** `credential_revoked` means that the node has joined again since it was authenticated. */
 export type OpenedSession = NewSession | 'quarantined' | 'credential_revoked';
 
 /**
- * Opens the nodes' sessions and stores their components, in one transaction and as many statements whatever their number. A
- * session that was open is superseded, on whatever gateway it is (half-open connections are normal, B3). Refused while the
- * node is quarantined, and when this very session betrays a cloned machine.
- * @param arrivals each node once
- * @returns in their order
+ * Opens sessions and stores their components in one transaction with a constant number of statements. A node's existing
+ * session is superseded on any gateway, because half-open connections are normal. A session is refused if the node is
+ * quarantined or the session reveals a cloned host.
+ * @param arrivals at most one per node
+ * @returns the results in the order of `arrivals`
  */
 export function openSessions(db: Database, gatewayId: string, arrivals: readonly Arrival[]): Promise<OpenedSession[]> {
   return db.transaction().execute(async (tx) => {
@@ -61,7 +61,10 @@ function nodeIdsOf(arrivals: readonly Arrival[]): string[] {
   return arrivals.map(({ node }) => node.nodeId);
 }
 
-/** One connect of a node at a time: whoever comes second sees the first one's session. @returns those in quarantine */
+/**
+ * Serializes connects per node, so that the second sees the first one's session.
+ * @returns the quarantined nodes
+ */
 async function lockNodes(tx: Db, arrivals: readonly Arrival[]): Promise<Set<string>> {
   const rows = await tx
     .selectFrom('nodes')
@@ -73,7 +76,7 @@ async function lockNodes(tx: Db, arrivals: readonly Arrival[]): Promise<Set<stri
   return new Set(rows.filter((row) => row.quarantined_at).map(({ id }) => id));
 }
 
-/** By node: the nonces of its sessions with this credential, newest first. One whose credential is revoked is not in it. */
+/** The nonces of each node's sessions with its credential, newest first. Omits nodes whose credential is revoked. */
 async function noncesOfValidCredentials(tx: Db, arrivals: readonly Arrival[]): Promise<Map<string, string[]>> {
   const { rows } = await sql<{ node_id: string; nonces: string[] }>`
     select c.node_id, array(select s.instance_nonce from agent_sessions s
@@ -111,7 +114,7 @@ async function insertSessions(
   return new Map(rows.map((row) => [row.nodeId, row]));
 }
 
-/** A host may be replaced by one of another kind: platform and components are what its agent says now. */
+/** A host may have been replaced, so the agent's hello overwrites the stored platform and components. */
 async function storeHosts(tx: Db, arrivals: readonly Arrival[]): Promise<void> {
   const platforms = arrivals.map(({ hello }) => platformOf(hello.platform));
   await sql`

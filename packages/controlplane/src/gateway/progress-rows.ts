@@ -6,15 +6,18 @@ import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { storableJson, storableText } from './storable-json.ts';
 
-/** What an agent has told of a command since the last tick. */
+/** The progress that an agent has reported for a command since the last write. */
 export interface PendingProgress {
   readonly nodeId: string;
   latest: CommandProgress;
-  /** Phases in the order they came, each once in a row, with the action that began it. */
+  /** Phases in arrival order, without consecutive duplicates, each with its first action. */
   readonly phases: { readonly phase: UpgradePhase; readonly actionName: string }[];
 }
 
-/** Phases of those rows that are under way, locked in the order of their ids. @returns by id of the rollout's node */
+/**
+ * Locks the rows in ID order.
+ * @returns the phases of those in flight, by rollout node ID
+ */
 export async function lockPhases(tx: Db, commands: readonly OpenCommand[]): Promise<Map<string, UpgradePhase | null>> {
   const rows = await tx
     .selectFrom('rollout_nodes')
@@ -27,7 +30,7 @@ export async function lockPhases(tx: Db, commands: readonly OpenCommand[]): Prom
     .orderBy('id')
     .forUpdate()
     .execute();
-  // Not in the query: statistics from before the rollout would have it walk the index of all nodes in flight.
+  // Filtered here because, with stale statistics, Postgres would scan the index of all nodes in flight.
   const inFlight = rows.filter(({ status }) => isInFlight(status));
   return new Map(inFlight.map(({ id, upgrade_phase }) => [id, upgrade_phase]));
 }
@@ -42,7 +45,7 @@ export async function writePhases(tx: Db, phases: ReadonlyMap<string, UpgradePha
      where r.id = p.id and r.id = any(${[...phases.keys()]}::uuid[])`.execute(tx);
 }
 
-/** A command that may still tell of progress. */
+/** A command that can still report progress. */
 export interface OpenCommand {
   readonly id: string;
   readonly nodeId: string;
@@ -50,7 +53,10 @@ export interface OpenCommand {
   readonly rolloutNodeId: string;
 }
 
-/** Writes the newest progress of each command. @returns the commands that are open and of the node that reported; others are not touched */
+/**
+ * Writes the latest progress of each command that is unfinished and belongs to the reporting node.
+ * @returns those commands
+ */
 export async function writeProgress(tx: Db, batch: ReadonlyMap<string, PendingProgress>): Promise<OpenCommand[]> {
   const rows = [...batch].map(([id, { nodeId, latest }]) => ({
     id,
@@ -61,7 +67,7 @@ export async function writeProgress(tx: Db, batch: ReadonlyMap<string, PendingPr
     progress_pct: Math.min(latest.progressPct, 100),
     progress_note: storableText(latest.note, 500),
   }));
-  // The ids are said twice: by statistics from before a rollout no command is open, and each would be held against each report.
+  // The IDs are repeated because stale statistics show no open commands, and the join would be quadratic.
   const result = await sql<OpenCommand>`
     update agent_commands c
        set action_index = p.action_index, action_name = p.action_name, progress_pct = p.progress_pct,

@@ -5,9 +5,7 @@ import type { GatewayTls } from './gateway-server.ts';
 type IdentityListener = Parameters<experimental.CertificateProvider['addIdentityCertificateListener']>[0];
 type AuthorityListener = Parameters<experimental.CertificateProvider['addCaCertificateListener']>[0];
 
-/**
- * What grpc-js asks for certificates. A change holds for the connections that come after it; streams that are open stay.
- */
+/** Provides certificates to grpc-js. A change applies to new connections, and open streams are unaffected. */
 export class ServerCertificates implements experimental.CertificateProvider {
   #tls: GatewayTls;
   readonly #identity = new Set<IdentityListener>();
@@ -25,7 +23,7 @@ export class ServerCertificates implements experimental.CertificateProvider {
     for (const listener of this.#identity) this.#tellIdentity(listener);
   }
 
-  /** Credentials that follow every change; whether agents must show a certificate (mTLS, B3) is settled at the start. */
+  /** Credentials that follow certificate changes. Whether client certificates are required is fixed at startup. */
   credentials(): ServerCredentials {
     const mutual = this.#tls.clientAuthority !== null;
     // grpc-js names its first two parameters the other way round than it uses them

@@ -9,14 +9,14 @@ interface Ending {
   readonly reason: SessionEnd;
 }
 
-/** What one stream asks of the database when it begins and ends. */
+/** The database operations at the start and end of a stream. */
 export interface SessionBatches {
   readonly authenticate: AuthenticateAgent;
   readonly open: (arrival: Arrival) => Promise<OpenedSession>;
   readonly end: (ending: Ending) => Promise<void>;
 }
 
-/** Agents come and go by thousands when a gateway or a network does: those of one moment share their statements. */
+/** Batches these operations, because a gateway or network failure makes thousands of agents reconnect at once. */
 export function sessionBatches(db: Database, gatewayId: string): SessionBatches {
   return {
     authenticate: agentAuthenticator(db),

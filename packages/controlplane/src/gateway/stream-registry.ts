@@ -1,6 +1,6 @@
 import type { AgentStream, Departure } from './agent-stream.ts';
 
-/** The streams this gateway holds, at most one a node. */
+/** The streams connected to this gateway, at most one per node. */
 export class StreamRegistry {
   readonly #byNode = new Map<string, AgentStream>();
 
@@ -9,9 +9,8 @@ export class StreamRegistry {
   }
 
   /**
-   * Takes a stream in. Of two that open at once the one that the database knows as the newer stays, whichever is heard of
-   * first.
-   * @returns the stream that is superseded by this; it may be the given one
+   * Registers a stream. If two open at once, the one that is newer in the database wins, in either order of arrival.
+   * @returns the superseded stream, which may be the given one
    */
   add(stream: AgentStream): AgentStream | null {
     const before = this.#byNode.get(stream.nodeId) ?? null;
@@ -20,7 +19,7 @@ export class StreamRegistry {
     return before;
   }
 
-  /** Takes it out, unless another stream of the node has taken its place. */
+  /** Removes the stream unless a newer one has replaced it. */
   remove(stream: AgentStream): void {
     if (this.#byNode.get(stream.nodeId) === stream) this.#byNode.delete(stream.nodeId);
   }
@@ -42,7 +41,6 @@ export class StreamRegistry {
     return [...this.#byNode.values()].map((stream) => stream.sessionId);
   }
 
-  /** Sends every stream away. */
   goAwayAll(departure: Departure, reconnectWindowMs: number): void {
     for (const stream of this.#byNode.values()) stream.goAway(departure, reconnectWindowMs);
   }

@@ -29,10 +29,9 @@ export async function readTlsFiles({ key, certificate, clientAuthority }: TlsFil
 const LOOK_EVERY_MS = 10_000;
 
 /**
- * Reads the files again every ten seconds and hands on what changed, so that certificates rotate without a restart and
- * without cutting a stream. What can't be used, e.g. a new key whose certificate is not there yet, is logged and tried again;
- * the old pair serves on meanwhile.
- * @returns stops looking
+ * Reloads the files every ten seconds, so that certificates rotate without a restart or a dropped stream. An unusable
+ * pair, such as a new key with the old certificate, is logged and retried while the old pair stays in use.
+ * @returns a function that stops watching
  */
 export function watchTlsFiles(
   files: TlsFiles,

@@ -1,11 +1,11 @@
-/** Admits so many a second, with a burst of so many: new connects never starve the streams that are there. */
+/** Rate-limits new connections, so that they cannot starve established streams. */
 export class TokenBucket {
   readonly #perSecond: number;
   readonly #burst: number;
   #tokens: number;
   #at: number;
 
-  /** @param now milliseconds of any steady clock */
+  /** @param now milliseconds on a monotonic clock */
   constructor(options: { perSecond: number; burst: number; now: number }) {
     this.#perSecond = options.perSecond;
     this.#burst = options.burst;

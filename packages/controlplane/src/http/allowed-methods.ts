@@ -1,8 +1,8 @@
 import type { FastifyInstance } from 'fastify';
 
 /**
- * Tells which methods a path has, for an answer 405 with `Allow` (RFC 9110) instead of a 404 that misleads. A path that is a
- * route by its own name has that route's methods alone: `/rollouts/plan` is no `/rollouts/:id`.
+ * Looks up the methods of a path, for a 405 response with `Allow` (RFC 9110) instead of a misleading 404. A static
+ * route takes precedence: `/rollouts/plan` does not match `/rollouts/:id`.
  */
 export function allowedMethods(app: FastifyInstance): (path: string) => string[] {
   const routes: { readonly url: string; readonly path: RegExp; readonly methods: readonly string[] }[] = [];

@@ -16,7 +16,7 @@ import { limitRates, refuseUnderPressure } from './rate-limits.ts';
 import { countRequests } from './request-metrics.ts';
 import { toProblem } from './to-problem.ts';
 
-/** No body of this API comes near it: a rollout of 25,000 named nodes is 1 MB. */
+/** Well above any real request: a rollout that lists 25,000 nodes is 1 MB. */
 const BODY_LIMIT = 4 * 1024 * 1024;
 
 export interface ApiServerOptions {
@@ -27,15 +27,15 @@ export interface ApiServerOptions {
   /** Why requests can't be served now, e.g. the database's error; null when they can. */
   readonly notReady: () => Promise<string | null>;
   readonly bodyLimit?: number;
-  /** Of one key or user; no limit when left out. */
+  /** Rate limit for each key or user. Unlimited by default. */
   readonly requestsPerMinute?: number;
-  /** Where the built dashboard is; its paths are no routes when left out. */
+  /** The directory of the built dashboard. If omitted, the dashboard is not served. */
   readonly dashboardFolder?: string;
-  /** How people sign in to the dashboard at an OpenID provider; by API key only when left out. */
+  /** OpenID Connect sign-in for the dashboard. If omitted, users sign in with an API key. */
   readonly signIn?: SignInSource;
 }
 
-/** The HTTP API: features' routes under `/api/v1` behind authentication, one error handler, OpenAPI and the role's own pages. */
+/** Creates the HTTP server: authenticated routes under `/api/v1`, OpenAPI, health, metrics and the dashboard. */
 export async function createApiServer(options: ApiServerOptions): Promise<FastifyInstance> {
   const app = Fastify({
     logger: false,
@@ -43,7 +43,8 @@ export async function createApiServer(options: ApiServerOptions): Promise<Fastif
     genReqId: () => crypto.randomUUID(),
     requestIdHeader: false,
     forceCloseConnections: true,
-    // longer than any address that Node reads, since the router's own 414 is no problem document: schemas limit parameters
+    // Longer than any URL that Node accepts. Schemas limit parameters, because the router's 414 is not a problem
+    // document.
     routerOptions: { maxParamLength: 65_536 },
   });
   app.setValidatorCompiler(validatorCompiler);
@@ -52,7 +53,7 @@ export async function createApiServer(options: ApiServerOptions): Promise<Fastif
   const methodsOf = allowedMethods(app);
   app.setNotFoundHandler((request, reply) => sendNotFound(request, reply, methodsOf));
   app.setErrorHandler((error, request, reply) =>
-    // where nothing is, it doesn't matter what else is wrong with the request
+    // An unknown path takes precedence over any other error in the request.
     request.is404 ? sendNotFound(request, reply, methodsOf) : sendProblem(error, request, reply, options.log),
   );
   countRequests(app, options.metrics);
@@ -69,7 +70,7 @@ export async function createApiServer(options: ApiServerOptions): Promise<Fastif
         const methods = methodsOf(pathOf(request));
         if (methods.length > 0 && !methods.includes(request.method)) return reply.callNotFound();
       });
-      // a control needs no body: none is as good as {}
+      // Many actions have no required fields, so treat a missing body as {}.
       api.addHook('preValidation', async (request) => {
         if (request.method === 'POST' && request.body === undefined) request.body = {};
       });
@@ -103,7 +104,7 @@ function sendNotFound(
   return reply.code(status).type(PROBLEM_CONTENT_TYPE).send(JSON.stringify(problem));
 }
 
-/** An empty body with a JSON content type is none, not wrong JSON. */
+/** Treats an empty body with a JSON content type as missing, not as invalid JSON. */
 function acceptEmptyJson(app: FastifyInstance): void {
   const parse = app.getDefaultJsonParser('error', 'error');
   app.removeContentTypeParser('application/json');
@@ -124,6 +125,6 @@ async function sendProblem(
   if (problem.status >= 500) log.error({ ...context, err: error }, 'request failed');
   // Fastify asks for the connection to be closed with the rest of the body unread
   if (problem.status === 413 && (await drainRefusedBody(request.raw))) reply.removeHeader('connection');
-  // serialized here: a route's response schemas describe its answers, not its errors
+  // Serialized here, because a route's response schemas do not describe errors.
   return reply.code(problem.status).type(PROBLEM_CONTENT_TYPE).serializer(JSON.stringify).send(problem);
 }

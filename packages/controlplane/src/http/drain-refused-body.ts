@@ -1,13 +1,13 @@
 import type { IncomingMessage } from 'node:http';
 
-/** As much of a refused body as we read on; who sends more has its connection closed. */
+/** The connection is closed if a rejected body is larger than this. */
 const MOST_BYTES = 64 * 1024 * 1024;
 const MOST_MS = 10_000;
 
 /**
- * Reads what a client still sends of a body that is already refused, and throws it away. Closing the connection at once
- * makes the client's own writing fail (EPIPE), so that it never reads why it was refused.
- * @returns whether the body came to its end within 64 MB and 10 s; if not, the connection must be closed
+ * Reads and discards the rest of a rejected body. Closing the connection immediately would fail the client's write
+ * (EPIPE) before it reads the error response.
+ * @returns whether the body ended within 64 MB and 10 s; if not, the connection must be closed
  */
 export function drainRefusedBody(request: IncomingMessage): Promise<boolean> {
   if (request.readableEnded) return Promise.resolve(true);

@@ -2,14 +2,14 @@ import { createHash } from 'node:crypto';
 import type { FastifyRequest } from 'fastify';
 import { ProblemError } from './problem-error.ts';
 
-/** A strong entity tag of what an operator decides upon; progress that changes by itself is not part of it. */
+/** A strong ETag of the values that an operator's decision depends on. Callers omit progress counters. */
 export function etagOf(values: readonly (string | number | Date | null)[]): string {
   return `"${createHash('sha256').update(JSON.stringify(values)).digest('base64url').slice(0, 22)}"`;
 }
 
 /**
- * Refuses a change of what is not any more what the caller saw. Call it where the row is locked.
- * @throws ProblemError 412 when `If-Match` names another state
+ * Rejects a change if the resource differs from what the caller read. Call it while the row is locked.
+ * @throws ProblemError 412 when `If-Match` does not match
  */
 export function requireMatch(request: FastifyRequest, etag: string): void {
   const given = request.headers['if-match'];

@@ -9,8 +9,8 @@ import type { Mutation } from './mutation.ts';
 import { ProblemError } from './problem-error.ts';
 
 /**
- * Does the work once per `Idempotency-Key`: the answer is stored in the work's transaction, without its secret, and
- * given again to the same request; a failure is not stored, so it may be tried again. Without a key the work just runs.
+ * Runs a mutation once per `Idempotency-Key`. The response is stored without its secret in the same transaction and
+ * replayed for the same request. Failures are not stored, so they can be retried. The key is optional.
  * @throws ProblemError 422 when the key was used for another request
  */
 export async function onceByKey<Body>(db: Database, mutation: Mutation<Body>): Promise<Body> {
@@ -20,7 +20,7 @@ export async function onceByKey<Body>(db: Database, mutation: Mutation<Body>): P
     reply.code(status);
     if (typeof key !== 'string' || key === '') return work(tx);
     const actor = actorOf(request);
-    // the second of two requests at once waits here for the answer of the first
+    // A concurrent duplicate waits here for the first request to finish.
     await sql`select pg_advisory_xact_lock(hashtextextended(${`${actor}\n${key}`}, 0))`.execute(tx);
     const stored = await storedAnswer(tx, actor, key, requestHash(request));
     if (stored) {

@@ -6,13 +6,13 @@ import type { Database } from '../db/database.ts';
 import type { Tables } from '../db/generated/tables.ts';
 import { onceByKey } from './idempotency.ts';
 
-/** What every mutation takes beside its own input: `Idempotency-Key`. */
+/** The headers that every mutation accepts. */
 const headers = z.looseObject({ 'idempotency-key': z.string().min(1).max(255).optional() });
 
 /** Part of the schema of every route that changes something. */
 export const mutationSchema = { querystring: dryRunQuerySchema, headers } as const;
 
-/** The same where two operators may collide: with `If-Match` it is refused when the thing changed since they looked. */
+/** Adds `If-Match`, for resources that two operators may change concurrently. */
 export const conditionalMutationSchema = {
   querystring: dryRunQuerySchema,
   headers: headers.extend({ 'if-match': z.string().min(1).max(200).optional() }),
@@ -21,16 +21,16 @@ export const conditionalMutationSchema = {
 export interface Mutation<Body> {
   readonly request: FastifyRequest;
   readonly reply: FastifyReply;
-  /** Of the real thing; a dry run answers 200. */
+  /** The status on success. A dry run always returns 200. */
   readonly status: 200 | 201 | 202;
   readonly work: (tx: Transaction<Tables>) => Promise<Body>;
-  /** The answer without what is shown only once: what a dry run and a replay give. */
+  /** Removes secrets that are shown only once. Applied to dry runs and replays. */
   readonly withoutSecret?: (body: Body) => Body;
 }
 
 /**
- * The one way in which a request changes something: in one transaction, once per `Idempotency-Key`, and with
- * `?dry_run=true` every check is made and the answer shown, but the transaction is rolled back.
+ * Every mutating request goes through here. It runs in one transaction, once per `Idempotency-Key`. With
+ * `?dry_run=true` it runs in full and returns its response, but the transaction is rolled back.
  */
 export async function mutate<Body>(db: Database, mutation: Mutation<Body>): Promise<Body> {
   const { dry_run: dryRun } = mutation.request.query as { dry_run?: boolean };

@@ -2,7 +2,7 @@ import { Registry } from 'prom-client';
 import type { Feature } from '../feature.ts';
 import { createApiServer } from './api-server.ts';
 
-/** The OpenAPI document of the features' routes; no request is served and no store is asked for it. */
+/** Generates the OpenAPI document of the features' routes without listening on a port or querying a database. */
 export async function openApiDocument(features: readonly Pick<Feature, 'name' | 'routes'>[]): Promise<string> {
   const silent = { info: nothing, warn: nothing, error: nothing };
   const app = await createApiServer({
@@ -19,5 +19,5 @@ export async function openApiDocument(features: readonly Pick<Feature, 'name' | 
 }
 
 function nothing(): void {
-  // a document is made without a log
+  // Generating the document needs no logging.
 }

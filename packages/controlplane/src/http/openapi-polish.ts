@@ -18,7 +18,7 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   limit: 'Maximum number of items to return.',
 };
 
-/** What people read in the document, and without the schemas that no operation refers to. */
+/** Adds shared descriptions to the document and removes unreferenced schemas. */
 export function polished(document: Document): Document {
   const shared = document as OpenAPIV3_1.Document;
   for (const item of Object.values(shared.paths ?? {})) {
@@ -44,7 +44,7 @@ function describe(operation: OpenAPIV3_1.OperationObject): void {
   }
 }
 
-/** No body is as good as `{}`, so a body none of whose fields is required may be left out. */
+/** A missing body is treated as `{}`, so a body without required fields is optional. */
 function relaxBody({ requestBody }: OpenAPIV3_1.OperationObject, document: OpenAPIV3_1.Document): void {
   if (!requestBody || '$ref' in requestBody) return;
   const given = requestBody.content['application/json']?.schema;

@@ -9,18 +9,18 @@ interface ProblemCase {
   readonly description: string;
   readonly code: string;
   readonly detail: string;
-  /** Whether an operation may answer so. */
+  /** Whether an operation can return this error. */
   readonly when: (operation: Shape) => boolean;
 }
 
-/** What decides which refusals an operation knows. */
+/** The properties of an operation that determine its possible errors. */
 interface Shape {
   readonly input: boolean;
   readonly path: boolean;
   readonly body: boolean;
   readonly mutation: boolean;
   readonly conditional: boolean;
-  /** It goes on after the number of an event. */
+  /** Whether the operation reads events after a sequence number. */
   readonly follows: boolean;
 }
 
@@ -123,7 +123,7 @@ const CASES: Readonly<Record<string, ProblemCase>> = {
   },
 };
 
-/** Gives every operation the problems it may answer with instead. */
+/** Adds the possible error responses to every operation. */
 export function withProblems(document: Document): Document {
   const shared = document as OpenAPIV3_1.Document;
   shared.components = { ...shared.components, responses: { ...shared.components?.responses, ...responses() } };

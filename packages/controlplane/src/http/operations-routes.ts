@@ -7,7 +7,7 @@ export interface Operations {
   readonly notReady: () => Promise<string | null>;
 }
 
-/** What machines ask: is the process alive (`/health`), can it serve (`/readyz`), what does it count (`/metrics`). */
+/** Serves liveness (`/health`), readiness (`/readyz`) and Prometheus metrics (`/metrics`). */
 export function operationsRoutes(app: FastifyInstance, { metrics, notReady }: Operations): void {
   const hidden = { schema: { hide: true } };
   app.get('/health', hidden, async () => ({ status: 'ok' }));

@@ -5,12 +5,12 @@ import { ProblemError } from './problem-error.ts';
 /** Where a page ended: values of the columns that the list is ordered by. */
 export type CursorValues = readonly (string | number)[];
 
-/** Makes the opaque text that a client hands back for the next page. */
+/** Encodes the opaque cursor that a client sends to get the next page. */
 export function encodeCursor(values: CursorValues): string {
   return Buffer.from(JSON.stringify(values)).toString('base64url');
 }
 
-/** What a value of a cursor must be, so that a forged one is refused here and not by the database. */
+/** The type of a cursor value. Checked here, so that a forged cursor does not cause a database error. */
 export type CursorKind = 'text' | 'uuid' | 'time' | 'number';
 
 const FITS: Readonly<Record<CursorKind, (value: unknown) => boolean>> = {
@@ -21,15 +21,15 @@ const FITS: Readonly<Record<CursorKind, (value: unknown) => boolean>> = {
   number: (value) => Number.isSafeInteger(value),
 };
 
-/** Postgres writes the hours of an offset alone. */
+/** Postgres omits the minutes of a UTC offset. */
 function isTime(text: string): boolean {
   return !Number.isNaN(Date.parse(text.replace(/([+-]\d\d)$/, '$1:00')));
 }
 
 /**
- * Reads a cursor of our own making.
- * @param kinds what it must hold
- * @throws ProblemError 400 when it is none of ours
+ * Decodes a cursor from `encodeCursor`.
+ * @param kinds the expected types of its values
+ * @throws ProblemError 400 when the cursor is invalid
  */
 export function decodeCursor(cursor: string, kinds: readonly CursorKind[]): CursorValues {
   let values: unknown;
@@ -49,7 +49,7 @@ function badCursor(cause: unknown): ProblemError {
   return new ProblemError(400, 'invalid_cursor', 'The cursor is not valid for this list.', { errors, cause });
 }
 
-/** Cuts a page from rows that were asked for with one more than `limit`. */
+/** Builds a page from a query for `limit + 1` rows. The extra row shows whether there is a next page. */
 export function toPage<Row, Item>(
   rows: readonly Row[],
   limit: number,
@@ -63,8 +63,8 @@ export function toPage<Row, Item>(
 }
 
 /**
- * SQL: a row of a list that goes newest first (`created_at` downwards, then `id`) comes after this cursor of it.
- * @throws as `decodeCursor`
+ * The SQL condition for rows after a cursor, in a list ordered by `created_at` descending and then by `id`.
+ * @throws like `decodeCursor`
  */
 export function isAfterCursor(cursor: string): RawBuilder<boolean> {
   const [createdAt, id] = decodeCursor(cursor, ['time', 'uuid']);

@@ -1,14 +1,13 @@
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
 
 export interface ProblemOptions {
-  /** Each thing that is wrong, with its field. */
   readonly errors?: readonly FieldError[];
-  /** What a program needs to act on. */
+  /** Machine-readable details. */
   readonly details?: Readonly<Record<string, unknown>>;
   readonly cause?: unknown;
 }
 
-/** A refusal with the HTTP status it is answered with; services throw `DomainError`, only routes know this one. */
+/** An error with an HTTP status. Only routes use it; services throw `DomainError`. */
 export class ProblemError extends Error {
   readonly status: number;
   readonly code: string;
@@ -25,7 +24,7 @@ export class ProblemError extends Error {
   }
 }
 
-/** 404 for a thing that a path names. */
+/** A 404 error for the resource that a path names. */
 export function notFound(what: string, id: string): ProblemError {
   return new ProblemError(404, `${what}_not_found`, `There is no ${what.replaceAll('_', ' ')} ${id}.`);
 }

@@ -5,14 +5,14 @@ import { actorOf } from '../auth/actor.ts';
 import { ProblemError } from './problem-error.ts';
 
 const MINUTE_MS = 60_000;
-/** An event loop that is this late answers nobody in time; new requests would only make it later. */
+/** With this much event loop delay, requests already time out, and new ones would make it worse. */
 const MOST_DELAY_MS = 5_000;
 const RETRY_AFTER_SECONDS = 10;
 
 /**
- * Bounds what one caller may ask of this process: each key and each user has an account of its own, so that a script gone
- * wild takes nothing from the others. Accounts are in memory: two API processes give twice as much. Strangers are not
- * counted by address, since behind a proxy they all have one and would shut out everybody.
+ * Rate-limits each key and user separately, so that a runaway script does not affect others. Counters are in memory, so
+ * the limit applies per API process. Unauthenticated requests are not limited by IP address, because all callers share
+ * one address behind a proxy.
  */
 export async function limitRates(api: FastifyInstance, requestsPerMinute: number): Promise<void> {
   await api.register(rateLimit, { global: false, timeWindow: MINUTE_MS });

@@ -1,7 +1,7 @@
 import type { ReasonView } from '@hoodcloud/contracts/http/common';
 import { REASONS, type Reason, type ReasonCode, sentenceOf, severityOf } from '@hoodcloud/domain/reasons';
 
-/** A reason as people and programs read it. */
+/** A reason in API form, with its message and severity. */
 export function reasonView({ code, params }: Pick<Reason, 'code' | 'params'>): ReasonView {
   return {
     code,
@@ -11,7 +11,7 @@ export function reasonView({ code, params }: Pick<Reason, 'code' | 'params'>): R
   };
 }
 
-/** A reason from its two columns; null when there is none, or its code is of a newer or older version than ours. */
+/** A reason from its two columns. Null when there is none, or when this release does not know its code. */
 export function storedReason(code: string | null, params: unknown): ReasonView | null {
   if (code === null || !isReasonCode(code)) return null;
   return reasonView({ code, params: (params ?? {}) as Reason['params'] });

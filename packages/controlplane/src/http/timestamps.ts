@@ -3,7 +3,6 @@ export function timestamp(date: Date): string {
   return date.toISOString();
 }
 
-/** The same of what may be absent. */
 export function timestampOrNull(date: Date | null): string | null {
   return date === null ? null : date.toISOString();
 }

@@ -7,7 +7,7 @@ import { hasZodFastifySchemaValidationErrors } from 'fastify-type-provider-zod';
 import pg from 'pg';
 import { ProblemError } from './problem-error.ts';
 
-/** Codes of domain errors that are a conflict with the present state; the others are a request that can't be done (422). */
+/** Domain errors that conflict with the current state (409). The others are unprocessable requests (422). */
 const CONFLICTS: ReadonlySet<string> = new Set([
   'illegal_transition',
   'control_refused',
@@ -19,7 +19,7 @@ const CONFLICTS: ReadonlySet<string> = new Set([
   'second_person_needed',
 ]);
 
-/** Unique constraints that a request can run into, with what the person reads. */
+/** Unique constraints that a request can violate, with their error codes and messages. */
 const UNIQUE: Readonly<Record<string, { code: string; detail: string }>> = {
   active_chains_pkey: { code: 'rollout_active', detail: 'Another rollout is active on this chain.' },
   one_active_rollout_per_chain: { code: 'rollout_active', detail: 'Another rollout is active on this chain.' },
@@ -33,13 +33,13 @@ const UNIQUE: Readonly<Record<string, { code: string; detail: string }>> = {
   api_keys_name_key: { code: 'api_key_name_taken', detail: 'Another API key has this name.' },
 };
 
-/** The database can't be reached or is going down: trouble of ours that passes. */
+/** Transient errors: the database is unreachable or shutting down. */
 const DATABASE_AWAY = /^(ECONNREFUSED|ECONNRESET|EPIPE|ETIMEDOUT|57P0[1-3]|08\w{3}|53300)$/;
 
 /** Postgres stores no U+0000, neither in a text nor in JSON. */
 const UNSTORABLE_TEXT = /^(22021|22P05)$/;
 
-/** Fastify's own refusals. */
+/** Fastify's own errors. */
 const FASTIFY: Readonly<Record<string, { code: string; detail: string }>> = {
   FST_ERR_CTP_BODY_TOO_LARGE: { code: 'body_too_large', detail: 'The request body is too large.' },
   FST_ERR_CTP_INVALID_JSON_BODY: { code: 'invalid_json', detail: 'The request body is not JSON.' },
@@ -50,7 +50,7 @@ const FASTIFY: Readonly<Record<string, { code: string; detail: string }>> = {
   },
 };
 
-/** What every error of the API becomes (RFC 9457). What we did not expect is 500 and says nothing about the inside. */
+/** Converts any error to an RFC 9457 problem. Unexpected errors become a 500 that reveals no internals. */
 export function toProblem(error: unknown): Problem {
   if (error instanceof ProblemError) {
     const { status, code, message, errors, details } = error;

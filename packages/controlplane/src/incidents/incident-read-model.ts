@@ -11,7 +11,6 @@ export interface IncidentFilter extends PageQuery {
   readonly rollout_id?: string | undefined;
 }
 
-/** What incidents are read with. */
 export interface IncidentReads {
   readonly db: Db;
   /** Where the runbooks are: a URL or a path. */

@@ -1,7 +1,7 @@
 import type { Db } from '../db/database.ts';
 import { appendEvent } from '../events/append-event.ts';
 
-/** Who settles what, and why. */
+/** A request to acknowledge or resolve an incident. */
 export interface IncidentOrder {
   readonly id: string;
   readonly actor: string;
@@ -9,7 +9,7 @@ export interface IncidentOrder {
 }
 
 /**
- * A person has seen the incident. Said again it changes nothing.
+ * Records that an operator has seen the incident. Idempotent.
  * @returns whether this call acknowledged it
  */
 export async function acknowledgeIncident(db: Db, order: IncidentOrder): Promise<boolean> {
@@ -26,7 +26,7 @@ export async function acknowledgeIncident(db: Db, order: IncidentOrder): Promise
 }
 
 /**
- * A person has settled the incident; the same cause may then open a new one. Said again it changes nothing.
+ * Resolves the incident, after which the same cause can open a new one. Idempotent.
  * @returns whether this call resolved it
  */
 export async function resolveIncident(db: Db, order: IncidentOrder): Promise<boolean> {

@@ -9,11 +9,11 @@ export interface NewIncident {
   readonly severity: ReasonSeverity;
   readonly nodeId: string | null;
   readonly rolloutId: string | null;
-  /** One open incident per cause: the attempt's id, or `<category>:<node>` for what belongs to no attempt. */
+  /** Allows one open incident per cause. Either the attempt ID, or `<category>:<node>` if there is no attempt. */
   readonly dedupeKey: string;
   /** One sentence: what happened and what the operator should do. */
   readonly summary: string;
-  /** The manifest's, shown with the incident (spec "Post-rollback crash loop"). */
+  /** The manifest's recovery plan, shown with the incident (spec "Post-rollback crash loop"). */
   readonly recoveryPlan?: string | null;
   readonly reason: Reason;
   readonly actor: string;

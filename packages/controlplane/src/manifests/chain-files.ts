@@ -36,8 +36,8 @@ interface Cached {
 }
 
 /**
- * Reads what a chain is: `{ConfigDir}/{chain_profile_id}/profile.yaml`, `runtime.yaml` and `templates/`. A parsed file is
- * kept until the file changes, since heartbeats ask for it all the time.
+ * Reads a chain's files: `{ConfigDir}/{chain_profile_id}/profile.yaml`, `runtime.yaml` and `templates/`. Parsed files
+ * are cached until they change, because every heartbeat needs the profile.
  */
 export class ChainFiles {
   readonly #configDir: ConfigDirProvider;
@@ -45,20 +45,23 @@ export class ChainFiles {
 
   readonly #manifestKeys: readonly string[] | null;
 
-  /** @param manifestKeys whose signatures manifests need; none: they need no signature */
+  /** @param manifestKeys the keys that may sign manifests; if empty, no signature is required */
   constructor(configDir: ConfigDirProvider, manifestKeys: readonly MinisignKey[] = []) {
     this.#configDir = configDir;
     this.#manifestKeys = manifestKeys.length === 0 ? null : manifestKeys.map(({ id }) => id);
   }
 
-  /** @throws ConfigFileNotFoundError, FileFormatError (also for an expression that is no CEL) */
+  /** @throws ConfigFileNotFoundError, or FileFormatError, which includes invalid CEL expressions */
   async profile(chainProfileId: string): Promise<LoadedProfile> {
     assertSafeName('chain_profile_id', chainProfileId);
     const file = `${chainProfileId}/profile.yaml`;
     return this.#parsed(file, (text) => parseProfile(file, text, chainProfileId));
   }
 
-  /** null: the chain says nothing about its runtime. @throws FileFormatError */
+  /**
+   * Null when the chain has no runtime file.
+   * @throws FileFormatError
+   */
   async runtime(chainProfileId: string): Promise<ChainRuntime | null> {
     assertSafeName('chain_profile_id', chainProfileId);
     const file = `${chainProfileId}/runtime.yaml`;
@@ -77,7 +80,7 @@ export class ChainFiles {
     return bytes.toString('utf8');
   }
 
-  /** Chains that have a folder with a profile, sorted. */
+  /** The chains that have a profile, sorted. */
   async chains(): Promise<string[]> {
     const names = await listConfigFolder(this.#configDir(), '.');
     const stamps = await Promise.all(names.map((name) => fileStamp(this.#configDir(), `${name}/profile.yaml`)));
@@ -90,7 +93,7 @@ export class ChainFiles {
     return seconds === undefined ? null : seconds * 1000;
   }
 
-  /** Names of the duties that metrics of its nodes tell; none when it has no profile. */
+  /** The names of the duties that are evaluated from node metrics. Empty when the chain has no profile. */
   async dutyNames(chainProfileId: string): Promise<readonly string[]> {
     try {
       return (await this.profile(chainProfileId)).profile.duties.flatMap(({ name, ask }) => (ask ? [] : [name]));
@@ -105,20 +108,20 @@ export class ChainFiles {
     return (await this.#health(chainProfileId))?.height_metric ?? null;
   }
 
-  /** How long a started process must stay the same; null when the chain has no profile. */
+  /** How long a started process must run without restarting. Null when the chain has no profile. */
   async stableMs(chainProfileId: string): Promise<number | null> {
     const seconds = (await this.#health(chainProfileId))?.stable_seconds;
     return seconds === undefined ? null : seconds * 1000;
   }
 
-  /** How much of the chain's voting power may be down; null when its profile says nothing of it. */
+  /** How much of the chain's voting power may be down. Null when the profile has no quorum rule. */
   async quorum(chainProfileId: string): Promise<QuorumRule | null> {
     const quorum = (await this.#profile(chainProfileId))?.profile.quorum;
     const limit = quorum && parseShare(quorum.limit);
     return quorum && limit ? { limit, nodeTypes: quorum.node_types } : null;
   }
 
-  /** What the chain demands of a release of the binary; null when the chain has no profile. */
+  /** The chain's trust requirements for releases of a binary. Null when the chain has no profile. */
   async trustRules(chainProfileId: string, binaryName: string): Promise<TrustRules | null> {
     const { profile } = (await this.#profile(chainProfileId)) ?? {};
     if (!profile) return null;
@@ -196,14 +199,14 @@ function dutyProblems(duties: ChainProfile['duties']): { path: (string | number)
   });
 }
 
-/** The stop must follow the answer at once: a second question would make the first one's answer old. */
+/** Allows one duty command per component. The stop must follow it immediately, or its result would be stale. */
 function secondQuestion(before: ChainProfile['duties'], { ask }: ChainDuty): string | null {
   if (!ask) return null;
   const same = before.find(({ ask: other }) => other && meet(other.binaries, ask.binaries));
   return same ? `covers a component that ${same.name} already checks: combine both checks in one command` : null;
 }
 
-/** Left out: all. */
+/** Whether two lists of binaries overlap. An omitted list means all binaries. */
 function meet(some: readonly string[] | undefined, others: readonly string[] | undefined): boolean {
   return !some || !others || some.some((name) => others.includes(name));
 }

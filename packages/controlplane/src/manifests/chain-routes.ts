@@ -13,7 +13,7 @@ import { type ChainSources, findChain, listChains, manifestView } from './chain-
 
 const tags = ['chains'];
 
-/** `GET /chains`, `GET /chains/{id}`, `GET /chains/{id}/manifests`: the config folder as it is now, and the fleet beside it. */
+/** Routes that show the current chain files and manifests, with the state of each chain's nodes. */
 export function chainRoutes(sources: ChainSources): (api: FastifyInstance) => void {
   return (api) => {
     const routes = typedRoutes(api);

@@ -3,10 +3,10 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DomainError } from '@hoodcloud/domain/errors';
 
-/** Where the chains' files are now; asked at each call, since a sync may move it (spec "Manifest Loader"). */
+/** Returns the config directory. Called on every read, because a sync may move it (spec "Manifest Loader"). */
 export type ConfigDirProvider = () => string;
 
-/** A file of the config folder that should be there is not. */
+/** A required file is missing from the config directory. */
 export class ConfigFileNotFoundError extends DomainError {
   constructor(file: string, hint: string) {
     super('config_file_not_found', `${file} is not in the config directory: ${hint}`, { file });
@@ -15,7 +15,7 @@ export class ConfigFileNotFoundError extends DomainError {
 
 const SAFE_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]*$/;
 
-/** A name that would lead out of the config folder. */
+/** A name that could escape the config directory. */
 export class UnsafeNameError extends DomainError {
   constructor(what: string, name: string) {
     super('unsafe_name', `"${name}" can't be a ${what}: use letters, digits, ".", "_" and "-"`, { [what]: name });
@@ -27,10 +27,7 @@ export function assertSafeName(what: string, name: string): void {
   if (!SAFE_NAME.test(name)) throw new UnsafeNameError(what, name);
 }
 
-/**
- * Reads one file below the config folder.
- * @returns null when it is not there
- */
+/** Reads a file in the config directory. Returns null if it does not exist. */
 export async function readConfigFile(configDir: string, file: string): Promise<Buffer | null> {
   try {
     return await readFile(join(configDir, file));
@@ -40,7 +37,7 @@ export async function readConfigFile(configDir: string, file: string): Promise<B
   }
 }
 
-/** Names of the files in a folder below the config folder, sorted; empty when there is none. */
+/** The sorted entries of a subdirectory of the config directory. Empty if it does not exist. */
 export async function listConfigFolder(configDir: string, folder: string): Promise<string[]> {
   try {
     return (await readdir(join(configDir, folder))).sort();
@@ -51,8 +48,8 @@ export async function listConfigFolder(configDir: string, folder: string): Promi
 }
 
 /**
- * Changes whenever the file's content may have; null when it is not there. Asked a dozen times for each node that is upgraded,
- * where the way through the thread pool costs many times what the kernel's answer does.
+ * A value that changes whenever the file may have changed, or null if it does not exist. The stat is synchronous: it
+ * runs a dozen times per upgraded node, and the thread pool costs many times more than the system call.
  */
 export async function fileStamp(configDir: string, file: string): Promise<string | null> {
   try {

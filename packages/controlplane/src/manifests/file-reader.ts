@@ -12,7 +12,7 @@ import {
 } from './config-dir.ts';
 import { contentHashOf, type InspectedManifest, type ManifestReader, type StoredManifest } from './manifest-reader.ts';
 
-/** A manifest that nobody trusted has signed, though the control plane is told to demand it. */
+/** Signatures are required, and no trusted key has signed this manifest. */
 export class ManifestSignatureError extends DomainError {
   constructor(file: string, why: string) {
     super(
@@ -24,8 +24,9 @@ export class ManifestSignatureError extends DomainError {
 }
 
 /**
- * Reads upgrade manifests from `{ConfigDir}/upgrades/{chain_profile_id}/{upgrade_id}.yaml`. When keys are named, a manifest
- * counts only with a signature of one of them beside it (`….yaml.minisig`): who may write the folder may not upgrade then.
+ * Reads upgrade manifests from `{ConfigDir}/upgrades/{chain_profile_id}/{upgrade_id}.yaml`. If keys are configured, a
+ * manifest needs a `.yaml.minisig` file signed by one of them, so write access to the directory is not enough to add
+ * one.
  */
 export class FileReader implements ManifestReader {
   readonly #configDir: ConfigDirProvider;
@@ -64,8 +65,8 @@ export class FileReader implements ManifestReader {
   }
 
   /**
-   * @returns the id of the key that signed these bytes; null: no keys are named
-   * @throws ManifestSignatureError when keys are named and none of them signed these bytes
+   * @returns the ID of the signing key, or null when no keys are configured
+   * @throws ManifestSignatureError when keys are configured and none of them signed these bytes
    */
   async #requireSigned(file: string, bytes: Buffer): Promise<string | null> {
     if (this.#keys.length === 0) return null;
@@ -91,7 +92,7 @@ export class FileReader implements ManifestReader {
     const unsigned = await problemsOf(() => this.#requireSigned(file, bytes));
     const parsed: { manifest?: UpgradeManifest } = {};
     const unreadable = await problemsOf(async () => {
-      manifestPath(chainProfileId, upgradeId); // a file whose name no request can say
+      manifestPath(chainProfileId, upgradeId); // throws if the file name is not a valid upgrade ID
       parsed.manifest = parseManifest(file, bytes.toString('utf8'), chainProfileId, upgradeId);
     });
     return {
@@ -115,7 +116,7 @@ export class FileReader implements ManifestReader {
   }
 }
 
-/** What is wrong with the file that `look` reads, as sentences; none when it is fine. */
+/** The error messages for the file that `look` reads. Empty when it is valid. */
 export async function problemsOf(look: () => Promise<unknown>): Promise<readonly string[]> {
   try {
     await look();

@@ -14,9 +14,9 @@ export interface HealthExpression {
   readonly text: string;
   /** Names of the metrics it reads: what the agent is asked to send. */
   readonly metricNames: readonly string[];
-  /** The same as they are written, with their labels. */
+  /** The same metrics as written in the expression, with their labels. */
   readonly selectors: readonly string[];
-  /** null: it can't be told, because a metric is absent or the types don't fit; that never counts as true. */
+  /** Null when the result is unknown because of a missing metric or a type error. That never counts as true. */
   evaluate(metrics: MetricValues): boolean | null;
 }
 
@@ -48,13 +48,16 @@ export function compileHealthExpression(text: string): HealthExpression {
   };
 }
 
-/** A chain's CEL expression of a number. */
+/** A chain's CEL expression that evaluates to a number. */
 export interface NumberExpression extends Omit<HealthExpression, 'evaluate'> {
-  /** null: it can't be told, or is no finite number. */
+  /** Null when the result is unknown or not a finite number. */
   evaluate(metrics: MetricValues): number | null;
 }
 
-/** The same for an expression of a number. @throws HealthExpressionError */
+/**
+ * Compiles a numeric expression.
+ * @throws HealthExpressionError
+ */
 export function compileNumberExpression(text: string): NumberExpression {
   const { evaluate, ...compiled } = compileExpression(text);
   return {

@@ -4,20 +4,20 @@ import type { UpgradeManifest } from '@hoodcloud/contracts/files/upgrade-manifes
 /** A manifest as it is stored now. */
 export interface StoredManifest {
   readonly manifest: UpgradeManifest;
-  /** `sha256:<hex>` of the raw bytes (rule 6, E3). */
+  /** `sha256:<hex>` of the raw bytes, to detect a manifest that changed after its rollout was created. */
   readonly contentHash: string;
-  /** Path below the config folder, for messages. */
+  /** Path relative to the config directory, for messages. */
   readonly file: string;
-  /** Id of the minisign key that signed it; null: no signature is demanded. */
+  /** The ID of the minisign key that signed it. Null when no signature is required. */
   readonly signedBy: string | null;
 }
 
-/** A manifest file as people are shown it, usable or not. */
+/** A manifest file for display, whether valid or not. */
 export interface InspectedManifest {
   readonly upgradeId: string;
   readonly file: string;
   readonly contentHash: string;
-  /** Whether signatures are demanded, and then whether one of the keys signed these bytes. */
+  /** Whether a signature is required and, if so, whether it is valid. */
   readonly signature: 'not_required' | 'verified' | 'refused';
   /** Null when it can't be read. */
   readonly manifest: UpgradeManifest | null;
@@ -31,7 +31,7 @@ export interface ManifestReader {
    * @throws ConfigFileNotFoundError, FileFormatError with every problem as `file:line:column: what`, ManifestSignatureError
    */
   get(chainProfileId: string, upgradeId: string): Promise<StoredManifest>;
-  /** Every manifest of a chain that can be read; the others are left out, `hoodctl manifest lint` tells why. */
+  /** Every valid manifest of a chain. Invalid ones are skipped; `hoodctl manifest lint` reports their errors. */
   list(chainProfileId: string): Promise<StoredManifest[]>;
   /** Every manifest file of a chain, also those that can't be used, with the reasons. */
   inspect(chainProfileId: string): Promise<InspectedManifest[]>;

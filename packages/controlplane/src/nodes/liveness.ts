@@ -10,7 +10,7 @@ export const GATEWAY_LOST_AFTER_MS = 10_000;
 /** The longest pause of any released agent between two attempts to connect. */
 export const AGENT_BACKOFF_CAP_MS = 60_000;
 
-/** Whether a heartbeat came lately; a stream that is being made again does not make a node offline. */
+/** Whether the last heartbeat is recent. A brief reconnect does not make a node offline. */
 export function isOnline(lastHeartbeatAt: Date | null, now: Date): boolean {
   return lastHeartbeatAt !== null && now.getTime() - lastHeartbeatAt.getTime() < OFFLINE_AFTER_MS;
 }

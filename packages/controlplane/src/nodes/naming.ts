@@ -7,7 +7,7 @@ import type { ChainFiles } from '../manifests/chain-files.ts';
 import { ConfigFileNotFoundError } from '../manifests/config-dir.ts';
 import type { ManifestReader } from '../manifests/manifest-reader.ts';
 
-/** Where versions and their checksums are written down. */
+/** The sources that map checksums to versions. */
 export interface VersionSources {
   readonly chains: Pick<ChainFiles, 'profile'>;
   readonly manifests: Pick<ManifestReader, 'list'>;
@@ -31,10 +31,10 @@ interface NamedVersion {
 }
 
 /**
- * Names what runs on a node from the chain's profile, its manifests and earlier rollouts, so that a node that joins has a
- * version before its first rollout. What nobody knows is stored without a version until an operator names it. A node
- * in maintenance is left alone: its rollout says what it runs.
- * @returns the version the component has now; null: unknown
+ * Identifies the running version by its checksum, from the chain profile, manifests and earlier rollouts, so that a new
+ * node has a version before its first rollout. An unknown checksum is stored without a version until an operator
+ * records one. Nodes in maintenance are skipped, because their rollout records the version.
+ * @returns the component's version, or null if it is unknown
  */
 export async function nameRunningComponent(
   db: Db,
@@ -61,7 +61,10 @@ export interface OperatorNaming {
   readonly reason?: string | undefined;
 }
 
-/** An operator says which version runs. @returns false when the node has no such component */
+/**
+ * Records the version that an operator gives.
+ * @returns false when the node has no such component
+ */
 export async function nameByOperator(
   db: Db,
   { nodeId, binaryName, version, actor, reason }: OperatorNaming,
@@ -133,7 +136,7 @@ async function fromProfile(
     const known = binary?.known_versions.find((version) => version.checksum === checksum);
     return known ? { version: known.version, url: known.url ?? null, checksum, source: 'profile', member: null } : null;
   } catch (error) {
-    // a chain without a readable profile has no names to give; plan and lint say what is wrong with the file
+    // An unreadable profile provides no versions. Planning and linting report the error.
     if (error instanceof FileFormatError || error instanceof ConfigFileNotFoundError) return null;
     throw error;
   }
@@ -154,14 +157,14 @@ async function fromManifests(
   return null;
 }
 
-/** The files that a manifest installs as they are; what runs never has the checksum of an archive. */
+/** The manifest's artifacts that are not archives. A running binary never has the checksum of its archive. */
 function filesOf({ artifacts, target_url, target_checksum, target_member }: UpgradeManifest) {
   if (artifacts) return Object.values(artifacts).filter(({ member }) => member === undefined);
   const plain = target_url !== undefined && target_checksum !== undefined && target_member === undefined;
   return plain ? [{ url: target_url, checksum: target_checksum }] : [];
 }
 
-/** An archive's checksum differs from the installed file's: what was installed by a rollout is known by its row. */
+/** Finds binaries that were extracted from archives, by the checksum that an earlier rollout recorded. */
 async function fromRollouts(
   db: Db,
   chainProfileId: string,

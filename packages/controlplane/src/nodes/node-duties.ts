@@ -3,8 +3,8 @@ import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 
 /**
- * What the latest heartbeat of each node says of its chain's duties, by node id. A duty that it was not judged by, because the
- * profile has it only now, or a node without a heartbeat: not known.
+ * The duties of each node according to its latest heartbeat, by node ID. A duty is unknown if the node has no
+ * heartbeat, or if the duty was added to the profile after that heartbeat.
  */
 export async function loadDuties(
   db: Db,

@@ -8,14 +8,14 @@ import { wakeRollout } from '../engine/engine-outbox.ts';
 import { appendEvent } from '../events/append-event.ts';
 import { timestamp, timestampOrNull } from '../http/timestamps.ts';
 
-/** A pin names a component that the node does not have, or none of several, or nobody knows what runs. */
+/** A pin names an unknown component, does not say which of several it means, or has no known version. */
 export class UnknownPinError extends DomainError {
   constructor(code: string, message: string) {
     super(code, message);
   }
 }
 
-/** Holds a node until a time; a second hold takes the place of the first. */
+/** Holds a node until the hold expires. A new hold replaces the previous one. */
 export async function holdNode(
   tx: Db,
   nodeId: string,
@@ -38,7 +38,7 @@ export async function holdNode(
 }
 
 /**
- * Pins a component to a version: the one that is known to run when none is given.
+ * Pins a component to a version, by default the running one.
  * @throws UnknownPinError
  */
 export async function pinNode(tx: Db, nodeId: string, request: PinNodeRequest, actor: string): Promise<void> {
@@ -50,7 +50,7 @@ export async function pinNode(tx: Db, nodeId: string, request: PinNodeRequest, a
   await appendEvent(tx, { kind: 'node_pinned', subjectType: 'node', subjectId: nodeId, nodeId, actor, data });
 }
 
-/** Ends every hold and pin of a node; that there is none is no error. */
+/** Removes every hold and pin of a node. Succeeds even if there are none. */
 export async function releaseNode(tx: Db, nodeId: string, reason: string | undefined, actor: string): Promise<void> {
   const ended = await tx.deleteFrom('node_holds').where('node_id', '=', nodeId).returning('kind').execute();
   if (ended.length === 0) return;
@@ -99,7 +99,7 @@ async function put(tx: Db, row: Omit<Selectable<NodeHoldsTable>, 'created_at'>):
     .execute();
 }
 
-/** Rollouts under way that wait for the node ask again at once. */
+/** Wakes the node's running rollouts, so that they evaluate it again immediately. */
 async function wakeRolloutsOf(tx: Db, nodeId: string): Promise<void> {
   const rows = await tx
     .selectFrom('rollout_nodes as n')
@@ -135,7 +135,7 @@ export async function loadPins(db: Db, binaryName: string, nodeIds: readonly str
   );
 }
 
-/** What stands at a moment, as people read it, by node id. */
+/** The holds and pins that are active at `now`, in API form, by node ID. */
 export async function holdViews(db: Db, nodeIds: readonly string[], now: Date): Promise<Map<string, NodeHoldView[]>> {
   const rows = await rowsOf(db, nodeIds)
     .where((where) => where.or([where('expires_at', 'is', null), where('expires_at', '>', now)]))

@@ -141,7 +141,7 @@ function componentView(row: ComponentRow, inMaintenance: boolean, now: Date): No
   };
 }
 
-/** What rollouts wrote beside what the agent saw; an empty hash stands for a file that is not there. */
+/** Compares the checksums that rollouts wrote with those the agent reported. An empty hash means a missing file. */
 function configsOf(row: ComponentRow): NodeView['components'][number]['configs'] {
   const found = (row.config_checksums ?? {}) as Record<string, string>;
   return Object.entries((row.config_hashes ?? {}) as Record<string, string>)

@@ -35,7 +35,7 @@ import { listNodeUpgrades } from './node-upgrades.ts';
 const tags = ['nodes'];
 const ofNode = { tags, params: idParamsSchema, ...mutationSchema, response: { 200: nodeSchema } };
 
-/** `GET|POST /nodes`, `GET /nodes/{id}`, join tokens and naming what runs. */
+/** Routes for nodes and their join tokens, holds, pins and versions. */
 export function nodeRoutes(db: Database, chains: ChainFiles): (api: FastifyInstance) => void {
   return (api) => {
     const routes = typedRoutes(api);

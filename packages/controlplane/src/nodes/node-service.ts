@@ -19,9 +19,10 @@ export class UnknownNodeTypeError extends DomainError {
 }
 
 /**
- * Adds a node that no agent has joined for yet.
- * @returns its id
- * @throws ConfigFileNotFoundError when the chain has no profile, UnknownNodeTypeError, a unique violation of the name
+ * Registers a node before its agent joins.
+ * @returns its ID
+ * @throws ConfigFileNotFoundError when the chain has no profile, UnknownNodeTypeError, or a unique violation of the
+ * name
  */
 export async function addNode(
   db: Db,
@@ -50,7 +51,7 @@ export interface NewJoinToken {
   readonly reason?: string | undefined;
 }
 
-/** Makes a one-time token for a node's agent; tokens of the node that nobody used yet are void from now on. */
+/** Creates a single-use join token and expires the node's other unused tokens. */
 export async function issueJoinToken(
   db: Db,
   { nodeId, expiresInSeconds, actor, reason }: NewJoinToken,

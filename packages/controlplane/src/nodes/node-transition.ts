@@ -15,9 +15,9 @@ export interface NodeTransition {
 }
 
 /**
- * The one writer of `nodes.state`: checks the edge, writes where the state is still `from`, appends the event.
- * Entering maintenance keeps the prior state and the owner; leaving it is for its owner alone.
- * @returns false when the node is elsewhere or in somebody else's maintenance; nothing is written then
+ * The only writer of `nodes.state`. Validates the transition, applies it if the state is still `from`, and appends the
+ * event. Entering maintenance records the prior state and the owner, and only the owner can end it.
+ * @returns false, without writing, when the node is in another state or in another rollout's maintenance
  * @throws IllegalTransitionError
  */
 export async function transitionNode(db: Db, change: NodeTransition): Promise<boolean> {
@@ -56,8 +56,8 @@ export interface MaintenanceChange {
 }
 
 /**
- * Puts a node into this rollout's maintenance, from whatever state may go there. Said again it changes nothing.
- * @returns whether the node is now in this rollout's maintenance
+ * Puts a node into maintenance for this rollout, from any state that allows it. Idempotent.
+ * @returns whether the node is now in maintenance for this rollout
  */
 export async function enterMaintenance(db: Db, change: MaintenanceChange): Promise<boolean> {
   const node = await stateOf(db, change.nodeId);
@@ -67,7 +67,7 @@ export async function enterMaintenance(db: Db, change: MaintenanceChange): Promi
 }
 
 /**
- * Ends this rollout's maintenance of a node. Said again, or when another owns the node by now, it changes nothing.
+ * Ends this rollout's maintenance of a node. Has no effect if the rollout does not own the node.
  * @returns whether this call ended it
  */
 export async function leaveMaintenance(

@@ -6,7 +6,7 @@ import { decodeCursor, toPage } from '../http/page-cursor.ts';
 import { storedReason } from '../http/reason-view.ts';
 import { timestampOrNull } from '../http/timestamps.ts';
 
-/** One page of what rollouts did to a node, the newest first. */
+/** One page of a node's upgrade history, newest first. */
 export async function listNodeUpgrades(db: Db, nodeId: string, query: PageQuery): Promise<Page<NodeUpgradeView>> {
   let select = selectUpgrades(db, nodeId).limit(query.limit + 1);
   if (query.cursor) {

@@ -1,11 +1,11 @@
 import { sql } from 'kysely';
 
-/** A power that was told longer ago says nothing any more. */
+/** Older reports of voting power are ignored. */
 const STALE_AFTER = sql.lit('24 hours');
 
 /**
- * What a node `n` votes with, as `numeric`: what a person said by the label `voting_power`, else what its metrics told within a
- * day; null when nobody knows.
+ * The voting power of node `n`, as `numeric`: its `voting_power` label, or else the value that its metrics reported
+ * within the last day. Null when it is unknown.
  */
 export const VOTING_POWER = sql<string | null>`
   case when n.labels->>'voting_power' ~ '^[0-9]{1,18}$' then (n.labels->>'voting_power')::numeric

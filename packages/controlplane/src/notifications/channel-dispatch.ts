@@ -19,9 +19,9 @@ import { DeliveryError, type NotificationChannel, type NotificationMessage } fro
 import { countNotification } from './notification-metrics.ts';
 import { sendOrdered } from './ordered-deliveries.ts';
 
-/** Looked at so often; news wakes it at once. */
+/** The fallback poll interval. New events wake the loop immediately. */
 const INTERVAL_MS = 2000;
-/** Events looked at in one run: a program's one by one, people's all, so that a summary tells of everything that waits. */
+/** Events per run. Slack and email read more, so that one summary can cover the whole backlog. */
 const PAGE = { webhook: 50, slack: 500, email: 500 } as const;
 const FIRST_PAUSE_MS = 2000;
 const MOST_PAUSE_MS = 300_000;
@@ -32,9 +32,9 @@ export interface DispatchParts {
 }
 
 /**
- * The line of one channel: events in their order, one message at a time, each until it is taken or given up. A loop of its
- * own for each channel, so that one that is down delays nothing but itself. At least once: who dies before noting that a
- * message was taken sends it again under the same id.
+ * Delivers a channel's events in order, retrying each message until it is accepted or becomes a dead letter. Each
+ * channel has its own loop, so an outage delays no other channel. Delivery is at least once: after a crash, a message
+ * may be sent again with the same ID.
  */
 export function channelDispatch(parts: DispatchParts, config: ChannelConfig, channel: NotificationChannel): Reconciler {
   return {
@@ -51,7 +51,7 @@ export function channelDispatch(parts: DispatchParts, config: ChannelConfig, cha
   };
 }
 
-/** @returns how many events the line is past now; 0 when it has to wait */
+/** @returns how far the cursor advanced; 0 when the channel has to wait */
 async function sendNext(
   parts: DispatchParts,
   config: ChannelConfig,
@@ -82,7 +82,7 @@ async function sendNext(
   return wanted.length;
 }
 
-/** What is told in each message: one event, but to people the last message that a minute allows tells all the rest. */
+/** One event per message. For Slack and email, the last message within the rate limit summarizes the rest. */
 function messagesOf(config: ChannelConfig, wanted: readonly EventView[], left: number): (readonly EventView[])[] {
   if (wanted.length <= left) return wanted.map((event) => [event]);
   if (config.type === 'webhook') return wanted.slice(0, left).map((event) => [event]);
@@ -123,11 +123,11 @@ async function handleFailure(
     'notification moved to the dead letters; see hoodctl notification dead-letters',
   );
   countNotification(name, 'dead');
-  // a refusal of one message says nothing against the next
+  // A permanent rejection concerns only this message, so the next one is sent without a delay.
   await buryEvents(db, name, seqs, { error: error.message, attempts, pauseMs: error.permanent ? 0 : pauseMs });
 }
 
-/** Doubling from 2 s to 5 min, and by a random part shorter, so that many channels of one receiver don't come at once. */
+/** Exponential backoff from 2 s to 5 min, with jitter so that channels with the same receiver do not retry together. */
 export function pauseAfter(attempts: number, random: () => number = Math.random): number {
   const cap = Math.min(MOST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** Math.min(attempts - 1, 20));
   return Math.round(cap * (0.5 + random() / 2));

@@ -5,7 +5,7 @@ import type { OpenChannel } from './open-channels.ts';
 
 const INTERVAL_MS = 30_000;
 
-/** Keeps the channels' rows equal to the configuration. */
+/** Keeps the stored channels in sync with the configuration. */
 export function channelRegistration(db: Database, channels: readonly OpenChannel[]): Reconciler {
   return {
     name: 'notification-channels',
@@ -17,7 +17,7 @@ export function channelRegistration(db: Database, channels: readonly OpenChannel
         db,
         channels.map(({ config }) => config),
       );
-      return 0; // the rows equal it now, whatever they were
+      return 0; // one run is always enough
     },
   };
 }

@@ -4,14 +4,14 @@ import type { Database, Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
 import { moveCursor } from '../events/event-cursor.ts';
 
-/** The name under which a channel's place in the events is kept. */
+/** The name of a channel's event cursor. */
 export function cursorOf(channel: string): string {
   return `channel:${channel}`;
 }
 
 /**
- * Makes the rows equal the configuration. A channel that is new begins with what happens from now on; one that is no longer
- * configured keeps its place and its dead letters.
+ * Syncs the stored channels with the configuration. A new channel receives only future events. A removed channel keeps
+ * its cursor and its dead letters.
  */
 export async function registerChannels(db: Database, configs: readonly ChannelConfig[]): Promise<void> {
   const names = configs.map(({ name }) => name);
@@ -46,9 +46,9 @@ async function registerChannel(tx: Db, config: ChannelConfig): Promise<void> {
 
 export interface ChannelState {
   readonly attempts: number;
-  /** The pause after a failed try is not over. */
+  /** Whether the channel is backing off after a failure. */
   readonly resting: boolean;
-  /** Messages sent in the running minute. */
+  /** Messages sent in the current one-minute window. */
   readonly sentInMinute: number;
 }
 
@@ -68,7 +68,7 @@ export async function readChannelState(db: Db, name: string): Promise<ChannelSta
   return row ?? null;
 }
 
-/** A message was taken: the channel works, and its place moves on when the message came from the line. */
+/** Records a successful delivery and clears the failure state. Advances the cursor if `lastSeq` is given. */
 export async function noteDelivered(db: Database, name: string, lastSeq: number | null): Promise<void> {
   await db.transaction().execute(async (tx) => {
     if (lastSeq !== null) await moveCursor(tx, cursorOf(name), lastSeq);
@@ -89,7 +89,7 @@ export async function noteDelivered(db: Database, name: string, lastSeq: number 
   });
 }
 
-/** A try failed: the same message is tried again after the pause. */
+/** Records a failed attempt. The same message is retried after `pauseMs`. */
 export async function noteFailure(
   db: Db,
   name: string,
@@ -109,7 +109,7 @@ export async function noteFailure(
     .execute();
 }
 
-/** Gives up on messages of the line: they become dead letters, and the line goes on after them. */
+/** Stores events as dead letters and advances the cursor past them. */
 export async function buryEvents(
   db: Database,
   name: string,

@@ -1,24 +1,24 @@
 import type { EventView } from '@hoodcloud/contracts/http/events';
 
-/** What a channel brings to its receiver. `id` stays the same at every try, so that a receiver knows what it had already. */
+/** A message for a channel. `id` is the same on every attempt, so that receivers can deduplicate. */
 export type NotificationMessage =
   | { readonly kind: 'event'; readonly id: string; readonly event: EventView }
-  /** Many at once, in their order, for a channel to people whose limit they would pass. */
+  /** Several events, in order, combined to stay within the rate limit of a Slack or email channel. */
   | { readonly kind: 'summary'; readonly id: string; readonly events: readonly EventView[] }
   | { readonly kind: 'test'; readonly id: string; readonly orderedBy: string; readonly orderedAt: string };
 
-/** One way to tell somebody, made from its configuration with its secrets read. */
+/** A configured channel with its secrets loaded. */
 export interface NotificationChannel {
-  /** @throws DeliveryError when the receiver didn't take it */
+  /** @throws DeliveryError when the receiver did not accept the message */
   send(message: NotificationMessage): Promise<void>;
 }
 
-/** A receiver didn't take a message. The text is shown to operators, so it holds no secret and no address that is one. */
+/** A message was not delivered. Operators see the text, so it must not contain secrets or secret URLs. */
 export class DeliveryError extends Error {
   readonly code = 'notification_not_delivered';
-  /** The receiver refused this very message: sending it again is no use. */
+  /** The receiver rejected this particular message, so a retry would not help. */
   readonly permanent: boolean;
-  /** The receiver asked to be left alone for so long. */
+  /** The retry delay that the receiver requested. */
   readonly retryAfterMs: number | null;
 
   constructor(

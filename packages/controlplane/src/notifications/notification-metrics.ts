@@ -8,7 +8,7 @@ const notifications = new Counter({
   registers: [metrics],
 });
 
-/** Counts one try; channels are as many as the configuration names. */
+/** Counts one delivery attempt. The configuration bounds the cardinality of `channel`. */
 export function countNotification(channel: string, result: 'delivered' | 'failed' | 'dead'): void {
   notifications.inc({ channel, result });
 }

@@ -10,7 +10,7 @@ import { timestamp, timestampOrNull } from '../http/timestamps.ts';
 import { type ChannelFilter, wants } from './channel-filter.ts';
 import { cursorOf } from './channel-store.ts';
 
-/** How far is looked for what waits. */
+/** The maximum number of events scanned to count a channel's backlog. */
 const LOOK_AHEAD = 1000;
 
 /** Every channel that is or was configured, by name. */
@@ -74,7 +74,7 @@ export interface DeliveryFilter extends PageQuery {
   readonly status?: NotificationDeliveryView['status'] | undefined;
 }
 
-/** One page of messages beside the lines, newest first. */
+/** One page of dead letters, their retries and test messages, newest first. */
 export async function listDeliveries(db: Db, filter: DeliveryFilter): Promise<Page<NotificationDeliveryView>> {
   let select = selectDeliveries(db)
     .orderBy('d.created_at', 'desc')

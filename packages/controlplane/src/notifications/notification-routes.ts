@@ -20,10 +20,10 @@ import { findChannel, findDelivery, listChannels, listDeliveries } from './notif
 import { orderResend, orderTest } from './notification-service.ts';
 
 const tags = ['notifications'];
-/** 202: it is sent a moment later; 200: of a dry run. */
+/** Returns 202 because delivery is asynchronous, or 200 for a dry run. */
 const orderedDelivery = { response: { 200: notificationDeliverySchema, 202: notificationDeliverySchema } };
 
-/** `GET /notifications/channels|deliveries`, `POST /notifications/channels/{name}/test|retry`, `POST /notifications/deliveries/{id}/retry`. */
+/** Routes that list notification channels and deliveries, send tests and retry dead letters. */
 export function notificationRoutes(db: Database): (api: FastifyInstance) => void {
   return (api) => {
     channelRoutes(api, db);
@@ -174,7 +174,7 @@ function deliveryRoutes(api: FastifyInstance, db: Database): void {
   );
 }
 
-/** @throws ProblemError 404 for a name that is unknown, 409 for a channel that nothing is sent to any more */
+/** @throws ProblemError 404 for an unknown channel, or 409 for one that is no longer configured */
 async function configuredChannel(db: Db, name: string): Promise<NotificationChannelView> {
   const channel = await findChannel(db, name);
   if (!channel) throw notFound('notification_channel', name);

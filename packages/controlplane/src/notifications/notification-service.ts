@@ -2,7 +2,10 @@ import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { EVENTS_PUBLISHED } from '../events/event-relay.ts';
 
-/** Orders a test message. @returns the id of the delivery that tells how it went */
+/**
+ * Queues a test message.
+ * @returns the ID of the delivery that will hold the result
+ */
 export async function orderTest(db: Db, channel: string, actor: string): Promise<string> {
   const { id } = await db
     .insertInto('notification_deliveries')
@@ -13,7 +16,10 @@ export async function orderTest(db: Db, channel: string, actor: string): Promise
   return id;
 }
 
-/** Orders dead letters to be sent once more: one, or all of a channel. @returns how many */
+/**
+ * Queues one dead letter, or all of a channel, for another attempt.
+ * @returns the number queued
+ */
 export async function orderResend(db: Db, which: { id: string } | { channel: string }, actor: string): Promise<number> {
   let update = db
     .updateTable('notification_deliveries')

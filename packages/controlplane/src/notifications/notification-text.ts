@@ -1,7 +1,7 @@
 import type { EventView } from '@hoodcloud/contracts/http/events';
 import type { NotificationMessage } from './notification-message.ts';
 
-/** Lines of a summary that name an event by itself; the rest is counted. */
+/** A summary lists this many events and counts the rest. */
 const SUMMARY_LINES = 20;
 const WEIGHT = { info: 0, warning: 1, critical: 2 } as const;
 
@@ -12,7 +12,7 @@ export interface NotificationText {
   readonly body: string;
 }
 
-/** A message in words, for channels to people. */
+/** Formats a message for Slack and email. */
 export function notificationText(message: NotificationMessage): NotificationText {
   switch (message.kind) {
     case 'event':

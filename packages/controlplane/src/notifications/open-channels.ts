@@ -18,8 +18,8 @@ export interface OpenChannel {
 }
 
 /**
- * Reads the channels' file and the secrets that it names.
- * @throws ConfigError with file, line and field, or naming the channel whose secret is missing or none
+ * Reads the channels file and the secrets that it refers to.
+ * @throws ConfigError with the file, line and field, or with the channel whose secret is missing or invalid
  */
 export async function openChannels(file: string, env: NodeJS.ProcessEnv): Promise<OpenChannel[]> {
   const configs = await readConfigs(file);

@@ -10,9 +10,9 @@ import { countNotification } from './notification-metrics.ts';
 const BATCH = 20;
 
 /**
- * Sends what a person ordered: tests, and dead letters once more. One try each, at once, whatever pause the line keeps: who
- * orders wants to know whether it works now, and one that is taken wakes the line.
- * @returns how many were tried
+ * Sends the test messages and dead letters that an operator requested, one attempt each. It ignores the channel's
+ * backoff, because the operator wants to know whether it works now. A success also clears the backoff.
+ * @returns the number of messages attempted
  */
 export async function sendOrdered(db: Database, name: string, channel: NotificationChannel): Promise<number> {
   const due = await db

@@ -6,12 +6,13 @@ import type { Pruning } from './prune.ts';
 import { restingSince } from './prunings.ts';
 
 /**
- * Events that are old enough, by who did it: what people did is the audit and stays much longer. Kept in any case: what a
- * subscriber has not had, what has no number yet, the newest (the next number is counted from it, C11), everything of a
- * rollout or group that is open or ended within that time, and what a message that was not delivered tells of.
+ * Prunes old events. Those caused by users form the audit log and are kept longer. These are always kept: events that
+ * are unpublished or that a subscriber has not received; the latest event, from which the next sequence number is
+ * derived; the events of a rollout or group that is unfinished or finished within the retention period; and events with
+ * an undelivered notification.
  */
 export function eventPrunings(cutoffs: Cutoffs, upTo: number): Pruning[] {
-  // written as in the indexes `events_of_the_system_by_age` and `events_of_people_by_age`
+  // These must match the predicates of the indexes `events_of_the_system_by_age` and `events_of_people_by_age`.
   return [
     ofActors(sql<boolean>`e.actor like 'system:%'`, cutoffs.events, upTo),
     ofActors(sql<boolean>`e.actor not like 'system:%'`, cutoffs.audit, upTo),

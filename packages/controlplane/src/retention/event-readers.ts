@@ -1,23 +1,23 @@
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 
-/** Consumers of events beside the notification channels; those that are switched off hold nothing back. */
+/** Which event consumers are enabled, apart from notification channels. Disabled ones do not delay pruning. */
 export interface EventConsumers {
   readonly nats: boolean;
   readonly traces: boolean;
 }
 
-/** How far every subscriber has come. */
+/** The progress of the slowest subscriber. */
 export interface ReadEvents {
-  /** All have had the events up to this number, and a newer one is there from which numbers go on. */
+  /** Every subscriber has received the events up to this sequence number. Always excludes the latest event. */
   readonly upTo: number;
-  /** When the first event happened that one of them has not had; null: all have had all. */
+  /** The time of the oldest event that some subscriber has not received, if any. */
   readonly oldestUnread: Date | null;
 }
 
 /**
- * Where the subscriber is that is furthest behind: NATS (which begins with the first event there is), traces, and each
- * configured notification channel. A channel that is no longer configured keeps its place, but nothing for it.
+ * Finds the slowest subscriber among NATS (which starts at the first event), traces and the configured notification
+ * channels. A removed channel keeps its cursor but does not delay pruning.
  */
 export async function readEvents(db: Db, consumers: EventConsumers): Promise<ReadEvents> {
   const { rows } = await sql<{ newest: number; slowest: number | null }>`

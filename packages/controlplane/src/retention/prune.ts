@@ -10,29 +10,32 @@ const prunedRows = new Counter({
   registers: [metrics],
 });
 
-/** What may go of one table. */
+/** A retention rule for one table. */
 export interface Pruning {
   readonly table: string;
-  /** Removes so many at most, the oldest first, by one short statement. @returns how many went; fewer than `limit`: no more are due */
+  /**
+   * Removes up to `limit` rows, oldest first, in one short statement.
+   * @returns the number removed; fewer than `limit` means that no more are due
+   */
   readonly prune: (db: Database, limit: number) => Promise<number>;
 }
 
 export interface PruneLimits {
-  /** Rows of one statement, so that it holds locks for a moment only. */
+  /** Rows per statement, to keep locks short. */
   readonly batch: number;
-  /** Between two statements, so that others have the disk in between; milliseconds. */
+  /** Delay between statements, to leave disk bandwidth for other queries. */
   readonly pauseMs: number;
-  /** After so long no new statement is begun; milliseconds. */
+  /** No new round of statements starts after this time. */
   readonly budgetMs: number;
 }
 
 export const PRUNE_LIMITS: PruneLimits = { batch: 5_000, pauseMs: 50, budgetMs: 5_000 };
 
 /**
- * Takes one batch of each table in turn until nothing is due or the time is over. A table that fails keeps no other one
- * from being pruned.
- * @returns how many rows went, and whether more are due
- * @throws AggregateError in the end, of all tables that failed
+ * Prunes one batch from each table in turn until nothing is due or the time is up. A failure in one table does not stop
+ * the others.
+ * @returns the number of rows pruned, and whether more are due
+ * @throws AggregateError at the end, for all tables that failed
  */
 export async function pruneInTurn(
   db: Database,

@@ -2,21 +2,21 @@ import type { Cutoffs } from '@hoodcloud/domain/retention';
 import { type RawBuilder, sql } from 'kysely';
 import type { Pruning } from './prune.ts';
 
-/** A rollout that ended before the moment, and whose group has ended too; `r` is the rollout. */
+/** The SQL condition that rollout `r` finished before `cutoff` and its group, if any, has finished too. */
 export function restingSince(cutoff: Date): RawBuilder<boolean> {
   return sql<boolean>`(r.ended_at < ${cutoff}
     and not exists (select 1 from rollout_groups g where g.id = r.group_id and g.ended_at is null))`;
 }
 
-/** An attempt of the node is under way or ordered: a retry of one node of an ended rollout stands alone; `n` is its row. */
+/** Rollout node `n` has a running or requested attempt. A node can be retried after its rollout has finished. */
 const AT_WORK = sql<boolean>`(n.status in ('in_progress', 'validating') or n.requested_attempt > n.attempt_count)`;
 
-/** What goes of every table but the events, whose pruning has to tell its readers (`event-pruning.ts`). */
+/** The rules for all tables except events, which must also record the gap for readers (`event-pruning.ts`). */
 export function prunings(cutoffs: Cutoffs): Pruning[] {
   return [...ofHosts(cutoffs), ...ofRollouts(cutoffs), ...ofRequests(cutoffs)];
 }
 
-/** Heartbeats that an open validation counts are younger by far, and kept in any case. */
+/** Heartbeats that a running health check needs are always kept, although they are normally far too recent to prune. */
 function ofHosts(cutoffs: Cutoffs): Pruning[] {
   return [
     pruning(
@@ -39,8 +39,8 @@ function ofHosts(cutoffs: Cutoffs): Pruning[] {
 }
 
 /**
- * Details of rollouts that rest. The command of a completed upgrade stays, since a rollback finds there which configs it puts
- * back, without the log of its steps; so does what a host that is staged or armed was told last.
+ * Prunes the details of finished rollouts. The command of a completed upgrade is kept without its step log, because a
+ * rollback reads from it which configs to restore. The latest staging command of a staged or armed host is also kept.
  */
 function ofRollouts({ rolloutDetails }: Cutoffs): Pruning[] {
   const resting = restingSince(rolloutDetails);
@@ -90,7 +90,7 @@ function ofRollouts({ rolloutDetails }: Cutoffs): Pruning[] {
   ];
 }
 
-/** A started plan is history; a message that is due is neither delivered nor dead. */
+/** Plans that were started and notifications that are still due are never pruned. */
 function ofRequests(cutoffs: Cutoffs): Pruning[] {
   return [
     pruning(

@@ -9,8 +9,8 @@ import { prunings } from './prunings.ts';
 const INTERVAL_MS = 60_000;
 
 /**
- * Keeps every table as small as its settings say: the one place where rows go by their age (decision 0050). A run lasts
- * seconds; with more to do it goes on at once, and leaves a pause between any two statements.
+ * The only loop that deletes rows by age. A run takes a few seconds and pauses between statements. If more rows are
+ * due, the next run starts immediately.
  */
 export function retention(
   db: Database,
@@ -28,7 +28,7 @@ export function retention(
       const cutoffs = retentionCutoffs(now, keep, oldestUnread);
       const due = [...prunings(cutoffs), ...eventPrunings(cutoffs, upTo)];
       const { pruned, more } = await pruneInTurn(db, due, limits);
-      // what grew old meanwhile waits for the next run, or a busy fleet's heartbeats would keep it running
+      // Rows that expired during this run wait for the next, or a busy fleet's heartbeats would keep the loop running.
       return more ? pruned : 0;
     },
   };

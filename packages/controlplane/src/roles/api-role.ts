@@ -15,7 +15,7 @@ import { hostAndPort } from '../telemetry/status-server.ts';
 import type { ProcessParts } from './process-parts.ts';
 import { NEVER_FAILS, type RunningRole } from './role.ts';
 
-/** Where a production build has it: beside the program. */
+/** A production build has the dashboard next to the executable. */
 const BESIDE = join(import.meta.dirname, 'dashboard');
 /** Where `npm run build:dashboard` puts it, seen from the source tree. */
 const BUILT_HERE = join(import.meta.dirname, '../../../../dist/dashboard');
@@ -28,7 +28,10 @@ function authenticators({ config, db }: ProcessParts): Authenticator[] {
   return [keys, jwtAuthenticator({ settings: config.jwt, key, grantsOf: (subject) => grantsOf(db, subject) })];
 }
 
-/** The HTTP API with every feature's routes, and the role's own `/health`, `/readyz` and `/metrics`. @throws when the port is taken */
+/**
+ * Starts the HTTP API, including `/health`, `/readyz` and `/metrics`.
+ * @throws when the port is in use
+ */
 export async function startApiRole(parts: ProcessParts): Promise<RunningRole> {
   const { config, log } = parts;
   const app = await createApiServer({
@@ -52,7 +55,7 @@ export async function startApiRole(parts: ProcessParts): Promise<RunningRole> {
   return { name: 'api', address, failed: NEVER_FAILS, stop: () => app.close() };
 }
 
-/** Asks the provider when the page is asked for; its troubles are told in the log, and API keys go on. */
+/** Runs discovery when the page is requested. Failures are logged, and API keys keep working. */
 function signInAt(settings: OidcSettings, log: Logger): SignInSource {
   const discovery = new OidcDiscovery(settings, (error) =>
     log.warn({ err: error, issuer: settings.issuer }, 'OpenID Connect discovery failed'),

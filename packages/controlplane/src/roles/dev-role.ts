@@ -20,7 +20,7 @@ import type { RunningRole } from './role.ts';
 import { aborted } from './run-role.ts';
 import { startWorkerRole } from './worker-role.ts';
 
-/** What a dev control plane tells other programs of this machine, in `dev.json` of its data folder. */
+/** The contents of `dev.json` in the data directory, which tells local tools how to reach the dev control plane. */
 export interface DevState {
   readonly pid: number;
   readonly url: string;
@@ -35,8 +35,8 @@ export interface DevState {
 }
 
 /**
- * Every role in one process, with real Postgres and Temporal as its children on loopback; what they hold is kept in the
- * data folder. Ends when the signal aborts, in reverse order.
+ * Runs every role in one process, with Postgres and Temporal as child processes on loopback. Their data is kept in the
+ * data directory. When the signal aborts, everything stops in reverse order.
  */
 export async function runDev(dev: DevConfig, stop: AbortSignal): Promise<void> {
   const stack: (() => Promise<void>)[] = [];
@@ -48,7 +48,7 @@ export async function runDev(dev: DevConfig, stop: AbortSignal): Promise<void> {
   }
 }
 
-/** Ends everything even when some of it can't be ended, so that no store outlives the process. */
+/** Stops every component even if some fail to stop, so that no child server outlives the process. */
 async function endAll(ends: readonly (() => Promise<void>)[]): Promise<void> {
   const failures: unknown[] = [];
   for (const end of ends) {
@@ -105,7 +105,7 @@ async function startAll(dev: DevConfig, stop: AbortSignal, later: (end: () => Pr
   say('Stopping …');
 }
 
-/** The server that the settings name, or one as a child with its pages. */
+/** Uses the configured Temporal server, or starts one with its web UI. */
 async function startTemporal(
   dev: DevConfig,
   dataDir: string,
@@ -139,7 +139,7 @@ async function startRoles(
   return roles;
 }
 
-/** The server that the settings name, or one as a child where this machine has the program; null: events stay in the outbox. */
+/** Uses the configured NATS server, or starts one if it is installed. Otherwise events stay in the outbox. */
 async function startNats(dataDir: string, later: (end: () => Promise<void>) => void): Promise<string | null> {
   if (process.env.HOODCLOUD_NATS_URL) return process.env.HOODCLOUD_NATS_URL;
   if (natsProgram() === null) return null;
@@ -177,7 +177,7 @@ async function migrateTo(databaseUrl: string): Promise<void> {
   }
 }
 
-/** The key of an earlier start while it holds, else a new one. */
+/** Reuses the key from an earlier start if it is still valid, or creates one. */
 async function devApiKey(db: Database, dataDir: string): Promise<string> {
   const kept = readState(dataDir)?.api_key;
   if (kept !== undefined && (await stillHolds(db, kept))) return kept;

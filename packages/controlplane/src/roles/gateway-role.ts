@@ -5,7 +5,7 @@ import { nameRunningComponent } from '../nodes/naming.ts';
 import type { ProcessParts } from './process-parts.ts';
 import { NEVER_FAILS, type RunningRole } from './role.ts';
 
-/** Agents' streams on one side, rows on the other. */
+/** Starts the gateway that agents connect to. */
 export async function startGatewayRole(parts: ProcessParts): Promise<RunningRole> {
   const { db, log, config, chains, manifests, notifications } = parts;
   const tls = config.gatewayTls && (await readTlsFiles(config.gatewayTls));

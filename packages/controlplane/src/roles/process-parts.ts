@@ -17,12 +17,12 @@ import { probeArtifactByHead } from '../rollouts/plan/probe-artifact.ts';
 
 /** What the roles of one process share. */
 export interface ProcessParts extends Parts {
-  /** Rejects with the reason while the database can't be asked. */
+  /** Rejects while the database is unavailable. */
   ready(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Opens what every role needs; connections are made when they are used, so that a role starts while a store is away. */
+/** Opens what every role needs. Connections are lazy, so a role can start while Postgres or Temporal is down. */
 export async function openProcessParts(config: Config, log: Logger): Promise<ProcessParts> {
   const pool = openPool(config.databaseUrl, {
     max: config.databaseConnections,
@@ -61,7 +61,7 @@ export async function openProcessParts(config: Config, log: Logger): Promise<Pro
   };
 }
 
-/** The health rules of a chain's profile; null for a chain without one: then nothing is judged. */
+/** The health rules of a chain's profile. Null for a chain without a profile, whose health is not evaluated. */
 function chainHealthSource(chains: ChainFiles): ChainHealthSource {
   return async (chainProfileId) => {
     try {

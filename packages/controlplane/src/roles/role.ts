@@ -1,11 +1,11 @@
 /** A part of the control plane that runs in this process until it is stopped. */
 export interface RunningRole {
   readonly name: string;
-  /** Where it listens, for people; empty when it doesn't. */
+  /** The listen address, for display. Empty if the role does not listen. */
   readonly address: string;
-  /** Rejects when the role can't go on; never settles otherwise until it is stopped. */
+  /** Rejects on a fatal error and never resolves. */
   readonly failed: Promise<never>;
-  /** Takes no new work, ends what runs, gives back what it holds. */
+  /** Stops accepting work, finishes current work and releases resources. */
   stop(): Promise<void>;
 }
 

@@ -6,7 +6,7 @@ import type { RunningRole } from './role.ts';
 
 export type RoleName = 'api' | 'gateway' | 'worker' | 'reconciler';
 
-/** Imported when it is started: a gateway needs neither the engine's worker nor the HTTP server, which are half of its memory. */
+/** Imported lazily: a gateway needs neither the Temporal worker nor the HTTP server, which would double its memory. */
 const START: Readonly<Record<RoleName, (parts: ProcessParts) => Promise<RunningRole>>> = {
   api: async (parts) => (await import('./api-role.ts')).startApiRole(parts),
   gateway: async (parts) => (await import('./gateway-role.ts')).startGatewayRole(parts),
@@ -15,7 +15,7 @@ const START: Readonly<Record<RoleName, (parts: ProcessParts) => Promise<RunningR
   reconciler: async (parts) => (await import('./reconciler-role.ts')).startReconcilerRole(parts),
 };
 
-/** Runs one role until the signal aborts or the role fails; then everything it holds is given back. */
+/** Runs one role until the signal aborts or the role fails, then releases its resources. */
 export async function runRole(name: RoleName, config: Config, log: Logger, stop: AbortSignal): Promise<void> {
   const parts = await openProcessParts(config, log);
   let role: RunningRole | undefined;

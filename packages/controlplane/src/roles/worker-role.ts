@@ -5,7 +5,10 @@ import { loadWorkflowBundle } from '../engine/workflow-bundle.ts';
 import type { ProcessParts } from './process-parts.ts';
 import type { RunningRole } from './role.ts';
 
-/** A Temporal worker with the workflows and the activities of every feature. @throws when the engine can't be reached */
+/**
+ * Starts a Temporal worker with all workflows and activities.
+ * @throws when Temporal is unreachable
+ */
 export async function startWorkerRole(parts: ProcessParts, bundleCache?: string): Promise<RunningRole> {
   const { config, log } = parts;
   installEngineRuntime(log);

@@ -1,13 +1,13 @@
-/** What this process does without at the moment, by the part that knows it; it lives and works all the same. */
+/** The optional dependencies that are currently degraded, by name. The process keeps working without them. */
 const known = new Map<string, string>();
 
-/** Says that a part works worse than it should, in one sentence, or null that all is well with it again. */
+/** Marks a part as degraded with a message, or as recovered with null. */
 export function setDegradation(part: string, sentence: string | null): void {
   if (sentence === null) known.delete(part);
   else known.set(part, sentence);
 }
 
-/** Every degradation as `part: sentence`; empty when all is well. `/readyz` shows them and stays 200. */
+/** Every degradation as `part: message`. `/readyz` lists them but still returns 200. */
 export function degradations(): string[] {
   return [...known].map(([part, sentence]) => `${part}: ${sentence}`).sort();
 }

@@ -2,8 +2,8 @@ import { type DestinationStream, pino } from 'pino';
 import type { Logger } from '../feature.ts';
 
 /**
- * The process's log: one JSON object a line, with the error's stack under `err`.
- * @param destination left out: standard output
+ * Creates a logger that writes one JSON object per line, with error stacks under `err`.
+ * @param destination defaults to standard output
  */
 export function processLog(
   level: string,

@@ -4,10 +4,10 @@ import type { Database } from '../db/database.ts';
 import type { Reconciler } from '../feature.ts';
 
 const INTERVAL_MS = 10_000;
-/** Who has not looked for so long is not the one who looks any more. */
+/** An instance that has not collected for this long is assumed to have lost the leadership. */
 const LEAD_IS_OVER_MS = 6 * INTERVAL_MS;
 
-/** @param lead whether this process is the one that looks; one that was shows nothing any more */
+/** @param lead whether this process is the leader; a former leader stops exporting these metrics */
 export function queueInstruments(registry: Registry, lead: () => boolean = () => true) {
   const registers = [registry];
   function collect(this: Gauge): void {
@@ -39,11 +39,11 @@ export function queueInstruments(registry: Registry, lead: () => boolean = () =>
 }
 
 /**
- * What waits in the queues that leave a transaction, and how long its oldest row has waited. One instance at a time, so
- * that a sum over instances is right.
+ * Exports the depth and the age of the oldest message of each outbox. Only the leader does, so that a sum over
+ * instances is correct.
  */
 export function queueMetrics(db: Database, registry: Registry): Reconciler {
-  // made at the first run: features are composed once a role, and only the role that looks may register them
+  // Created on the first run, because every role composes the features but only the reconciler may register these.
   let instruments: ReturnType<typeof queueInstruments> | null = null;
   let shownAt = 0;
   return {

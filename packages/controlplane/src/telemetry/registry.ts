@@ -1,4 +1,4 @@
 import { Registry } from 'prom-client';
 
-/** The process's metrics: an own registry, so that nothing a library registers shows up unasked. */
+/** A dedicated registry, so that metrics registered by libraries are not exported. */
 export const metrics = new Registry();

@@ -3,7 +3,7 @@ import { attemptId } from '@hoodcloud/domain/agent-operation';
 import { z } from 'zod';
 import type { Db } from '../db/database.ts';
 
-/** What the agent did for one action, in the order it did them; from the result it sent. */
+/** One action from the agent's result. */
 export interface ActionRun {
   readonly name: string;
   /** executed, already_done, failed, compensated, compensate_failed */
@@ -17,14 +17,14 @@ export interface CommandHistory {
   readonly operation: string;
   readonly outcome: string | null;
   readonly createdAt: Date;
-  /** When the agent had it; null: it never had. */
+  /** When the agent received the command. Null if it never did. */
   readonly takenAt: Date | null;
   readonly endedAt: Date;
   readonly error: string;
   readonly actions: readonly ActionRun[];
 }
 
-/** All that the rows remember of one attempt that has ended: what a trace is made of. */
+/** The stored history of a finished attempt, from which its trace is built. */
 export interface AttemptHistory {
   readonly attemptId: string;
   readonly rolloutId: string;
@@ -33,7 +33,7 @@ export interface AttemptHistory {
   readonly chainProfileId: string;
   readonly attempt: number;
   readonly direction: string;
-  /** The order of a person or program that led to the attempt; null: nobody's is known. */
+  /** The API request that led to the attempt, if known. */
   readonly order: { readonly kind: string; readonly actor: string; readonly at: Date } | null;
   readonly startedAt: Date;
   readonly endedAt: Date;
@@ -62,8 +62,8 @@ const storedResult = z.object({
 });
 
 /**
- * The history of the attempt whose end an event tells.
- * @returns null for an event that ends no attempt, such as the skip of a node that was never begun
+ * The history of the attempt that an event completes.
+ * @returns null for an event that completes no attempt, such as the skip of a node that never started
  */
 export async function attemptHistory(db: Db, end: EventView): Promise<AttemptHistory | null> {
   const data = attemptData.safeParse(end.data);
@@ -91,7 +91,7 @@ export async function attemptHistory(db: Db, end: EventView): Promise<AttemptHis
   };
 }
 
-/** The event that began the attempt: the last of its number before its end. */
+/** The time of the attempt's latest start event before its end. */
 async function startOf(db: Db, end: EventView, attempt: number): Promise<Date | null> {
   const starts = await db
     .selectFrom('events')
@@ -119,7 +119,7 @@ async function orderBefore(db: Db, at: { rolloutId: string; nodeId: string; star
   return order ? { kind: order.kind, actor: order.actor, at: order.created_at } : null;
 }
 
-/** Commands that have ended; the confirmation of an agent that is away may still be open, and nobody waits for it. */
+/** Only finished commands. The confirmation for an offline agent may still be pending, and nothing waits for it. */
 async function commandsOf(db: Db, id: string): Promise<CommandHistory[]> {
   const rows = await db
     .selectFrom('agent_commands')

@@ -1,24 +1,24 @@
 import { createHash } from 'node:crypto';
 import type { AttemptHistory, CommandHistory } from './attempt-history.ts';
 
-/** The program whose work a span is; `service.name` of the trace. */
+/** The `service.name` of a span. */
 export type TracedService = 'hoodcloud-api' | 'hoodcloud-worker' | 'hoodcloud-gateway' | 'hoodcloud-agent';
 
 export interface AttemptSpan {
   readonly traceId: string;
   readonly spanId: string;
-  /** null: the trace begins here. */
+  /** Null for the root span. */
   readonly parentId: string | null;
   readonly service: TracedService;
   readonly name: string;
   readonly start: Date;
   readonly end: Date;
-  /** What went wrong, in a sentence; null: nothing. */
+  /** The error message, or null on success. */
   readonly error: string | null;
   readonly attributes: Readonly<Record<string, string | number>>;
 }
 
-/** 16 bytes in hex, the same for an attempt wherever and whenever its trace is made. */
+/** 16 bytes in hex, derived from the attempt ID so that a repeated export has the same trace ID. */
 export function traceIdOf(attemptId: string): string {
   return createHash('sha256').update(attemptId).digest('hex').slice(0, 32);
 }
@@ -27,15 +27,15 @@ const spanIdOf = (attemptId: string, part: string) =>
   createHash('sha256').update(`${attemptId} ${part}`).digest('hex').slice(0, 16);
 
 /**
- * The trace of one node upgrade: the order given to the API, the workflow, each command, the agent's work on it and each of
- * its actions, one below the other (docs/decisions/0022).
+ * The nested spans of one node upgrade: the API request, the workflow, each command, the agent's work on that command,
+ * and each of its actions.
  */
 export function attemptSpans(attempt: AttemptHistory): AttemptSpan[] {
   const make = spanMaker(attempt);
   const order = attempt.order && {
     ...make('order', null, 'hoodcloud-api', `order ${attempt.order.kind}`),
     start: attempt.order.at,
-    // what was ordered waits for its batch; from then on the workflow is at work
+    // This span covers the wait for the node's batch.
     end: attempt.startedAt,
     attributes: { 'hoodcloud.actor': attempt.order.actor },
   };
@@ -97,7 +97,7 @@ function commandSpans(make: Make, workflow: AttemptSpan, command: CommandHistory
   return [sent, agent, ...actionSpans(make, agent, command)];
 }
 
-/** Actions run one after the other, so their durations laid end to end say when each was, free of the host's clock. */
+/** Actions run sequentially, so their start times follow from their durations and do not depend on the host's clock. */
 function actionSpans(make: Make, agent: AttemptSpan, { operation, actions }: CommandHistory): AttemptSpan[] {
   let at = agent.start.getTime();
   return actions.map((action, index) => {

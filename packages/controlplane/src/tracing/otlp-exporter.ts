@@ -9,7 +9,7 @@ const KINDS: Readonly<Partial<Record<TracedService, SpanKind>>> = {
   'hoodcloud-gateway': SpanKind.PRODUCER,
 };
 
-/** Brings spans that are over to an OTLP receiver. */
+/** Sends finished spans to an OTLP receiver. */
 export class OtlpExporter {
   readonly #exporter: OTLPTraceExporter;
   readonly #recorder = new SpanRecorder();
@@ -23,7 +23,7 @@ export class OtlpExporter {
     this.#exporter = new OTLPTraceExporter({ url });
   }
 
-  /** @throws when the receiver did not take them; it may have some, and knows them by their ids when they come again */
+  /** @throws when the export fails; the receiver may have stored some spans, so a retry uses the same IDs */
   async export(spans: readonly AttemptSpan[]): Promise<void> {
     const made = spans.map((span) => this.#recorder.record(this.#tracer(span.service), span));
     await new Promise<void>((resolve, reject) => {
@@ -38,7 +38,7 @@ export class OtlpExporter {
     await this.#exporter.shutdown();
   }
 
-  /** Each program has a resource of its own, so that a map of services shows how they call one another. */
+  /** Each service has its own resource, so that a service map shows the calls between them. */
   #tracer(service: TracedService): Tracer {
     const known = this.#tracers.get(service);
     if (known) return known;
@@ -54,7 +54,7 @@ export class OtlpExporter {
   }
 }
 
-/** Makes spans under the ids they are given, where the SDK would draw ids. */
+/** Creates spans with given IDs instead of the SDK's random ones. */
 class SpanRecorder implements SpanProcessor {
   #next = { traceId: '', spanId: '' };
   #ended: ReadableSpan | null = null;
@@ -94,7 +94,7 @@ class SpanRecorder implements SpanProcessor {
   }
 
   onStart(): void {
-    // a span counts once it is over
+    // Spans are recorded when they end.
   }
 
   onEnd(span: ReadableSpan): void {
@@ -102,7 +102,7 @@ class SpanRecorder implements SpanProcessor {
   }
 
   async forceFlush(): Promise<void> {
-    // nothing is kept back
+    // Nothing is buffered.
   }
 
   async shutdown(): Promise<void> {

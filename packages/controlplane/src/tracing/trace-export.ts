@@ -12,9 +12,9 @@ const CONSUMER = 'traces';
 const BATCH = 200;
 
 /**
- * Makes a trace of each attempt once it has ended, from what the rows remember, and brings it to an OTLP receiver: at least
- * once, from the moment this was switched on. The receiver being away delays nothing else (docs/decisions/0022).
- * @param open what OpenTelemetry needs is loaded at the first run, by the instance that exports alone
+ * Builds a trace for each finished attempt from its stored history and exports it at least once. Only attempts that
+ * finish after tracing was enabled are exported. An outage of the receiver delays nothing else.
+ * @param open loads OpenTelemetry on the first run, so that only the exporting instance pays for it
  */
 export function traceExport(db: Database, open: () => Promise<Pick<OtlpExporter, 'export'>>): Reconciler {
   let exporter: Pick<OtlpExporter, 'export'> | null = null;

@@ -44,7 +44,7 @@ function mailOf({ from, to }: EmailConfig, message: NotificationMessage) {
   };
 }
 
-/** A 5xx answer to sender, receivers or content refuses this very message; to the login it speaks of the configuration. */
+/** A 5xx reply to the envelope or content is permanent. One to the login is a configuration error and is retried. */
 function refused(error: unknown): DeliveryError {
   const { code, responseCode, message } = error as { code?: string; responseCode?: number; message?: string };
   const permanent = (code === 'EENVELOPE' || code === 'EMESSAGE') && responseCode !== undefined && responseCode >= 500;

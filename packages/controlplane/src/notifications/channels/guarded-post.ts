@@ -5,7 +5,7 @@ import { BlockList, isIP, type LookupFunction } from 'node:net';
 import { DeliveryError } from '../notification-message.ts';
 
 const TIMEOUT_MS = 10_000;
-/** As much of a refusal as an operator is shown. */
+/** How much of an error response is shown to operators. */
 const SHOWN_OF_ANSWER = 200;
 
 export interface HookAddress {
@@ -14,7 +14,7 @@ export interface HookAddress {
   readonly allow_private_addresses: boolean;
 }
 
-/** Addresses inside our own network: a hook may not be used to reach them unless its configuration says so (SSRF). */
+/** Private networks. To prevent SSRF, a webhook may reach them only if its configuration allows it. */
 const INSIDE = new BlockList();
 for (const [network, prefix] of [
   ['0.0.0.0', 8],
@@ -40,7 +40,7 @@ for (const [network, prefix] of [
   INSIDE.addSubnet(network, prefix, 'ipv6');
 }
 
-/** Why a hook must not be called at an address; null when it may. IPv4 addresses inside IPv6 ones are seen through. */
+/** The reason why an address is blocked, or null if it is allowed. Also checks IPv4-mapped IPv6 addresses. */
 export function refusalOf(address: string): string | null {
   const family = isIP(address) === 6 ? 'ipv6' : 'ipv4';
   if (!INSIDE.check(address, family)) return null;
@@ -48,9 +48,9 @@ export function refusalOf(address: string): string | null {
 }
 
 /**
- * Posts to a hook and waits for its answer; a redirect is not followed. The name is resolved once and the address that is
- * judged is the one that is called, so that a name can't change its mind in between.
- * @throws DeliveryError when it is refused, not reached, or answered by anything but 2xx
+ * Posts to a webhook without following redirects. To prevent DNS rebinding, the name is resolved once and the request
+ * goes to the address that was checked.
+ * @throws DeliveryError when the address is blocked or unreachable, or the status is not 2xx
  */
 export async function guardedPost(hook: HookAddress, body: string, headers: Record<string, string>): Promise<void> {
   const url = new URL(hook.url);
@@ -108,7 +108,7 @@ function post(url: URL, body: string, headers: Record<string, string>, anywhere:
   });
 }
 
-/** The system's look-up, with addresses inside our own network refused. */
+/** A DNS lookup that rejects private addresses. */
 const guardedLookup: LookupFunction = (hostname, options, done) => {
   resolveName(hostname, { ...options, all: true }, (error, addresses) => {
     if (error) return done(error, '', 0);
@@ -120,7 +120,7 @@ const guardedLookup: LookupFunction = (hostname, options, done) => {
   });
 };
 
-/** Of 4xx, those that say nothing against this very message are tried again: the hook may be set right meanwhile. */
+/** These 4xx statuses are not about the message itself, so it is retried in case the receiver is fixed. */
 const TRIED_AGAIN = [401, 403, 404, 408, 409, 425, 429];
 
 function refused({ status, retryAfter, text }: HookAnswer): DeliveryError {

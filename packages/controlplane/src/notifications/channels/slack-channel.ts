@@ -7,7 +7,7 @@ const MARKS = { info: ':information_source:', warning: ':warning:', critical: ':
 /** Slack cuts longer texts itself, in the middle of a word. */
 const MAX_TEXT = 3000;
 
-/** An incoming webhook as Slack, Mattermost, Rocket.Chat and Discord (`/slack`) take it: `{ "text": … }`. */
+/** An incoming webhook in the `{ "text": … }` format of Slack, Mattermost, Rocket.Chat and Discord (`/slack`). */
 export function slackChannel(config: SlackConfig, url: string): NotificationChannel {
   const { allow_http, allow_private_addresses } = config;
   return {

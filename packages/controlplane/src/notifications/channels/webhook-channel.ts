@@ -4,12 +4,12 @@ import type { NotificationChannel, NotificationMessage } from '../notification-m
 import { guardedPost } from './guarded-post.ts';
 import { signatureHeaders } from './webhook-signature.ts';
 
-/** A program that gets every event, signed as Standard Webhooks has it. */
+/** Posts each event separately, signed according to Standard Webhooks. */
 export function webhookChannel(config: WebhookConfig, key: Buffer): NotificationChannel {
   return {
     send: async (message) => {
       const body = JSON.stringify(webhookBody(message));
-      // the time of this try: a receiver refuses what is minutes old, and a message may have waited for hours
+      // Use the time of this attempt: receivers reject old timestamps, and a message may have waited for hours.
       const timestamp = Math.floor(Date.now() / 1000);
       await guardedPost(config, body, signatureHeaders(key, message.id, timestamp, body));
     },
