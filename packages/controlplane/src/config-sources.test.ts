@@ -17,32 +17,32 @@ function file(name: string, text: string): string {
 
 const ENOUGH = 'DATABASE_URL: postgres://hood@db/hoodcloud\nHOODCLOUD_CONFIG_DIR: /chains\n';
 
-it('takes settings from a file, over them those of the environment', () => {
+it('reads settings from a file, and lets the environment override them', () => {
   const path = file('a.yaml', `${ENOUGH}HOODCLOUD_HEARTBEAT_SECONDS: 2\nHOODCLOUD_LOG_LEVEL: warn\n`);
   const config = readConfig(settingsFrom({ HOODCLOUD_CONFIG: path, HOODCLOUD_LOG_LEVEL: 'debug' }));
   expect(config).toMatchObject({ configDir: '/chains', heartbeatIntervalMs: 2000, logLevel: 'debug' });
 });
 
-it('takes a list where the environment takes values by commas', () => {
+it('accepts a list for a comma-separated setting', () => {
   const path = file('list.yaml', `${ENOUGH}HOODCLOUD_NATS_URL: [nats://a:4222, nats://b:4222]\n`);
   expect(readConfig(settingsFrom({}, path)).nats?.servers).toEqual(['nats://a:4222', 'nats://b:4222']);
 });
 
-it('refuses a name that is none, with file and line', () => {
+it('rejects an unknown name, with file and line', () => {
   const path = file('typo.yaml', `${ENOUGH}HOODCLOUD_API_LISTN: 0.0.0.0:80\n`);
   expect(() => settingsFrom({}, path)).toThrow(`${path}:3:1: unknown field "HOODCLOUD_API_LISTN"`);
 });
 
-it('refuses a value of another kind, with file and line', () => {
+it('rejects a value of the wrong type, with file and line', () => {
   const path = file('kind.yaml', 'HOODCLOUD_CONFIG_DIR: { a: b }\n');
   expect(() => settingsFrom({}, path)).toThrow(/kind\.yaml:1:\d+: .*must be a string, a number/);
 });
 
-it('says that a file is not there', () => {
+it('reports a missing file', () => {
   expect(() => settingsFrom({}, join(folder, 'none.yaml'))).toThrow(/configuration file: .*none\.yaml can't be read/);
 });
 
-it('reads secrets from files, without their last line end', () => {
+it('reads secrets from files, without the trailing newline', () => {
   const password = file('password', 'p@ss/word:%\n');
   const path = file('secret.yaml', `${ENOUGH}HOODCLOUD_DATABASE_PASSWORD_FILE: ${password}\n`);
   const url = new URL(readConfig(settingsFrom({}, path)).databaseUrl);
@@ -60,7 +60,7 @@ it('refuses a secret that one source gives both ways', () => {
   expect(() => settingsFrom(env)).toThrow('the environment sets both DATABASE_URL and DATABASE_URL_FILE');
 });
 
-it('shows which settings hold without their secrets, and what looks like one and is none', () => {
+it('lists the settings with secrets hidden, and flags unknown variables', () => {
   const settings = { DATABASE_URL: 'postgres://hood:secret@db/x', HOODCLOUD_CONFIG_DIR: '/chains', HOODCLOUD_LGO: '1' };
   expect(configSummary(settings)).toEqual([
     'DATABASE_URL = (secret)',

@@ -3,7 +3,7 @@ import { ConfigError, readConfig, readDevConfig } from './config.ts';
 
 const ENOUGH = { DATABASE_URL: 'postgres://db/hoodcloud', HOODCLOUD_CONFIG_DIR: '/etc/hoodcloud/chains' };
 
-it('needs no more than a database and a config folder', () => {
+it('needs only a database and a config directory', () => {
   expect(readConfig(ENOUGH)).toMatchObject({
     databaseUrl: 'postgres://db/hoodcloud',
     configDir: '/etc/hoodcloud/chains',
@@ -40,18 +40,18 @@ it('refuses a TLS key without its certificate', () => {
   expect(() => readConfig({ ...ENOUGH, HOODCLOUD_GATEWAY_TLS_KEY: '/key.pem' })).toThrow(/belong together/);
 });
 
-it('refuses an audit that would be kept shorter than the rest', () => {
+it('rejects an audit retention shorter than that of other events', () => {
   const keep = { HOODCLOUD_KEEP_EVENTS_DAYS: '400', HOODCLOUD_KEEP_AUDIT_DAYS: '399' };
   expect(() => readConfig({ ...ENOUGH, ...keep })).toThrow(/HOODCLOUD_KEEP_AUDIT_DAYS=399 is less than/);
   expect(readConfig({ ...ENOUGH, ...keep, HOODCLOUD_KEEP_AUDIT_DAYS: '400' }).keep).toMatchObject({ auditDays: 400 });
 });
 
-it('refuses a port that is none, by name', () => {
+it('rejects an invalid port, naming the variable', () => {
   expect(() => readDevConfig({ HOODCLOUD_API_PORT: '99999' })).toThrow(/HOODCLOUD_API_PORT/);
   expect(readDevConfig({}).apiPort).toBe(8080);
 });
 
-it('lets agents of other hosts in by TLS only, in development too', () => {
+it('requires TLS for agents on other hosts in development', () => {
   expect(readDevConfig({ HOODCLOUD_GATEWAY_PORT: '9191' }).gatewayListen).toBe('127.0.0.1:9191');
   const outside = { HOODCLOUD_GATEWAY_LISTEN: '0.0.0.0:9090' };
   expect(() => readDevConfig(outside)).toThrow(/HOODCLOUD_GATEWAY_TLS_KEY/);

@@ -66,7 +66,7 @@ it('is woken by NOTIFY long before its interval', async () => {
   await runner.stop();
 });
 
-it('one that fails is tried again, and keeps no other from running', async () => {
+it('a failing loop is retried and does not block other loops', async () => {
   errors.length = 0;
   let tries = 0;
   const good = counting('good', { intervalMs: 10 });
@@ -88,7 +88,7 @@ it('one that fails is tried again, and keeps no other from running', async () =>
   ]);
 });
 
-it('a leader loop runs on one instance; when that one goes, another takes over', async () => {
+it('a leader loop runs on one instance, and another takes over when that one stops', async () => {
   const first = counting('led', { runs: 'leader', intervalMs: 10 });
   const second = counting('led', { runs: 'leader', intervalMs: 10 });
   const one = await running([first]);
@@ -102,7 +102,7 @@ it('a leader loop runs on one instance; when that one goes, another takes over',
   await two.stop();
 });
 
-it('a leader whose connection is cut gives up the lead and takes it again', async () => {
+it('a leader that loses its connection gives up the leadership and acquires it again', async () => {
   const loop = counting('cut', { runs: 'leader', intervalMs: 10 });
   const runner = await running([loop]);
   await until(() => loop.ran > 2);
@@ -113,8 +113,8 @@ it('a leader whose connection is cut gives up the lead and takes it again', asyn
   await runner.stop();
 });
 
-it('a leader whose connection is cut again and again leads again each time, on one connection', async () => {
-  // several loops ask at once, so that one connects anew before the old connection has told of its end
+it('a leader that loses its connection repeatedly recovers each time, on one connection', async () => {
+  // Several loops ask at once, so that one reconnects before the old connection has emitted `end`.
   const loops = ['eins', 'zwei', 'drei', 'vier'].map((name) => counting(name, { runs: 'leader', intervalMs: 1 }));
   const runner = await running(loops);
   const ran = () => loops.map((loop) => loop.ran);
@@ -134,7 +134,7 @@ it('a leader whose connection is cut again and again leads again each time, on o
   await runner.stop();
 });
 
-it('one that rests makes one run of all the news that comes meanwhile', async () => {
+it('a loop with restMs handles all notifications during the delay in one run', async () => {
   const loop = counting('resting', { wokenBy: 'test_rest', restMs: 300 });
   const eager = counting('eager', { wokenBy: 'test_rest' });
   const runner = await running([loop, eager]);

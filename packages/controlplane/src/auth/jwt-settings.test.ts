@@ -8,7 +8,7 @@ const JWT = {
   HOODCLOUD_JWT_JWKS: 'https://issuer.example/jwks',
 };
 
-it('takes no JWT unless an issuer is named', () => {
+it('accepts no JWT unless an issuer is configured', () => {
   expect(readConfig(BASE).jwt).toBeNull();
 });
 
@@ -31,7 +31,7 @@ it('reads issuer, audience, keys, clients and roles', () => {
   });
 });
 
-it('lets people sign in to the dashboard at the issuer when a client is named, and else by API key only', () => {
+it('enables OIDC sign-in for the dashboard only when a client is configured', () => {
   expect(readConfig({ ...BASE, ...JWT }).oidc).toBeNull();
   expect(readConfig({ ...BASE, ...JWT, HOODCLOUD_OIDC_CLIENT_ID: 'dashboard' }).oidc).toEqual({
     issuer: 'https://issuer.example',

@@ -38,7 +38,7 @@ function authenticator({ settings, location = issuer.url, granted = [], clock }:
   return jwtAuthenticator({ settings: { ...SETTINGS, ...settings }, key: source.key, grantsOf: async () => granted });
 }
 
-/** The scopes of a token that holds, else status and code of the refusal. */
+/** The scopes of a valid token, or the status and code of the error. */
 async function outcome(auth: ReturnType<typeof authenticator>, token: string): Promise<unknown> {
   try {
     return (await auth.authenticate(token))?.scopes ?? 'not a JWT';
@@ -50,13 +50,13 @@ async function outcome(auth: ReturnType<typeof authenticator>, token: string): P
 
 const REFUSED = [401, 'unauthorized'];
 
-describe('a JWT holds', () => {
+describe('a JWT is accepted', () => {
   it.each(['first', 'edwards'])('when it is signed by the key "%s" (RS256, EdDSA)', async (kid) => {
     const identity = await authenticator({ granted: ['operate'] }).authenticate(await issuer.token({}, { kid }));
     expect(identity).toEqual({ actor: 'user:alice', scopes: ['operate'] });
   });
 
-  it('with the scopes of the roles claim that the settings name, beside what is granted', async () => {
+  it('with the scopes of the configured roles claim in addition to its grants', async () => {
     const token = await issuer.token({ realm_access: { roles: ['sre', 'something-else'] } });
     expect(await outcome(authenticator({ granted: ['read'] }), token)).toEqual(['read', 'admin']);
   });
@@ -102,7 +102,7 @@ describe('a JWT is refused', () => {
     ['another client', 'shop', REFUSED],
     ['no client', undefined, REFUSED],
     ['the console', 'console', []],
-  ])('when only the console may call and it was made for %s (azp)', async (_, azp, expected) => {
+  ])('when only the console client is allowed and it was issued to %s (azp)', async (_, azp, expected) => {
     const auth = authenticator({ settings: { authorizedParties: ['console'] } });
     expect(await outcome(auth, await issuer.token({ azp }))).toEqual(expected);
   });
@@ -112,7 +112,7 @@ describe('a JWT is refused', () => {
     const [, body] = (await issuer.token()).split('.');
     const none = Buffer.from(JSON.stringify({ alg: 'none', kid: 'first' })).toString('base64url');
     expect(await outcome(authenticator(), `${none}.${body}.AA`)).toEqual(REFUSED);
-    // the public key taken for a shared secret
+    // Uses the public key as an HMAC secret.
     const forged = await new SignJWT({ sub: 'mallory', exp: now + 300, iss: SETTINGS.issuer, aud: SETTINGS.audience })
       .setProtectedHeader({ alg: 'HS256', kid: 'first' })
       .sign(Buffer.from(issuer.jwks));
@@ -126,13 +126,13 @@ describe('a JWT is refused', () => {
     expect(await outcome(authenticator(), `${head}.${other}.${signature}`)).toEqual(REFUSED);
   });
 
-  it('is left to another authenticator when it is none', async () => {
+  it('is left to other authenticators when the credentials are not a JWT', async () => {
     expect(await outcome(authenticator(), 'hc_id.secret')).toBe('not a JWT');
   });
 });
 
 describe("the issuer's keys", () => {
-  it('may rotate: an unknown kid makes us read them again, but a flood of unknown ones does not', async () => {
+  it('can rotate: an unknown kid triggers a refresh, but a flood of them does not', async () => {
     const clock = { now: 0 };
     const auth = authenticator({ clock });
     const before = issuer.asked;
@@ -151,7 +151,7 @@ describe("the issuer's keys", () => {
     expect(issuer.asked - before).toBe(3);
   });
 
-  it('are kept for an hour while the issuer can not be asked; a withdrawn one goes with the next reading', async () => {
+  it('are cached for an hour while the issuer is unreachable, and a withdrawn key is dropped on refresh', async () => {
     const clock = { now: 0 };
     const auth = authenticator({ clock });
     await issuer.addKey('short', 'RS256');
@@ -168,12 +168,12 @@ describe("the issuer's keys", () => {
     expect(await outcome(auth, token)).toEqual(REFUSED);
   });
 
-  it('that can not be had are no reason to call the token wrong', async () => {
+  it('being unavailable does not make the token invalid', async () => {
     const auth = authenticator({ location: 'http://127.0.0.1:1/jwks' });
     expect(await outcome(auth, await issuer.token())).toEqual([503, 'identity_provider_unavailable']);
   });
 
-  it('may stand in a file, which is read again', async () => {
+  it('can come from a file, which is reloaded', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'hoodcloud-jwks-'));
     const file = join(folder, 'jwks.json');
     writeFileSync(file, issuer.jwks);

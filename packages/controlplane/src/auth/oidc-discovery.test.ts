@@ -31,7 +31,7 @@ function discovery(troubles: unknown[] = []): OidcDiscovery {
   return new OidcDiscovery(settings, (error) => troubles.push(error));
 }
 
-it('is asked once for ten minutes, whoever opens the page', async () => {
+it('caches the metadata for ten minutes across all requests', async () => {
   const provider = discovery();
   const [first, second] = await Promise.all([provider.signIn(0), provider.signIn(0)]);
   await provider.signIn(9 * 60_000);
@@ -41,7 +41,7 @@ it('is asked once for ten minutes, whoever opens the page', async () => {
   await expect.poll(() => asked, { timeout: 30_000 }).toBe(2);
 });
 
-it('keeps what it knew while the provider is away, says so, and asks again soon', async () => {
+it('keeps the cached metadata while the provider is down, reports the error and retries soon', async () => {
   const troubles: unknown[] = [];
   const provider = discovery(troubles);
   await provider.signIn(0);
@@ -57,7 +57,7 @@ it.each([
   ['of another issuer', () => ({ ...metadata(), issuer: 'https://evil.example' })],
   ['whose token endpoint has no TLS', () => ({ ...metadata(), token_endpoint: 'http://evil.example/token' })],
   ['that names no endpoint', () => ({ issuer })],
-])('an answer %s is none: people sign in by API key', async (_, wrong) => {
+])('ignores a response %s and falls back to API keys', async (_, wrong) => {
   const troubles: unknown[] = [];
   answer = wrong;
   expect(await discovery(troubles).signIn(0)).toBeNull();

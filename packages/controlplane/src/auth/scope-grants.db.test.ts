@@ -29,7 +29,7 @@ afterAll(async () => {
   await issuer.stop();
 });
 
-it('people with a JWT may do what the backend granted them, until it is taken back (DualAuthMiddleware)', async () => {
+it('a user with a JWT has the granted scopes until they are revoked (DualAuthMiddleware)', async () => {
   const authorization = `Bearer ${await issuer.token({ scope: 'admin' })}`;
   const asked = () => api.call<Problem>('GET', '/api-keys', undefined, { authorization });
   expect(await asked()).toMatchObject({ status: 403, body: { details: { needed: 'admin', held: [] } } });
@@ -49,7 +49,7 @@ it('people with a JWT may do what the backend granted them, until it is taken ba
   expect((await asked()).status).toBe(403);
 });
 
-it('who did what to keys and grants, and why, is in the history', async () => {
+it('changes to keys and grants are recorded with actor and reason', async () => {
   const made = await api.call<{ id: string }>('POST', '/api-keys', { name: 'ci', reason: 'deploys' });
   await api.call('DELETE', `/api-keys/${made.body.id}`);
   const events = await api.database.db

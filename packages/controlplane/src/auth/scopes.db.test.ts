@@ -6,7 +6,7 @@ import { ApiFixture } from '../http/testing/api-fixture.ts';
 import { createApiKey } from './api-keys.ts';
 import { demandScopes, needs } from './route-scope.ts';
 
-/** What each operation needs, written down a second time: who changes a route's scope has to say so here too. */
+/** The scope of each operation, duplicated on purpose so that changing a route's scope needs a change here too. */
 const NEEDED: Readonly<Record<Scope, readonly string[]>> = {
   read: [
     'listRollouts',
@@ -145,13 +145,13 @@ describe('scopes (spec, API Surface)', () => {
     }
   });
 
-  it('a key that may operate can not make itself a key that may more (admin is granted by the backend only)', async () => {
+  it('an operate key cannot create a key with more privileges', async () => {
     const authorization = `Bearer ${keys.get('operate')}`;
     const { status } = await api.call('POST', '/api-keys', { name: 'mine', scopes: ['admin'] }, { authorization });
     expect(status).toBe(403);
   });
 
-  it('a key for which nobody named a scope may only look', async () => {
+  it('a key created without scopes is read-only', async () => {
     const { body } = await api.call<{ scopes: string[] }>('POST', '/api-keys', { name: 'unsaid' });
     expect(body.scopes).toEqual(['read']);
   });

@@ -34,7 +34,7 @@ describe('GoTemplateRenderer', () => {
     expect((error as Error).message).toMatch(/config\.toml\.tmpl:2:7: .*map has no entry for key "pers"/);
   });
 
-  it('refuses a template that is none, with its line', async () => {
+  it('rejects an invalid template, with its line', async () => {
     await expect(render('a\n{{ if }}')).rejects.toThrow('template: config.toml.tmpl:2: missing value for if');
   });
 
@@ -52,11 +52,11 @@ describe('GoTemplateRenderer', () => {
     'shuffle "abc"',
     'randInt 1 9',
     'encryptAES "k" "t"',
-  ])('has no function that reads environment, clock or chance: %s', async (call) => {
+  ])('has no function that reads the environment, the clock or randomness: %s', async (call) => {
     await expect(render(`{{ ${call} }}`)).rejects.toThrow(/function "\w+" not defined/);
   });
 
-  it('answers each of many at once, whatever its neighbours do', async () => {
+  it('renders concurrent requests independently of each other', async () => {
     const answers = await Promise.allSettled(
       Array.from({ length: 300 }, (_, index) => render(index % 3 === 0 ? '{{ .missing }}' : `{{ .n }}`, { n: index })),
     );
@@ -67,7 +67,7 @@ describe('GoTemplateRenderer', () => {
     }
   });
 
-  it('gives up a template that does not end, and renders the others of its batch', async () => {
+  it('times out an endless template and renders the rest of its batch', async () => {
     const impatient = new GoTemplateRenderer(5000);
     const endless = impatient.render({
       name: 'endless.tmpl',

@@ -26,12 +26,12 @@ async function contentOf(text: string, overrides?: Record<string, string>): Prom
 }
 
 describe('renderConfigs', () => {
-  it('fills in what is known of chain, node and rollout', async () => {
+  it('fills in the variables of the chain, node and rollout', async () => {
     const text = '{{ .node_name }} {{ .moniker }} {{ .seeds }} {{ .target_version }} {{ .chain_profile_id }}';
     expect(await contentOf(text)).toBe('val1 first a,b v2.0.0 testchain');
   });
 
-  it("lets the node's own value win over the chain's, and the manifest's override over both", async () => {
+  it('prefers manifest overrides to node variables, and node variables to chain variables', async () => {
     expect(await contentOf('{{ .max_peers }}')).toBe('20');
     expect(await contentOf('{{ .max_peers }}', { max_peers: '100' })).toBe('100');
   });
@@ -44,7 +44,7 @@ describe('renderConfigs', () => {
     });
   });
 
-  it('refuses a template with a variable that nobody gives', async () => {
+  it('rejects a template that uses an undefined variable', async () => {
     await expect(contentOf('peers = "{{ .persistent_peers }}"')).rejects.toMatchObject({
       code: 'template',
       message: expect.stringMatching(/config\.toml\.tmpl:1:12: .*no entry for key "persistent_peers"/),

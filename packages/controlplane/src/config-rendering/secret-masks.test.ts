@@ -14,23 +14,23 @@ describe('secrets in a config file', () => {
     expect(maskLiterals(line, null).text).toBe(shown);
   });
 
-  it('leave what is none as it is', () => {
+  it('do not include ordinary values', () => {
     const text = 'max_peers = 10\npassword = ""\nuse_token = true\nmoniker = "secretive"\nurl = "http://db:8080/a"\n';
     expect(maskLiterals(text, null).text).toBe(text);
   });
 
-  it('are masked as a block where a private key stands', () => {
+  it('include whole private key blocks', () => {
     const text = 'a\n-----BEGIN EC PRIVATE KEY-----\nhunter2\n-----END EC PRIVATE KEY-----\nb';
     expect(maskLiterals(text, null).text).not.toContain('hunter2');
   });
 
-  it('are told as new when they are others than before', () => {
+  it('are marked as new when they change', () => {
     const before = maskLiterals('password = "one"\n', null);
     expect(maskLiterals('password = "one"\n', before.values).text).toBe('password = <secret>\n');
     expect(maskLiterals('password = "two"\n', before.values).text).toBe('password = <secret, new value>\n');
   });
 
-  it('are the variables that the chain names, and those whose names say so', () => {
+  it('include variables that the chain lists or that have secret-looking names', () => {
     expect(['seed_words', 'db_password', 'max_peers'].map((name) => isSecretVariable(name, ['seed_words']))).toEqual([
       true,
       true,

@@ -57,7 +57,7 @@ describe('the dashboard', () => {
     },
   );
 
-  it('says how people sign in, and may then connect to the token endpoint and nowhere else', async () => {
+  it('embeds the sign-in settings and allows connections only to the token endpoint', async () => {
     const none = await (await server(folder)).inject('/sign-in');
     expect(none.body).toContain('name="oidc" content=""');
     expect(none.headers['content-security-policy']).toMatch(/connect-src 'self';/);
@@ -67,7 +67,7 @@ describe('the dashboard', () => {
     expect(body).not.toContain('<script>');
   });
 
-  it('has files that are kept for ever, by their hash', async () => {
+  it('serves hashed assets as immutable', async () => {
     const answer = await (await server(folder)).inject('/assets/index-abc.js');
     expect(answer.headers['cache-control']).toBe('public, max-age=31536000, immutable');
     expect(answer.body).toBe('export {};');
@@ -80,7 +80,7 @@ describe('the dashboard', () => {
     },
   );
 
-  it('says that it is not built where it is not', async () => {
+  it('explains when it has not been built', async () => {
     const answer = await (await server(join(folder, 'nothing'))).inject('/rollouts');
     expect(answer.statusCode).toBe(503);
     expect(answer.body).toContain('npm run build:dashboard');

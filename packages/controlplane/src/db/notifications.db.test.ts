@@ -2,7 +2,7 @@ import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testki
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { Notifications } from './notifications.ts';
 
-/** Long enough for a busy machine; a condition that holds ends the wait at once. */
+/** Generous for a busy machine. The wait ends as soon as the condition is met. */
 const SOON = { timeout: 30_000 };
 
 let database: MigratedDatabase;
@@ -22,13 +22,13 @@ async function listenOn(channel: string): Promise<{ heard: (string | null)[]; st
   return { heard, stop };
 }
 
-it('brings what is notified on the channel, and nothing of others', async () => {
+it('delivers the notifications of the subscribed channel only', async () => {
   const { heard } = await listenOn('mine');
   await database.pool.query("select pg_notify('other', 'a'), pg_notify('mine', 'b')");
   await vi.waitFor(() => expect(heard).toEqual(['b']), SOON);
 });
 
-it('wakes every listener after a reconnect, since messages may have been missed, and hears again', async () => {
+it('wakes every listener after a reconnect, since notifications may have been missed, and resubscribes', async () => {
   const { heard } = await listenOn('mine');
   await database.pool.query(
     "select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'hoodcloud listen' and datname = current_database()",
@@ -39,7 +39,7 @@ it('wakes every listener after a reconnect, since messages may have been missed,
   expect(errors.length).toBeGreaterThan(0);
 });
 
-it('says nothing to a listener that went away', async () => {
+it('does not call a removed listener', async () => {
   const { heard, stop } = await listenOn('mine');
   const still: (string | null)[] = [];
   await notifications.listen('mine', (payload) => still.push(payload));

@@ -16,7 +16,7 @@ beforeAll(async () => {
 beforeEach(() => database.db.deleteFrom('engine_messages').execute());
 afterAll(() => database.dispose());
 
-/** An outbox over `engine_messages`, so that locks are real; `deliver` is the world outside. */
+/** An outbox over `engine_messages`, so that locks are real. `deliver` stands in for the receiver. */
 function outboxTo(deliver: (row: Row) => Promise<void>): Outbox<Row> {
   return {
     claim: (tx, limit) =>

@@ -5,19 +5,19 @@ import { PLAIN_PAYLOADS, payloadCipher } from './payload-cipher.ts';
 const [old, current] = [randomBytes(32), randomBytes(32)];
 const secret = Buffer.from('\n\tpassword = "s3cret"');
 
-it('stores nothing readable and gives it back', () => {
+it('encrypts a payload and decrypts it again', () => {
   const cipher = payloadCipher([current]);
   const stored = cipher.seal(secret);
   expect(stored.includes('s3cret')).toBe(false);
   expect(cipher.open(stored)).toEqual(secret);
 });
 
-it('seals the same text differently each time', () => {
+it('encrypts the same text differently each time', () => {
   const cipher = payloadCipher([current]);
   expect(cipher.seal(secret)).not.toEqual(cipher.seal(secret));
 });
 
-it('opens what an earlier key sealed, and what was stored before there was a key', () => {
+it('reads payloads encrypted with an earlier key, and unencrypted ones', () => {
   const cipher = payloadCipher([current, old]);
   expect(cipher.open(payloadCipher([old]).seal(secret))).toEqual(secret);
   expect(cipher.open(PLAIN_PAYLOADS.seal(secret))).toEqual(secret);

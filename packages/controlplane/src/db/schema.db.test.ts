@@ -49,7 +49,7 @@ describe('the schema', () => {
     expect(await generateTableTypes(database.pool)).toBe(await checkedIn('generated/tables.ts'));
   });
 
-  it('is reached once: migrating again runs nothing', async () => {
+  it('is not changed by migrating again', async () => {
     expect(await migrate(database.db)).toEqual([]);
   });
 

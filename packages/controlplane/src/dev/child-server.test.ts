@@ -23,13 +23,13 @@ const server = (script: string) =>
 
 const refuse = () => Promise.reject(new Error('refused'));
 
-it('tells what a server said that ended while starting', async () => {
+it('reports the log of a server that exits during startup', async () => {
   const failing = server('echo cannot open data; exit 1').waitUntilReady(refuse, 10_000);
   await expect(failing).rejects.toThrow(StoreNotReadyError);
   await expect(failing).rejects.toThrow(/Trial exited during startup.*\n.*cannot open data/s);
 });
 
-it('tells that a program is not there', async () => {
+it('reports a missing binary', async () => {
   const missing = new ChildServer({
     name: 'Trial',
     program: join(folder, 'nothing'),
@@ -39,7 +39,7 @@ it('tells that a program is not there', async () => {
   await expect(missing.waitUntilReady(refuse, 10_000)).rejects.toThrow(/nothing/);
 });
 
-it('ends by force what does not end when asked', async () => {
+it('kills a server that ignores the shutdown signal', async () => {
   const stubborn = server('trap "" TERM; echo up; while :; do sleep 0.05; done');
   await stubborn.waitUntilReady(
     async () => void expect(readFileSync(join(folder, 'log'), 'utf8')).toContain('up'),
@@ -49,7 +49,7 @@ it('ends by force what does not end when asked', async () => {
   expect(() => process.kill(stubborn.pid, 0)).toThrow('ESRCH');
 });
 
-it.runIf(process.platform === 'linux')('ends a server whose owner was killed', async () => {
+it.runIf(process.platform === 'linux')('stops a server whose parent was killed', async () => {
   const module = fileURLToPath(new URL('./child-server.ts', import.meta.url));
   const log = join(folder, 'log');
   const script = `import { ChildServer } from ${JSON.stringify(module)};

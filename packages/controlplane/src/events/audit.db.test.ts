@@ -65,7 +65,7 @@ describe('the audit', () => {
     expect([what(second), second.next_cursor]).toEqual([['pause'], null]);
   });
 
-  it('finds what people did by an index of its own, however much the system did', async () => {
+  it('uses a dedicated index for user events, however many system events there are', async () => {
     const { db } = api.database;
     const plan = await db.transaction().execute(async (tx) => {
       await sql`set local enable_seqscan = off`.execute(tx);

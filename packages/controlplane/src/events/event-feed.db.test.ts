@@ -29,13 +29,13 @@ async function happens(rolloutId: string, nodeId: string | null = null): Promise
   await appendEvent(database.db, { kind: 'rollout_paused', ...subject, actor: 'key:test' });
 }
 
-it.each([[1], [30]])('an event costs one read, however many follow: %i', async (followers) => {
+it.each([[1], [30]])('an event costs one query for any number of followers: %i', async (followers) => {
   const counted = countedDatabase(database.url);
   const feed = new EventFeed({ db: counted.db, notifications });
   const rolloutId = await insertRollout(database.db, { status: 'completed' });
   const after = await newestSeq(database.db);
   const all = await Promise.all(Array.from({ length: followers }, () => feed.follow()));
-  await vi.waitFor(() => expect(counted.statements()).toBe(2), SOON); // where it begins, and what came since
+  await vi.waitFor(() => expect(counted.statements()).toBe(2), SOON); // the start position, then the events since
   await happens(rolloutId);
   await publishEvents(database.db);
   await Promise.all(all.map((one) => one.news()));
@@ -45,7 +45,7 @@ it.each([[1], [30]])('an event costs one read, however many follow: %i', async (
   await counted.dispose();
 });
 
-it('gives what the list gives, by rollout, group and node, page by page', async () => {
+it('returns the same pages as the list, by rollout, group and node', async () => {
   const feed = new EventFeed({ db: database.db, notifications });
   const follower = await feed.follow();
   const after = await newestSeq(database.db);
@@ -79,7 +79,7 @@ it('gives what the list gives, by rollout, group and node, page by page', async 
   follower.stop();
 });
 
-it('who is further behind than memory reaches is told so, and loses nothing', async () => {
+it('a follower that is behind the in-memory events is told so and loses nothing', async () => {
   const feed = new EventFeed({ db: database.db, notifications });
   const follower = await feed.follow();
   const rolloutId = await insertRollout(database.db, { status: 'completed' });

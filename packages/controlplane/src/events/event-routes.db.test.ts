@@ -6,7 +6,7 @@ import { ApiFixture } from '../http/testing/api-fixture.ts';
 import { appendEvent } from './append-event.ts';
 import { publishEvents } from './event-relay.ts';
 
-/** Long enough for a busy machine; a condition that holds ends the wait at once. */
+/** Generous for a busy machine. The wait ends as soon as the condition is met. */
 const SOON = { timeout: 30_000 };
 
 let api: ApiFixture;
@@ -72,7 +72,7 @@ async function follow(lastEventId?: number) {
 
 const whys = (events: readonly EventView[]) => events.map((event) => event.reason?.params.why);
 
-it('lists what happened in its order, after a number', async () => {
+it('lists events in order, after a sequence number', async () => {
   const { body } = await api.call<EventPage>('GET', `/rollouts/${rolloutId}/events`);
   expect(whys(body.items)).toEqual(['first', 'second']);
   expect(body.items[0]?.reason?.sentence).toBe('Paused by key:test: first');
@@ -82,7 +82,7 @@ it('lists what happened in its order, after a number', async () => {
   expect(none.body).toEqual({ items: [], next_after: later.body.next_after });
 });
 
-it('streams what is stored and then what comes; a client that lost it continues where it was', async () => {
+it('streams stored and new events, and a reconnecting client resumes where it was', async () => {
   const stream = await follow();
   await vi.waitFor(() => expect(whys(stream.heard)).toEqual(['first', 'second']), SOON);
   await happen('third');
@@ -94,7 +94,7 @@ it('streams what is stored and then what comes; a client that lost it continues 
   await again.stop();
 });
 
-it('ends the stream when the database fails, so that the client comes back and misses nothing', async () => {
+it('closes the stream when the database fails, so that the client reconnects and misses nothing', async () => {
   const stream = await follow();
   await vi.waitFor(() => expect(stream.heard).toHaveLength(2), SOON);
   await api.database.pool.query('alter table events rename to events_away');
@@ -107,7 +107,7 @@ it('ends the stream when the database fails, so that the client comes back and m
   await again.stop();
 });
 
-it('does not show an event before it has its number', async () => {
+it('does not show an event before it is published', async () => {
   const before = (await api.call<EventPage>('GET', '/events?limit=1000')).body.items.length;
   await appendEvent(api.database.db, {
     kind: 'node_joined',
@@ -118,7 +118,7 @@ it('does not show an event before it has its number', async () => {
   expect((await api.call<EventPage>('GET', '/events?limit=1000')).body.items).toHaveLength(before);
 });
 
-it('answers with the newest events in their order, where a client wants to begin at the end', async () => {
+it('returns the latest events in order when asked for the newest', async () => {
   await happen('third');
   const { body } = await api.call<EventPage>('GET', `/rollouts/${rolloutId}/events?newest=true&limit=2`);
   expect(body.items.map(({ reason: why }) => why?.params.why)).toEqual(['second', 'third']);

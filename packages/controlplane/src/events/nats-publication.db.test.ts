@@ -15,7 +15,7 @@ import { progressEvent } from './testing/progress-event.ts';
 
 const SETTINGS = { stream: 'TEST', credentialsFile: null, authorityFile: null };
 
-/** A machine without NATS leaves these out; in CI that counts as a failure. */
+/** These tests are skipped without NATS. In CI a skip counts as a failure. */
 const it = always.skipIf(natsProgram() === null);
 
 let nats: TestNats;
@@ -103,7 +103,7 @@ it("publishes the specification's subjects with payloads of their schema, in the
   });
 });
 
-it('keeps its place while NATS is away, says so, and publishes what was written meanwhile once it is back', async () => {
+it('keeps its cursor and reports degradation while NATS is down, then publishes the backlog', async () => {
   const rolloutId = await insertRollout(database.db, { status: 'running' });
   await happen(rolloutId, 5);
   await publishAll();
@@ -117,17 +117,17 @@ it('keeps its place while NATS is away, says so, and publishes what was written 
   expect(seqs(await stored())).toEqual(Array.from({ length: 125 }, (_, index) => index + 1));
 });
 
-it('stores an event once though it is published again by an instance that did not hear how it went', async () => {
+it('stores an event once when it is republished after a crash', async () => {
   const rolloutId = await insertRollout(database.db, { status: 'running' });
   await happen(rolloutId, 10);
   await publishAll();
-  // the instance died before it could note how far it had come
+  // The instance crashed before it saved its cursor.
   await database.db.updateTable('event_cursors').set({ last_seq: 4 }).where('consumer', '=', 'nats').execute();
   await publishAll();
   expect(seqs(await stored())).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
 });
 
-it('publishes nothing after an event that NATS did not take, and goes on with that one', async () => {
+it('stops at an event that NATS did not accept, and resumes with it', async () => {
   const rolloutId = await insertRollout(database.db, { status: 'running' });
   await happen(rolloutId, 6);
   const taken: number[] = [];
@@ -152,7 +152,7 @@ it.each([
     ['events.rollout.>', 'mine'],
     ['events.rollout.>', 'mine', 'events.node.>', 'events.incident.>'],
   ],
-])('leaves a stream of %o as its operator set it, and adds the subjects that it lacks', async (subjects, kept) => {
+])('keeps the configuration of an existing stream of %o, and adds missing subjects', async (subjects, kept) => {
   const rolloutId = await insertRollout(database.db, { status: 'running' });
   const connection = await connect({ servers: nats.server.url });
   const { streams } = await jetstreamManager(connection);

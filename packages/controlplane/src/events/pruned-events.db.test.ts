@@ -16,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(() => api.dispose());
 
-it('a reader whose place has gone is told so, and from where nothing is missing', async () => {
+it('a reader whose position was pruned gets an error that says where to resume', async () => {
   const refused = await api.call<Problem>('GET', '/events?after=499');
   expect(refused).toMatchObject(GONE);
   expect(refused.body.detail).toContain('between number 499 and 500 are no longer kept. Resume with after=500');
@@ -29,11 +29,11 @@ it('a stream is refused the same way, before it begins', async () => {
   expect({ status: response.statusCode, body: response.json() }).toMatchObject(GONE);
 });
 
-it('who begins with 0 gets what there is', async () => {
+it('reading from 0 returns all retained events', async () => {
   expect((await api.call<EventPage>('GET', '/events')).status).toBe(200);
 });
 
-it('of an open rollout nothing has gone, so its readers go on; of an ended one they are told', async () => {
+it('readers of an unfinished rollout continue, and readers of a finished one get the error', async () => {
   const { db } = api.database;
   const open = await insertRollout(db, { status: 'paused' });
   const ended = await insertRollout(db, { status: 'completed', ended_at: new Date() });

@@ -24,7 +24,7 @@ async function tokenFor(nodeId: string, lifetimeMs = 60_000): Promise<string> {
   return token;
 }
 
-it('exchanges a join token for a credential that opens a stream, and tells it as an event', async () => {
+it('exchanges a join token for a credential that opens a stream, and records an event', async () => {
   const nodeId = await insertNode(fixture.db, { joined_at: null });
   const joined = await joinAt(gateway.address, await tokenFor(nodeId));
   expect(joined.nodeId).toBe(nodeId);
@@ -63,7 +63,7 @@ it('gives one credential for one token when it is used many times at once', asyn
   expect(refused?.reason.code).toBe(status.UNAUTHENTICATED);
 });
 
-it('revokes the old credential and ends its stream when the node joins anew', async () => {
+it('revokes the old credential and closes its stream when the node joins again', async () => {
   const { nodeId, credential } = await fixture.joinedNode();
   const old = await fixture.agent(gateway.address, credential);
   await joinAt(gateway.address, await tokenFor(nodeId));

@@ -11,7 +11,7 @@ function shouting(options?: BatchOptions<string>) {
   return { batches, shout };
 }
 
-it('callers of one moment share the work, and each gets its own answer', async () => {
+it('concurrent callers share a batch, and each gets its own result', async () => {
   const { batches, shout } = shouting();
   expect(await Promise.all(['a', 'b', 'a'].map(shout))).toEqual(['A', 'B', 'A']);
   expect(batches).toEqual([['a', 'b', 'a']]);
@@ -23,13 +23,13 @@ it('items of one key follow one another', async () => {
   expect(batches).toEqual([['a1', 'b1'], ['a2'], ['a3']]);
 });
 
-it('a storm is cut into batches', async () => {
+it('a large burst is split into batches', async () => {
   const { batches, shout } = shouting();
   await Promise.all(Array.from({ length: 600 }, () => shout('a')));
   expect(batches.map((batch) => batch.length)).toEqual([250, 250, 100]);
 });
 
-it('a failure is told to all of its batch, and the next batch runs', async () => {
+it('a failure rejects every caller of its batch, and the next batch runs', async () => {
   const { shout } = shouting();
   const ends = await Promise.allSettled(['a', 'bad'].map(shout));
   expect(ends.map(({ status }) => status)).toEqual(['rejected', 'rejected']);

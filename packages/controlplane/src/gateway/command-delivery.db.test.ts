@@ -15,7 +15,7 @@ beforeAll(async () => {
 });
 afterAll(() => fixture.dispose());
 
-/** Waits until the agent has heard the command so often. */
+/** Waits until the agent has received the command the given number of times. */
 function heardTimes(agent: WireAgent, times: number): Promise<Command[]> {
   return eventually(() => {
     const commands = agent.commands();
@@ -24,7 +24,7 @@ function heardTimes(agent: WireAgent, times: number): Promise<Command[]> {
   });
 }
 
-it('brings a command that is written while the stream is open, with its payload and the time that is left', async () => {
+it('delivers a command created while the stream is open, with its payload and remaining time', async () => {
   const { nodeId, credential } = await fixture.joinedNode();
   const agent = await fixture.agent(gateway.address, credential);
   const payload = { binaryName: 'cometbft', targetVersion: 'v2', driftPolicy: DriftPolicy.FAIL };
@@ -35,14 +35,14 @@ it('brings a command that is written while the stream is open, with its payload 
   expect(command.expiresInMs).toBeLessThanOrEqual(60_000);
 });
 
-it('brings a command that was written before the agent came', async () => {
+it('delivers a command created before the agent connected', async () => {
   const { nodeId, credential } = await fixture.joinedNode();
   const { commandId } = await fixture.command(nodeId);
   const agent = await fixture.agent(gateway.address, credential);
   expect((await agent.command()).commandId).toBe(commandId);
 });
 
-it('brings nothing of another node, and nothing past its deadline', async () => {
+it('does not deliver the commands of other nodes or expired commands', async () => {
   const one = await fixture.joinedNode();
   const two = await fixture.joinedNode();
   await fixture.command(one.nodeId, { deadlineInMs: -1 });
@@ -53,7 +53,7 @@ it('brings nothing of another node, and nothing past its deadline', async () => 
   expect(agent.commands()).toEqual([]);
 });
 
-it('brings it again, under the same id, until it is acknowledged, and then no more', async () => {
+it('redelivers a command with the same ID until it is acknowledged', async () => {
   const { nodeId, credential } = await fixture.joinedNode();
   const agent = await fixture.agent(gateway.address, credential);
   const { commandId } = await fixture.command(nodeId);
@@ -70,7 +70,7 @@ it('brings it again, under the same id, until it is acknowledged, and then no mo
   expect((await fixture.commandRow(commandId)).deliveries).toBe(deliveries);
 });
 
-it('is brought by the other gateway when the first one dies before the acknowledgement', async () => {
+it('is delivered by another gateway when the first one dies before the acknowledgement', async () => {
   // Neither sweep comes in time to deliver the command again, however slow the machine is.
   const dying = await fixture.gateway({ redeliverAfterMs: 600_000 });
   const heir = await fixture.gateway({ redeliverAfterMs: 600_000 });
@@ -94,7 +94,7 @@ it('goes to the newest stream only', async () => {
   expect(old.commands()).toEqual([]);
 });
 
-it('that no stream can carry ends as refused with the reason, and the engine is told', async () => {
+it('that is too large is refused with a reason, and Temporal is notified', async () => {
   const { nodeId, credential } = await fixture.joinedNode();
   const agent = await fixture.agent(gateway.address, credential);
   const configFiles = [{ path: '/etc/app.toml', content: new Uint8Array(5 * 1024 * 1024) }];
@@ -108,7 +108,7 @@ it('that no stream can carry ends as refused with the reason, and the engine is 
   expect(agent.status).toBeNull();
 });
 
-it('that can not be read does not keep the commands of other nodes back', async () => {
+it('that cannot be read does not block the commands of other nodes', async () => {
   const broken = await fixture.joinedNode();
   const sound = await fixture.joinedNode();
   const unread = await fixture.agent(gateway.address, broken.credential);

@@ -47,7 +47,7 @@ async function phasesToldOf(nodeId: string): Promise<unknown[]> {
   return events.map(({ data }) => (data as { to: string }).to);
 }
 
-it('the newest progress is in the command, and each phase in its node and an event', async () => {
+it('stores the latest progress in the command, and each phase in its node and an event', async () => {
   const made = await agentWithCommand();
   report(made.agent, made, 'PREPARING', 10);
   report(made.agent, made, 'STOPPED', 40);
@@ -69,7 +69,7 @@ it('the newest progress is in the command, and each phase in its node and an eve
   expect(row?.upgrade_phase).toBe('MUTATING');
 });
 
-it('a step of the vendor is told by its whole name, however long its vendor made it', async () => {
+it('stores the full name of a hook, even a long one', async () => {
   const made = await agentWithCommand();
   const actionName = hookStepName({ at: 'after_install', name: 'c'.repeat(40) });
   const value = {
@@ -90,7 +90,7 @@ it('a step of the vendor is told by its whole name, however long its vendor made
   expect(told).toEqual([{ data: expect.objectContaining({ action_name: actionName }) }]);
 });
 
-it('phases that can not follow, or that are not for an agent to say, change nothing', async () => {
+it('ignores invalid phase transitions and phases that agents may not report', async () => {
   const made = await agentWithCommand();
   for (const phase of ['ROLLBACKING', 'MUTATING', 'COMPLETED', 'FAILED_ROLLBACK', 'nonsense']) {
     report(made.agent, made, phase, 90);
@@ -114,7 +114,7 @@ it('progress of a command that has ended, or of another attempt, changes nothing
   report(made.agent, made, 'STOPPED', 50);
   const next = await agentWithCommand();
   report(next.agent, { ...next, attemptId: 'another' }, 'STOPPED', 50);
-  // The same buffer takes both; what comes after them shows that they were looked at.
+  // Both go through the same buffer, so a later report shows that they were processed.
   const last = await agentWithCommand();
   report(last.agent, last, 'STOPPED', 50);
   await eventually(async () => expect(await phasesToldOf(last.nodeId)).toEqual(['STOPPED']));
@@ -125,7 +125,7 @@ it('progress of a command that has ended, or of another attempt, changes nothing
 });
 
 describe('isLaterPhase', () => {
-  it('leaps over phases that were lost with a stream, and never goes back', () => {
+  it('allows skipped phases but never an earlier one', () => {
     expect(isLaterPhase('PREPARING', 'STARTING')).toBe(true);
     expect(isLaterPhase('STARTING', 'STOPPED')).toBe(false);
     expect(isLaterPhase('ROLLBACKING', 'MUTATING')).toBe(false);
@@ -156,7 +156,7 @@ it('phases of many nodes in one tick cost as many statements as those of one', a
   expect(await statements(20)).toBe(await statements(1));
 });
 
-it('progress that is being written is waited for like that which is not yet, so a result can’t overtake it', async () => {
+it('a result waits for progress that is being written, so it cannot overtake it', async () => {
   const { nodeId } = await fixture.joinedNode();
   const { commandId, attemptId } = await fixture.command(nodeId);
   const buffer = new ProgressBuffer(fixture.db, fixture.log.log);

@@ -34,19 +34,22 @@ it.each([
   [Outcome.ROLLED_BACK, 'failed', 'rolled_back'],
   [Outcome.FAILED_ROLLBACK, 'failed', 'failed_rollback'],
   [Outcome.REFUSED, 'failed', 'refused'],
-])('outcome %s ends the row as %s, tells the engine once and is acknowledged', async (outcome, rowStatus, stored) => {
-  const { agent, command, commandId, rolloutId, nodeId } = await agentWithCommand();
-  agent.result(command, { outcome, errorCode: 'why', logTail: ['last words'] });
-  await acked(agent, commandId);
-  expect(await fixture.commandRow(commandId)).toMatchObject({
-    status: rowStatus,
-    outcome: stored,
-    result: { error_code: 'why', log_tail: ['last words'], downtime_ms: 0 },
-  });
-  expect(await messagesTo(commandId)).toMatchObject([
-    { workflow_id: `upgrade-${rolloutId}-${nodeId}`, workflow_type: 'UpgradeNodeWorkflow', signal: null },
-  ]);
-});
+])(
+  'outcome %s finishes the command as %s, notifies Temporal once and is acknowledged',
+  async (outcome, rowStatus, stored) => {
+    const { agent, command, commandId, rolloutId, nodeId } = await agentWithCommand();
+    agent.result(command, { outcome, errorCode: 'why', logTail: ['last words'] });
+    await acked(agent, commandId);
+    expect(await fixture.commandRow(commandId)).toMatchObject({
+      status: rowStatus,
+      outcome: stored,
+      result: { error_code: 'why', log_tail: ['last words'], downtime_ms: 0 },
+    });
+    expect(await messagesTo(commandId)).toMatchObject([
+      { workflow_id: `upgrade-${rolloutId}-${nodeId}`, workflow_type: 'UpgradeNodeWorkflow', signal: null },
+    ]);
+  },
+);
 
 it('a result that comes twice is stored once and acknowledged twice', async () => {
   const { agent, command, commandId } = await agentWithCommand();
@@ -58,7 +61,7 @@ it('a result that comes twice is stored once and acknowledged twice', async () =
   expect(await messagesTo(commandId)).toHaveLength(1);
 });
 
-it('a result that comes after the row has expired is kept beside it and never rewrites it', async () => {
+it('a result for an expired command is stored separately and does not overwrite it', async () => {
   const { agent, command, commandId } = await agentWithCommand();
   const ended = { status: 'expired', ended_at: new Date() } as const;
   await fixture.db.updateTable('agent_commands').set(ended).where('id', '=', commandId).execute();
@@ -73,7 +76,7 @@ it('a result that comes after the row has expired is kept beside it and never re
   expect(await messagesTo(commandId)).toEqual([]);
 });
 
-it('keeps the log of a node that writes bytes Postgres does not take', async () => {
+it('stores a node log that contains bytes that Postgres rejects', async () => {
   const { agent, command, commandId } = await agentWithCommand();
   agent.result(command, { logTail: ['panic: \0\0 and \\u0000'] });
   await acked(agent, commandId);

@@ -58,7 +58,7 @@ describe('a session', () => {
     expect((await young.welcome()).sessionId).toBe(sessions[1]?.id);
   });
 
-  it('has no rival when many streams of one node open at once', async () => {
+  it('is unique when many streams of one node open at once', async () => {
     const { nodeId, credential } = await fixture.joinedNode();
     const nonce = randomUUID();
     const agents: WireAgent[] = [];
@@ -72,7 +72,7 @@ describe('a session', () => {
       const open = (await sessionsOf(nodeId)).filter((session) => session.ended_at === null);
       expect(open).toHaveLength(1);
       expect(await sessionsOf(nodeId)).toHaveLength(10);
-      // The one that stays on its gateway is the one the row names; the others were sent away.
+      // The stream that stays open is the one in the session row. The others were disconnected.
       const staying = agents.filter((agent) => agent.status === null);
       expect(staying).toHaveLength(1);
       expect((await staying[0]?.welcome())?.sessionId).toBe(open[0]?.id);
@@ -82,7 +82,7 @@ describe('a session', () => {
 });
 
 describe('a cloned machine', () => {
-  it('is seen by nonces that alternate: both are sent away, one incident, and neither comes in again', async () => {
+  it('is detected by alternating nonces: both hosts are disconnected and locked out, with one incident', async () => {
     const { nodeId, credential } = await fixture.joinedNode();
     const [a, b] = [randomUUID(), randomUUID()];
     await fixture.agent(gateway.address, credential, { instanceNonce: a });
@@ -100,7 +100,7 @@ describe('a cloned machine', () => {
     expect(incidents).toMatchObject([{ category: 'identity_cloned', severity: 'critical', status: 'open' }]);
   });
 
-  it('is not seen in an agent that restarts again and again, or reconnects', async () => {
+  it('is not suspected when an agent restarts or reconnects repeatedly', async () => {
     const { nodeId, credential } = await fixture.joinedNode();
     for (const nonce of ['a', 'a', 'b', 'b', 'c']) {
       await fixture.agent(gateway.address, credential, { instanceNonce: nonce });
@@ -110,7 +110,7 @@ describe('a cloned machine', () => {
   });
 });
 
-describe('a message that makes no sense ends the stream, says why, and stores nothing', () => {
+describe('an invalid message closes the stream with an explanation and stores nothing', () => {
   async function refusedAfter(say: (agent: WireAgent) => void) {
     const { nodeId, credential } = await fixture.joinedNode();
     const agent = await fixture.agent(gateway.address, credential);
@@ -159,7 +159,7 @@ describe('a message that makes no sense ends the stream, says why, and stores no
     expect(ended.code).toBe(status.RESOURCE_EXHAUSTED);
   });
 
-  it('bytes that are no message', async () => {
+  it('bytes that are not a message', async () => {
     const ended = await refusedAfter((agent) => agent.sendRaw(Buffer.from('0affffffff0f', 'hex')));
     expect(ended.code).toBe(status.INTERNAL);
   });

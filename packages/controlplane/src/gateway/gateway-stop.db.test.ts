@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { GatewayFixture } from './testing/gateway-fixture.ts';
 import { WireAgent } from './testing/wire-agent.ts';
 
-/** The way of one agent to its gateway. Frozen, it is a host that hears and says nothing and whose kernel still holds the line. */
+/** A proxy between an agent and its gateway. Freezing it simulates a hung host whose TCP connection stays open. */
 class FrozenWay {
   readonly #server: Server;
   readonly #ends: Socket[] = [];
@@ -15,7 +15,7 @@ class FrozenWay {
     this.#server = createServer((agent) => {
       const gateway = connect(Number(gatewayAddress.split(':')[1]), '127.0.0.1');
       gateway.pipe(agent).pipe(gateway);
-      gateway.on('error', () => agent.destroy()); // cut by the gateway: so is the agent's end
+      gateway.on('error', () => agent.destroy()); // pass the reset on to the agent
       this.#ends.push(gateway, agent);
     });
   }
@@ -56,7 +56,7 @@ afterEach(async () => {
   await fixture.dispose();
 });
 
-it('a gateway stops though the host of an agent is frozen, which reads when it thaws that it shall come back', async () => {
+it('a gateway stops despite a frozen host, whose agent is asked to reconnect when it resumes', async () => {
   const { nodeId, credential } = await fixture.joinedNode();
   const gateway = await fixture.gateway();
   way = await FrozenWay.to(gateway.address);

@@ -51,7 +51,7 @@ describe('TLS', () => {
     expect((await agent.ended()).code).toBe(status.UNAVAILABLE);
   });
 
-  it('takes no plain text', async () => {
+  it('rejects plaintext connections', async () => {
     const { credential } = await fixture.joinedNode();
     const agent = WireAgent.dial(gateway.address, credential);
     agent.hello();
@@ -101,7 +101,7 @@ describe('certificates rotate without a restart', () => {
     await before.welcome();
 
     writeFileSync(files.key, stranger.issue('half').key);
-    await vi.waitFor(() => expect(logged).not.toEqual([]), 30_000); // half written: the old pair serves on
+    await vi.waitFor(() => expect(logged).not.toEqual([]), 30_000); // half written: the old pair stays in use
     const meanwhile = await dial(gateway, null);
     await meanwhile.welcome();
 

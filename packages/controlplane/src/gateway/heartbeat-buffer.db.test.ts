@@ -17,7 +17,7 @@ beforeEach(async () => {
 });
 afterEach(() => fixture.dispose());
 
-/** Of a new node with an open session. */
+/** A heartbeat from a new node with an open session. */
 async function heartbeatOf(binaryName: string): Promise<ReceivedHeartbeat> {
   const { nodeId, credential } = await fixture.joinedNode();
   const { sessionId } = await (await fixture.agent(gateway.address, credential)).welcome();
@@ -52,14 +52,14 @@ it('a heartbeat that is being stored is waited for, so that it can’t count as 
   expect([...seen, buffer.hasOf(heartbeat.nodeId)]).toEqual([true, false]);
 });
 
-it('a refused heartbeat costs the others of its tick nothing, and its node is named', async () => {
+it('a rejected heartbeat does not affect the rest of its batch, and its node is logged', async () => {
   const [before, bad, after] = await Promise.all([heartbeatOf('good'), heartbeatOf('refused'), heartbeatOf('good')]);
   await bufferWith([before, bad, after]).flush();
   expect(await storedNodes()).toEqual([before.nodeId, after.nodeId]);
   expect(refusals()).toMatchObject([{ fields: { node_id: bad.nodeId } }]);
 });
 
-it('a tick that is refused throughout does not take a transaction for each heartbeat', async () => {
+it('a batch that is rejected entirely does not use one transaction per heartbeat', async () => {
   const bad = await heartbeatOf('refused');
   const buffer = bufferWith(Array.from({ length: 200 }, () => bad));
   await buffer.flush();
@@ -67,7 +67,7 @@ it('a tick that is refused throughout does not take a transaction for each heart
   expect(buffer.hasOf(bad.nodeId)).toBe(false);
 });
 
-it('when the database fails amid a halved tick, the rest is kept and nothing is stored twice', async () => {
+it('when the database fails during a bisection, the rest is kept and nothing is stored twice', async () => {
   const [before, bad, after] = await Promise.all([heartbeatOf('good'), heartbeatOf('refused'), heartbeatOf('good')]);
   await fixture.database.pool.query(`
     create function disk_full() returns trigger language plpgsql as 'begin raise disk_full; end';

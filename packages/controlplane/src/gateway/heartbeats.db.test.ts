@@ -47,13 +47,13 @@ async function connectedNode(chain: string) {
 }
 
 describe('a heartbeat', () => {
-  it('is asked to carry the metrics that the chain judges by, for each component', async () => {
+  it('is asked to carry the metrics that the health expressions read, for each component', async () => {
     const { agent } = await connectedNode('metrics');
     const wanted = (await agent.welcome()).metricsWanted;
     expect(wanted).toMatchObject([{ binaryName: 'cometbft', metricNames: ['catching_up', 'height'] }]);
   });
 
-  it('of a node in maintenance wakes the proofs of health, of others nobody', async () => {
+  it('wakes health checks only if its node is in maintenance', async () => {
     const heard: string[] = [];
     const news = await Notifications.open(fixture.database.url, () => undefined);
     await news.listen(PROOF_READINGS, () => void heard.push('news'));
@@ -68,7 +68,7 @@ describe('a heartbeat', () => {
     await news.close();
   });
 
-  it('is stored with what the chain makes of it, and shows in node and component', async () => {
+  it('is stored with its health evaluation, and updates the node and component', async () => {
     const { nodeId, agent } = await connectedNode('stored');
     agent.heartbeat({
       ...withMetrics({ height: 12, catching_up: 0 }),
@@ -101,7 +101,7 @@ describe('a heartbeat', () => {
     ]);
   });
 
-  it('without the metrics is unknown, and of a component that does not run critical', async () => {
+  it('is unknown without metrics, and critical when the component is not running', async () => {
     const { nodeId, agent } = await connectedNode('unknown');
     agent.heartbeat();
     await stored(nodeId, 1);
@@ -115,7 +115,7 @@ describe('a heartbeat', () => {
     expect((await nodeRow(nodeId)).application_health).toBe('critical');
   });
 
-  it('has its host clock shown as skew and is received now, whatever that clock says', async () => {
+  it('records the clock skew of its host and uses the time of receipt', async () => {
     const { nodeId, agent } = await connectedNode('skew');
     const hourAgo = BigInt(Math.floor(Date.now() / 1000) - 3600);
     agent.send({ case: 'heartbeat', value: { sentAt: { seconds: hourAgo }, components: [componentReport()] } });
@@ -125,7 +125,7 @@ describe('a heartbeat', () => {
     expect(Date.now() - (last_heartbeat_at?.getTime() ?? 0)).toBeLessThan(10_000);
   });
 
-  it('with the largest numbers and odd text of the wire is stored all the same', async () => {
+  it('is stored even with extreme numbers and unusual text', async () => {
     const { nodeId, agent } = await connectedNode('odd');
     agent.heartbeat(
       componentReport({
@@ -143,7 +143,7 @@ describe('a heartbeat', () => {
     expect((await nodeRow(nodeId)).height).toBeNull();
   });
 
-  it('of a stream that was superseded without its knowing is not counted, and ends the stream', async () => {
+  it('on a superseded stream is not counted, and closes the stream', async () => {
     const { nodeId, agent } = await connectedNode('superseded');
     // As when the notification of another gateway's session is lost.
     const ended = { ended_at: new Date(), end_reason: 'superseded' };
@@ -189,7 +189,7 @@ describe('heights', () => {
     await stored(nodeId, times);
   }
 
-  it('give the chain its best height and when it grew, which a lower or equal one does not change', async () => {
+  it('set the best height of the chain and when it grew, unless they are lower or equal', async () => {
     const one = await connectedNode('heights');
     const two = await connectedNode('heights');
     await beat(one.nodeId, one.agent, 100, 1);
@@ -203,7 +203,7 @@ describe('heights', () => {
     expect(grown?.grew_at.getTime()).toBeGreaterThan(first?.grew_at.getTime() ?? 0);
   });
 
-  it('make a node stalled that stands while its chain grows, and no node on a chain that stands', async () => {
+  it('mark a node as stalled if its chain advances without it, but not if the chain has halted', async () => {
     const ahead = await connectedNode('stalls');
     const stuck = await connectedNode('stalls');
     await beat(ahead.nodeId, ahead.agent, 100, 1);
@@ -221,7 +221,7 @@ describe('heights', () => {
   });
 });
 
-describe('what runs on a node is named when it is first seen', () => {
+describe('the running version is identified when it is first seen', () => {
   it('at hello, and when another checksum appears, and not with every heartbeat', async () => {
     const { nodeId, credential } = await fixture.joinedNode();
     const [one, two] = [checksumOf('1'), checksumOf('2')];
@@ -262,7 +262,7 @@ it.each([
   await stored(strange.nodeId, 1);
 });
 
-it('a heartbeat that the database refuses is not kept to spoil the later ones', async () => {
+it('a heartbeat that the database rejects is dropped, so that it does not block later ones', async () => {
   await fixture.database.pool.query(`alter table node_components add check (binary_name <> 'refused')`);
   const own = await fixture.gateway();
   const { nodeId, credential } = await fixture.joinedNode();

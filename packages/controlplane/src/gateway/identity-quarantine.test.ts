@@ -11,6 +11,6 @@ it.each([
   ['cba', 'a', true],
   ['bbaa', 'a', true],
   ['aaab', 'a', false],
-])('after sessions of %s (newest first) a new one of %s betrays a clone: %s', (earlier, nonce, expected) => {
+])('after sessions of %s (newest first) a new one of %s reveals a clone: %s', (earlier, nonce, expected) => {
   expect(alternates([...earlier], nonce)).toBe(expected);
 });

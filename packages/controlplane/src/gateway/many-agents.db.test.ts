@@ -24,7 +24,7 @@ function openSessions() {
     .execute();
 }
 
-it(`${AGENTS} agents that come back at once after their gateway stopped are all taken in by another, each once`, async () => {
+it(`${AGENTS} agents reconnect to another gateway after theirs stops, with one session each`, async () => {
   const nodes = await joinedNodes(AGENTS);
   const first = await fixture.gateway();
   const before = await Promise.all(nodes.map(({ credential }) => fixture.agent(first.address, credential)));
@@ -46,7 +46,7 @@ it(`${AGENTS} agents that come back at once after their gateway stopped are all 
   });
 });
 
-it('more connects than the gateway admits in a second are sent away to come again, and then come in', async () => {
+it('agents over the connection rate limit are asked to retry, and then connect', async () => {
   const nodes = await joinedNodes(12);
   const gateway = await fixture.gateway({ connectsPerSecond: 5 });
   const dial = (credential: string) => {
@@ -70,7 +70,7 @@ it('more connects than the gateway admits in a second are sent away to come agai
   expect(new Set(refused)).toEqual(new Set([GoAway_Reason.OVERLOADED]));
 });
 
-it('the window to come back in is that of the whole fleet from the first welcome on, though few are connected yet', async () => {
+it('the reconnect window is sized for the whole fleet, even while few agents are connected', async () => {
   const [first] = await joinedNodes(1);
   await fixture.database.pool.query(
     `with made as (insert into nodes (name, chain_profile_id, node_type)

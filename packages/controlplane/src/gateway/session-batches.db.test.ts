@@ -25,7 +25,7 @@ async function authenticated() {
   return sessions.authenticate((await fixture.joinedNode()).credential);
 }
 
-it('many agents come and go by as many statements as one', async () => {
+it('many agents connect and disconnect with as many statements as one', async () => {
   const statements = async (agents: number) => {
     const joined = await Promise.all(Array.from({ length: agents }, () => fixture.joinedNode()));
     const counted = countedDatabase(fixture.database.url);
@@ -44,7 +44,7 @@ it('many agents come and go by as many statements as one', async () => {
   expect(await statements(30)).toBe(await statements(1));
 });
 
-it('an unknown credential gains nothing by coming together with a good one', async () => {
+it('an unknown credential is rejected even in a batch with a valid one', async () => {
   const { nodeId, credential } = await fixture.joinedNode();
   expect(await Promise.allSettled(['guessed', credential].map(sessions.authenticate))).toMatchObject([
     { status: 'rejected' },
@@ -52,7 +52,7 @@ it('an unknown credential gains nothing by coming together with a good one', asy
   ]);
 });
 
-it('a clone and a revoked credential are refused alone', async () => {
+it('a clone and a revoked credential are rejected without affecting their batch', async () => {
   const [clone, revoked, good] = await Promise.all([authenticated(), authenticated(), authenticated()]);
   for (const nonce of ['a', 'b']) await sessions.open({ node: clone, hello: hello(nonce) });
   await fixture.db

@@ -12,7 +12,7 @@ it('admits its burst at once, then its rate', () => {
   expect(admitted(bucket, 100, 60_000)).toBe(20);
 });
 
-it('gives nothing for a clock that steps back', () => {
+it('adds no tokens when the clock goes backwards', () => {
   const bucket = new TokenBucket({ perSecond: 10, burst: 1, now: 1000 });
   expect(admitted(bucket, 5, 1000)).toBe(1);
   expect(admitted(bucket, 5, 0)).toBe(0);

@@ -14,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => api.dispose());
 
-describe('who may call', () => {
+describe('authentication', () => {
   it.each([
     ['nobody', { authorization: '' }],
     ['an unknown key', { authorization: 'Bearer hc_11111111-1111-4111-8111-111111111111.abc' }],
@@ -67,7 +67,7 @@ describe('who may call', () => {
 });
 
 describe('errors are problems (RFC 9457)', () => {
-  it('names every field that does not fit', async () => {
+  it('names every invalid field', async () => {
     const { status, body } = await api.call<Problem>('POST', '/nodes', { name: 'a b', node_type: 1, typo: true });
     expect({ status, code: body.code }).toEqual({ status: 400, code: 'invalid_request' });
     const fields = body.errors?.map(({ field }) => field);
@@ -90,7 +90,7 @@ describe('errors are problems (RFC 9457)', () => {
     const headers = { authorization, 'content-type': 'application/json', 'content-length': 8_000_000 };
     const sending = request({ hostname, port, path: '/api/v1/nodes', method: 'POST', headers });
     const answered = once(sending, 'response');
-    // slowly, as a client far away does: the refusal is long decided when the last byte leaves
+    // Send slowly, like a distant client, so that the request is rejected long before the last byte is sent.
     for (let part = 0; part < 80; part++) {
       await new Promise<void>((resolve, reject) =>
         sending.write(' '.repeat(100_000), (e) => (e ? reject(e) : resolve())),
@@ -103,12 +103,12 @@ describe('errors are problems (RFC 9457)', () => {
     expect({ status: answer.statusCode, code: body.code }).toEqual({ status: 413, code: 'body_too_large' });
   });
 
-  it('refuses a body of another kind', async () => {
+  it('rejects a body of another content type', async () => {
     const answer = await api.call<Problem>('POST', '/nodes', 'a=1', { 'content-type': 'text/csv' });
     expect(answer.status).toBe(415);
   });
 
-  it('says what is not there', async () => {
+  it('names the resource that was not found', async () => {
     const id = '11111111-1111-4111-8111-111111111111';
     expect((await api.call<Problem>('GET', `/nodes/${id}`)).body.code).toBe('node_not_found');
     expect((await api.call<Problem>('GET', `/incidents/${id}`)).body.code).toBe('incident_not_found');
@@ -129,17 +129,17 @@ describe('errors are problems (RFC 9457)', () => {
     if (path === '/rollouts/plan') expect(answer.headers.allow).toBe('POST');
   });
 
-  it('refuses a text that the database can not hold', async () => {
+  it('rejects a string that the database cannot store', async () => {
     const stored = await api.call<Problem>('POST', '/api-keys', { name: 'zero', reason: 'a\u0000b' });
     const asked = await api.call<Problem>('GET', '/nodes?chain_profile_id=%00');
     for (const { status, body } of [stored, asked]) expect([status, body.code]).toEqual([400, 'invalid_text']);
   });
 
-  it('refuses a cursor that is none of ours', async () => {
+  it('rejects an invalid cursor', async () => {
     expect((await api.call<Problem>('GET', '/nodes?cursor=abc')).body.code).toBe('invalid_cursor');
   });
 
-  it('shows nothing of the inside when we fail, and logs it with the request id', async () => {
+  it('reveals no internals on a server error, and logs it with the request ID', async () => {
     await api.database.pool.query('alter table nodes rename to nodes_away');
     const { status, body } = await api.call<Problem>('GET', '/nodes');
     await api.database.pool.query('alter table nodes_away rename to nodes');
@@ -178,7 +178,7 @@ describe('creating requests are done once per Idempotency-Key', () => {
   });
 });
 
-describe("the role's own pages need no key", () => {
+describe('health, metrics and OpenAPI endpoints need no key', () => {
   it.each(['/health', '/readyz', '/metrics', '/openapi.json'])('%s answers', async (url) => {
     expect((await api.app.inject({ url })).statusCode).toBe(200);
   });

@@ -31,20 +31,20 @@ describe('every mutation', () => {
     expect(lacking).toEqual([]);
   });
 
-  it('changes nothing in a dry run, and answers what would have been', async () => {
+  it('changes nothing in a dry run, and returns the would-be result', async () => {
     const before = [await count('nodes'), await count('events')];
     const answer = await api.call<{ name: string }>('POST', '/nodes?dry_run=true', node('rehearsed'), {
       'idempotency-key': 'rehearsal',
     });
     expect(answer).toMatchObject({ status: 200, body: { name: 'rehearsed' }, headers: { 'dry-run': 'true' } });
     expect([await count('nodes'), await count('events')]).toEqual(before);
-    // and the key of a dry run is still free
+    // A dry run does not use up its idempotency key.
     expect((await api.call('POST', '/nodes', node('rehearsed'), { 'idempotency-key': 'rehearsal' })).status).toBe(201);
     const taken = await api.call<Problem>('POST', '/nodes?dry_run=true', node('rehearsed'));
     expect(taken).toMatchObject({ status: 409, body: { code: 'node_name_taken' } });
   });
 
-  it('shows a secret once: neither a dry run nor a replay has it, and nothing stored either', async () => {
+  it('shows a secret once: it is not stored, and neither a dry run nor a replay returns it', async () => {
     const key = { 'idempotency-key': 'secret' };
     const body = { name: 'once' };
     expect((await api.call<{ secret: string }>('POST', '/api-keys?dry_run=true', body)).body.secret).toBe('');
@@ -56,8 +56,8 @@ describe('every mutation', () => {
   });
 });
 
-describe('where two operators may collide (ETag, If-Match)', () => {
-  it('the second control of a rollout is refused when it was ordered for what is no more', async () => {
+describe('concurrent changes (ETag, If-Match)', () => {
+  it('a rollout action with an outdated ETag is rejected', async () => {
     const id = await insertRollout(api.database.db, { status: 'running', targets_resolved_at: new Date() });
     const etag = String((await api.call('GET', `/rollouts/${id}`)).headers.etag);
     const first = await api.call('POST', `/rollouts/${id}/pause`, {}, { 'if-match': etag });
@@ -72,7 +72,7 @@ describe('where two operators may collide (ETag, If-Match)', () => {
     ).toBe(200);
   });
 
-  it('an incident too', async () => {
+  it('an incident action with an outdated ETag is rejected', async () => {
     const nodeId = await insertNode(api.database.db);
     await openIncident(api.database.db, {
       category: 'upgrade_failed',

@@ -2,7 +2,7 @@ import type { Problem } from '@hoodcloud/contracts/http/problem';
 import { expect, it } from 'vitest';
 import { ApiFixture } from './testing/api-fixture.ts';
 
-it('a key that asks too much is answered 429 with Retry-After, and the others are not', async () => {
+it('a key over its rate limit gets 429 with Retry-After, and other keys are unaffected', async () => {
   const limited = await ApiFixture.create({ requestsPerMinute: 5 });
   const other = await limited.call<{ secret: string }>('POST', '/api-keys', { name: 'other' });
   for (let n = 0; n < 4; n++) expect((await limited.call('GET', '/nodes')).status).toBe(200);

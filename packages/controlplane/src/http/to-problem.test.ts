@@ -24,7 +24,7 @@ describe('toProblem', () => {
     ['a database that is away', Object.assign(new Error('x'), { code: 'ECONNREFUSED' }), 503, 'database_unavailable'],
     ['what nobody foresaw', new Error('secret detail'), 500, 'internal_error'],
     ['what is no error', 'secret detail', 500, 'internal_error'],
-  ])('answers %s with its status and code, and nothing of the inside', (_, error, status, code) => {
+  ])('maps %s to its status and code without revealing internals', (_, error, status, code) => {
     const problem = toProblem(error);
     expect(problem).toMatchObject({ status, code, type: `urn:hoodcloud:problem:${code}` });
     expect(JSON.stringify(problem)).not.toContain('secret detail');

@@ -23,7 +23,7 @@ async function failedRollback(dedupeKey: string): Promise<NewIncident> {
   };
 }
 
-it('opens one incident per cause, however often it is told, with one event', async () => {
+it('opens one incident with one event per cause, however often it is reported', async () => {
   const incident = await failedRollback('attempt-1');
   const ids = await Promise.all([1, 2, 3].map(() => openIncident(database.db, incident)));
   expect(new Set(ids).size).toBe(1);

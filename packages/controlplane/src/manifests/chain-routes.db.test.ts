@@ -39,12 +39,12 @@ afterAll(() => api.dispose());
 const chain = async (id: string) => (await api.call<ChainView>('GET', `/chains/${id}`)).body;
 
 describe('chains', () => {
-  it('are those of the config folder and those of the fleet', async () => {
+  it('include those in the config directory and those that have nodes', async () => {
     const { body } = await api.call<{ items: ChainView[] }>('GET', '/chains');
     expect(body.items.map(({ chain_profile_id }) => chain_profile_id)).toEqual(['broken', 'testchain', 'unwritten']);
   });
 
-  it('say what the files say, and who of the fleet is online', async () => {
+  it('show the contents of their files and how many nodes are online', async () => {
     expect(await chain('testchain')).toMatchObject({
       node_types: ['validator', 'full'],
       runtime_type: 'systemd',
@@ -59,14 +59,14 @@ describe('chains', () => {
     });
   });
 
-  it('whose files are wrong or absent are shown with the reason, not left out', async () => {
+  it('with invalid or missing files are listed with the error', async () => {
     expect((await chain('broken')).problems).toEqual(
       expect.arrayContaining([expect.stringMatching(/profile\.yaml:2:/)]),
     );
     expect((await chain('unwritten')).problems).toEqual([expect.stringContaining('every chain needs it')]);
   });
 
-  it('stand halted when the height has not grown for longer than their normal pause', async () => {
+  it('are halted when the height has not grown for longer than their maximum block interval', async () => {
     const { db } = api.database;
     const grown = { chain_profile_id: 'testchain', best_height: 42, grew_at: new Date(Date.now() - 61_000) };
     await db.insertInto('chain_heights').values(grown).execute();
@@ -75,19 +75,19 @@ describe('chains', () => {
     expect(await chain('testchain')).toMatchObject({ halted: false });
   });
 
-  it('name what changes them now', async () => {
+  it('show their active rollout', async () => {
     const id = await insertRollout(api.database.db, { chain_profile_id: 'unwritten', status: 'running' });
     expect((await chain('unwritten')).active).toEqual({ type: 'rollout', id });
   });
 
-  it('that are nowhere, or could be no folder, are refused', async () => {
+  it('that do not exist or have an invalid name are rejected', async () => {
     expect((await api.call<Problem>('GET', '/chains/nowhere')).status).toBe(404);
     expect((await api.call<Problem>('GET', '/chains/..%2Fetc/manifests')).status).toBe(404);
   });
 });
 
 describe('manifests of a chain', () => {
-  it('are listed with hash, migration and signature; one that nobody signed says why it does not count', async () => {
+  it('are listed with hash, migration and signature, and an unsigned one with its error', async () => {
     const { body } = await api.call<{ items: ManifestView[] }>('GET', '/chains/testchain/manifests');
     const [good, bad] = body.items;
     expect(good).toMatchObject({

@@ -31,7 +31,7 @@ it.each(names)('every manifest of %s can be read, for a binary and node type of 
   }
 });
 
-it('the example template renders with what a node brings along', { timeout: 30_000 }, async () => {
+it('the example template renders with the variables of a node', { timeout: 30_000 }, async () => {
   const { manifest } = await manifests.get('cometbft', 'v0.38.21-more-peers');
   const { profile } = await chains.profile('cometbft');
   const config_changes = await Promise.all(

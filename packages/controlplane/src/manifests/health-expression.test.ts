@@ -26,7 +26,7 @@ describe('compileHealthExpression', () => {
     'metrics.peers > 0',
     'metrics.syncing == 0 && metrics.peers > 0',
     'metrics.height + 1',
-  ])('cannot tell %s, which never counts as true', (text) => {
+  ])('cannot evaluate %s, which never counts as true', (text) => {
     expect(compileHealthExpression(text).evaluate(metrics)).toBeNull();
   });
 

@@ -55,7 +55,7 @@ describe('FileReader', () => {
     expect(await reader.contentHash('testchain', 'v2')).not.toBe(contentHash);
   });
 
-  it('asks for the config folder at each call, since a sync may move it', async () => {
+  it('resolves the config directory on each call, since a sync may move it', async () => {
     await write('new/upgrades/testchain/v2.yaml', MANIFEST);
     let current = join(dir, 'old');
     const reader = new FileReader(() => current);
@@ -64,7 +64,7 @@ describe('FileReader', () => {
     await expect(reader.get('testchain', 'v2')).resolves.toBeDefined();
   });
 
-  it('is an error while a sync has written half of it, and read whole the next time', async () => {
+  it('fails on a half-synced file, and reads it once it is complete', async () => {
     await write('upgrades/testchain/v2.yaml', MANIFEST.slice(0, MANIFEST.indexOf('target_url') + 4));
     const reader = new FileReader(() => dir);
     await expect(reader.get('testchain', 'v2')).rejects.toThrow(FileFormatError);
@@ -72,7 +72,7 @@ describe('FileReader', () => {
     expect((await reader.get('testchain', 'v2')).manifest.target_version).toBe('v2.0.0');
   });
 
-  it('takes only what a named key signed, when signatures are demanded', async () => {
+  it('accepts only manifests signed by a configured key when signatures are required', async () => {
     const { publicKey, sign } = manifestSigner();
     const key = minisignKey(publicKey);
     const reader = new FileReader(() => dir, key ? [key] : []);
@@ -97,7 +97,7 @@ describe('FileReader', () => {
     expect(found.map(({ manifest }) => manifest.upgrade_id)).toEqual(['v2']);
   });
 
-  it.each(['../secret', 'a/b', '', '.hidden'])('reads nothing outside its folder: upgrade_id "%s"', async (id) => {
+  it.each(['../secret', 'a/b', '', '.hidden'])('reads nothing outside its directory: upgrade_id "%s"', async (id) => {
     await expect(new FileReader(() => dir).get('testchain', id)).rejects.toMatchObject({ code: 'unsafe_name' });
   });
 
@@ -130,7 +130,7 @@ describe('FileReader', () => {
 });
 
 describe('ChainFiles', () => {
-  it('reads a profile anew when the file has changed', async () => {
+  it('reloads a profile when the file has changed', async () => {
     const files = new ChainFiles(() => dir);
     await write('testchain/profile.yaml', PROFILE);
     expect((await files.profile('testchain')).healthy.metricNames).toEqual(['height']);
@@ -139,7 +139,7 @@ describe('ChainFiles', () => {
     expect(await files.chains()).toEqual(['testchain']);
   });
 
-  it('names the line of an expression that is no CEL', async () => {
+  it('names the line of an invalid CEL expression', async () => {
     await write('testchain/profile.yaml', PROFILE.replace('metrics.syncing == 0', 'metrics.syncing =='));
     await expect(new ChainFiles(() => dir).profile('testchain')).rejects.toMatchObject({
       problems: [

@@ -67,7 +67,7 @@ function stored() {
 }
 
 describe('nameRunningComponent', () => {
-  it('names what the profile knows, with the address to go back to', async () => {
+  it('identifies a version from the profile, with its URL for rollback', async () => {
     expect(await name(OLD)).toBe('v1.0.0');
     expect(await stored()).toEqual({
       binary_version: 'v1.0.0',
@@ -77,12 +77,12 @@ describe('nameRunningComponent', () => {
     });
   });
 
-  it('names what a manifest offers', async () => {
+  it('identifies a version from a manifest', async () => {
     expect(await name(NEW)).toBe('v2.0.0');
     expect(await stored()).toMatchObject({ version_source: 'manifest' });
   });
 
-  it('names what a rollout installed from an archive, whose checksum is another one', async () => {
+  it('identifies a binary that a rollout extracted from an archive', async () => {
     const rolloutId = await insertRollout(database.db, { status: 'completed', target_version: 'v3.0.0' });
     await insertRolloutNode(database.db, rolloutId, await insertNode(database.db), {
       status: 'succeeded',
@@ -91,7 +91,7 @@ describe('nameRunningComponent', () => {
     expect(await name(checksumOf('9'))).toBe('v3.0.0');
   });
 
-  it('shows what nobody knows as unknown until an operator names it, and keeps that name', async () => {
+  it('shows an unrecognized binary as unknown until an operator records its version, and keeps that version', async () => {
     expect(await name(STRANGE)).toBeNull();
     expect(await stored()).toMatchObject({ binary_version: null, version_source: 'unknown', binary_checksum: STRANGE });
     await database.db
@@ -105,7 +105,7 @@ describe('nameRunningComponent', () => {
     expect(await stored()).toMatchObject({ version_source: 'operator' });
   });
 
-  it('follows a binary that somebody replaced by hand', async () => {
+  it('detects a binary that was replaced manually', async () => {
     await name(OLD);
     expect(await name(NEW)).toBe('v2.0.0');
     expect(await name(STRANGE)).toBeNull();
@@ -121,7 +121,7 @@ describe('nameRunningComponent', () => {
     expect(await name(NEW)).toBe('v1.0.0');
   });
 
-  it('tells it once: the same heartbeat again adds no event', async () => {
+  it('adds no second event for the same heartbeat', async () => {
     await name(OLD);
     await name(OLD);
     const events = await database.db.selectFrom('events').select('kind').where('node_id', '=', nodeId).execute();

@@ -42,7 +42,7 @@ async function why() {
 }
 
 describe('a node of a chain with duties', () => {
-  it('waits without a heartbeat that was judged by them: what is not known is not free', async () => {
+  it('waits until a heartbeat has been evaluated against them, because unknown does not count as free', async () => {
     expect(await why()).toMatchObject([{ code: 'duty_unknown', params: { node: 'val-1', duty: 'proposer' } }]);
     await heartbeat({ application_health: 'ok' });
     expect(await why()).toMatchObject([{ code: 'duty_unknown' }]);
@@ -56,7 +56,7 @@ describe('a node of a chain with duties', () => {
     expect(await why()).toMatchObject([{ code: 'batch_started' }]);
   });
 
-  it('is not held by one that a command on its host tells, which its agent asks right before the stop', async () => {
+  it('does not wait for a duty command, which its agent runs right before the stop', async () => {
     const ask = '  - { name: window, ask: { command: ["{binary}", wait] } }\n';
     await api.writeConfig('testchain/profile.yaml', `${DUTIES}${ask}`);
     await heartbeat({ duties: [{ name: 'proposer', free: true, waitSeconds: null, missing: [] }] });
@@ -82,6 +82,6 @@ it.each([
     'duties.2.ask',
     `${DUTIES}${['one', 'two'].map((name) => `  - { name: ${name}, ask: { command: ["{binary}"] } }\n`).join('')}`,
   ],
-])('a profile with a duty that can not be is refused by its field %s', (field, text) => {
+])('a profile with an invalid duty is rejected, naming the field %s', (field, text) => {
   expect(() => parseProfile('testchain/profile.yaml', text, 'testchain')).toThrow(field);
 });

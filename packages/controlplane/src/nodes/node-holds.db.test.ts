@@ -24,7 +24,7 @@ async function wakes(rolloutId: string): Promise<number> {
 }
 
 describe('a hold', () => {
-  it('keeps the row waiting with who, why and until when, and a release wakes its rollout', async () => {
+  it('keeps the node waiting with actor, reason and expiry, and a release wakes its rollout', async () => {
     const { db } = api.database;
     const id = await insertNode(db, { name: 'val-1' });
     const rolloutId = await insertRollout(db, { status: 'running', targets_resolved_at: new Date() });
@@ -41,7 +41,7 @@ describe('a hold', () => {
     expect((await node(id)).why.map(({ code }) => code)).not.toContain('node_held');
   });
 
-  it('ends by itself: what has expired is shown nowhere', async () => {
+  it('is no longer shown once it has expired', async () => {
     const { db, pool } = api.database;
     const id = await insertNode(db);
     await api.call('POST', `/nodes/${id}/hold`, { reason: 'disk', expires_in_seconds: 60 });
@@ -73,7 +73,7 @@ describe('in plans', () => {
   const plan = async (version: string) =>
     (await api.call<RolloutPlanView>('POST', '/rollouts/plan', wanted(version))).body;
 
-  it('a pin leaves the node out of plans to another version, and not of one to its own', async () => {
+  it('a pinned node is excluded from plans to another version, but not to its own', async () => {
     await api.writeConfig('pinned/profile.yaml', TEST_PROFILE.replaceAll('testchain', 'pinned'));
     const id = await insertNode(api.database.db, { ...chain, name: 'kept', version: 'v1.0.0' });
     await insertNode(api.database.db, { ...chain, name: 'free' });
@@ -89,7 +89,7 @@ describe('in plans', () => {
     expect((await plan('v1.0.0')).ineligible).toEqual([]);
   });
 
-  it('a held node keeps its place, and the plan says that its turn waits', async () => {
+  it('a held node stays in its batch, and the plan warns that it will wait', async () => {
     await api.writeConfig('held/profile.yaml', TEST_PROFILE.replaceAll('testchain', 'held'));
     const id = await insertNode(api.database.db, { chain_profile_id: 'held', name: 'val-held' });
     await api.call('POST', `/nodes/${id}/hold`, { reason: 'disk', expires_in_seconds: 3600 });
@@ -101,7 +101,7 @@ describe('in plans', () => {
     expect(body.warnings).toContainEqual(expect.stringMatching(/^val-held is held by key:test until 2.*Z: disk/));
   });
 
-  it('a pin is refused for a component that the node does not have, and where nobody knows what runs', async () => {
+  it('a pin is rejected for an unknown component or an unknown running version', async () => {
     const id = await insertNode(api.database.db);
     const none = await api.call<Problem>('POST', `/nodes/${id}/pin`, { reason: 'audit', binary_name: 'geth' });
     expect(none.body).toMatchObject({ code: 'unknown_binary', detail: expect.stringContaining('cometbft') });

@@ -45,7 +45,7 @@ it('the fleet is counted by chain, state, zone and version, and who is offline',
   );
 });
 
-it('one chain is counted alone, and a chain that is nowhere is none', async () => {
+it('the summary can be limited to one chain, and is empty for an unknown chain', async () => {
   expect(await get<FleetSummary>('/nodes/summary?chain_profile_id=beta')).toMatchObject({
     nodes: 1,
     zones: [{ zone: null }],
@@ -83,7 +83,7 @@ it('a config file that is not as the last rollout wrote it is drift', async () =
   ]);
 });
 
-it('what rollouts did to a node is listed newest first, in pages, with which way and how it ended', async () => {
+it('the upgrade history of a node is paged newest first, with direction and outcome', async () => {
   const { db } = api.database;
   const ended = { previous_version: 'v1.0.0', started_at: new Date(1000), ended_at: new Date(9000), duration_ms: 8000 };
   for (const [at, row] of [

@@ -96,7 +96,7 @@ describe('nodes', () => {
 });
 
 describe('join tokens', () => {
-  it('are shown once and stored as a hash, with their end', async () => {
+  it('are shown once and stored as a hash, with their expiry', async () => {
     const { id } = await addNode('joins');
     const { status, body } = await api.call<JoinTokenView>('POST', `/nodes/${id}/join-token`, {
       expires_in_seconds: 60,
@@ -109,7 +109,7 @@ describe('join tokens', () => {
     expect(Math.abs(lifetime - 60_000)).toBeLessThan(5000);
   });
 
-  it('make earlier ones that nobody used void', async () => {
+  it('invalidate earlier unused tokens', async () => {
     const { id } = await addNode('joins-again');
     await api.call('POST', `/nodes/${id}/join-token`);
     await api.call('POST', `/nodes/${id}/join-token`);
@@ -117,7 +117,7 @@ describe('join tokens', () => {
     expect((await tokens(id)).map((row) => row.expires_at.getTime() > now)).toEqual([false, true]);
   });
 
-  it('are not made for a node that is not there, nor for a second or a year', async () => {
+  it('are rejected for an unknown node, or a lifetime of a second or a year', async () => {
     const missing = '/nodes/11111111-1111-4111-8111-111111111111/join-token';
     expect((await api.call<Problem>('POST', missing)).body.code).toBe('node_not_found');
     const { id } = await addNode('joins-wrong');
@@ -128,7 +128,7 @@ describe('join tokens', () => {
 });
 
 describe('naming a version', () => {
-  it('is what an operator says of a component that the node has', async () => {
+  it('records the version that an operator gives for an existing component', async () => {
     const id = await insertNode(api.database.db);
     const { body } = await api.call<NodeView>('POST', `/nodes/${id}/components/cometbft/version`, { version: 'v9' });
     expect(body.components).toMatchObject([{ binary_version: 'v9', version_source: 'operator' }]);

@@ -52,7 +52,7 @@ describe('transitionNode', () => {
     expect(await eventsOf(nodeId)).toEqual([]);
   });
 
-  it('refuses an edge that the table does not have', async () => {
+  it('rejects an illegal transition', async () => {
     const nodeId = await insertNode(database.db);
     await expect(
       transitionNode(database.db, { ...why, nodeId, from: 'healthy', to: 'terminated' }),
@@ -64,7 +64,7 @@ describe('transitionNode', () => {
 });
 
 describe('maintenance', () => {
-  it('keeps the prior state and the owner, and gives both back', async () => {
+  it('records the prior state and the owner, and clears both when it ends', async () => {
     const nodeId = await insertNode(database.db, { state: 'degraded' });
     expect(await enterMaintenance(database.db, { ...why, nodeId, rolloutId: MINE })).toBe(true);
     expect(await maintenanceOf(nodeId)).toEqual({

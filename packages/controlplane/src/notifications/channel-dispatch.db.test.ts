@@ -31,9 +31,9 @@ const slack: ChannelConfig = { ...SLACK, ...usual, events: 'all' };
 
 let database: MigratedDatabase;
 let rolloutId: string;
-/** What the receiver took. */
+/** The messages that the receiver accepted. */
 let taken: NotificationMessage[];
-/** What it says to the next messages. */
+/** How the receiver responds to the next messages. */
 let refuse: (message: NotificationMessage) => DeliveryError | null;
 beforeEach(async () => {
   database = await createMigratedDatabase();
@@ -77,11 +77,11 @@ const channel = async () => {
   if (!view) throw new Error('it is registered');
   return view;
 };
-/** The pause after a failure is over. */
+/** Ends the backoff after a failure. */
 const rested = () => database.pool.query('update notification_channels set next_attempt_at = now()');
 const down = () => new DeliveryError('the webhook was not reached');
 
-it('tells what happens from its registration on, each event once, in order, whatever it does not want between them', async () => {
+it('sends each matching event after its registration once, in order', async () => {
   await happen(3);
   await registerChannels(database.db, [{ ...hook, events: ['rollout_paused'] }]);
   await happen(5);
@@ -93,19 +93,19 @@ it('tells what happens from its registration on, each event once, in order, what
   expect(await channel()).toMatchObject({ waiting: 0, failing_since: null, configured: true });
 });
 
-it('keeps its place while the receiver is down, and goes on in order without a gap', async () => {
+it('keeps its cursor while the receiver is down, and resumes in order without a gap', async () => {
   await registerChannels(database.db, [hook]);
   await happen(4);
   refuse = (message) => (seqOf(message) === 2 ? down() : null);
   await dispatch(hook)();
   expect(taken.map(seqOf)).toEqual([1]);
   expect(await channel()).toMatchObject({ waiting: 3, last_error: 'the webhook was not reached', dead_letters: 0 });
-  await dispatch(hook)(); // it rests: nothing is tried
+  await dispatch(hook)(); // backing off, so nothing is sent
   refuse = () => null;
   await dispatch(hook)();
   expect(taken.map(seqOf)).toEqual([1]);
   await rested();
-  await dispatch(hook)(); // another instance finds the place in the database
+  await dispatch(hook)(); // another instance reads the cursor from the database
   expect(taken.map(seqOf)).toEqual([1, 2, 3, 4]);
   expect(await channel()).toMatchObject({ failing_since: null, last_error: null });
 });
@@ -126,7 +126,7 @@ it('tries a message again under the same id', async () => {
   expect(ids).toHaveLength(3);
 });
 
-it('gives a message up after its tries, shows it as a dead letter, and sends it once more when a person says so', async () => {
+it('stores a dead letter after the last attempt, and resends it on request', async () => {
   await registerChannels(database.db, [hook]);
   await happen(2);
   refuse = (message) => (seqOf(message) === 1 ? down() : null);
@@ -148,7 +148,7 @@ it('gives a message up after its tries, shows it as a dead letter, and sends it 
   expect((await listDeliveries(database.db, query)).items).toEqual([]);
 });
 
-it('gives a message that is refused for good up at once, and goes straight on', async () => {
+it('stores a permanently rejected message as a dead letter immediately, and continues', async () => {
   await registerChannels(database.db, [hook]);
   await happen(3);
   refuse = (message) =>
@@ -159,7 +159,7 @@ it('gives a message that is refused for good up at once, and goes straight on', 
   expect(await channel()).toMatchObject({ dead_letters: 1 });
 });
 
-it('rests as long as the receiver asks for', async () => {
+it('waits as long as the receiver requests', async () => {
   await registerChannels(database.db, [hook]);
   await happen(1);
   refuse = () => new DeliveryError('the webhook answered 429', { retryAfterMs: 600_000 });
@@ -168,7 +168,7 @@ it('rests as long as the receiver asks for', async () => {
   expect(Date.parse(next_attempt_at ?? '')).toBeGreaterThan(Date.now() + 500_000);
 });
 
-it('tells people the rest of a flood in one summary, and programs every single event', async () => {
+it('summarizes a burst for Slack, but sends every event to a webhook', async () => {
   await registerChannels(database.db, [slack]);
   await happen(60);
   await dispatch(slack)();
@@ -182,7 +182,7 @@ it('tells people the rest of a flood in one summary, and programs every single e
   expect(await dispatch(slack)()).toBe(1);
 });
 
-it('sends a test at once though the line rests, and a test that is taken wakes the line', async () => {
+it('sends a test during a backoff, and a successful test ends the backoff', async () => {
   await registerChannels(database.db, [hook]);
   await happen(1);
   refuse = down;
@@ -193,7 +193,7 @@ it('sends a test at once though the line rests, and a test that is taken wakes t
   expect(taken).toMatchObject([{ kind: 'test', id: `test_${id}`, orderedBy: 'key:test' }, { kind: 'event' }]);
 });
 
-it('keeps place and dead letters of a channel that is no longer configured', async () => {
+it('keeps the cursor and dead letters of a channel that is no longer configured', async () => {
   await registerChannels(database.db, [hook]);
   await happen(1);
   refuse = () => new DeliveryError('no', { permanent: true });
@@ -207,7 +207,7 @@ it('keeps place and dead letters of a channel that is no longer configured', asy
   expect(taken.map(seqOf)).toEqual([2, 3]);
 });
 
-it('pauses longer after each failure, up to five minutes, and by chance a little shorter', () => {
+it('backs off exponentially up to five minutes, with jitter', () => {
   expect([1, 2, 3, 9, 50].map((attempts) => pauseAfter(attempts, () => 1))).toEqual([
     2000, 4000, 8000, 300_000, 300_000,
   ]);

@@ -16,25 +16,25 @@ describe('without a filter', () => {
   );
 });
 
-it('tells only of critical incidents unless incidents are asked for', () => {
+it('sends only critical incidents unless incidents are listed', () => {
   const opened = { ...paused, kind: 'incident_opened' } as const;
   expect(wants({ min_severity: 'info' }, opened)).toBe(false);
   expect(wants({ min_severity: 'info', events: ['incident_opened'] }, opened)).toBe(true);
 });
 
-it('tells every kind to a channel that wants all', () => {
+it('sends every kind of event when the filter is "all"', () => {
   for (const kind of EVENT_KINDS)
     expect(wants({ events: 'all', min_severity: 'info' }, { ...paused, kind })).toBe(true);
 });
 
-it('tells only of the chains that are named, and never of an event without a chain then', () => {
+it('sends only events of the listed chains, and none without a chain', () => {
   const filter = { events: 'all', min_severity: 'info', chains: ['testchain'] } as const;
   expect(wants({ ...filter, chains: ['testchain'] }, paused)).toBe(true);
   expect(wants({ ...filter, chains: ['other'] }, paused)).toBe(false);
   expect(wants({ ...filter, chains: ['testchain'] }, { ...paused, chain_profile_id: null })).toBe(false);
 });
 
-it('tells what matters at least as much as is wanted', () => {
+it('sends events of the minimum severity or higher', () => {
   const told = (severity: EventView['severity']) =>
     (['info', 'warning', 'critical'] as const).map((min_severity) =>
       wants({ events: 'all', min_severity }, { ...paused, severity }),

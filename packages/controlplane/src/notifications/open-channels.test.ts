@@ -54,7 +54,7 @@ const email = () => ({
   smtp: { host: '127.0.0.1', port: mail.port, tls: 'none' },
 });
 
-it('sends a webhook whose signature holds, with the event as NATS has it', async () => {
+it('sends a webhook with a valid signature and the same event payload as NATS', async () => {
   await (await opened(webhook(), { SECRET })).send(message);
   const [{ headers, body } = { headers: {}, body: '' }] = hook.received;
   const signed = `${headers['webhook-id']}.${headers['webhook-timestamp']}.${body}`;
@@ -67,13 +67,13 @@ it('sends a webhook whose signature holds, with the event as NATS has it', async
   });
 });
 
-it('writes to Slack in words, and lets nobody be mentioned by what an event says', async () => {
+it('sends readable text to Slack, and escapes mentions', async () => {
   await (await opened(slack, { HOOK: hook.url })).send(message);
   expect(hook.bodies[0]?.text).toMatch(/^:warning: \*hoodcloud: testchain: rollout paused \(rollout 22222222\)\*\n/);
   expect(hook.bodies[0]?.text).toContain('Paused by &lt;!channel&gt; &amp; friends');
 });
 
-it('tells a flood in one text with the worst first and the rest counted', async () => {
+it('summarizes a burst with the most severe events first and the rest counted', async () => {
   await (await opened(slack, { HOOK: hook.url })).send(summary);
   const text = hook.bodies[0]?.text ?? '';
   expect(text).toContain('60 events at once');
@@ -81,7 +81,7 @@ it('tells a flood in one text with the worst first and the rest counted', async 
   expect(text).toContain('… and 40 more');
 });
 
-it('mails everybody, urgent only what is critical', async () => {
+it('emails every recipient, with high priority only for critical events', async () => {
   const channel = await opened(email());
   await channel.send(message);
   await channel.send({ ...message, event: { ...event, severity: 'critical' } });
@@ -91,7 +91,7 @@ it('mails everybody, urgent only what is critical', async () => {
   expect(mail.mails.map(({ text }) => /^Importance: high/im.test(text))).toEqual([false, true]);
 });
 
-it('tells a mail that is refused for good from a server that is busy', async () => {
+it('distinguishes a permanently rejected email from a busy server', async () => {
   const channel = await opened(email());
   mail.answerToReceiver = '550 no such user';
   await expect(channel.send(message)).rejects.toMatchObject({ permanent: true });
@@ -99,14 +99,14 @@ it('tells a mail that is refused for good from a server that is busy', async () 
   await expect(channel.send(message)).rejects.toMatchObject({ permanent: false });
 });
 
-it('refuses to mail in the clear unless the configuration says so', async () => {
+it('refuses to send email without TLS unless configured to', async () => {
   const { smtp, ...rest } = email();
   const channel = await opened({ ...rest, smtp: { ...smtp, tls: 'starttls' } });
   await expect(channel.send(message)).rejects.toMatchObject({ code: 'notification_not_delivered' });
   expect(mail.mails).toEqual([]);
 });
 
-describe('a file that is wrong is refused with', () => {
+describe('an invalid file is rejected with', () => {
   it.each<[string, object, RegExp]>([
     ['a secret in it', { ...slack, url: 'https://hooks.test/T0/B0/x' }, /channels\.yaml:1:\d+: .*url.*env: NAME/],
     ['a secret that is not set', slack, /"ops": the environment variable HOOK is not set/],
@@ -127,7 +127,7 @@ describe('a file that is wrong is refused with', () => {
     expect(String(error)).not.toContain('c2hvcnQ');
   });
 
-  it('its name, when it is not there', async () => {
+  it('its name, when it does not exist', async () => {
     const opening = openChannels(join(folder, 'none.yaml'), {});
     await expect(opening).rejects.toThrow(/HOODCLOUD_NOTIFICATIONS_FILE can't be read: .*none\.yaml/);
     await expect(opening).rejects.toBeInstanceOf(ConfigError);

@@ -12,7 +12,7 @@ beforeEach(async () => {
 });
 afterEach(() => fixture.dispose());
 
-it('old events of the system go, what people did stays much longer', async () => {
+it('prunes old system events and keeps audit events much longer', async () => {
   await fixture.event(901, { actor: 'key:anna' });
   const byAnna = await fixture.event(899, { actor: 'key:anna' });
   const old = await fixture.event(201);
@@ -22,7 +22,7 @@ it('old events of the system go, what people did stays much longer', async () =>
   expect(await readCursor(fixture.db, PRUNED_EVENTS)).toBe(old);
 });
 
-it('the newest event stays, since the next number is counted from it', async () => {
+it('keeps the latest event, since the next sequence number is derived from it', async () => {
   await fixture.event(300);
   const newest = await fixture.event(300);
   await fixture.prune();
@@ -32,14 +32,14 @@ it('the newest event stays, since the next number is counted from it', async () 
   expect(await fixture.numbers()).toEqual([newest, newest + 1]);
 });
 
-it('an event that has no number yet stays, however old it is', async () => {
+it('keeps an unpublished event, however old', async () => {
   await fixture.event(300, { published_seq: null });
   const newest = await fixture.event(0);
   await fixture.prune();
   expect(await fixture.numbers()).toEqual([newest, null]);
 });
 
-it('events that a subscriber has not had stay: NATS, traces, a configured channel', async () => {
+it('keeps events that NATS, traces or a configured channel has not received', async () => {
   for (let i = 0; i < 6; i++) await fixture.event(300);
   const channel = { name: 'ops', type: 'slack' as const, filter: JSON.stringify({}) };
   await fixture.db.insertInto('notification_channels').values(channel).execute();
@@ -57,14 +57,14 @@ it('events that a subscriber has not had stay: NATS, traces, a configured channe
   expect(await fixture.numbers()).toEqual([6]);
 });
 
-it('nothing goes before NATS has had the first event', async () => {
+it('prunes nothing before NATS has received the first event', async () => {
   await fixture.event(300);
   await fixture.event(300);
   await fixture.prune({ nats: true, traces: false });
   expect(await fixture.numbers()).toEqual([1, 2]);
 });
 
-it('events of an open rollout stay, and of one that ended lately', async () => {
+it('keeps the events of unfinished and recently finished rollouts', async () => {
   const open = await fixture.attempt(0, { rollout: { status: 'paused', ended_at: null } });
   const lately = await fixture.attempt(199);
   const old = await fixture.attempt(201);
@@ -76,7 +76,7 @@ it('events of an open rollout stay, and of one that ended lately', async () => {
   expect(await fixture.numbers()).toEqual([ofOpen, ofLately, newest]);
 });
 
-it('events of an open group stay, with those of its components that ended', async () => {
+it('keeps the events of an unfinished group, including those of its finished components', async () => {
   const groupId = await insertGroup(fixture.db, { chain_profile_id: 'alpha', status: 'running' });
   const { rolloutId } = await fixture.attempt(300, { rollout: { group_id: groupId } });
   const ofGroup = await fixture.event(300, { subject_type: 'rollout_group', subject_id: groupId });
@@ -93,7 +93,7 @@ it('events of an open group stay, with those of its components that ended', asyn
   expect(await fixture.numbers()).toEqual([newest]);
 });
 
-it('an event stays while a message that tells of it is due or dead', async () => {
+it('keeps an event while its notification is due or a dead letter', async () => {
   const events = [await fixture.event(300), await fixture.event(300), await fixture.event(300)];
   const channel = { name: 'ops', type: 'slack' as const, filter: JSON.stringify({}), configured: false };
   await fixture.db.insertInto('notification_channels').values(channel).execute();

@@ -28,14 +28,14 @@ it('takes a batch of each table in turn until nothing is due', async () => {
   expect(order).toEqual(['a', 'b', 'a', 'a']);
 });
 
-it('begins no statement when its time is over, and says that more is due', async () => {
+it('starts no statement after its time is up, and reports that more rows are due', async () => {
   const long = table('a', 1_000);
   const result = await pruneInTurn(NO_DATABASE, [long], { ...LIMITS, pauseMs: 5, budgetMs: 20 });
   expect(result.more).toBe(true);
   expect(result.pruned).toBe(1_000 - long.left());
 });
 
-it('a table that fails keeps no other one from being pruned, and is told of in the end', async () => {
+it('a failing table does not stop the others, and is reported at the end', async () => {
   const broken: Pruning = { table: 'broken', prune: () => Promise.reject(new Error('no such column')) };
   const sound = table('sound', 25);
   await expect(pruneInTurn(NO_DATABASE, [broken, sound], LIMITS)).rejects.toMatchObject({

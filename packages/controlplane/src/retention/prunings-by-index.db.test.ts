@@ -7,7 +7,7 @@ import { retention } from './retention-loop.ts';
 import { KEEP } from './testing/retention-fixture.ts';
 
 const MANY = 20_000;
-/** So many of each are old enough. */
+/** The number of expired rows in each table. */
 const OLD = 200;
 const TABLES = [
   'agent_commands',
@@ -21,7 +21,7 @@ const TABLES = [
 ] as const;
 
 let database: MigratedDatabase;
-/** One connection, since each counts its scans by itself until it tells. */
+/** One connection, because each connection keeps its scan statistics private until it flushes them. */
 let db: Database;
 beforeAll(async () => {
   database = await createMigratedDatabase();
@@ -33,7 +33,7 @@ afterAll(async () => {
   await database.dispose();
 });
 
-/** Forty rollouts over five hundred nodes, the oldest first; row number `i` is so many hours old as it is far from the end. */
+/** Forty rollouts over five hundred nodes, oldest first. A row's age in hours is its distance from the end. */
 async function fill(): Promise<void> {
   const at = `now() - case when i <= ${OLD} then interval '3 years' else interval '1 hour' end`;
   const statements = `
@@ -67,7 +67,7 @@ async function fill(): Promise<void> {
   await sql.raw(statements).execute(db);
 }
 
-/** Whole tables that were read since the database was made. */
+/** The sequential scans since the database was created. */
 async function scans(): Promise<Record<string, number>> {
   await sql`select pg_stat_force_next_flush()`.execute(db);
   const { rows } = await sql<{ relname: string; seq_scan: number }>`
@@ -83,7 +83,7 @@ async function counts(): Promise<Record<string, number>> {
   return Object.fromEntries(rows.map(({ name, rows: count }) => [name, count]));
 }
 
-it('what is old is found and removed by indexes: no table is read as a whole, however much of it stays', async () => {
+it('prunes by index, without a sequential scan of any table', async () => {
   const before = await scans();
   const limits = { batch: 50, pauseMs: 0, budgetMs: 60_000 };
   await retention(db, KEEP, { nats: false, traces: false }, limits).run(new Date());

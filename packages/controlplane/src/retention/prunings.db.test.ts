@@ -18,7 +18,7 @@ afterAll(async () => {
 
 const DAY = 24 * 3600;
 
-it('forgets heartbeats after a day, but none that an open validation counts', async () => {
+it('prunes heartbeats after a day, except those that a running health check needs', async () => {
   const old = await health.node();
   const validating = await health.node();
   await health.validation(validating.nodeId);
@@ -35,7 +35,7 @@ it('forgets heartbeats after a day, but none that an open validation counts', as
   expect(rows).toEqual([{ node_id: validating.nodeId }, { node_id: validating.nodeId }]);
 });
 
-it('forgets sessions a month after their end, never an open one', async () => {
+it('prunes sessions a month after they close, and never an open one', async () => {
   const { nodeId, sessionId } = await health.node();
   const open = await health.session(nodeId);
   await retention(health.db, KEEP, { nats: false, traces: false }).run(health.at(31 * DAY));
@@ -44,7 +44,7 @@ it('forgets sessions a month after their end, never an open one', async () => {
   expect(sessionId).not.toBe(open);
 });
 
-it('forgets the answer of a creating request after a day and keeps younger ones', async () => {
+it('prunes idempotency keys after a day and keeps newer ones', async () => {
   for (const [key, hours] of [
     ['young', 23],
     ['old', 25],
@@ -57,7 +57,7 @@ it('forgets the answer of a creating request after a day and keeps younger ones'
   expect(await fixture.db.selectFrom('idempotency_keys').select('key').execute()).toEqual([{ key: 'young' }]);
 });
 
-it('forgets a plan that nobody started a month after it expired, never one that was started', async () => {
+it('prunes an unstarted plan a month after it expired, and never a started one', async () => {
   const plan = { chain_profile_id: 'c', request: json({}), plan: json({}), facts: json({}), saved_by: 'key:test' };
   const insert = async (days: number, started: boolean) => {
     const by = started ? { started_by: 'key:test', started_at: daysAgo(days) } : {};
@@ -71,7 +71,7 @@ it('forgets a plan that nobody started a month after it expired, never one that 
   expect((await fixture.ids('rollout_plans')).sort()).toEqual(kept.sort());
 });
 
-it('forgets delivered messages after a week and dead letters after three months, never one that is due', async () => {
+it('prunes delivered messages after a week and dead letters after three months, and never one that is due', async () => {
   const channel = { name: 'ops', type: 'slack' as const, filter: json({}) };
   await fixture.db.insertInto('notification_channels').values(channel).execute();
   for (const [status, days] of [

@@ -9,7 +9,7 @@ beforeEach(async () => {
 });
 afterEach(() => fixture.dispose());
 
-/** What an attempt leaves: command, proof and log, long ago. */
+/** The command, health check and log of an old attempt. */
 async function details(attempt: Awaited<ReturnType<RetentionFixture['attempt']>>): Promise<void> {
   await fixture.command(attempt, 300);
   await fixture.validation(attempt, 300);
@@ -26,7 +26,7 @@ async function left() {
 
 const ALL = { commands: 1, validations: 1, logs: 1 };
 
-it('details of a rollout go when it ended long ago; the rollout and its nodes stay', async () => {
+it('prunes the details of an old rollout, and keeps the rollout and its nodes', async () => {
   await details(await fixture.attempt(99));
   await fixture.prune();
   expect(await left()).toEqual(ALL);
@@ -62,7 +62,7 @@ it('details stay while the group of their rollout is open', async () => {
   expect(await left()).toEqual(ALL);
 });
 
-it('a command that is not settled stays, and a proof that is open', async () => {
+it('keeps an unfinished command and a running health check', async () => {
   const attempt = await fixture.attempt(300);
   for (const status of ['pending', 'delivered', 'acknowledged'] as const) {
     await fixture.command(attempt, 300, { status, outcome: null, result: null, ended_at: null });
@@ -72,7 +72,7 @@ it('a command that is not settled stays, and a proof that is open', async () => 
   expect(await left()).toMatchObject({ commands: 3, validations: 1 });
 });
 
-it('the command of a completed upgrade stays, as the way back of its node, without the log of its steps', async () => {
+it('keeps the command of a completed upgrade for rollback, without its step log', async () => {
   const attempt = await fixture.attempt(300);
   await fixture.command(attempt, 300, { operation: 'UPGRADE', status: 'failed', outcome: 'rolled_back' });
   const wayBack = await fixture.command(attempt, 300, { operation: 'UPGRADE' });
@@ -81,7 +81,7 @@ it('the command of a completed upgrade stays, as the way back of its node, witho
   expect(rows).toEqual([{ id: wayBack, outcome: 'completed', payload: Buffer.of(1), result: null }]);
 });
 
-it('what a staged host was told last stays; of one that is not, it goes and the row forgets it', async () => {
+it('keeps the latest staging command only for a host that is still staged', async () => {
   for (const [stage_state, kept] of [
     ['armed', 1],
     ['unstaged', 0],
@@ -95,7 +95,7 @@ it('what a staged host was told last stays; of one that is not, it goes and the 
   }
 });
 
-it('details stay while a subscriber has not had the events of that time', async () => {
+it('keeps details while a subscriber has not received the events of that time', async () => {
   await details(await fixture.attempt(300));
   await fixture.event(310);
   await fixture.event(0);

@@ -18,7 +18,7 @@ async function readiness(): Promise<[number, string]> {
   return [response.status, await response.text()];
 }
 
-it('is ready while something it can do without is away, and says what', async () => {
+it('stays ready while an optional dependency is down, and names it', async () => {
   expect(await readiness()).toEqual([200, 'ready\n']);
   setDegradation('NATS', '37 events wait');
   expect(await readiness()).toEqual([200, 'ready\ndegraded: NATS: 37 events wait\n']);
@@ -26,7 +26,7 @@ it('is ready while something it can do without is away, and says what', async ()
   expect(await readiness()).toEqual([200, 'ready\n']);
 });
 
-it('is not ready without what it can not do without', async () => {
+it('is not ready while a required dependency is down', async () => {
   ready = async () => {
     throw new Error('the database is away');
   };

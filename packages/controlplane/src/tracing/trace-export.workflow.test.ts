@@ -53,7 +53,7 @@ async function oneNode(): Promise<{ rolloutId: string; nodeId: string }> {
   return { rolloutId, nodeId: nodes[0] ?? '' };
 }
 
-/** Each span as the way that leads to it. */
+/** Each span as its path from the root. */
 function ways(spans: ReturnType<typeof receivedSpans>): string[] {
   const way = (id: string | undefined): string[] => {
     const span = spans.find(({ spanId }) => spanId === id);
@@ -62,7 +62,7 @@ function ways(spans: ReturnType<typeof receivedSpans>): string[] {
   return spans.map(({ spanId }) => way(spanId).join(' > '));
 }
 
-it('an upgrade is one trace from the order given to the API down to each action of the agent, at an OTLP receiver', async () => {
+it('an upgrade is exported as one trace, from the API request down to each agent action', async () => {
   await lab.db.deleteFrom('event_cursors').where('consumer', '=', 'traces').execute();
   await oneNode(); // before the export was switched on
   await exportTraces();
@@ -93,7 +93,7 @@ it('an upgrade is one trace from the order given to the API down to each action 
   }
 });
 
-it('a rollback after failed health is in the trace, and each failed part says why', async () => {
+it('a rollback after a failed health check is in the trace, and each failed span has its error', async () => {
   lab.script.agent = ({ operation }) => ({
     outcome: 'completed',
     steps: operation === 'COMPENSATE' ? [{ name: 'start_node', result: 'compensated', durationMs: 1 }] : STEPS,
@@ -109,7 +109,7 @@ it('a rollback after failed health is in the trace, and each failed part says wh
   expect(failed.sort()).toEqual(['UpgradeNodeWorkflow', 'health validation']);
 });
 
-it('a receiver that takes nothing delays nobody, and has the trace under the same ids once it takes it again', async () => {
+it('a failing receiver delays nothing, and gets the trace with the same IDs once it recovers', async () => {
   const refused: string[] = [];
   receiver.answer = ({ body }) => {
     refused.push(body);

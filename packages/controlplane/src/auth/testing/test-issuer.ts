@@ -4,16 +4,16 @@ import { exportJWK, generateKeyPair, type JWK, type JWTPayload, SignJWT } from '
 
 type Key = Awaited<ReturnType<typeof generateKeyPair>>;
 
-/** An issuer of JWTs with a JWKS page of its own on loopback; its keys can be changed and the page be taken away. */
+/** A JWT issuer with a JWKS endpoint on loopback. Tests can rotate its keys or make the endpoint fail. */
 export class TestIssuer {
   static readonly ISSUER = 'https://issuer.example';
   static readonly AUDIENCE = 'hoodcloud';
   readonly #server: Server;
   readonly #keys = new Map<string, { readonly alg: string; readonly pair: Key }>();
   #published: JWK[] = [];
-  /** How often the page was asked for. */
+  /** The number of JWKS requests. */
   asked = 0;
-  /** What the page answers; other than 200: no keys. */
+  /** The status of the JWKS endpoint. Only 200 returns keys. */
   status = 200;
 
   private constructor() {
@@ -49,7 +49,7 @@ export class TestIssuer {
     this.#published = this.#published.filter((key) => key.kid !== kid);
   }
 
-  /** A token that holds, but for what `claims` and `options` change; a claim that is undefined is left out. */
+  /** A valid token, modified by `claims` and `options`. An undefined claim is omitted. */
   async token(
     claims: JWTPayload = {},
     { kid = 'first', expiresIn = 300 }: { kid?: string; expiresIn?: number } = {},

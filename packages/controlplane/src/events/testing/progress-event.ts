@@ -1,6 +1,6 @@
 import type { NewEvent } from '../append-event.ts';
 
-/** A rollout's counters as an event, so many of its nodes done. */
+/** A progress event for a rollout with the given number of finished nodes. */
 export function progressEvent(
   rolloutId: string,
   nodes: { succeeded: number; total: number },

@@ -9,7 +9,7 @@ export interface Identity {
   readonly certificate: string;
 }
 
-/** An authority of its own for one test, with certificates for 127.0.0.1 that are good for a day. Needs openssl. */
+/** A throwaway CA for one test. Its certificates are for 127.0.0.1 and valid for a day. Requires openssl. */
 export class TestAuthority {
   readonly #folder = mkdtempSync(join(tmpdir(), 'hoodcloud-certificates-'));
   readonly certificate: string;

@@ -32,7 +32,7 @@ export class GatewayFixture {
     return new GatewayFixture(await createMigratedDatabase());
   }
 
-  /** Gateways on a database of the caller's, which outlives them. */
+  /** Gateways on a database that the caller owns and closes. */
   static over(database: MigratedDatabase): GatewayFixture {
     return new GatewayFixture({ ...database, dispose: async () => undefined });
   }

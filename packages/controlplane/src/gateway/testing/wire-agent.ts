@@ -31,7 +31,7 @@ import {
 } from '@hoodcloud/contracts/wire/agent-v1';
 
 const { join, connect } = agentGatewayService;
-/** A wait that has come to nothing; far beyond what a loaded machine needs. */
+/** The timeout for waits, far longer than a loaded machine needs. */
 const PATIENCE_MS = 60_000;
 
 /** Exchanges a join token as an agent does. @throws the gateway's ServiceError */
@@ -55,7 +55,7 @@ export function joinAt(address: string, joinToken: string): Promise<JoinResponse
 
 type Report = MessageInitShape<typeof ComponentReportSchema>;
 
-/** A component `cometbft` that runs, as the wire says it; what a test is about is overridden. */
+/** A report of a running `cometbft` component, with the test's overrides. */
 export function componentReport(report: Report = {}): Report {
   return {
     binaryName: 'cometbft',
@@ -69,8 +69,8 @@ export function componentReport(report: Report = {}): Report {
 }
 
 /**
- * The wire side of an agent: a real grpc-js client that says what a test tells it to and remembers what it hears. It
- * keeps its own list of done commands, so that a test can see how often one arrived.
+ * A real grpc-js client that acts as an agent. It sends what the test asks for and records what it receives, so that a
+ * test can count how often a command arrived.
  */
 export class WireAgent {
   readonly heard: ConnectResponse[] = [];
@@ -104,12 +104,12 @@ export class WireAgent {
     });
   }
 
-  /** Dials and says nothing yet. */
+  /** Connects without sending anything. */
   static dial(address: string, credential: string | null, channel?: ChannelCredentials): WireAgent {
     return new WireAgent(address, credential, channel);
   }
 
-  /** Dials, says hello and waits for the welcome. */
+  /** Connects, sends hello and waits for the welcome. */
   static async connect(
     address: string,
     credential: string,
@@ -156,7 +156,7 @@ export class WireAgent {
     this.send({ case: 'commandResult', value });
   }
 
-  /** Leaves as a clean agent does. */
+  /** Disconnects cleanly. */
   close(): void {
     this.#stream.end();
     this.#stream.cancel();
@@ -199,7 +199,7 @@ export class WireAgent {
     });
   }
 
-  /** Looks again whenever something is heard: hundreds of agents that poll would be busy with nothing else. */
+  /** Rechecks on each received message, because polling from hundreds of agents would use all the CPU. */
   #until<T>(look: () => T | null): Promise<T> {
     return new Promise((resolve, reject) => {
       const check = () => {

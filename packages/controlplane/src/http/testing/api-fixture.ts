@@ -43,15 +43,15 @@ export interface ApiFixtureOptions {
   readonly requestsPerMinute?: number;
   readonly dashboardFolder?: string;
   readonly signIn?: SignInSource;
-  /** Whose signatures manifests need. */
+  /** The keys that may sign manifests. */
   readonly manifestKeys?: readonly MinisignKey[];
-  /** Whose the caller stays; one of its own when left out. */
+  /** A database that the caller owns. By default the fixture creates one. */
   readonly database?: MigratedDatabase;
-  /** Beside API keys. */
+  /** In addition to API keys. */
   readonly authenticators?: (db: Database) => readonly Authenticator[];
 }
 
-/** The whole API over a real database and a config folder of its own, called without a socket. */
+/** The whole API on a real database and a temporary config directory, called without a socket. */
 export class ApiFixture {
   readonly database: MigratedDatabase;
   readonly app: FastifyInstance;
@@ -159,7 +159,7 @@ function featuresOf({ database: { db }, configDir, notifications, log, manifestK
   ];
 }
 
-/** Asks servers of the test; the addresses of examples lead out of it. */
+/** Probes only the test's own servers, because example URLs point to the internet. */
 async function probeHere(url: string): Promise<ArtifactProbe> {
   if (new URL(url).hostname === '127.0.0.1') return probeArtifactByHead(2000)(url);
   return { state: 'not_asked', size_bytes: null, remark: 'The test asks nobody outside.' };

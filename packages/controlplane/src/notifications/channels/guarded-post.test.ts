@@ -44,7 +44,7 @@ it.each([
     '::ffff:169.254.169.254',
   ],
   '64:ff9b::a9fe:a9fe',
-])('counts %s as inside', (address) => {
+])('treats %s as private', (address) => {
   expect(refusalOf(address)).toMatch(/allow_private_addresses/);
 });
 
@@ -55,7 +55,7 @@ it.each(['1.1.1.1', '172.32.0.1', '192.169.0.1', '100.128.0.1', '2606:4700:4700:
   },
 );
 
-describe('a hook that its configuration does not open', () => {
+describe('a webhook with the default restrictions', () => {
   it('is not called without TLS', async () => {
     const { message } = await failureOf(
       guardedPost({ url: receiver.url, ...closed, allow_private_addresses: true }, '{}', {}),
@@ -64,7 +64,7 @@ describe('a hook that its configuration does not open', () => {
     expect(receiver.received).toEqual([]);
   });
 
-  it('is not called inside our network, by address or by a name that leads there', async () => {
+  it('is not called on a private network, by address or by name', async () => {
     for (const url of [receiver.url, receiver.url.replace('127.0.0.1', 'localhost'), 'http://[::1]:1/']) {
       const { message } = await failureOf(guardedPost({ url, ...closed, allow_http: true }, '{}', {}));
       expect(message).toMatch(/inside a private network/);
@@ -72,7 +72,7 @@ describe('a hook that its configuration does not open', () => {
     expect(receiver.received).toEqual([]);
   });
 
-  it('is not led elsewhere by a redirect', async () => {
+  it('does not follow redirects', async () => {
     const inner = await HookReceiver.start();
     receiver.answer = () => ({ status: 307, headers: { location: inner.url } });
     const { message } = await failureOf(guardedPost({ url: receiver.url, ...open }, '{}', {}));
@@ -82,7 +82,7 @@ describe('a hook that its configuration does not open', () => {
   });
 });
 
-it('is done with any 2xx', async () => {
+it('succeeds on any 2xx', async () => {
   receiver.answer = () => ({ status: 202 });
   await guardedPost({ url: receiver.url, ...open }, '{"a":1}', { 'x-more': 'yes' });
   expect(receiver.received).toMatchObject([
@@ -107,7 +107,7 @@ it.each([
   expect(error.message).toContain(`${status}: why it is so`);
 });
 
-it('tells that nobody answered, without the address', async () => {
+it('reports a connection failure without the URL', async () => {
   await receiver.stop();
   const { message, permanent } = await failureOf(
     guardedPost({ url: `${receiver.url}?token=geheim`, ...open }, '{}', {}),

@@ -6,7 +6,7 @@ export interface ReceivedHook {
   readonly body: string;
 }
 
-/** A hook's receiver on loopback. What it answers is decided request by request; 204 unless told otherwise. */
+/** A webhook receiver on loopback. Tests can choose each response; the default is 204. */
 export class HookReceiver {
   readonly url: string;
   readonly received: ReceivedHook[] = [];
@@ -44,7 +44,7 @@ export class HookReceiver {
     return receiver;
   }
 
-  /** Bodies it took, parsed. */
+  /** The parsed bodies that it accepted. */
   get bodies(): { type?: string; text?: string; data?: { seq?: number } }[] {
     return this.received.map(({ body }) => JSON.parse(body));
   }

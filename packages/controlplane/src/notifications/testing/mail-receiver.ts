@@ -5,7 +5,7 @@ import { createServer, type Socket } from 'node:net';
 export class MailReceiver {
   readonly port: number;
   readonly mails: { readonly to: string[]; readonly text: string }[] = [];
-  /** Answer to each receiver of a mail, `250 ok` unless told otherwise. */
+  /** The reply to each recipient, `250 ok` by default. */
   answerToReceiver = '250 ok';
   readonly #close: () => Promise<void>;
 
@@ -48,7 +48,7 @@ export class MailReceiver {
       if (verb === 'QUIT') return void socket.end('221 bye\r\n');
       return say('250 ok');
     };
-    socket.on('error', () => undefined); // the other side may just go
+    socket.on('error', () => undefined); // the client may disconnect at any time
     socket.on('data', (chunk) => {
       const lines = (unread + chunk.toString('utf8')).split('\r\n');
       unread = lines.pop() ?? '';

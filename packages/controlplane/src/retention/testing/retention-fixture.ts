@@ -49,13 +49,16 @@ export class RetentionFixture {
     return this.#database.dispose();
   }
 
-  /** Runs the loop once, with small batches and no pause. @returns what it tells the runner */
+  /**
+   * Runs the loop once, with small batches and no delay.
+   * @returns the loop's result
+   */
   prune(consumers: EventConsumers = { nats: false, traces: false }): Promise<number> {
     const limits = { batch: 10, pauseMs: 0, budgetMs: 60_000 };
     return retention(this.db, KEEP, consumers, limits).run(new Date());
   }
 
-  /** A node in a rollout that ended so many days ago, unless told otherwise. */
+  /** A node in a rollout that, by default, finished the given number of days ago. */
   async attempt(days: number, { rollout = {}, node = {} }: AttemptRows = {}) {
     const ended = daysAgo(days);
     const chain = `chain-${randomUUID().slice(0, 8)}`;
@@ -76,7 +79,7 @@ export class RetentionFixture {
     return { rolloutId, nodeId, rolloutNodeId };
   }
 
-  /** A completed CONFIRM of the attempt, unless told otherwise. */
+  /** By default, a completed CONFIRM of the attempt. */
   async command(
     { rolloutId, nodeId, rolloutNodeId }: { rolloutId: string; nodeId: string; rolloutNodeId: string },
     days: number,
@@ -104,7 +107,7 @@ export class RetentionFixture {
     return id;
   }
 
-  /** A passed proof of health of the attempt, unless told otherwise. */
+  /** By default, a passed health check of the attempt. */
   async validation(
     { rolloutId, nodeId, rolloutNodeId }: { rolloutId: string; nodeId: string; rolloutNodeId: string },
     days: number,
@@ -131,7 +134,10 @@ export class RetentionFixture {
     return id;
   }
 
-  /** An event of the system that everybody could read, unless told otherwise. @returns its number */
+  /**
+   * By default, a published system event.
+   * @returns its sequence number
+   */
   async event(days: number, row: Partial<Insertable<EventsTable>> = {}): Promise<number> {
     this.#seq += 1;
     await this.db
@@ -149,7 +155,7 @@ export class RetentionFixture {
     return this.#seq;
   }
 
-  /** The numbers that are left, and how many events wait for theirs. */
+  /** The remaining sequence numbers, and the number of unpublished events. */
   async numbers(): Promise<(number | null)[]> {
     const rows = await this.db.selectFrom('events').select('published_seq').orderBy('published_seq').execute();
     return rows.map((row) => row.published_seq);

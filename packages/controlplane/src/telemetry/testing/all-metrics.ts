@@ -10,7 +10,7 @@ import { queueInstruments } from '../queue-metrics.ts';
 import '../reconciler-metrics.ts';
 import { metrics } from '../registry.ts';
 
-/** For tests: the registry of a process of every role: each metric that is told, before anything is counted. */
+/** A registry with the metrics of every role, before anything has been counted. */
 export function allMetrics(): Registry {
   if (metrics.getSingleMetric('hoodcloud_rollout_total')) return metrics;
   rolloutInstruments(metrics);
