@@ -60,7 +60,7 @@ describe.each(Object.entries(ALLOWED))('hoodctl rollout %s', (control, allowed) 
   });
 
   it.each(ROLLOUT_STATUSES.filter((status) => !allowed.includes(status)))(
-    'is refused with a sentence while the rollout is %s',
+    'is refused with a message while the rollout is %s',
     async (status) => {
       const { code, err } = await order(control, status, '--dry-run');
       expect(code).toBe(1);
@@ -69,7 +69,7 @@ describe.each(Object.entries(ALLOWED))('hoodctl rollout %s', (control, allowed) 
   );
 });
 
-it('orders nothing when it is only asked whether it may', async () => {
+it('stores no request on a dry run', async () => {
   const { id } = await order('cancel', 'running', '--dry-run');
   const controls = await api.database.db
     .selectFrom('rollout_controls')
@@ -79,7 +79,7 @@ it('orders nothing when it is only asked whether it may', async () => {
   expect(controls).toEqual([]);
 });
 
-it('stores who ordered what, and why', async () => {
+it('stores the action with its actor and reason', async () => {
   const { id } = await order('force', 'running', '--reason', 'a fork is near');
   const controls = await api.database.db
     .selectFrom('rollout_controls')

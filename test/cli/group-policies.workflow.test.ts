@@ -44,7 +44,7 @@ component_order:
   - { binary_name: companion, upgrade_id: companion-v2 }
 `;
 
-/** How each policy ends, and what the operator orders on the way. */
+/** The operator's commands under each policy, with their exit codes. */
 const COURSES: Readonly<Record<FailurePolicy, readonly (readonly [words: string, exitCode: number])[]>> = {
   partial_ok: [['group create -f group.yaml --start --watch', 1]],
   rollback_all: [['group create -f group.yaml --start --watch', 0]],
@@ -90,7 +90,7 @@ afterAll(async () => {
   await lab.close();
 });
 
-/** The words of a command line, quotes taken as a shell takes them. */
+/** Splits a command line into words, honouring double quotes. */
 const wordsOf = (line: string): string[] =>
   [...line.matchAll(/"([^"]*)"|(\S+)/g)].map(([, quoted, plain]) => quoted ?? plain ?? '');
 
@@ -103,7 +103,7 @@ function readable(text: string): string {
       return `<id ${known.indexOf(id) + 1}>`;
     })
     .replaceAll(/node-[0-9a-f]{8}/g, 'node-x')
-    .replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, '<time>');
+    .replaceAll(/\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC/g, '<time>');
 }
 
 /** The nodes of one policy: fresh ones, so that each starts from the old versions. */
@@ -119,7 +119,7 @@ async function freshNodes(): Promise<void> {
   }
 }
 
-/** Runs a command line that may watch; fails with how things stand when it never ends. */
+/** Runs a command line that may watch. On a timeout, fails with the current state. */
 async function hoodctl(line: string): Promise<CliRun> {
   const words = wordsOf(line).map((word) => (word === 'group.yaml' ? join(api.configDir, word) : word));
   let ended = false;
@@ -180,7 +180,7 @@ it('the page of transcripts can be written', () => {
     '<!-- Written by test/cli/group-policies.workflow.test.ts with HOODCLOUD_WRITE_DOCS=1. -->',
     '',
     'Two hosts, each with an execution client and its companion, upgraded as a group in batches of one. The companion of',
-    'the second host fails. Real API, engine, worker and `hoodctl`; the agents are scripted. Ids and times are masked.',
+    'the second host fails. Real API, Temporal, worker and `hoodctl`; the agents are scripted. Ids and times are masked.',
     '',
   ];
   writeFileSync(PAGE, [...head, ...transcripts].join('\n'));

@@ -50,7 +50,7 @@ afterAll(async () => {
   await api.dispose();
 });
 
-/** A webhook to the receiver, and one whose receiver nobody can reach. */
+/** One webhook to the receiver and one to an unreachable address. */
 async function configured(): Promise<OpenChannel[]> {
   const here = { allow_http: true, allow_private_addresses: true, type: 'webhook', secret: { env: 'SECRET' } };
   const file = join(api.configDir, 'channels.yaml');
@@ -67,8 +67,8 @@ const listed = async () => JSON.parse((await hoodctl('list', '--output', 'json')
 const letters = async (): Promise<NotificationDeliveryView[]> =>
   JSON.parse((await hoodctl('dead-letters', '--output', 'json')).out);
 
-it('hoodctl notification test tells what the receiver answered', async () => {
-  expect(await hoodctl('test', 'bot')).toMatchObject({ code: 0, out: 'The receiver of bot took the test message.\n' });
+it('hoodctl notification test reports the response of the receiver', async () => {
+  expect(await hoodctl('test', 'bot')).toMatchObject({ code: 0, out: 'Delivered the test message to bot.\n' });
   expect(receiver.bodies).toMatchObject([{ type: 'test', data: { ordered_by: 'key:test' } }]);
   const { code, err } = await hoodctl('test', 'gone');
   expect(code).toBe(1);
@@ -76,7 +76,7 @@ it('hoodctl notification test tells what the receiver answered', async () => {
   expect(await hoodctl('test', 'nobody')).toMatchObject({ code: 1, err: expect.stringContaining('nobody') });
 });
 
-it('a channel that is down delays no other; what it gave up is listed, and sent once more by hand', async () => {
+it('a failing channel delays no other, and its dead letters can be listed and retried', async () => {
   const rolloutId = await insertRollout(api.database.db, { status: 'running' });
   await appendEvent(api.database.db, {
     kind: 'rollout_paused',
@@ -93,14 +93,14 @@ it('a channel that is down delays no other; what it gave up is listed, and sent 
   expect(letter).toMatchObject({ channel: 'gone', event_kind: 'rollout_paused', rollout_id: rolloutId, attempts: 1 });
   const { code, err } = await hoodctl('retry', letter.id.slice(0, 8));
   expect([code, err]).toEqual([1, expect.stringContaining('the hook was not reached')]);
-  expect((await hoodctl('retry', '--channel', 'gone')).out).toMatch(/^1 sent once more/);
+  expect((await hoodctl('retry', '--channel', 'gone')).out).toMatch(/^1 queued for redelivery/);
   await until('the try', async () => (await letters()).some(({ id, attempts }) => id === letter.id && attempts === 3));
   expect((await hoodctl('retry')).code).toBe(2);
 });
 
-it('shows how channels do, and no address or secret anywhere', async () => {
+it('shows the status of channels without revealing URLs or secrets', async () => {
   const { out } = await hoodctl('list');
-  expect(out).toMatch(/bot +webhook +works/);
+  expect(out).toMatch(/bot +webhook +ok/);
   expect(out).toMatch(/gone +webhook +failing since/);
   const answers = JSON.stringify([await listed(), await letters(), out, logged]);
   expect(answers).not.toContain('hidden-in-the-address');

@@ -2,10 +2,10 @@ import { resolve } from 'node:path';
 import axe from 'axe-core';
 import { type Browser, chromium, type Page } from 'playwright-core';
 
-/** Debian's; nothing is downloaded. */
+/** Debian's Chromium, so that nothing is downloaded. */
 const PROGRAM = '/usr/bin/chromium';
 
-/** As `npm run build:dashboard` leaves it; vitest's set-up has just built it. */
+/** The output of `npm run build:dashboard`, which vitest's setup has just run. */
 export const DASHBOARD = resolve(import.meta.dirname, '../../dist/dashboard');
 
 export const DESKTOP = { width: 1280, height: 860 };
@@ -17,18 +17,23 @@ export function openBrowser(): Promise<Browser> {
 
 export interface SignedIn {
   readonly page: Page;
-  /** Console errors, errors of scripts, refusals of the page's policy, and requests to anybody but its own origin. */
+  /** Console errors, script errors, Content Security Policy violations and requests to other origins. */
   readonly complaints: string[];
   close(): Promise<void>;
 }
 
-/** A fresh tab that is signed in as a person is: the key typed into the form. */
+/** Opens a new tab and signs in by typing the key into the form. */
 export async function signIn(
   browser: Browser,
   { url, key }: { readonly url: string; readonly key: string },
   look: { readonly scheme: 'light' | 'dark'; readonly size: typeof DESKTOP },
 ): Promise<SignedIn> {
-  const context = await browser.newContext({ colorScheme: look.scheme, viewport: look.size, reducedMotion: 'reduce' });
+  const context = await browser.newContext({
+    colorScheme: look.scheme,
+    viewport: look.size,
+    reducedMotion: 'reduce',
+    timezoneId: 'UTC',
+  });
   const page = await context.newPage();
   const complaints: string[] = [];
   page.on('console', (message) => {
@@ -49,12 +54,12 @@ export async function signIn(
 }
 
 /**
- * What axe finds against WCAG 2 AA and its own good practice: each as rule, help and where.
- * @param rules `colours`: of a page that is looked at in other colours, what colours can break
+ * The axe violations of WCAG 2 AA and best practices, each with its rule, help text and element.
+ * @param rules `colours` runs only the rules that a different colour scheme can break
  */
 export async function accessibilityViolations(page: Page, rules: 'all' | 'colours' = 'all'): Promise<string[]> {
   const only = rules === 'all' ? '' : `, runOnly: ['color-contrast', 'link-in-text-block']`;
-  await page.evaluate(axe.source); // by the debugger's way in: the page's policy refuses foreign scripts
+  await page.evaluate(axe.source); // injected through the debugger, because the page's policy blocks foreign scripts
   const found = await page.evaluate<{ id: string; help: string; nodes: { html: string; failureSummary?: string }[] }[]>(
     `axe.run(document, { resultTypes: ["violations"]${only} }).then(({ violations }) => violations)`,
   );

@@ -38,7 +38,7 @@ afterEach(async () => {
   tab = null;
 });
 
-/** A page as somebody sees it, live. */
+/** Signs in, opens a page and waits until it is live. */
 async function look(path: string, text: string, key = api.key): Promise<Page> {
   tab = await signIn(browser, { url, key }, { scheme: 'light', size: DESKTOP });
   await tab.page.goto(`${url}${path}`);
@@ -54,10 +54,10 @@ const isLive = (page: Page) =>
     .waitFor();
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
 
-/** Answers the question that is asked. */
+/** Enters a reason in the confirmation dialog and confirms. */
 async function say(page: Page, why: string, order: string): Promise<void> {
   const dialog = page.getByRole('dialog');
-  await dialog.getByLabel('Why').fill(why);
+  await dialog.getByLabel('Reason').fill(why);
   await dialog.getByRole('button', { name: order, exact: true }).click();
 }
 
@@ -70,21 +70,21 @@ const controls = (rolloutId: string) =>
 
 const APPROVAL = 'Breaking migration: an operator must approve the canary batch.';
 
-it('who created a rollout reads that a second person must approve it, and can not', async () => {
+it('the creator of a rollout cannot approve it and sees that a second person must', async () => {
   const page = await look('/approvals', APPROVAL, anna);
   await page.getByText('key:anna is no second person').waitFor();
   expect(await button(page, 'Approve canaries').isDisabled()).toBe(true);
   expect(await button(page, 'Pause').isDisabled()).toBe(false);
 });
 
-it('who may only look is offered no order', async () => {
+it('a read-only user has all actions disabled', async () => {
   const page = await look('/approvals', APPROVAL, onlooker);
   await page.getByText('key:looks may only look').waitFor();
   expect(await button(page, 'Approve canaries').isDisabled()).toBe(true);
   expect(await button(page, 'Pause').isDisabled()).toBe(true);
 });
 
-it('a second person approves where it waits, told what it means, with a reason', async () => {
+it('a second person sees the consequences and approves with a reason', async () => {
   const page = await look('/approvals', APPROVAL);
   await button(page, 'Approve canaries').click();
   await page.getByRole('dialog').getByText('may not be readable by the old version').waitFor();
@@ -95,26 +95,26 @@ it('a second person approves where it waits, told what it means, with a reason',
   expect(await controls(fleet.waitingId)).toEqual([approval]);
 });
 
-it('what changed while one decided is not ordered: it says so, and one looks again (If-Match)', async () => {
+it('an action is rejected if the rollout changed while the dialog was open (If-Match)', async () => {
   const page = await look(`/rollouts/${fleet.rolloutId}`, 'validator-01');
   await button(page, 'Pause').click();
   const path = `/rollouts/${fleet.rolloutId}/pause`;
   expect((await api.call('POST', path, { reason: 'somebody else was quicker' })).status).toBe(200);
   await say(page, 'too late', 'Pause');
-  await page.getByRole('alert').filter({ hasText: 'it changed meanwhile' }).waitFor();
+  await page.getByRole('alert').filter({ hasText: 'it changed in the meantime' }).waitFor();
   expect(await accessibilityViolations(page)).toEqual([]);
-  await page.getByRole('button', { name: 'Look again' }).click();
+  await page.getByRole('button', { name: 'Review changes' }).click();
   await page.getByRole('dialog').waitFor({ state: 'detached' });
   expect((await controls(fleet.rolloutId)).map(({ reason }) => reason)).toEqual(['somebody else was quicker']);
 });
 
-it('an incident is acknowledged and resolved with a reason, which the audit shows with who', async () => {
+it('an incident is acknowledged and resolved, and the audit log shows the reason', async () => {
   const page = await look('/incidents', 'validator-06 failed to start');
   await button(page, 'Acknowledge').click();
   await say(page, 'I read its log', 'Acknowledge');
-  await page.getByText('There is none.').waitFor(); // of those that are open
+  await page.getByText('No incidents found.').waitFor(); // the list shows open incidents only
   await page.getByText('Acknowledged', { exact: true }).click();
-  await page.getByText('key:test is on it').waitFor();
+  await page.getByText('acknowledged by key:test').waitFor();
   await button(page, 'Resolve').click();
   await say(page, 'a bad download', 'Resolve');
   await page.getByRole('dialog').waitFor({ state: 'detached' });
@@ -126,14 +126,14 @@ it('an incident is acknowledged and resolved with a reason, which the audit show
   expect(stored).toEqual([{ status: 'resolved', resolved_by: 'key:test' }]);
 });
 
-it('a node shows how each rollout ended there, and the log of the failed version to who may read it', async () => {
+it('a node page shows the outcome of each rollout and the log of the failed version', async () => {
   const page = await look(`/nodes/${fleet.failedNodeId}`, 'cometbft did not stay up');
   await button(page, 'Log of the failed version').click();
   await page.getByLabel('Last lines of the failed version').getByText('panic: unknown file type').waitFor();
   expect(await accessibilityViolations(page)).toEqual([]);
 });
 
-it('the fleet is counted by the server, and a count leads to its nodes by the address', async () => {
+it('clicking a fleet count filters the nodes and updates the URL', async () => {
   const page = await look('/nodes', 'full-0003');
   await page.getByRole('list', { name: 'Version drift' }).getByText('5 × v0.21.0').waitFor();
   await page.getByRole('button', { name: /degraded/ }).click();
@@ -143,16 +143,16 @@ it('the fleet is counted by the server, and a count leads to its nodes by the ad
   await expect.poll(() => page.getByRole('table', { name: 'nodes' }).getAttribute('aria-rowcount')).toBe('13');
 });
 
-it('the audit is filtered by the server, and the filter is in the address', async () => {
-  const page = await look('/audit', 'v0.21.0 mends the halt');
-  await page.getByLabel('Who', { exact: true }).fill('nobody');
-  await page.getByText('Nothing fits.').waitFor();
+it('the audit log is filtered by the server, and the filter is in the URL', async () => {
+  const page = await look('/audit', 'v0.21.0 fixes the halt');
+  await page.getByLabel('Actor', { exact: true }).fill('nobody');
+  await page.getByText('No events match.').waitFor();
   expect(new URL(page.url()).search).toBe('?actor=nobody');
   await page.goto(`${url}/audit?by=system&actor=worker`);
   await page.getByText('validator-01').first().waitFor();
 });
 
-it('keys go to pages, the focus goes along, and they can be switched off (WCAG 2.1.4)', async () => {
+it('shortcuts open pages and move the focus, and can be disabled (WCAG 2.1.4)', async () => {
   const page = await look('/rollouts', APPROVAL);
   await page.keyboard.press('g');
   await page.keyboard.press('c');
@@ -163,7 +163,7 @@ it('keys go to pages, the focus goes along, and they can be switched off (WCAG 2
   const dialog = page.getByRole('dialog');
   await dialog.getByText('Keyboard shortcuts').waitFor();
   expect(await accessibilityViolations(page)).toEqual([]);
-  await dialog.getByLabel('Shortcuts are on').press('Space');
+  await dialog.getByLabel('Enable shortcuts').press('Space');
   await page.keyboard.press('Escape');
   await dialog.waitFor({ state: 'detached' });
   await page.keyboard.press('?');
@@ -172,11 +172,11 @@ it('keys go to pages, the focus goes along, and they can be switched off (WCAG 2
   expect([await dialog.count(), new URL(page.url()).pathname]).toEqual([0, '/chains']);
 });
 
-it('after a lost connection nothing old is shown as new: it is live when everything was read anew', async () => {
+it('after a reconnect, the page is live only once all data has been refetched', async () => {
   const page = await look(`/rollouts/${fleet.rolloutId}`, 'validator-01');
   expect(await button(page, 'Cancel rollout').isDisabled()).toBe(false);
   proxy.cut();
-  await page.getByRole('alert').filter({ hasText: 'Not live since' }).waitFor();
+  await page.getByRole('alert').filter({ hasText: 'Connection lost at' }).waitFor();
   expect(await button(page, 'Cancel rollout').isDisabled()).toBe(true);
   const { db } = api.database;
   await db.updateTable('rollouts').set({ status: 'canceled' }).where('id', '=', fleet.rolloutId).execute();
@@ -190,9 +190,9 @@ it('after a lost connection nothing old is shown as new: it is live when everyth
     await held;
     await route.continue();
   });
-  proxy.mend();
+  proxy.restore();
   await expect.poll(() => asked, { timeout: 60_000 }).toBeGreaterThan(0);
-  expect(await page.getByRole('alert').filter({ hasText: 'Not live since' }).count()).toBe(1);
+  expect(await page.getByRole('alert').filter({ hasText: 'Connection lost at' }).count()).toBe(1);
   expect(await button(page, 'Cancel rollout').isDisabled()).toBe(true);
   release?.();
   await isLive(page);

@@ -25,7 +25,7 @@ afterAll(async () => {
 
 const enter = (size = DESKTOP): Promise<SignedIn> => signIn(browser, { url, key: api.key }, { scheme: 'light', size });
 
-/** Every page: its path, and a text that only its data brings. */
+/** Every page: its name, its path, and a text that appears only once its data has loaded. */
 const PAGES: readonly (readonly [string, () => string, string])[] = [
   ['rollouts', () => '/rollouts', 'Breaking migration: an operator must approve the canary batch.'],
   ['rollout', () => `/rollouts/${fleet.rolloutId}`, 'Being upgraded: 3 nodes (batch 1).'],
@@ -35,10 +35,10 @@ const PAGES: readonly (readonly [string, () => string, string])[] = [
   ['groups', () => '/groups', 'execution is being upgraded, component 1 of 2.'],
   ['approvals', () => '/approvals', 'Breaking migration: an operator must approve the canary batch.'],
   ['policies', () => '/policies', 'frozen now'],
-  ['audit', () => '/audit', 'v0.21.0 mends the halt at block 4,180,000'],
+  ['audit', () => '/audit', 'v0.21.0 fixes the halt at block 4,180,000'],
   ['chains', () => '/chains', '4,181,023'],
   ['chain', () => '/chains/celestia-mocha', 'unknown field "colour"'],
-  ['plans', () => '/plans', 'No plan is saved.'],
+  ['plans', () => '/plans', 'No saved plans.'],
   ['new-plan', () => '/plans/new', 'Show the plan'],
   ['group', () => `/groups/${fleet.groupId}`, 'companion to v2.0.0'],
 ];
@@ -48,7 +48,7 @@ const DEVICES = [
   ['phone', PHONE],
 ] as const;
 const SCHEMES = ['light', 'dark'] as const;
-/** Pictures of moments, beside those of pages. */
+/** Screenshots of states other than the plain pages. */
 const MOMENTS = ['sign-in-light-desktop', 'pause-light-desktop', 'not-live-light-desktop'];
 
 /** How much wider than its window the page is, in pixels. */
@@ -72,7 +72,7 @@ describe.each(DEVICES)('on a %s', (device, size) => {
   afterAll(() => tab?.close());
 
   it.each(PAGES)(
-    '%s shows what is, light and dark, without barriers, errors or foreign requests',
+    '%s shows its data in light and dark, without accessibility violations, errors or foreign requests',
     async (name, path, text) => {
       const { page, complaints } = tab;
       await open(page, path(), text);
@@ -89,7 +89,7 @@ describe.each(DEVICES)('on a %s', (device, size) => {
   );
 });
 
-it('a wrong key is refused with a sentence, and what is typed is kept nowhere', async () => {
+it('a wrong key is rejected with a message and is not stored', async () => {
   const page = await browser.newPage();
   await page.goto(`${url}/rollouts`);
   await page.getByLabel('API key').fill('hc_wrong.key');
@@ -101,7 +101,7 @@ it('a wrong key is refused with a sentence, and what is typed is kept nowhere', 
   await page.close();
 });
 
-it('a list holds only the rows in sight, and asks for more while it is scrolled', async () => {
+it('a list renders only the visible rows and loads more on scrolling', async () => {
   const { page, close } = await enter();
   await open(page, '/nodes', 'full-0003');
   const rows = page.getByRole('table', { name: 'nodes' });
@@ -118,13 +118,13 @@ it('a list holds only the rows in sight, and asks for more while it is scrolled'
   await close();
 });
 
-it('a pause is explained, asks why, and is stored with reason and actor, by the keyboard alone', async () => {
+it('a pause is explained, confirmed by keyboard alone, and stored with reason and actor', async () => {
   const { page, complaints, close } = await enter();
   await open(page, `/rollouts/${fleet.rolloutId}`, 'validator-01');
   await page.getByRole('button', { name: 'Pause', exact: true }).focus();
   await page.keyboard.press('Enter');
   const dialog = page.getByRole('dialog');
-  await dialog.getByText('3 nodes under way will end first').waitFor();
+  await dialog.getByText('3 nodes in progress will finish').waitFor();
   expect(await accessibilityViolations(page)).toEqual([]);
   await screenshot(page, 'pause-light-desktop', { whole: false });
   await page.keyboard.type('the disk alarm of validator-09');
@@ -138,7 +138,7 @@ it('a pause is explained, asks why, and is stored with reason and actor, by the 
   await close();
 });
 
-it('what happens appears without a reload', async () => {
+it('events appear without a reload', async () => {
   const { page, close } = await enter();
   await open(page, `/rollouts/${fleet.rolloutId}`, 'validator-01');
   const { db } = api.database;
@@ -161,20 +161,20 @@ it('what happens appears without a reload', async () => {
   await close();
 });
 
-it('a lost connection is said with its time, and nothing can be ordered from old data', async () => {
+it('a lost connection is shown with its time and disables actions', async () => {
   const { page, close } = await enter();
   await open(page, `/rollouts/${fleet.rolloutId}`, 'validator-01');
   await api.app.close();
-  await page.getByText(/Not live since \d\d:\d\d:\d\d UTC/).waitFor();
+  await page.getByText(/Connection lost at \d\d:\d\d:\d\d\./).waitFor();
   expect(await page.getByRole('button', { name: 'Cancel rollout' }).isDisabled()).toBe(true);
   expect(await accessibilityViolations(page)).toEqual([]);
   await screenshot(page, 'not-live-light-desktop', { whole: false });
   await close();
 });
 
-it('the documents have a picture of every page, light and dark, desktop and phone, and none of a page that is gone', () => {
+it('the docs have screenshots of exactly the current pages, light and dark, desktop and phone', () => {
   const ofPages = PAGES.flatMap(([name]) =>
     DEVICES.flatMap(([device]) => SCHEMES.map((scheme) => `${name}-${scheme}-${device}`)),
   );
-  expect(documentedScreenshots(), 'npm run screenshots makes them anew').toEqual([...ofPages, ...MOMENTS].sort());
+  expect(documentedScreenshots(), 'npm run screenshots regenerates them').toEqual([...ofPages, ...MOMENTS].sort());
 });

@@ -42,7 +42,7 @@ target_url: https://releases.example.org/cometbft/${version}/cometbft-linux-amd6
 target_checksum: ${checksumOf('b')}
 ${more}`;
 
-/** The config folder of the example: a chain in order, one whose profile is wrong, a manifest that no rollout can use. */
+/** The example config directory: a valid chain, a chain with an invalid profile, and an invalid manifest. */
 export const EXAMPLE_FILES: Readonly<Record<string, string>> = {
   'celestia-mocha/profile.yaml': PROFILE,
   'celestia-mocha/runtime.yaml': 'runtime: { type: systemd }\n',
@@ -66,7 +66,7 @@ config_changes:
 const minutesAgo = (minutes: number) => new Date(Date.now() - minutes * 60_000);
 const NODE_VERSION = { source_version: 'v0.20.4', target_version: 'v0.21.0', binary_name: 'cometbft' };
 
-/** A night before a fork: a rollout with a failure under way, one that waits for a person, a group, an incident, 400 nodes. */
+/** Inserts a running rollout with a failure, one that awaits approval, a group, an incident and 400 nodes. */
 export async function insertExampleFleet(db: Database): Promise<ExampleFleet> {
   const rolloutId = await insertRollout(db, {
     ...NODE_VERSION,
@@ -129,7 +129,7 @@ function rowOf(index: number): Parameters<typeof insertRolloutNode>[3] {
   const ended = { attempt_count: 1, started_at: minutesAgo(20), ended_at: minutesAgo(14), duration_ms: 95_000 };
   if (index < 5) return { batch_index, status: 'succeeded', upgrade_phase: 'COMPLETED', downtime_ms: 2100, ...ended };
   if (index === 5) {
-    const error_message = 'cometbft did not stay up: it ended with exit status 2; it said: panic: unknown file type';
+    const error_message = 'cometbft did not stay up: it exited with status 2: panic: unknown file type';
     const why = reason('upgrade_rolled_back', { error: error_message });
     const told = { error_message, status_reason: why.code, status_reason_params: json(why.params) };
     const log_tail = json(['opening the application database', 'panic: unknown file type', 'exit status 2']);
@@ -162,7 +162,7 @@ async function insertHistory(db: Database, rolloutId: string, nodes: readonly st
     actor: 'key:anna',
     data: { from: 'pending', to: 'running', direction: 'upgrade' },
   });
-  const why = 'v0.21.0 mends the halt at block 4,180,000';
+  const why = 'v0.21.0 fixes the halt at block 4,180,000';
   const ordered = { ...of, kind: 'rollout_control_ordered', actor: 'key:anna' } as const;
   await appendEvent(db, { ...ordered, data: { control: 'start', reason: why } });
   for (const nodeId of nodes.slice(0, 9)) {
@@ -176,15 +176,14 @@ async function insertHistory(db: Database, rolloutId: string, nodes: readonly st
     nodeId: failedNode,
     rolloutId,
     dedupeKey: `attempt-${failedNode}`,
-    summary:
-      'validator-06 failed to start v0.21.0 and runs v0.20.4 again: read its log, then retry it or leave it out.',
+    summary: 'validator-06 failed to start v0.21.0 and runs v0.20.4 again: read its log, then retry or skip it.',
     recoveryPlan: 'Restore the snapshot of last night before you retry.',
     reason: reason('upgrade_rolled_back', { error: 'cometbft did not stay up: it ended with exit status 2' }),
     actor: 'system:worker',
   });
 }
 
-/** A rollout that waits for an approval, one that is over, and enough nodes that a list has to be virtual. */
+/** A rollout that awaits approval, a finished one, and enough nodes to need a virtualised list. */
 async function insertOthers(db: Database): Promise<string> {
   const needsApproval = reason('waiting_for_approval', {});
   await db
@@ -220,7 +219,7 @@ async function insertOthers(db: Database): Promise<string> {
   return waitingId;
 }
 
-/** A rule of each kind; the freeze stands, and holds some nodes of the rollout under way. */
+/** One policy of each kind. The freeze is active and blocks some nodes of the running rollout. */
 async function insertPolicies(db: Database): Promise<void> {
   const [from, to] = [minutesAgo(30).toISOString(), minutesAgo(-3 * 1440).toISOString()];
   await insertPolicy(db, 'freeze', 'payout', {
@@ -249,7 +248,7 @@ async function insertExampleGroup(db: Database): Promise<string> {
   });
 }
 
-/** Every host and the chain are heard of this moment, however long a test has taken so far. */
+/** Refreshes all heartbeats and the chain height, so that nothing goes stale during a slow test. */
 export async function keepAlive(db: Database): Promise<void> {
   await db.updateTable('nodes').set({ last_heartbeat_at: new Date() }).execute();
   await db.updateTable('chain_heights').set({ grew_at: new Date() }).where('chain_profile_id', '=', CHAIN).execute();

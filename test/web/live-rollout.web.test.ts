@@ -10,7 +10,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { DESKTOP, openBrowser, type SignedIn, signIn } from './browser.ts';
 
-/** Whole rollouts, steered by a browser alone: real API, engine, worker and database; only the agents are scripted. */
+/** Whole rollouts controlled from a browser: real API, Temporal, worker and database, with scripted agents. */
 
 const DASHBOARD = resolve(import.meta.dirname, '../../dist/dashboard');
 const SOON = 60_000;
@@ -38,12 +38,12 @@ afterAll(async () => {
   await lab?.close();
 });
 
-/** What one test left in the console isn't the next one's complaint. */
+/** Console errors of one test must not fail the next. */
 beforeEach(() => {
   tab.complaints.length = 0;
 });
 
-/** A pending rollout over nodes with the given names; their agents answer what `answers` holds, and are silent until then. */
+/** Creates a pending rollout over the named nodes. Each agent is silent until the test gives it an answer. */
 async function scene(chain: string, names: readonly string[], options: Parameters<typeof insertRollout>[1]) {
   await api.writeConfig(`${chain}/profile.yaml`, TEST_PROFILE.replace('testchain', chain));
   const answers = new Map<string, ScriptedAnswer>();
@@ -61,7 +61,7 @@ async function scene(chain: string, names: readonly string[], options: Parameter
 const DONE: ScriptedAnswer = { outcome: 'completed' };
 const UNDONE: ScriptedAnswer = { outcome: 'rolled_back', error: 'noded ended with exit status 2' };
 
-/** Presses a control, says why and confirms. */
+/** Clicks an action, enters a reason and confirms. */
 async function order(page: Page, button: string, why: string): Promise<void> {
   await page.getByRole('button', { name: button, exact: true }).click({ timeout: SOON });
   const dialog = page.getByRole('dialog');
@@ -70,7 +70,7 @@ async function order(page: Page, button: string, why: string): Promise<void> {
   await dialog.waitFor({ state: 'detached', timeout: SOON });
 }
 
-/** Names of the nodes in the two batches, which are drawn when the rollout starts. */
+/** The node names of the two batches, which are assigned when the rollout starts. */
 async function batchesOf(rolloutId: string): Promise<[string[], string[]]> {
   const rows = await lab.db
     .selectFrom('rollout_nodes as rn')
@@ -82,9 +82,9 @@ async function batchesOf(rolloutId: string): Promise<[string[], string[]]> {
   return [of(0), of(1)];
 }
 
-/** Waits until the page says it, without a reload. */
+/** Waits until the text appears, without a reload. */
 const says = (page: Page, text: string | RegExp) => page.getByText(text).first().waitFor({ timeout: SOON });
-/** What changes its status by itself is another thing than what one looked at: an order upon that would be refused. */
+/** Waits for a status. An action sent before the page shows a status change would fail its If-Match check. */
 const stands = (page: Page, status: string) =>
   page
     .locator('.status')
@@ -94,7 +94,7 @@ const stands = (page: Page, status: string) =>
 const rowSays = (page: Page, node: string, text: string) =>
   page.locator('.rows-row').filter({ hasText: node }).getByText(text).first().waitFor({ timeout: SOON });
 
-it('a rollout is started, paused, resumed, mended and taken back', async () => {
+it('a rollout is started, paused, resumed, retried and rolled back', async () => {
   const { page, complaints } = tab;
   const names = ['live-a', 'live-b', 'live-c', 'live-d'];
   const { rolloutId, answer } = await scene('live-one', names, { batch_size: 2, failure_threshold: 0.2 });
@@ -118,9 +118,9 @@ it('a rollout is started, paused, resumed, mended and taken back', async () => {
   await says(page, /1 of 4 nodes failed, more than the threshold/);
   await stands(page, 'paused');
   answer(third, DONE);
-  await order(page, `Retry ${third}`, 'its disk is mended');
+  await order(page, `Retry ${third}`, 'its disk is fixed');
   await rowSays(page, third, 'succeeded');
-  await order(page, 'Resume', 'the one that failed is mended');
+  await order(page, 'Resume', 'the one that failed is fixed');
   await says(page, '4 of 4 succeeded, 0 failed');
   await stands(page, 'completed');
   await order(page, 'Roll back', 'the new version loses peers');
@@ -136,14 +136,14 @@ it('a rollout is started, paused, resumed, mended and taken back', async () => {
     'start: the fork is tomorrow',
     'pause: lunch',
     'resume: back again',
-    'retry: its disk is mended',
-    'resume: the one that failed is mended',
+    'retry: its disk is fixed',
+    'resume: the one that failed is fixed',
     'rollback: the new version loses peers',
   ]);
   expect(complaints).toEqual([]);
 });
 
-it('canaries of a breaking migration are approved, a node is left out, the threshold is ignored, the rest is canceled', async () => {
+it('canaries are approved, a node is skipped, the threshold is ignored and the rollout is canceled', async () => {
   const { page, complaints } = tab;
   const names = ['live-k', 'live-l', 'live-m', 'live-n'];
   const { rolloutId, answer } = await scene('live-two', names, {
@@ -162,7 +162,7 @@ it('canaries of a breaking migration are approved, a node is left out, the thres
   await order(page, 'Approve canaries', 'an hour without a complaint');
   await says(page, /1 in progress/);
   await order(page, 'Force', 'the fork is at dawn');
-  await says(page, 'The threshold is ignored: the rollout goes on whatever fails.');
+  await says(page, 'The threshold is ignored: the rollout continues regardless of failures.');
   await order(page, 'Cancel rollout', 'the fork was called off');
   for (const name of names) answer(name, DONE);
   await says(page, 'Canceled by key:test: the fork was called off');
@@ -170,7 +170,7 @@ it('canaries of a breaking migration are approved, a node is left out, the thres
   expect(complaints).toEqual([]);
 });
 
-it('a silent host is skipped, named at the end, and retried when it is back', async () => {
+it('an offline host is skipped, listed at the end, and retried when it reconnects', async () => {
   const { page, complaints } = tab;
   const { rolloutId, answer } = await scene('live-silent', ['live-s', 'live-t'], { batch_size: 2 });
   answer('live-t', DONE);
@@ -192,7 +192,7 @@ it('a silent host is skipped, named at the end, and retried when it is back', as
   expect(complaints).toEqual([]);
 });
 
-/** A pending group of two components on one node, its page open; agents answer what `answers` holds by component. */
+/** Opens the page of a pending group of two components on one node. `answers` scripts the agent per component. */
 async function groupScene(): Promise<{ groups: GroupLab; scene: GroupScene; answers: Map<string, ScriptedAnswer> }> {
   const groups = new GroupLab(lab);
   const scene = await groups.scene(1);
@@ -203,7 +203,7 @@ async function groupScene(): Promise<{ groups: GroupLab; scene: GroupScene; answ
   return { groups, scene, answers };
 }
 
-it('a group is started, paused, resumed and taken back', async () => {
+it('a group is started, paused, resumed and rolled back', async () => {
   const { page, complaints } = tab;
   const { groups, scene, answers } = await groupScene();
   await order(page, 'Start', 'both clients before the fork');
@@ -223,7 +223,7 @@ it('a group is started, paused, resumed and taken back', async () => {
   expect(complaints).toEqual([]);
 });
 
-it('the component that a group stands at is left out, and the group is canceled', async () => {
+it('the current component of a group is skipped, and the group is canceled', async () => {
   const { page, complaints } = tab;
   const { groups, scene, answers } = await groupScene();
   answers.set('execution', DONE);
@@ -238,28 +238,28 @@ it('the component that a group stands at is left out, and the group is canceled'
   expect(complaints).toEqual([]);
 });
 
-it('a freeze that holds a rollout is set aside by two people, each in a browser of their own, and the rollout goes on', async () => {
+it('two people override a freeze from separate browsers, and the rollout continues', async () => {
   const { page, complaints } = tab;
   const { rolloutId, answer } = await scene('live-frozen', ['live-f'], { batch_size: 1 });
   answer('live-f', DONE);
   const spec = { scope: { chains: ['live-frozen'] }, from: '2026-01-01T00:00:00Z', to: '2099-01-01T00:00:00Z' };
   await api.call('PUT', '/policies/freeze/payout', { spec: { ...spec, reason: 'payout week' } });
   await order(page, 'Start', 'the CVE is public');
-  await says(page, 'Frozen until 2099-01-01T00:00:00.000Z (freeze/payout): payout week');
-  const aside = page.getByRole('button', { name: 'Set aside freeze/payout' });
-  expect(await aside.isDisabled()).toBe(true); // without the scope it is no order of one's own
+  await says(page, 'Frozen until 2099-01-01 00:00:00 UTC (freeze/payout): payout week');
+  const aside = page.getByRole('button', { name: 'Override freeze/payout' });
+  expect(await aside.isDisabled()).toBe(true); // the key lacks the override scope
   for (const name of ['ann', 'bob']) {
     const key = await createApiKey(lab.db, { name, createdBy: `user:${name}`, scopes: ['override'] });
     const other = await signIn(browser, { url, key: key.key }, { scheme: 'light', size: DESKTOP });
     await other.page.goto(`${url}/rollouts/${rolloutId}`);
-    await other.page.getByRole('button', { name: 'Set aside freeze/payout' }).click({ timeout: SOON });
+    await other.page.getByRole('button', { name: 'Override freeze/payout' }).click({ timeout: SOON });
     const dialog = other.page.getByRole('dialog');
-    await says(other.page, name === 'ann' ? /A second person must agree too/ : /1 node may start/);
+    await says(other.page, name === 'ann' ? /A second person must agree too/ : /1 node blocked by this rule may start/);
     await dialog.getByRole('textbox').fill(`${name} knows the fix`);
-    await dialog.getByRole('button', { name: 'Set aside', exact: true }).click();
+    await dialog.getByRole('button', { name: 'Override', exact: true }).click();
     await dialog.waitFor({ state: 'detached', timeout: SOON });
     if (name === 'ann') {
-      await says(other.page, 'You have agreed; somebody else must, too.');
+      await says(other.page, 'You have agreed. A second person must also agree.');
       await says(page, /1 of 2 people agreed \(key:ann\)/);
     }
     await other.close();

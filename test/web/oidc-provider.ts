@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import Provider from 'oidc-provider';
 
-/** For whom access tokens are made. */
+/** The audience of access tokens. */
 export const AUDIENCE = 'urn:hoodcloud:test';
 export const CLIENT_ID = 'dashboard';
 
@@ -11,9 +11,9 @@ export interface RunningProvider {
 }
 
 /**
- * A certified implementation of OpenID Connect, whoever signs in being who they say: what an own stand-in would wrongly bear,
- * it refuses.
- * @param dashboard where its one client is, with a public client's rules: PKCE, no secret
+ * Starts a certified OpenID Connect provider that accepts any login. It rejects protocol errors that a mock would
+ * tolerate.
+ * @param dashboard the URL of its only client, which is public: PKCE and no secret
  */
 export async function startOidcProvider(dashboard: string): Promise<RunningProvider> {
   const server = createServer();

@@ -91,8 +91,10 @@ it('a rollout is planned, saved and started in the browser, and no secret is eve
   await screenshot(page, 'plan-light-desktop');
   await button(page, 'Start…').click();
   const dialog = page.getByRole('dialog');
-  await dialog.getByText('6 nodes of testchain get cometbft v2, in 3 batches; each is stopped for a while.').waitFor();
-  await dialog.getByLabel('Why').fill('the fork is tonight');
+  await dialog
+    .getByText('6 nodes of testchain get cometbft v2, in 3 batches; each is stopped during its upgrade.')
+    .waitFor();
+  await dialog.getByLabel('Reason').fill('the fork is tonight');
   await button(page, 'Start the rollout').click();
   await page.getByRole('link', { name: 'Follow the rollout' }).waitFor();
   const stored = await api.database.db.selectFrom('rollout_controls').select(['kind', 'actor', 'reason']).execute();
@@ -119,7 +121,7 @@ it('a fork fixes the strategy in the form, and its plan says when nodes are swap
   await close();
 });
 
-it('what is wrong is read at its field, of the form and of the rules, and can not be saved', async () => {
+it('form errors and rule violations are shown at their fields and prevent saving', async () => {
   const { page, close } = await enter();
   await page.goto(`${url}/plans/new`);
   await button(page, 'Show the plan').click();
@@ -132,7 +134,7 @@ it('what is wrong is read at its field, of the form and of the rules, and can no
   await page.getByText('It must be a whole number from 1 to 100000.').waitFor();
   await page.getByLabel('Batch size').fill('2');
   await button(page, 'Show the plan').click();
-  await page.getByText('It breaks a rule: put it right first.').waitFor();
+  await page.getByText('Fix the rule violations first.').waitFor();
   const strategy = page.getByLabel('Strategy', { exact: true }).first();
   await expect.poll(() => strategy.getAttribute('aria-invalid')).toBe('true');
   expect(await button(page, 'Save the plan').isDisabled()).toBe(true);
@@ -145,7 +147,7 @@ it.each([
   ['light', 'phone', PHONE],
   ['dark', 'phone', PHONE],
   ['dark', 'desktop', DESKTOP],
-] as const)('a plan whose world has changed says what, in %s on a %s', async (scheme, device, size) => {
+] as const)('an outdated plan lists what changed, in %s on a %s', async (scheme, device, size) => {
   const request = { chain_profile_id: 'testchain', node_type: 'validator', upgrade_id: 'v2', strategy: 'rolling' };
   const { body } = await api.call<{ id: string }>('POST', '/rollout-plans', { request });
   await api.database.pool.query(`update node_config_state set binary_version = 'v1.5.0'`);

@@ -3,17 +3,17 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { Page } from 'playwright-core';
 
-/** The documents' pictures of the dashboard; only `npm run screenshots` writes them. */
+/** The dashboard screenshots in the docs; only `npm run screenshots` writes them. */
 const IN_DOCUMENTS = resolve(import.meta.dirname, '../../docs/images');
-/** Where to write instead, as PNG, for looking at them; nowhere when left out. */
+/** An optional directory for PNG copies, for inspection. */
 const FOLDER = process.env.HOODCLOUD_SCREENSHOTS;
 const WRITES_DOCUMENTS = process.env.HOODCLOUD_WRITE_SCREENSHOTS === '1';
-/** Of what is longer the rest is cut off: a picture shows what a page is, not all of its rows. */
+/** Longer pages are cropped; a screenshot need not show every row. */
 const MOST_PIXELS = 2400;
 
 /**
- * Takes a picture of a page for who asked for pictures; else it costs nothing.
- * @param options `whole`: also what is below the window
+ * Takes a screenshot if screenshots were requested, and otherwise does nothing.
+ * @param options `whole` includes the content below the viewport
  */
 export async function screenshot(
   page: Page,
@@ -41,7 +41,7 @@ async function webp(page: Page, whole: boolean): Promise<Buffer> {
   return Buffer.from(data, 'base64');
 }
 
-/** Names of the pictures that the documents have. */
+/** The names of the screenshots in the docs. */
 export function documentedScreenshots(): readonly string[] {
   return readdirSync(IN_DOCUMENTS)
     .filter((file) => file.endsWith('.webp'))

@@ -66,7 +66,7 @@ afterAll(async () => {
 let page: Page;
 afterEach(() => page?.context().close());
 
-/** Goes to a place of the dashboard, is led to the provider, says who one is there, and agrees. */
+/** Opens a dashboard path, follows the redirect to the provider, logs in and consents. */
 async function signInAs(who: string, path: string): Promise<{ complaints: string[] }> {
   page = await (await browser.newContext({ viewport: DESKTOP, reducedMotion: 'reduce' })).newPage();
   const complaints: string[] = [];
@@ -91,13 +91,13 @@ const isLive = () =>
     .filter({ hasText: /^live$/ })
     .waitFor();
 
-it('a person signs in at the OpenID provider, comes back to the same place, and orders under the own name', async () => {
+it('a user signs in at the OpenID provider, returns to the same page, and acts under their own name', async () => {
   const { complaints } = await signInAs('anna', `/rollouts/${rolloutId}`);
   await isLive();
   expect(page.url()).toBe(`${url}/rollouts/${rolloutId}`); // neither code nor state stays in the address
   await page.getByRole('button', { name: 'Pause', exact: true }).click();
   await page.getByRole('dialog').getByText('with your name, user:anna').waitFor();
-  await page.getByRole('dialog').getByLabel('Why').fill('the exchange');
+  await page.getByRole('dialog').getByLabel('Reason').fill('the exchange');
   await page.getByRole('dialog').getByRole('button', { name: 'Pause', exact: true }).click();
   await page.getByRole('dialog').waitFor({ state: 'detached' });
   const stored = await database.db.selectFrom('rollout_controls').select(['kind', 'actor']).execute();
@@ -105,29 +105,29 @@ it('a person signs in at the OpenID provider, comes back to the same place, and 
   expect(complaints).toEqual([]);
 });
 
-it('tokens are in memory alone, are renewed before they expire, and a reload forgets them', async () => {
+it('tokens stay in memory, are renewed before they expire, and are lost on reload', async () => {
   await signInAs('anna', '/rollouts');
   await isLive();
   expect(await page.evaluate('sessionStorage.length + localStorage.length + document.cookie.length')).toBe(0);
   const renewed = page.waitForResponse((response) => response.url() === `${provider.issuer}/token`);
   expect((await renewed).status()).toBe(200);
   await page.getByRole('link', { name: 'Fleet' }).click();
-  await page.getByText('No node fits.').waitFor();
+  await page.getByText('No nodes match.').waitFor();
   await page.reload();
   await page.getByRole('heading', { name: 'hoodcloud rollout' }).waitFor();
 });
 
-it('who has been granted nothing reads it where one signs in', async () => {
+it('a user without scopes sees the error on the sign-in page', async () => {
   await signInAs('bert', '/');
   await page.getByRole('alert').filter({ hasText: 'scope' }).waitFor();
   expect(await accessibilityViolations(page)).toEqual([]);
   await page.getByRole('button', { name: 'Sign in', exact: true }).waitFor();
 });
 
-it('a sign-in that was not begun in this tab is refused, and so is one that the provider refused', async () => {
+it('a sign-in fails if it was not started in this tab or the provider refused it', async () => {
   page = await (await browser.newContext()).newPage();
   await page.goto(`${url}/sign-in?code=stolen&state=guessed`);
-  await page.getByRole('alert').filter({ hasText: 'not begun in this tab' }).waitFor();
+  await page.getByRole('alert').filter({ hasText: 'not started in this tab' }).waitFor();
   expect(new URL(page.url()).search).toBe('');
   await page.goto(`${url}/sign-in?error=access_denied&error_description=You+may+not`);
   await page.getByRole('alert').filter({ hasText: 'The provider refused: You may not.' }).waitFor();
@@ -137,9 +137,9 @@ it('signing out ends the session at the provider too', async () => {
   await signInAs('anna', '/rollouts');
   await isLive();
   await page.getByRole('button', { name: 'Account' }).click();
-  await page.getByText('user:anna may read, operate').waitFor();
+  await page.getByText('user:anna (read, operate)').waitFor();
   await page.getByRole('menuitem', { name: 'Sign out' }).click();
   await page.getByRole('button', { name: 'Yes, sign me out' }).click();
   await page.getByRole('button', { name: /^Sign in at/ }).click();
-  await page.locator('[name=login]').waitFor(); // asked who one is again
+  await page.locator('[name=login]').waitFor(); // the provider asks for a login again
 });

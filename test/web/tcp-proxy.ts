@@ -1,6 +1,6 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
 
-/** The way between a browser and the API, which a test can cut and mend. */
+/** A proxy between the browser and the API that a test can disconnect and restore. */
 export class TcpProxy {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
@@ -10,7 +10,7 @@ export class TcpProxy {
     this.#server = server;
   }
 
-  /** @param target the port of this machine to lead to, asked for at each connection */
+  /** @param target returns the local port to forward to; called for each connection */
   static async open(target: () => number): Promise<{ proxy: TcpProxy; url: string }> {
     const server = createServer();
     const proxy = new TcpProxy(server);
@@ -27,7 +27,7 @@ export class TcpProxy {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  mend(): void {
+  restore(): void {
     this.#cut = false;
   }
 

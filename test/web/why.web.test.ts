@@ -4,6 +4,7 @@ import { ApiFixture } from '@hoodcloud/controlplane/http/testing/api-fixture';
 import { nextStepOf } from '@hoodcloud/domain/why/waiting-reasons';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, it } from 'vitest';
+import { localTimes } from '../../packages/cli/src/output/local-time.ts';
 import { CASE_KEYS, placeCase, WAITING_CODES } from '../why/place-case.ts';
 import { DESKTOP, openBrowser, type SignedIn, signIn } from './browser.ts';
 
@@ -24,15 +25,15 @@ afterAll(async () => {
   await api?.dispose();
 });
 
-/** As a link does it: the page is not loaded anew. */
+/** Navigates like a link, without reloading the page. */
 const goTo = (path: string) =>
   tab.page.evaluate(`history.pushState({}, '', '${path}'); dispatchEvent(new PopStateEvent('popstate'))`);
 
-it.each(WAITING_CODES)('the page of a rollout, node or group answers %s', async (code) => {
+it.each(WAITING_CODES)('the page of a rollout, node or group shows the reason %s', async (code) => {
   const { ask, sentences } = await placeCase(api, code);
   await goTo(placeOf(ask.kind, ask.id));
   const why = tab.page.locator('.content .why').first();
-  for (const sentence of sentences) await why.getByText(sentence, { exact: true }).first().waitFor();
+  for (const sentence of sentences) await why.getByText(localTimes(sentence, 'UTC'), { exact: true }).first().waitFor();
   const steps = sentences.length === 1 ? [nextStepOf(code)] : [];
   for (const step of steps) {
     if (step !== null && !step.startsWith('Nothing')) await why.getByText(`What to do: ${step}`).waitFor();
@@ -42,5 +43,8 @@ it.each(WAITING_CODES)('the page of a rollout, node or group answers %s', async 
 it('a row of the rollout says why its node waits', async () => {
   const { rolloutId, sentences } = await placeCase(api, 'batch_waits', '-row');
   await goTo(placeOf('rollout', rolloutId ?? ''));
-  await tab.page.getByRole('table', { name: 'Nodes of the rollout' }).getByText(sentences.join(' ')).waitFor();
+  await tab.page
+    .getByRole('table', { name: 'Nodes of the rollout' })
+    .getByText(localTimes(sentences.join(' '), 'UTC'))
+    .waitFor();
 });

@@ -11,15 +11,15 @@ import { type PlacedCase, placeWhyCase } from '@hoodcloud/testkit/why-case-rows'
 export const WAITING_CODES = Object.keys(WAITING_REASONS) as WaitingReasonCode[];
 
 const key = minisignKey(manifestSigner().publicKey);
-/** Whose signatures the manifests of the cases need: a publisher's whom none of them has. */
+/** The trusted key of a publisher who has signed none of the cases' manifests. */
 export const CASE_KEYS = key === null ? [] : [key];
 
 export interface ReadableCase extends PlacedCase {
-  /** What must be read in every place. */
+  /** The messages that every client must show. */
   readonly sentences: readonly string[];
 }
 
-/** Puts the state that has the answer `code` into the API's database and says what must be read there. */
+/** Stores a state whose waiting reason is `code`, and returns the expected messages. */
 export async function placeCase(api: ApiFixture, code: WaitingReasonCode, suffix = ''): Promise<ReadableCase> {
   const now = Date.now();
   const it = WHY_CASES[code](now);
@@ -29,7 +29,7 @@ export async function placeCase(api: ApiFixture, code: WaitingReasonCode, suffix
   return { ...placed, sentences: placed.sentencesOf(answerOf(it, now)) };
 }
 
-/** The files of the chain, where the case rests on them. */
+/** Writes the chain's files if the case depends on them. */
 async function writeFiles(
   api: ApiFixture,
   chain: string,
@@ -57,7 +57,7 @@ async function writeFiles(
   await api.writeConfig(`${chain}/runtime.yaml`, 'runtime: { type: systemd }\nsignatures: { policy: required }\n');
 }
 
-/** Nodes are judged by it when their heartbeats come; the case has what was judged. */
+/** Duties are evaluated when heartbeats arrive; the case already contains the results. */
 function dutiesOf(duties: readonly NodeDuty[]): string {
   const of = duties.map(({ name }) => `  - { name: ${name}, free_expression: metrics.slots_to_next_duty > 32.0 }\n`);
   return of.length === 0 ? '' : `duties:\n${of.join('')}`;

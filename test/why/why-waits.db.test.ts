@@ -6,6 +6,7 @@ import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/r
 import { ApiFixture } from '@hoodcloud/controlplane/http/testing/api-fixture';
 import type { WaitingReasonCode } from '@hoodcloud/domain/why/waiting-reasons';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { localTimes } from '../../packages/cli/src/output/local-time.ts';
 import { CASE_KEYS, placeCase, type ReadableCase, WAITING_CODES } from './place-case.ts';
 
 let api: ApiFixture;
@@ -14,7 +15,7 @@ beforeAll(async () => {
 });
 afterAll(() => api.dispose());
 
-/** hoodctl's way to the same API, without a socket. */
+/** Connects hoodctl to the same API without a socket. */
 const throughApi: typeof fetch = async (input, init) => {
   const { pathname, search } = new URL(String(input));
   const headers = Object.fromEntries(new Headers(init?.headers));
@@ -50,18 +51,18 @@ async function askCli({ ask, rolloutId }: ReadableCase): Promise<string[]> {
   return (await Promise.all(runs)).map(({ out, err }) => out + err);
 }
 
-it.each(WAITING_CODES)('API and hoodctl answer %s with the same sentences', async (code: WaitingReasonCode) => {
+it.each(WAITING_CODES)('the API and hoodctl explain %s with the same messages', async (code: WaitingReasonCode) => {
   const placed = await placeCase(api, code);
   for (const why of await askApi(placed)) {
     expect(why.map(({ sentence }) => sentence)).toEqual(placed.sentences);
     expect(why.map((one) => one.code)).toContain(code);
   }
   for (const text of await askCli(placed)) {
-    for (const sentence of placed.sentences) expect(text).toContain(sentence);
+    for (const sentence of placed.sentences) expect(text).toContain(localTimes(sentence, 'UTC'));
   }
 });
 
-it('a node says beside its rollout what would keep it from being changed', async () => {
+it('a node reports its own blockers in addition to those of its rollout', async () => {
   const { ask } = await placeCase(api, 'agent_silent', '-again');
   await api.database.db.updateTable('nodes').set({ quarantined_at: new Date() }).where('id', '=', ask.id).execute();
   const { body } = await api.call<NodeDetail>('GET', `/nodes/${ask.id}`);

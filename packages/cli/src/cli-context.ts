@@ -11,15 +11,17 @@ export interface Terminal {
   readonly stdout: NodeJS.WriteStream;
 }
 
-/** All that a command may touch of the outside world. */
+/** Everything outside the process that a command may use. */
 export interface CliContext {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly out: Writer;
   readonly err: Writer;
-  /** Null or left out: a pipe or a file, which gets lines only. */
+  /** Null or absent for a pipe or a file, which gets line output. */
   readonly terminal?: Terminal | null;
   readonly fetch: typeof fetch;
   readonly now: () => Date;
+  /** The IANA zone of times in text output; the system's zone by default. */
+  readonly timeZone?: string;
   /** Aborts at Ctrl-C. */
   readonly interrupted: AbortSignal;
 }

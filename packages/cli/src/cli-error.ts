@@ -1,6 +1,6 @@
 import { EXIT, type ExitCode } from './exit-code.ts';
 
-/** A failure that the operator reads: one sentence, details as lines, and the command that helps next. */
+/** An error for the operator: a message, detail lines and the command to run next. */
 export class CliError extends Error {
   readonly exitCode: ExitCode;
   readonly details: readonly string[];

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { ApiClient } from './api/api-client.ts';
 import type { CliContext, Terminal } from './cli-context.ts';
 import { EXIT, type ExitCode } from './exit-code.ts';
+import { localTimes } from './output/local-time.ts';
 import { type OutputFormat, renderOutput } from './output/output.ts';
 import { resolveConnection } from './session/connection.ts';
 
@@ -13,7 +14,7 @@ export interface GlobalOptions {
   readonly plain?: boolean;
 }
 
-/** What a command works with: the API, the answer, and remarks beside it. */
+/** A command's access to the API and to its output. */
 export class CommandIo {
   readonly context: CliContext;
   readonly #options: GlobalOptions;
@@ -27,41 +28,55 @@ export class CommandIo {
     return this.#options.output;
   }
 
-  /** The terminal for a full-screen view; null where lines are wanted, or all there can be. */
+  /** The terminal for a full-screen view; null if line output was requested or there is no terminal. */
   get terminal(): Terminal | null {
     return this.#options.plain === true || this.format !== 'table' ? null : (this.context.terminal ?? null);
   }
 
-  /** @throws UsageError when it isn't known whom to talk to */
+  /** @throws UsageError if no URL or API key is configured */
   async api(): Promise<ApiClient> {
     return new ApiClient(await resolveConnection(this.#options, this.context.env), this.context);
   }
 
-  /** Shows the answer: the API's own value for machines, `text` for people. */
+  /** Prints the result: the API's value as JSON or YAML, or else `text` with its timestamps as local times. */
   answer<Value>(value: Value, text: (value: Value) => string): void {
+    this.answerVerbatim(value, (shown) => this.localTimes(text(shown)));
+  }
+
+  /** Like `answer`, for text whose timestamps must not be rewritten: files and logs. */
+  answerVerbatim<Value>(value: Value, text: (value: Value) => string): void {
     this.context.out.write(renderOutput(this.#options.output, value, text));
   }
 
-  /** One of many answers of a watch, each whole by itself: a line of JSON, a document of YAML. Nothing for people. */
+  /** Writes text output with its timestamps as local times. */
+  print(text: string): void {
+    this.context.out.write(this.localTimes(text));
+  }
+
+  localTimes(text: string): string {
+    return localTimes(text, this.context.timeZone);
+  }
+
+  /** Prints one item of a stream as a JSON line or a YAML document. Prints nothing in table format. */
   tell(value: unknown): void {
     if (this.format === 'json') this.context.out.write(`${JSON.stringify(value)}\n`);
     if (this.format === 'yaml') this.context.out.write(`---\n${renderOutput('yaml', value, () => '')}`);
   }
 
-  /** A remark for people, on stderr so that it never mixes with an answer; left out for machines. */
+  /** Prints a hint to stderr, so that it never mixes with the result. Omitted for JSON and YAML. */
   remark(text: string): void {
     if (this.#options.output === 'table') this.context.err.write(`${text}\n`);
   }
 }
 
-/** A command's work: its arguments in order, then its options with the global ones. Nothing returned means done. */
+/** A command handler. It gets the arguments and all options; returning nothing means success. */
 export type Work<Options> = (
   io: CommandIo,
   args: readonly string[],
   options: Options & GlobalOptions,
 ) => Promise<ExitCode | undefined> | Promise<void>;
 
-/** Makes commander's action of a command's work; the exit code goes to whoever runs the program. */
+/** Wraps a handler as a commander action and passes its exit code to the caller of the program. */
 export type Act = <Options>(work: Work<Options>) => (...given: unknown[]) => Promise<void>;
 
 /** @param ended gets the exit code of the command that ran */

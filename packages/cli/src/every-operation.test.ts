@@ -6,7 +6,7 @@ import { ROLLOUT_ID as ID, planView, rolloutView, savedPlanView } from './testin
 
 const POLICIES = fileURLToPath(new URL('./apply/testing/policies.yaml', import.meta.url));
 
-/** By `operationId`: the words after `hoodctl` that carry it out. */
+/** The `hoodctl` command line for each `operationId`. */
 const COMMANDS: Readonly<Record<string, string>> = {
   createRollout: 'rollout create --chain=demo --type=full --strategy=canary',
   planRollout: 'rollout plan --chain=demo --type=full --strategy=canary',
@@ -95,10 +95,10 @@ const operations = Object.entries(paths).flatMap(([path, methods]) =>
   Object.entries(methods).map(([method, { operationId }]) => ({ operationId, method: method.toUpperCase(), path })),
 );
 
-/** One of everything that a list is searched for. */
+/** An item that matches every lookup in a list. */
 const ITEM = { id: ID, name: 'on-call', subject: 'alice', scope: 'read', scopes: [], revoked_at: null, status: 'dead' };
 
-/** Answers at the HTTP edge with which a command goes on to its last request. */
+/** Mocked responses that let each command reach its last request. */
 function answer({ method, path }: SentRequest): { body: unknown } {
   const [bare = ''] = path.split('?', 1);
   if (/events$/.test(bare)) return { body: { items: [], next_after: 0 } };

@@ -28,14 +28,14 @@ const VERSION = '0.1.0';
 
 const AFTER = `
 Examples:
-  $ hoodctl login --url http://localhost:8080          keep URL and key for later commands
+  $ hoodctl login --url http://localhost:8080          store the URL and key for later commands
   $ hoodctl node list                                  the fleet and what each node runs
   $ hoodctl rollout plan  --chain celestia-mocha --type full --upgrade v1.5.0-hotfix
   $ hoodctl rollout create --chain celestia-mocha --type full --upgrade v1.5.0-hotfix --strategy canary --start --watch
   $ hoodctl rollout pause latest --reason "waiting for the exchange"
 
 Exit codes:
-  0 done   1 failed or refused   2 wrong usage   3 paused or waiting for a person   4 the plan would change nodes   5 timed out
+  0 success   1 failed or rejected   2 usage error   3 operator action needed   4 the plan would change nodes   5 timeout
 
 Environment:
   HOODCLOUD_URL, HOODCLOUD_API_KEY   used instead of what "hoodctl login" stored
@@ -48,12 +48,12 @@ export function buildProgram(context: CliContext, ended: (code: ExitCode) => voi
     .description('Upgrades fleets of blockchain nodes in place, batch by batch.')
     .version(VERSION)
     .option('--url <url>', 'the control plane, e.g. http://localhost:8080')
-    .option('--api-key <key>', 'the key to use; better kept by "hoodctl login" than typed')
-    .addOption(new Option('--output <format>', 'how answers are shown').choices(OUTPUT_FORMATS).default('table'))
-    .option('--plain', 'with --watch: lines, also on a terminal')
+    .option('--api-key <key>', 'the API key; prefer "hoodctl login", which keeps it out of the shell history')
+    .addOption(new Option('--output <format>', 'output format').choices(OUTPUT_FORMATS).default('table'))
+    .option('--plain', 'with --watch: print lines instead of the full-screen view')
     .addHelpText('after', AFTER)
     .showSuggestionAfterError()
-    .showHelpAfterError('(add --help for what this command takes)')
+    .showHelpAfterError('(run with --help for usage)')
     .exitOverride()
     .configureOutput({
       writeOut: (text) => context.out.write(text),

@@ -14,7 +14,7 @@ it('exits 2 for a wrong command line and sends nothing', async () => {
   expect((await runWith(() => null, 'rollout', 'create', '--threshold', '3')).code).toBe(2);
 });
 
-it('exits 0 for help and teaches by examples', async () => {
+it('exits 0 for help and shows examples', async () => {
   const help = await runWith(() => null, 'rollout', 'create', '--help');
   expect(help.code).toBe(0);
   expect(help.out).toContain('rollout create -f rollout.yaml --start --watch');
@@ -27,7 +27,7 @@ it.each([
   ['canceled', {}, 1],
   ['paused', {}, 3],
   ['running', { waiting: { kind: 'wait', until: null, reasons: [reasonView('waiting_for_approval')] } }, 3],
-] as const)('says how a rollout stands by the exit code: %s', async (status, differs, code) => {
+] as const)('reports the status of a rollout in the exit code: %s', async (status, differs, code) => {
   const run = await runWith(rollout({ ...differs, status } as never), 'rollout', 'status', ROLLOUT_ID);
   expect(run).toMatchObject({ code, err: '' });
 });
@@ -44,7 +44,7 @@ it('exits 4 when a plan would change nodes, 0 when it has nothing to do, 1 when 
   expect(broken.out).toContain('Nothing would change. (same_version)');
 });
 
-it('shows a refusal as sentences with fields, and what to do next', async () => {
+it('shows an API error with its fields and the next step', async () => {
   const refused = {
     status: 422,
     body: {
@@ -69,20 +69,20 @@ it('shows a refusal as sentences with fields, and what to do next', async () => 
     '✗ The rollout breaks 2 rules.\n' +
       '  - body.target_version: target_version equals source_version.\n' +
       '  - A breaking migration needs a recovery_plan.\n' +
-      '  Next: mend what is named above, then look before you start: hoodctl rollout plan --help\n',
+      '  Next: fix the errors above, then preview the rollout: hoodctl rollout plan --help\n',
   );
   const unknown = await runWith(() => ({ status: 401, body: { detail: 'Unknown key.' } }), 'rollout', 'list');
   expect(unknown.err).toContain('Next: hoodctl login');
 });
 
-it('says that the control plane does not answer, and where it was looked for', async () => {
+it('reports an unreachable control plane with its URL', async () => {
   const refused = Object.assign(new TypeError('fetch failed'), { cause: { code: 'ECONNREFUSED' } });
   const run = await runAgainst(() => Promise.reject(refused), ['rollout', 'list']);
   expect(run.code).toBe(1);
-  expect(run.err).toContain("✗ http://control.test doesn't answer");
+  expect(run.err).toContain('✗ Cannot reach http://control.test');
 });
 
-it('sends the key, and with every order an Idempotency-Key of its own', async () => {
+it('sends the API key, and an Idempotency-Key with every action', async () => {
   const { requests } = await runWith(pausedByOrder(), 'rollout', 'pause', ROLLOUT_ID, '--reason', 'exchange');
   const order = requests.find(({ method }) => method === 'POST');
   expect(order).toMatchObject({ path: `/api/v1/rollouts/${ROLLOUT_ID}/pause`, body: { reason: 'exchange' } });
@@ -90,13 +90,13 @@ it('sends the key, and with every order an Idempotency-Key of its own', async ()
   expect(order?.headers.get('idempotency-key')).toMatch(/^[0-9a-f-]{36}$/);
 });
 
-it('shows what came of an order, not what was before it', async () => {
+it('shows the state after an action has taken effect', async () => {
   const { out, code } = await runWith(pausedByOrder(), 'rollout', 'pause', ROLLOUT_ID);
   expect(code).toBe(0);
   expect(out).toMatch(/^Status +paused/m);
 });
 
-/** A rollout that is running until the second look after a pause was ordered. */
+/** A rollout that stays running until the second poll after a pause request. */
 function pausedByOrder() {
   let looks = 0;
   return ({ method }: { method: string }) => {
@@ -106,7 +106,7 @@ function pausedByOrder() {
   };
 }
 
-it('finds the latest rollout and one by the beginning of its id', async () => {
+it('finds the latest rollout, and one by a prefix of its id', async () => {
   const answer = ({ path }: { path: string }) =>
     path.includes('?') ? { body: { items: [rolloutView()], next_cursor: null } } : { body: rolloutView() };
   for (const given of ['latest', '1111']) {
@@ -118,7 +118,7 @@ it('finds the latest rollout and one by the beginning of its id', async () => {
   expect(none.err).toContain('Next: hoodctl rollout list');
 });
 
-it("gives the API's own value to machines", async () => {
+it("prints the API's value unchanged as JSON and YAML", async () => {
   const json = await runWith(rollout({}), 'rollout', 'status', ROLLOUT_ID, '--output', 'json');
   expect(JSON.parse(json.out)).toEqual(rolloutView());
   const yaml = await runWith(rollout({}), '--output', 'yaml', 'rollout', 'status', ROLLOUT_ID);

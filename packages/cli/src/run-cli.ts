@@ -2,9 +2,10 @@ import { CommanderError } from 'commander';
 import type { CliContext } from './cli-context.ts';
 import { CliError, renderError } from './cli-error.ts';
 import { EXIT, type ExitCode } from './exit-code.ts';
+import { localTimes } from './output/local-time.ts';
 import { buildProgram } from './program.ts';
 
-/** Runs one command line (without node and script) and answers the exit code; errors are shown, never thrown. */
+/** Runs a command line (without node and script) and returns the exit code. CLI errors are printed, not thrown. */
 export async function runCli(argv: readonly string[], context: CliContext): Promise<ExitCode> {
   let code: ExitCode = EXIT.done;
   try {
@@ -16,7 +17,7 @@ export async function runCli(argv: readonly string[], context: CliContext): Prom
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.done : EXIT.usage;
     if (context.interrupted.aborted) return EXIT.left;
     if (!(error instanceof CliError)) throw error;
-    context.err.write(renderError(error));
+    context.err.write(localTimes(renderError(error), context.timeZone));
     return error.exitCode;
   }
 }

@@ -36,7 +36,7 @@ const queries = new QueryClient({
   },
 });
 
-/** Everything: who is signed in, what is live, and the pages. */
+/** The root component: session, live updates and routes. */
 export function App() {
   return (
     <MantineProvider

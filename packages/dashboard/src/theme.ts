@@ -7,7 +7,7 @@ export const theme = createTheme({
   defaultRadius: 'md',
   fontFamily: 'system-ui, -apple-system, "Segoe UI", Roboto, "DejaVu Sans", sans-serif',
   fontFamilyMonospace: 'ui-monospace, "SF Mono", Menlo, "DejaVu Sans Mono", monospace',
-  // colour alone does not tell a link (WCAG 1.4.1)
+  // Colour alone must not identify a link (WCAG 1.4.1).
   components: { Anchor: Anchor.extend({ defaultProps: { underline: 'always' } }) },
 });
 
@@ -32,7 +32,7 @@ export const cssVariables: CSSVariablesResolver = () => ({
   },
 });
 
-/** The server puts a nonce of its own into every answer; style elements without it are refused. */
+/** The server adds a fresh nonce to every page; the browser blocks style elements without it. */
 export function styleNonce(): string {
   return document.querySelector<HTMLMetaElement>('meta[name="style-nonce"]')?.content ?? '';
 }

@@ -11,18 +11,18 @@ import { renderTable } from '../output/table.ts';
 
 /** `hoodctl api-key …` */
 export function addApiKeyCommands(program: Command, act: Act): void {
-  const apiKey = program.command('api-key').description('who may call the API');
+  const apiKey = program.command('api-key').description('manage API keys');
   apiKey
     .command('create')
-    .argument('<name>', 'for whom or what it is; kept as the actor of everything done with it')
-    .addOption(new Option('--scope <scope>', 'what it may do').choices(SCOPES).default('read'))
-    .description('make a key; its secret is shown once')
+    .argument('<name>', 'who or what uses the key; recorded as the actor in the audit log')
+    .addOption(new Option('--scope <scope>', 'the scope of the key').choices(SCOPES).default('read'))
+    .description('create a key; its secret is shown only once')
     .action(act<{ scope: Scope }>(create));
   apiKey.command('list').description('list keys').action(act(list));
   apiKey
     .command('revoke')
     .argument('<name>', 'its name or id')
-    .description('make a key useless at once')
+    .description('revoke a key immediately')
     .action(act(revoke));
 }
 
@@ -30,7 +30,7 @@ async function create(io: CommandIo, [name = '']: readonly string[], { scope }: 
   const body: CreateApiKeyInput = { name, scopes: [scope] };
   const key = await (await io.api()).post<CreatedApiKey>(PATHS.apiKeys, body);
   io.answer(key, ({ secret }) => `${secret}\n`);
-  io.remark('It is shown this once. Whoever gets it: hoodctl login --url URL');
+  io.remark('The secret is shown only once. To use it: hoodctl login --url URL');
 }
 
 async function list(io: CommandIo): Promise<void> {

@@ -16,21 +16,21 @@ interface GrantFlags {
 
 /** `hoodctl grant …` */
 export function addGrantCommands(program: Command, act: Act): void {
-  const grant = program.command('grant').description('what people who come with a JWT may do');
+  const grant = program.command('grant').description('manage the scopes of users who authenticate with a JWT');
   grant
     .command('add')
     .argument('<subject>', 'the "sub" of their tokens')
     .description('grant a scope')
-    .addOption(new Option('--scope <scope>', 'what they may do').choices(SCOPES).makeOptionMandatory())
-    .option('--reason <text>', 'why; kept in the history')
-    .option('--dry-run', 'only check whether it is allowed now')
+    .addOption(new Option('--scope <scope>', 'the scope to grant').choices(SCOPES).makeOptionMandatory())
+    .option('--reason <text>', 'reason, recorded in the audit log')
+    .option('--dry-run', 'check whether the action is allowed, without performing it')
     .action(act<GrantFlags>(add));
   grant.command('list').description('list grants').action(act(list));
   grant
     .command('revoke')
     .argument('<subject>', 'the "sub" of their tokens')
-    .description('take a scope back at once')
-    .addOption(new Option('--scope <scope>', 'which').choices(SCOPES).makeOptionMandatory())
+    .description('revoke a scope immediately')
+    .addOption(new Option('--scope <scope>', 'the scope to revoke').choices(SCOPES).makeOptionMandatory())
     .action(act<GrantFlags>(revoke));
 }
 
@@ -38,7 +38,7 @@ async function add(io: CommandIo, [subject = '']: readonly string[], flags: Gran
   const { scope, reason, dryRun } = flags;
   const body: CreateScopeGrantInput = { subject, scope, reason };
   const grant = await (await io.api()).post<ScopeGrantView>(PATHS.scopeGrants, body, { dry_run: dryRun });
-  if (dryRun) io.remark('It is allowed now; nothing was done.');
+  if (dryRun) io.remark('It is allowed now; nothing was changed.');
   else io.answer(grant, () => `${subject} has ${scope}.\n`);
 }
 
@@ -53,16 +53,16 @@ async function revoke(io: CommandIo, [subject = '']: readonly string[], { scope 
   const found = grants.find((grant) => grant.scope === scope && grant.revoked_at === null);
   if (!found) throw new CliError(`${subject} has no grant of ${scope}.`, { next: 'hoodctl grant list' });
   await api.delete(PATHS.scopeGrant(found.id));
-  io.remark(`${subject} has no ${scope} any more.`);
+  io.remark(`Revoked the ${scope} scope from ${subject}.`);
 }
 
 function renderGrants(grants: readonly ScopeGrantView[], now: Date): string {
   const rows = grants.map((grant) => [
     grant.subject,
     grant.scope,
-    grant.revoked_at ? `revoked ${renderAge(grant.revoked_at, now)} by ${grant.revoked_by}` : 'stands',
+    grant.revoked_at ? `revoked ${renderAge(grant.revoked_at, now)} by ${grant.revoked_by}` : 'active',
     `${renderAge(grant.granted_at, now)} by ${grant.granted_by}`,
     grant.reason,
   ]);
-  return renderTable(['subject', 'scope', 'state', 'granted', 'why'], rows);
+  return renderTable(['subject', 'scope', 'state', 'granted', 'reason'], rows);
 }

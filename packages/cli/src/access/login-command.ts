@@ -9,8 +9,8 @@ import { normalUrl } from '../session/connection.ts';
 import { credentialsPath, writeCredentials } from '../session/credentials-file.ts';
 
 const AFTER = `
-The key is read from --api-key, HOODCLOUD_API_KEY, or the first line of standard input, tried, and kept in a file that
-only you can read ($XDG_CONFIG_HOME/hoodcloud/hoodctl.json).
+Reads the key from --api-key, HOODCLOUD_API_KEY or the first line of standard input, verifies it, and stores it in a
+file that only you can read ($XDG_CONFIG_HOME/hoodcloud/hoodctl.json).
 
   $ hoodctl login --url https://rollouts.example.org < key.txt`;
 
@@ -18,7 +18,7 @@ only you can read ($XDG_CONFIG_HOME/hoodcloud/hoodctl.json).
 export function addLoginCommand(program: Command, act: Act): void {
   program
     .command('login')
-    .description('keep URL and API key for later commands')
+    .description('store the URL and API key for later commands')
     .addHelpText('after', AFTER)
     .action(act(login));
 }
@@ -26,14 +26,14 @@ export function addLoginCommand(program: Command, act: Act): void {
 async function login(io: CommandIo, _: readonly string[], flags: GlobalOptions): Promise<void> {
   const { env } = io.context;
   const given = flags.url ?? env.HOODCLOUD_URL;
-  if (!given) throw new UsageError('Which control plane?', { next: 'hoodctl login --url http://HOST:8080' });
+  if (!given) throw new UsageError('No control plane URL was given.', { next: 'hoodctl login --url http://HOST:8080' });
   const apiKey = flags.apiKey ?? env.HOODCLOUD_API_KEY ?? (await firstLine());
   if (!apiKey) throw new UsageError('No key was given.', { next: 'hoodctl login --url URL < key.txt' });
   const credentials = { url: normalUrl(given), apiKey };
-  await new ApiClient(credentials, io.context).get<Page<RolloutView>>(PATHS.rollouts, { limit: 1 }); // a wrong key is told now
+  await new ApiClient(credentials, io.context).get<Page<RolloutView>>(PATHS.rollouts, { limit: 1 }); // fails early if the key is wrong
   const path = credentialsPath(env);
   await writeCredentials(path, credentials);
-  io.remark(`Logged in to ${credentials.url}; kept in ${path}.`);
+  io.remark(`Logged in to ${credentials.url}; credentials stored in ${path}.`);
 }
 
 async function firstLine(): Promise<string> {

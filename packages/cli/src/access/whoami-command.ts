@@ -8,14 +8,14 @@ import { renderPairs } from '../output/table.ts';
 export function addWhoamiCommand(program: Command, act: Act): void {
   program
     .command('whoami')
-    .description('show whom the control plane takes you for, and what you may do')
+    .description('show your identity and scopes')
     .action(
       act(async (io) => {
         const identity = await (await io.api()).get<IdentityView>(PATHS.identity);
         io.answer(identity, ({ actor, scopes }) =>
           renderPairs([
-            ['You', actor],
-            ['May', scopes.join(', ')],
+            ['Actor', actor],
+            ['Scopes', scopes.join(', ')],
           ]),
         );
       }),

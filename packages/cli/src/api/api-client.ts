@@ -6,10 +6,10 @@ import { apiError } from './problem.ts';
 
 const TIMEOUT_MS = 30_000;
 
-/** Query values; undefined and null ones are left out. */
+/** Query parameters; undefined and null values are omitted. */
 export type Query = Readonly<Record<string, string | number | boolean | null | undefined>>;
 
-/** Speaks to the control plane's HTTP API: keys, idempotency, problems as sentences. */
+/** Client for the control plane's HTTP API. Adds the API key and idempotency keys, and turns problems into errors. */
 export class ApiClient {
   readonly #to: Credentials;
   readonly #fetch: typeof fetch;
@@ -27,14 +27,14 @@ export class ApiClient {
   }
 
   /**
-   * Sends a POST with an Idempotency-Key of its own, so that a proxy's second try creates nothing twice.
+   * Sends a POST with a fresh Idempotency-Key, so that a retry by a proxy creates nothing twice.
    * @throws ApiError when the server refuses, CliError when it can't be reached
    */
   async post<Answer>(path: string, body: unknown = {}, query: Query = {}): Promise<Answer> {
     return this.#json<Answer>('POST', withQuery(path, query), body);
   }
 
-  /** Sends the whole of a thing as it is to be; said again it changes nothing. @throws as `post` */
+  /** Replaces a resource; repeating the request changes nothing. @throws as `post` */
   async put<Answer>(path: string, body: unknown, query: Query = {}): Promise<Answer> {
     return this.#json<Answer>('PUT', withQuery(path, query), body);
   }
@@ -68,8 +68,8 @@ export class ApiClient {
     const headers = { ...init.headers, authorization: `Bearer ${this.#to.apiKey}` };
     const response = await this.#fetch(url, { ...init, method, headers }).catch((cause: unknown) => {
       if (this.#interrupted.aborted || init.signal?.aborted) throw cause;
-      throw new CliError(`${this.#to.url} doesn't answer: ${reasonOf(cause)}.`, {
-        next: 'check the URL and that the role "api" runs there: curl URL/health',
+      throw new CliError(`Cannot reach ${this.#to.url}: ${reasonOf(cause)}.`, {
+        next: 'check the URL and that the "api" role is running there: curl URL/health',
         cause,
       });
     });
@@ -91,7 +91,7 @@ async function parsed(response: Response): Promise<unknown> {
   try {
     return text === '' ? null : JSON.parse(text);
   } catch {
-    return null; // the status then has to speak for itself
+    return null; // the caller falls back to the HTTP status
   }
 }
 
@@ -99,7 +99,7 @@ async function parsed(response: Response): Promise<unknown> {
 function reasonOf(cause: unknown): string {
   const inner = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause;
   const { code, message } = inner as { code?: string; message?: string };
-  if (code === 'ECONNREFUSED') return 'the connection is refused';
-  if (code === 'ENOTFOUND') return 'its name is unknown';
+  if (code === 'ECONNREFUSED') return 'connection refused';
+  if (code === 'ENOTFOUND') return 'host not found';
   return message ?? String(inner);
 }

@@ -5,7 +5,7 @@ import { buildProgram } from '../program.ts';
 import { runWith } from '../testing/cli-run.ts';
 import { nextCommand } from './next-command.ts';
 
-/** Every status that the API answers with, from its document. */
+/** Every response status in the OpenAPI document. */
 const { paths } = JSON.parse(readFileSync(new URL('../../../contracts/openapi.json', import.meta.url), 'utf8')) as {
   paths: Record<string, Record<string, { responses: Record<string, unknown> }>>;
 };
@@ -14,13 +14,13 @@ const statuses = new Set(
 );
 const refusals = [...statuses].map(Number).filter((status) => status >= 400);
 
-it.each(refusals)('an error answered with %i names what to do next', async (status) => {
+it.each(refusals)('an error with status %i suggests a next step', async (status) => {
   const { err, code } = await runWith(() => ({ status, body: { detail: 'It was refused.' } }), 'rollout', 'list');
   expect(code).toBe(1);
   expect(err).toMatch(/^✗ It was refused\.\n {2}Next: \S/);
 });
 
-it('names commands that there are', () => {
+it('suggests only commands that exist', () => {
   const write = () => undefined;
   const context = {
     env: {},

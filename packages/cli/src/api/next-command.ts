@@ -1,10 +1,10 @@
-/** The command that helps after a refusal, by the problem's code; what has none here is answered by its status. */
+/** The command to suggest after an error, by problem code. Other codes fall back to the HTTP status. */
 const BY_CODE: Readonly<Record<string, string>> = {
   rollout_active: 'hoodctl rollout list --status running   (or wait for it: hoodctl rollout status latest --watch)',
-  control_refused: 'hoodctl rollout status ID   ("Possible" names what can be ordered now)',
-  illegal_transition: 'look at it again: hoodctl rollout status ID',
-  plan_changed: 'read what changed and save a plan again: hoodctl rollout plan … --save',
-  plan_expired: 'save a plan again: hoodctl rollout plan … --save',
+  control_refused: 'hoodctl rollout status ID   ("Actions" lists what is allowed now)',
+  illegal_transition: 'check its current status: hoodctl rollout status ID',
+  plan_changed: 'review the changes and save a new plan: hoodctl rollout plan … --save',
+  plan_expired: 'save a new plan: hoodctl rollout plan … --save',
   plan_started: 'hoodctl rollout list',
   node_name_taken: 'hoodctl node list --name NAME',
   api_key_name_taken: 'hoodctl api-key list',
@@ -20,18 +20,22 @@ const BY_CODE: Readonly<Record<string, string>> = {
 };
 
 const BY_STATUS: Readonly<Record<number, string>> = {
-  400: 'mend what is named above; what a command takes: hoodctl COMMAND --help',
+  400: 'fix the errors above; for usage: hoodctl COMMAND --help',
   401: 'hoodctl login --url URL   (the key is unknown or was revoked)',
   403: 'ask an admin for a key with that scope: hoodctl api-key create NAME --scope SCOPE',
-  404: 'see what there is: hoodctl rollout list, hoodctl node list, hoodctl group list',
-  409: 'look at it again, then decide: hoodctl rollout status ID, hoodctl group status ID',
-  412: 'somebody changed it meanwhile; look at it again: hoodctl rollout status ID',
-  413: 'send less at once',
-  422: 'mend what is named above, then look before you start: hoodctl rollout plan --help',
+  404: 'list what exists: hoodctl rollout list, hoodctl node list, hoodctl group list',
+  409: 'check its current status: hoodctl rollout status ID, hoodctl group status ID',
+  412: 'it changed in the meantime; check its current status: hoodctl rollout status ID',
+  413: 'send a smaller request',
+  422: 'fix the errors above, then preview the rollout: hoodctl rollout plan --help',
   429: 'wait a minute, then try again',
 };
 
-/** What to do next; every refusal has an answer. */
+/** What to do next. Every error gets a suggestion. */
 export function nextCommand(status: number, code: string): string {
-  return BY_CODE[code] ?? BY_STATUS[status] ?? 'try again in some seconds; if it stays, read the log of the role "api"';
+  return (
+    BY_CODE[code] ??
+    BY_STATUS[status] ??
+    'try again in a few seconds; if the error persists, check the log of the "api" role'
+  );
 }

@@ -1,7 +1,7 @@
 import { CliError } from '../cli-error.ts';
 import { nextCommand } from './next-command.ts';
 
-/** A problem body (RFC 9457) as far as the CLI reads it; whatever else it carries stays in `extra`. */
+/** The fields of a problem body (RFC 9457) that the CLI reads. */
 export interface ProblemBody {
   readonly title?: string;
   readonly detail?: string;
@@ -23,11 +23,11 @@ export class ApiError extends CliError {
   }
 }
 
-/** Turns an answer that isn't 2xx into the error the operator reads. `body` is the parsed JSON, or null. */
+/** Turns a non-2xx response into an error for the operator. `body` is the parsed JSON, or null. */
 export function apiError(status: number, body: unknown, request: string): ApiError {
   const problem = isRecord(body) ? (body as ProblemBody) : {};
   const code = typeof problem.code === 'string' ? problem.code : `http_${status}`;
-  const message = problem.detail ?? problem.title ?? `The control plane answered ${status} to ${request}.`;
+  const message = problem.detail ?? problem.title ?? `The control plane returned HTTP ${status} for ${request}.`;
   return new ApiError(status, code, message, { details: details(problem), next: nextCommand(status, code) });
 }
 
@@ -38,7 +38,7 @@ function details({ violations, errors }: ProblemBody): string[] {
   });
   const fields = list(errors).map(({ path, field, message }) => {
     const where = path ?? field;
-    return `- ${where ? `${where}: ` : ''}${message ?? 'is wrong'}`;
+    return `- ${where ? `${where}: ` : ''}${message ?? 'is invalid'}`;
   });
   return [...rules, ...fields];
 }

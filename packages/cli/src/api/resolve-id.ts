@@ -8,11 +8,11 @@ import { CliError } from '../cli-error.ts';
 import { allPages } from './all-pages.ts';
 import type { ApiClient } from './api-client.ts';
 
-/** An id in full, which needs no looking up. */
+/** A full id, which needs no lookup. */
 export const UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
 
 /**
- * A rollout by its id, the beginning of its id, or `latest`.
+ * A rollout by its id, a prefix of its id, or `latest`.
  * @throws CliError when none or several match
  */
 export async function resolveRolloutId(api: ApiClient, given: string): Promise<string> {
@@ -23,7 +23,7 @@ export async function resolveRolloutId(api: ApiClient, given: string): Promise<s
 }
 
 /**
- * A group by its id, the beginning of its id, or `latest`.
+ * A group by its id, a prefix of its id, or `latest`.
  * @throws CliError when none or several match
  */
 export async function resolveGroupId(api: ApiClient, given: string): Promise<string> {
@@ -34,7 +34,7 @@ export async function resolveGroupId(api: ApiClient, given: string): Promise<str
 }
 
 /**
- * A saved plan by its id, the beginning of its id, or `latest`.
+ * A saved plan by its id, a prefix of its id, or `latest`.
  * @throws CliError when none or several match
  */
 export async function resolvePlanId(api: ApiClient, given: string): Promise<string> {
@@ -63,6 +63,7 @@ export async function resolveRolloutNodeId(api: ApiClient, rolloutId: string, gi
 function only<Item>(found: readonly Item[], what: string, next: string): Item {
   const [first, second] = found;
   if (first === undefined) throw new CliError(`There is no ${what}.`, { next });
-  if (second !== undefined) throw new CliError(`More than one matches ${what}: give more of the id.`, { next });
+  if (second !== undefined)
+    throw new CliError(`Several matches for ${what}. Give more characters of the id.`, { next });
   return first;
 }

@@ -51,7 +51,7 @@ const written = (requests: readonly SentRequest[]) =>
   requests.filter(({ method }) => method !== 'GET').map(({ method, path }) => `${method} ${path}`);
 
 describe('hoodctl apply', () => {
-  it('has the server judge every document before the first one is done', async () => {
+  it('validates every document on the server before applying the first', async () => {
     const run = await runWith(server([]), 'apply', '-f', await file(`${BUDGET}---\n${ROLLOUT}`));
     expect(run.code).toBe(0);
     expect(written(run.requests)).toEqual([
@@ -62,7 +62,7 @@ describe('hoodctl apply', () => {
     ]);
   });
 
-  it('applied again it writes nothing: a policy as it is, a rollout by its name', async () => {
+  it('writes nothing when applied again', async () => {
     const known = rolloutView({ name: 'gaia-v20', chain_profile_id: 'gaia', node_type: 'full', upgrade_id: 'v20' });
     const same = { ...known, strategy: 'rolling', batch_size: 2, canary_size: 1, failure_threshold: 0 };
     const run = await runWith(server([policy()], [same]), 'apply', '-f', await file(`${BUDGET}---\n${ROLLOUT}`));
@@ -87,14 +87,14 @@ describe('hoodctl apply', () => {
     expect([run.code, run.out]).toEqual([0, expect.stringMatching(/^= rollout\/gaia-v20: unchanged/m)]);
   });
 
-  it('a rollout that was created otherwise is never created again', async () => {
+  it('does not recreate an existing rollout that differs', async () => {
     const run = await runWith(server([], [rolloutView({ name: 'gaia-v20' })]), 'apply', '-f', await file(ROLLOUT));
     expect([run.code, written(run.requests)]).toEqual([1, []]);
     expect(run.out).toContain('! rollout/gaia-v20: differs');
-    expect(run.out).toContain("what was created can't be changed");
+    expect(run.out).toContain('an existing rollout cannot be changed');
   });
 
-  it('one bad document is told by file, line and field, and nothing is sent', async () => {
+  it('reports an invalid document by file, line and field, and sends nothing', async () => {
     const bad = `${BUDGET}---\nkind: freeze\nname: payout\nspec:\n  from: tomorrow\n  to: 2026-12-27T00:00:00Z\n  reason: x\n`;
     const path = await file(bad);
     const run = await runWith(server([]), 'apply', '-f', path);
@@ -102,14 +102,14 @@ describe('hoodctl apply', () => {
     expect(run.err).toContain(`${path}:8:9: "spec.from"`);
   });
 
-  it('the same thing written down twice is refused, with both places', async () => {
+  it('rejects a duplicate definition and reports both locations', async () => {
     const path = await file(`${BUDGET}---\n${BUDGET}`);
     const run = await runWith(server([]), 'apply', '-f', path);
     expect(run.code).toBe(2);
-    expect(run.err).toContain(`${path}:5: disruption_budget/one-a-zone is written down already at ${path}:1`);
+    expect(run.err).toContain(`${path}:5: disruption_budget/one-a-zone is already defined at ${path}:1`);
   });
 
-  it('--prune takes away what this source applied once, and nothing of others', async () => {
+  it('--prune deletes only policies that this source applied', async () => {
     const others = [policy({ name: 'old' }), policy({ name: 'theirs', managed_by: 'other' }), policy()];
     const run = await runWith(server(others), 'apply', '-f', await file(BUDGET), '--prune');
     expect(written(run.requests)).toEqual(['DELETE /api/v1/policies/disruption_budget/old']);
@@ -117,7 +117,7 @@ describe('hoodctl apply', () => {
 });
 
 describe('hoodctl diff', () => {
-  it('shows what was changed by hand, by whom and when, and exits 4', async () => {
+  it('shows a manual change with its actor and time, and exits 4', async () => {
     const drifted = policy({ spec: { scope: {}, per: 'zone', max_unavailable: 5 }, managed_by: null });
     const run = await runWith(server([drifted]), 'diff', '-f', await file(BUDGET));
     expect([run.code, written(run.requests)]).toEqual([4, []]);
@@ -130,7 +130,7 @@ describe('hoodctl diff', () => {
     expect(run.code).toBe(0);
   });
 
-  it('compares a chain with what is expected of it, and says where its files stand', async () => {
+  it('compares a chain with its document and says where to edit it', async () => {
     const answer = ({ path }: SentRequest) =>
       path.includes('/chains/gaia')
         ? { body: { chain_profile_id: 'gaia', two_person_approval: false, nodes: 9 } }
@@ -138,6 +138,8 @@ describe('hoodctl diff', () => {
     const chain = 'kind: chain\nname: gaia\nspec: { two_person_approval: true }\n';
     const run = await runWith(answer, 'diff', '-f', await file(chain));
     expect(run.code).toBe(4);
-    expect(run.out).toContain('! chain/gaia: differs (its files stand in the config folder of the control plane');
+    expect(run.out).toContain(
+      "! chain/gaia: differs (edit gaia/profile.yaml or runtime.yaml in the control plane's config directory",
+    );
   });
 });

@@ -9,13 +9,13 @@ import { changeOf, type DocumentChange, deletionOf, type Present } from './docum
 import { readDocuments } from './read-documents.ts';
 
 const AFTER = `
-A file holds one or more documents, apart by "---":
+A file contains one or more documents, separated by "---":
   kind: freeze                   disruption_budget, maintenance_window, freeze, rollout or chain
   name: payout
   spec: { from: 2026-12-20T00:00:00Z, to: 2026-12-27T00:00:00Z, reason: payout week }
 
-Policies are written as the documents say. A rollout is created once under its name and never started from here. Of a chain
-it is only compared what is expected of it: its files stand in the config folder of the control plane.
+Policies are created or updated to match their documents. A rollout is created once under its name, but not started.
+A chain is only compared with its document, because its files are in the control plane's config directory.
 All documents are checked before the first one is applied.`;
 
 interface ApplyFlags {
@@ -29,16 +29,16 @@ interface ApplyFlags {
 export function addApplyCommands(program: Command, act: Act): void {
   const common = (command: Command) =>
     command
-      .requiredOption('-f, --file <path...>', 'files, and folders with *.yaml')
-      .option('--prune', 'also take away the policies that this source applied once and names no more')
+      .requiredOption('-f, --file <path...>', 'files, or directories of *.yaml files')
+      .option('--prune', 'also delete policies that this source applied earlier and no longer lists')
       .option('--managed-by <source>', 'name of the source, such as its repository', 'apply');
   common(program.command('apply'))
-    .description('make policies, and create rollouts, as files say')
-    .option('--dry-run', 'show what would change, let the server check it, change nothing')
+    .description('create or update policies, and create rollouts, from files')
+    .option('--dry-run', 'validate on the server and show the changes without applying them')
     .addHelpText('after', AFTER)
     .action(act<ApplyFlags>(apply));
   common(program.command('diff'))
-    .description('show in what the control plane differs from files; exits 4 when it does')
+    .description('compare files with the control plane; exits 4 if they differ')
     .addHelpText('after', AFTER)
     .action(act<ApplyFlags>(diff));
 }

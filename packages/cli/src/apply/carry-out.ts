@@ -2,13 +2,13 @@ import type { CommandIo } from '../command-io.ts';
 import type { DocumentChange } from './document-change.ts';
 import { differenceLines } from './field-differences.ts';
 
-/** Carries changes out and shows them; the server judges all of them before the first one is done. */
+/** Applies the changes and prints them. The server validates all of them before the first one is applied. */
 export async function carryOutAll(io: CommandIo, changes: readonly DocumentChange[], dryRun: boolean): Promise<void> {
   for (const change of changes) await change.carryOut({ dry_run: true });
   if (!dryRun) for (const change of changes) await change.carryOut({});
   showChanges(io, changes);
   const done = changes.filter(({ kind }) => kind !== 'unchanged' && kind !== 'differs').length;
-  io.remark(dryRun ? `${done} would be applied; nothing was done.` : `${done} applied.`);
+  io.remark(dryRun ? `${done} would be applied; nothing was changed.` : `${done} applied.`);
 }
 
 const SIGNS = { create: '+', change: '~', delete: '-', differs: '!', unchanged: '=' } as const;

@@ -8,22 +8,22 @@ import type { ApiClient } from '../api/api-client.ts';
 import { manifestFork } from '../manifests/manifest-fork.ts';
 import { type FieldDifference, fieldDifferences } from './field-differences.ts';
 
-/** What a document asks for beside what is. */
+/** The difference between a document and the server's current state. */
 export interface DocumentChange {
   /** `freeze/payout`. */
   readonly what: string;
-  /** `differs`: it can't be changed from here, only be shown. */
+  /** `differs`: the difference can be shown, but `apply` cannot change it. */
   readonly kind: 'create' | 'change' | 'unchanged' | 'delete' | 'differs';
   readonly differences: readonly FieldDifference[];
-  /** What a person should know beside the fields. */
+  /** A note shown next to the differences. */
   readonly remark: string | null;
-  /** Carries it out; nothing where there is nothing to do. */
+  /** Applies the change, if there is one. */
   readonly carryOut: (query: { readonly dry_run?: boolean }) => Promise<unknown>;
 }
 
 const nothing = async () => undefined;
 
-/** What is on the server at this moment. */
+/** The server's current state. */
 export interface Present {
   readonly api: ApiClient;
   readonly policies: readonly PolicyView[];
@@ -53,7 +53,7 @@ function policyChange({ kind, name, spec }: PolicyDocument, { api, policies, man
   if (!now) return { what, kind: 'create', differences: fieldDifferences({}, spec), remark: null, carryOut };
   const differences = fieldDifferences(now.spec, JSON.parse(JSON.stringify(spec)));
   const owner =
-    now.managed_by === managedBy ? null : `managed by ${now.managed_by ?? 'nobody (changed by hand)'} until now`;
+    now.managed_by === managedBy ? null : `currently managed by ${now.managed_by ?? 'nobody (changed manually)'}`;
   if (differences.length === 0 && owner === null) {
     return { what, kind: 'unchanged', differences, remark: null, carryOut: nothing };
   }
@@ -61,7 +61,7 @@ function policyChange({ kind, name, spec }: PolicyDocument, { api, policies, man
   return { what, kind: 'change', differences, remark: owner === null ? changed : `${changed}; ${owner}`, carryOut };
 }
 
-/** A policy that this source applied once and names no more. */
+/** Deletes a policy that this source applied earlier and no longer lists. */
 export function deletionOf({ kind, name, spec }: PolicyView, { api }: Present): DocumentChange {
   return {
     what: `${kind}/${name}`,
@@ -72,7 +72,7 @@ export function deletionOf({ kind, name, spec }: PolicyView, { api }: Present): 
   };
 }
 
-/** A rollout is created once under its name, and never started from here; what was created can't be changed. */
+/** A rollout is created once under its name and is not started. An existing rollout cannot be changed. */
 async function rolloutChange(
   { name, spec }: Extract<AppliedDocument, { kind: 'rollout' }>,
   { api }: Present,
@@ -81,7 +81,7 @@ async function rolloutChange(
   const [known] = await allPages<RolloutView>(api, PATHS.rollouts, { name });
   if (!known) {
     const carryOut = (query: { readonly dry_run?: boolean }) => api.post(PATHS.rollouts, { ...spec, name }, query);
-    const remark = `start it by hoodctl rollout start, after hoodctl rollout plan`;
+    const remark = 'preview it with hoodctl rollout plan, then start it with hoodctl rollout start';
     return { what, kind: 'create', differences: fieldDifferences({}, spec), remark, carryOut };
   }
   // A fork replaces the defaults of these two fields.
@@ -93,11 +93,11 @@ async function rolloutChange(
   const differences = fieldDifferences(known, asked, 'wanted');
   const remark = `rollout ${known.id} is ${known.status}`;
   if (differences.length === 0) return { what, kind: 'unchanged', differences, remark, carryOut: nothing };
-  const advice = `${remark}: what was created can't be changed; give the new one another name`;
+  const advice = `${remark}: an existing rollout cannot be changed; use another name`;
   return { what, kind: 'differs', differences, remark: advice, carryOut: nothing };
 }
 
-/** Chains are files of the control plane's config folder: what is expected of them is compared, never written. */
+/** Chains are files in the control plane's config directory, so they are compared but never written. */
 async function chainChange(
   { name, spec }: Extract<AppliedDocument, { kind: 'chain' }>,
   { api }: Present,
@@ -106,6 +106,6 @@ async function chainChange(
   const differences = fieldDifferences(chain, spec, 'wanted');
   const what = `chain/${name}`;
   if (differences.length === 0) return { what, kind: 'unchanged', differences, remark: null, carryOut: nothing };
-  const remark = `its files stand in the config folder of the control plane (${name}/profile.yaml, runtime.yaml): change them there`;
+  const remark = `edit ${name}/profile.yaml or runtime.yaml in the control plane's config directory`;
   return { what, kind: 'differs', differences, remark, carryOut: nothing };
 }

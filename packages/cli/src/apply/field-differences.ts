@@ -1,4 +1,4 @@
-/** One field that differs; undefined: it is not there. */
+/** A field that differs; undefined means that it is absent. */
 export interface FieldDifference {
   /** `weekly.0.from`. */
   readonly field: string;
@@ -7,8 +7,8 @@ export interface FieldDifference {
 }
 
 /**
- * Every field in which what is differs from what is wanted, by path, in their order.
- * @param only `wanted`: fields that are not asked for may be anything
+ * Lists every field whose current value differs from the desired one, by path.
+ * @param only `wanted` ignores fields that the desired value does not set
  */
 export function fieldDifferences(
   is: unknown,
@@ -27,7 +27,7 @@ function isFields(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null;
 }
 
-/** The differences as lines: `- field: what is`, `+ field: what is wanted`. */
+/** Renders the differences as lines: `- field: current`, `+ field: desired`. */
 export function differenceLines(differences: readonly FieldDifference[]): string[] {
   return differences.flatMap(({ field, is, wanted }) => [
     ...(is === undefined ? [] : [`    - ${field}: ${JSON.stringify(is)}`]),

@@ -5,8 +5,8 @@ import { type AppliedDocument, appliedDocumentSchema } from '@hoodcloud/contract
 import { UsageError } from '../cli-error.ts';
 
 /**
- * Every document of files and folders (their `*.yaml` and `*.yml`), in the order of their names.
- * @throws UsageError with the problems of all of them, each with file, line and field; then nothing is applied
+ * Reads every document from files and directories (their `*.yaml` and `*.yml` files, sorted by name).
+ * @throws UsageError listing all problems with file, line and field; nothing is applied then
  */
 export async function readDocuments(paths: readonly string[]): Promise<YamlPart<AppliedDocument>[]> {
   const files = (await Promise.all(paths.map(filesOf))).flat();
@@ -21,8 +21,9 @@ export async function readDocuments(paths: readonly string[]): Promise<YamlPart<
     }
   }
   problems.push(...twice(parts));
-  if (problems.length > 0) throw new UsageError('The documents are wrong; nothing was applied.', { details: problems });
-  if (parts.length === 0) throw new UsageError(`${paths.join(', ')}: there is no document in it.`);
+  if (problems.length > 0)
+    throw new UsageError('The documents are invalid; nothing was applied.', { details: problems });
+  if (parts.length === 0) throw new UsageError(`${paths.join(', ')}: no documents found.`);
   return parts;
 }
 
@@ -39,12 +40,12 @@ async function filesOf(path: string): Promise<string[]> {
     .map((name) => join(path, name));
 }
 
-/** Documents about the same thing: which of them is meant nobody can say. */
+/** Reports documents with the same kind and name, since it is ambiguous which one applies. */
 function twice(parts: readonly YamlPart<AppliedDocument>[]): string[] {
   const first = new Map<string, string>();
   return parts.flatMap(({ at, value: { kind, name } }) => {
     const before = first.get(`${kind}/${name}`);
-    if (before !== undefined) return [`${at}: ${kind}/${name} is written down already at ${before}`];
+    if (before !== undefined) return [`${at}: ${kind}/${name} is already defined at ${before}`];
     first.set(`${kind}/${name}`, at);
     return [];
   });

@@ -7,14 +7,14 @@ import { renderTable } from '../output/table.ts';
 
 /** `hoodctl approval …` */
 export function addApprovalCommands(program: Command, act: Act): void {
-  const approval = program.command('approval').description('what stands still until a person acts');
-  approval.command('list').description('list what waits for a person, and since when').action(act(list));
+  const approval = program.command('approval').description('rollouts and groups that need operator action');
+  approval.command('list').description('list what needs operator action, and since when').action(act(list));
 }
 
 async function list(io: CommandIo): Promise<void> {
   const { items } = await (await io.api()).get<{ items: ApprovalView[] }>(PATHS.approvals);
   io.answer(items, (waiting) => renderApprovals(waiting, io.context.now()));
-  if (items.length === 0) io.remark('Nothing waits for a person.');
+  if (items.length === 0) io.remark('Nothing needs operator action.');
 }
 
 function renderApprovals(waiting: readonly ApprovalView[], now: Date): string {
@@ -26,10 +26,10 @@ function renderApprovals(waiting: readonly ApprovalView[], now: Date): string {
     one.created_by,
     one.refusal ?? nextOf(one),
   ]);
-  return renderTable(['chain', 'brings', 'waits since', 'why', 'created by', 'next'], rows);
+  return renderTable(['chain', 'upgrade', 'waiting since', 'reason', 'created by', 'next'], rows);
 }
 
-/** The command that goes on; a pause has more than one way out. */
+/** The command that unblocks it. For a pause, resume is only one of the options. */
 function nextOf({ subject_type, subject_id, needs }: ApprovalView): string {
   const noun = subject_type === 'rollout' ? 'rollout' : 'group';
   return `hoodctl ${noun} ${needs === 'decide' ? 'resume' : needs} ${subject_id}`;

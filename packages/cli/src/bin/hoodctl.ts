@@ -2,8 +2,8 @@
 import { runCli } from '../run-cli.ts';
 
 const interrupt = new AbortController();
-// All three end a watch the same way, so that it gives the terminal back first. The listener stays until the others were
-// asked: Ink's would end the program at once if it were alone. A second signal ends it at once.
+// All three signals end a watch the same way, so that it restores the terminal first. Our listener stays until the
+// others have run, because Ink exits immediately when its listener is the only one. A second signal exits at once.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   const end = () => {
     interrupt.abort();

@@ -8,7 +8,7 @@ import { renderPairs, renderTable } from '../output/table.ts';
 
 /** `hoodctl chain …` */
 export function addChainCommands(program: Command, act: Act): void {
-  const chain = program.command('chain').description('the chains of the config folder, and how each stands');
+  const chain = program.command('chain').description('show configured chains and their status');
   chain.command('list').description('list chains').action(act(list));
   chain.command('show').argument('<chain>', 'chain_profile_id').description('show one chain in full').action(act(show));
 }
@@ -16,7 +16,7 @@ export function addChainCommands(program: Command, act: Act): void {
 async function list(io: CommandIo): Promise<void> {
   const { items } = await (await io.api()).get<{ items: ChainView[] }>(PATHS.chains);
   io.answer(items, (chains) => renderChains(chains, io.context.now()));
-  if (items.length === 0) io.remark('There is none: write CHAIN/profile.yaml into the config folder.');
+  if (items.length === 0) io.remark('No chains found. Add CHAIN/profile.yaml to the config directory.');
 }
 
 async function show(io: CommandIo, [id = '']: readonly string[]): Promise<void> {
@@ -34,7 +34,7 @@ function renderChains(chains: readonly ChainView[], now: Date): string {
     chain.manifests,
     chain.problems.length > 0 ? `${chain.problems.length} in its files` : 'none',
   ]);
-  return renderTable(['chain', 'runtime', 'online', 'height', 'changed by', 'manifests', 'problems'], rows);
+  return renderTable(['chain', 'runtime', 'online', 'height', 'active', 'manifests', 'problems'], rows);
 }
 
 function renderChain(chain: ChainView, now: Date): string {
@@ -45,17 +45,17 @@ function renderChain(chain: ChainView, now: Date): string {
     ['Runtime', chain.runtime_type],
     ['Nodes', `${chain.nodes}, ${chain.nodes_online} online`],
     ['Height', heightOf(chain, now)],
-    ['Approval', chain.two_person_approval ? 'by somebody else than who created the rollout' : 'by any operator'],
+    ['Approval', chain.two_person_approval ? 'by someone other than the rollout creator' : 'by any operator'],
     ['Cooldown', cooldownText(chain.trust)],
     ['Origins', originsText(chain.trust)],
     ['Before the first node', startApprovalText(chain.trust)],
-    ['Changed by', chain.active ? `${chain.active.type.replace('_', ' ')} ${chain.active.id}` : undefined],
-    ['Manifests', `${chain.manifests}. See them: hoodctl manifest list ${chain.chain_profile_id}`],
+    ['Active', chain.active ? `${chain.active.type.replace('_', ' ')} ${chain.active.id}` : undefined],
+    ['Manifests', `${chain.manifests}. List them: hoodctl manifest list ${chain.chain_profile_id}`],
   ]);
   return pairs + chain.problems.map((problem) => `✗ ${problem}\n`).join('');
 }
 
 function heightOf({ best_height, height_grew_at, halted }: ChainView, now: Date): string | undefined {
   if (best_height === null) return undefined;
-  return `${best_height}, grew ${renderAge(height_grew_at, now)}${halted ? ' (halted)' : ''}`;
+  return `${best_height}, advanced ${renderAge(height_advanced_at, now)}${halted ? ' (halted)' : ''}`;
 }

@@ -6,9 +6,9 @@ export interface CommandWords {
   readonly path: string;
   readonly commands: readonly { readonly name: string; readonly description: string }[];
   readonly options: readonly string[];
-  /** What may be an argument here, when only certain words may. */
+  /** The allowed values of the arguments, if they are an enum. */
   readonly values: readonly string[];
-  /** What may follow an option, when only certain words may. */
+  /** The allowed values of each enum option. */
   readonly optionValues: readonly { readonly option: string; readonly values: readonly string[] }[];
 }
 
@@ -29,5 +29,5 @@ export function commandWords(program: Command): CommandWords[] {
 }
 
 function longOptions(command: Command): string[] {
-  return command.options.flatMap(({ long }) => (long ? [long] : []));
+  return command.options.flatMap(({ long, hidden }) => (long && !hidden ? [long] : []));
 }

@@ -10,14 +10,14 @@ async function offered(...words: string[]): Promise<string[]> {
   return execFileSync('bash', ['-c', ask], { encoding: 'utf8' }).trim().split('\n');
 }
 
-it('completes commands, their commands and their options in bash', async () => {
+it('completes commands, subcommands and options in bash', async () => {
   expect(await offered('ro')).toEqual(['rollout']);
   expect(await offered('rollout', 'st')).toEqual(['start', 'status']);
   expect(await offered('rollout', 'status', 'latest', '--wa')).toEqual(['--watch']);
   expect(await offered('rollout', 'plan', 'l')).toEqual(['']); // `plan list` is another command
 });
 
-it('completes the words that an option or an argument may have in bash', async () => {
+it('completes the values of options and arguments in bash', async () => {
   expect(await offered('rollout', 'list', '--status', 'pa')).toEqual(['paused']);
   expect(await offered('node', 'list', '--output', '')).toEqual(['table', 'json', 'yaml']);
   expect(await offered('completion', 'z')).toEqual(['zsh']);

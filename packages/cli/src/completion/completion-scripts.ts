@@ -3,12 +3,12 @@ import type { CommandWords } from './command-words.ts';
 export const SHELLS = ['bash', 'zsh', 'fish'] as const;
 export type Shell = (typeof SHELLS)[number];
 
-/** The script that a shell sources; it holds the whole tree, so that a TAB starts no program. */
+/** The completion script. It contains the whole command tree, so that pressing TAB starts no process. */
 export function completionScript(shell: Shell, words: readonly CommandWords[]): string {
   return { bash: bashScript, zsh: zshScript, fish: fishScript }[shell](words);
 }
 
-/** Follows the words typed so far as far as they are commands, then offers what may come there, or after the option before. */
+/** Follows the commands typed so far, then offers what may come next, or the values of the preceding option. */
 function bashScript(words: readonly CommandWords[]): string {
   const offer = (offered: string) => `COMPREPLY=($(compgen -W ${quoted(offered)} -- "\${COMP_WORDS[COMP_CWORD]}"))`;
   return `# hoodctl completion for bash: source <(hoodctl completion bash)
@@ -51,7 +51,7 @@ compdef _hoodctl hoodctl
 `;
 }
 
-/** Lines of a \`case\` for the options that certain words may follow, by the path and the option. */
+/** The `case` branches for enum options, keyed by command path and option. */
 function afterOptions(words: readonly CommandWords[], offer: (offered: string) => string): string {
   const lines = words.flatMap(({ path, optionValues }) =>
     optionValues.map(({ option, values }) => `    ${quoted(`${path} ${option}`)}) ${offer(values.join(' '))} ;;`),

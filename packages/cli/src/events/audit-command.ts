@@ -8,7 +8,7 @@ import { renderTable } from '../output/table.ts';
 import { duration } from '../rollouts/rollout-request.ts';
 
 const AFTER = `
-  $ hoodctl audit                                   what people did, the newest first
+  $ hoodctl audit                                   operator actions, newest first
   $ hoodctl audit --actor anna --since 24h
   $ hoodctl audit --kind rollout_control_ordered --chain celestia-mocha
   $ hoodctl audit --by all --limit 500`;
@@ -26,13 +26,13 @@ interface AuditFlags {
 export function addAuditCommand(program: Command, act: Act): void {
   program
     .command('audit')
-    .description('show who did what and why, the newest first')
-    .addOption(new Option('--by <whom>', 'people or system').choices(['people', 'system', 'all']).default('people'))
-    .option('--actor <part>', 'only actors with this in their name')
+    .description('show the audit log, newest first')
+    .addOption(new Option('--by <type>', 'the type of actor').choices(['people', 'system', 'all']).default('people'))
+    .option('--actor <part>', 'only actors whose name contains this text')
     .option('--kind <kind>', 'only events of this kind, e.g. rollout_control_ordered')
     .option('--chain <id>', 'only this chain')
-    .option('--since <duration>', 'only what happened in the last, e.g. 24h', duration)
-    .option('--limit <count>', 'at most so many, up to 500', '50')
+    .option('--since <duration>', 'only events newer than this, e.g. 24h', duration)
+    .option('--limit <count>', 'maximum number of events, up to 500', '50')
     .addHelpText('after', AFTER)
     .action(act<AuditFlags>(audit));
 }
@@ -48,7 +48,7 @@ async function audit(io: CommandIo, _: readonly string[], flags: AuditFlags): Pr
     since: since === undefined ? undefined : new Date(io.context.now().getTime() - since).toISOString(),
   });
   io.answer(items, renderAudit);
-  if (items.length === 0) io.remark('Nothing fits.');
+  if (items.length === 0) io.remark('No events match.');
 }
 
 function renderAudit(events: readonly EventView[]): string {
@@ -59,5 +59,5 @@ function renderAudit(events: readonly EventView[]): string {
     event.node_name ?? event.chain_profile_id ?? event.subject_type,
     whyText(event),
   ]);
-  return renderTable(['when', 'who', 'what', 'about', 'why'], rows);
+  return renderTable(['time', 'actor', 'event', 'subject', 'reason'], rows);
 }

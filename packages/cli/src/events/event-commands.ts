@@ -10,8 +10,8 @@ const AFTER = `
 export function addEventsCommand(program: Command, act: Act): void {
   program
     .command('events')
-    .description('show the history of everything: who did what, and why')
-    .option('--follow', 'stay and show new events')
+    .description('show all events with their actor and reason')
+    .option('--follow', 'keep printing new events')
     .addHelpText('after', AFTER)
     .action(act<EventsFlags>((io, _, flags) => printEvents(io, PATHS.events, flags)));
 }

@@ -2,7 +2,7 @@ import { isTimeZone } from '@hoodcloud/domain/time-zone';
 import { momentOf } from '@hoodcloud/domain/zone-time';
 import ICAL from 'ical.js';
 
-/** Zones of the IANA database by their rules of today, whatever the calendar's own VTIMEZONE says of them. */
+/** Uses the current IANA rules for a zone, even if the calendar has its own VTIMEZONE for it. */
 class IanaZone extends ICAL.Timezone {
   override utcOffset(time: ICAL.Time): number {
     const { year, month, day, hour, minute, second } = time;
@@ -24,13 +24,13 @@ function withKnownZones(calendar: ICAL.Component): ICAL.Component {
   return calendar;
 }
 
-/** An event, and its times that were changed or cancelled one by one. */
+/** An event with its individually changed or cancelled occurrences. */
 export interface WholeEvent {
   readonly master: ICAL.Component;
   readonly changed: readonly ICAL.Component[];
 }
 
-/** Puts together what has one UID; of two that say the same, the one of the highest SEQUENCE counts. */
+/** Groups events by UID. Among duplicates, the highest SEQUENCE wins. */
 function eventsOf(calendars: readonly ICAL.Component[]): WholeEvent[] {
   const byUid = new Map<string, ICAL.Component[]>();
   for (const event of calendars.flatMap((one) => one.getAllSubcomponents('vevent'))) {
@@ -42,7 +42,7 @@ function eventsOf(calendars: readonly ICAL.Component[]): WholeEvent[] {
     const ordered = events.toSorted((one, other) => sequence(one) - sequence(other));
     const changed = ordered.filter((event) => event.hasProperty('recurrence-id'));
     const master = ordered.findLast((event) => !event.hasProperty('recurrence-id'));
-    // Changed times whose event the calendar does not have stand for themselves.
+    // Changed occurrences without a master event count as separate events.
     return master ? [{ master, changed }] : changed.map((event) => ({ master: event, changed: [] }));
   });
 }

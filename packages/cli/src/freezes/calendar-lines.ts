@@ -1,6 +1,6 @@
 /** One content line of iCalendar, unfolded (RFC 5545, 3.1). */
 export interface ContentLine {
-  /** Of its first line in the file, counted from 1. */
+  /** The 1-based number of its first line in the file. */
   readonly number: number;
   /** Upper case. */
   readonly name: string;
@@ -8,9 +8,9 @@ export interface ContentLine {
   readonly value: string;
 }
 
-/** A VEVENT as it stands in the file. */
+/** The raw lines of a VEVENT. */
 export interface EventLines {
-  /** Of `BEGIN:VEVENT`. */
+  /** The line number of `BEGIN:VEVENT`. */
   readonly number: number;
   readonly lines: readonly ContentLine[];
 }
@@ -21,23 +21,23 @@ export interface CalendarLines {
   readonly zones: ReadonlySet<string>;
   /** X-WR-TIMEZONE: the zone for times that name none. */
   readonly zone: string | null;
-  /** `line 7: …`; what is wrong with the file as text. */
+  /** Syntax errors, as `line 7: …`. */
   readonly problems: readonly string[];
 }
 
 const CONTENT = /^([A-Za-z0-9-]+)((?:;[A-Za-z0-9-]+=(?:"[^"]*"|[^";:,])*(?:,(?:"[^"]*"|[^";:,])*)*)*):(.*)$/s;
 
-/** Reads the lines of a calendar, what nests in what, and where each event stands; meanings are not looked at. */
+/** Parses the lines of a calendar, their nesting and the position of each event. Values are not interpreted. */
 export function calendarLines(text: string): CalendarLines {
   const problems: string[] = [];
   const lines = unfold(text).flatMap(({ number, content }): ContentLine[] => {
     const [, name = '', params = '', value = ''] = CONTENT.exec(content) ?? [];
     if (name !== '') return [{ number, name: name.toUpperCase(), params: paramsOf(params), value }];
-    problems.push(`line ${number}: "${content.slice(0, 40)}" is no line of iCalendar: it has no "NAME:value"`);
+    problems.push(`line ${number}: "${content.slice(0, 40)}" is not an iCalendar line: expected "NAME:value"`);
     return [];
   });
   if (lines[0]?.name !== 'BEGIN' || lines[0].value.toUpperCase() !== 'VCALENDAR') {
-    problems.unshift('line 1: it does not begin with BEGIN:VCALENDAR');
+    problems.unshift('line 1: expected BEGIN:VCALENDAR');
   }
   const events: { number: number; lines: ContentLine[] }[] = [];
   const open: ContentLine[] = [];
@@ -49,9 +49,10 @@ export function calendarLines(text: string): CalendarLines {
     } else if (line.name !== 'END') {
       if (within === 'VEVENT') events.at(-1)?.lines.push(line);
     } else if (within === line.value.toUpperCase()) open.pop();
-    else problems.push(`line ${line.number}: END:${line.value} ends nothing that is open`);
+    else problems.push(`line ${line.number}: END:${line.value} has no matching BEGIN`);
   }
-  for (const { number, value } of open) problems.push(`line ${number}: BEGIN:${value} has no end: the file is cut off`);
+  for (const { number, value } of open)
+    problems.push(`line ${number}: BEGIN:${value} has no END: the file is truncated`);
   const saidBy = (name: string) => lines.filter((line) => line.name === name).map(({ value }) => value);
   return { events, zones: new Set(saidBy('TZID')), zone: saidBy('X-WR-TIMEZONE')[0] ?? null, problems };
 }

@@ -3,19 +3,20 @@ import ICAL from 'ical.js';
 import type { CalendarLines, ContentLine, EventLines } from './calendar-lines.ts';
 
 const DATE_OR_TIME = /^(\d{4})(\d{2})(\d{2})(?:T([01]\d|2[0-3])([0-5]\d)([0-5]\d|60)Z?)?$/;
-/** Rules by the hour or faster would be a freeze without end, in many pieces. */
+/** Hourly or faster rules would amount to an endless freeze made of many policies. */
 const FREQUENCIES = ['DAILY', 'WEEKLY', 'MONTHLY', 'YEARLY'];
 
 /**
- * What is wrong with an event, each with its line: nothing is guessed over.
- * @param zone for times that name none; null: nobody named one
+ * Lists the problems of an event with their line numbers.
+ * @param zone the zone for times without one; null if none was given
  */
 export function eventProblems(event: EventLines, { zones }: CalendarLines, zone: string | null): string[] {
   const one = (name: string) => event.lines.find((line) => line.name === name);
   const problems = event.lines.flatMap((line) => lineProblems(line, zones, zone));
   const uid = one('UID');
   const start = one('DTSTART');
-  if (uid === undefined) problems.push(`line ${event.number}: the event has no UID, so it would not be known again`);
+  if (uid === undefined)
+    problems.push(`line ${event.number}: the event has no UID, which later imports need to identify it`);
   if (start === undefined) problems.push(`line ${event.number}: the event has no DTSTART`);
   else if (!isDate(start) && one('DTEND') === undefined && one('DURATION') === undefined) {
     problems.push(`line ${event.number}: the event has no end (DTEND or DURATION)`);
@@ -32,17 +33,18 @@ function lineProblems(line: ContentLine, zones: ReadonlySet<string>, zone: strin
   const at = `line ${line.number}:`;
   if (line.name === 'RRULE') return ruleProblems(line, at);
   if (line.name === 'DURATION')
-    return /^\+?P(?=.)[\dWDTHMS]+$/.test(line.value) ? [] : [`${at} "${line.value}" is no length`];
+    return /^\+?P(?=.)[\dWDTHMS]+$/.test(line.value) ? [] : [`${at} "${line.value}" is not a valid duration`];
   if (!['DTSTART', 'DTEND', 'RECURRENCE-ID', 'EXDATE', 'RDATE'].includes(line.name)) return [];
-  if (line.params.get('VALUE') === 'PERIOD') return [`${at} ${line.name} by PERIOD is not read; write it as an event`];
+  if (line.params.get('VALUE') === 'PERIOD')
+    return [`${at} ${line.name} with VALUE=PERIOD is not supported; use a separate event`];
   const bad = line.value.split(',').filter((value) => !isRealDate(value));
-  if (bad.length > 0) return bad.map((value) => `${at} ${line.name} "${value}" is no date and no time`);
+  if (bad.length > 0) return bad.map((value) => `${at} ${line.name} "${value}" is not a valid date or time`);
   const named = line.params.get('TZID');
   if (named !== undefined && !isTimeZone(named) && !zones.has(named)) {
     return [`${at} time zone "${named}" is not known, and the calendar has no VTIMEZONE for it`];
   }
   if (named === undefined && !line.value.endsWith('Z') && zone === null) {
-    return [`${at} ${line.name} names no time zone, and neither does the calendar: give --time-zone`];
+    return [`${at} ${line.name} has no time zone, and neither does the calendar: pass --time-zone`];
   }
   return [];
 }
@@ -54,7 +56,7 @@ function ruleProblems({ value }: ContentLine, at: string): string[] {
     ICAL.Recur.fromString(value);
     return [];
   } catch (error) {
-    return [`${at} "${value}" is no rule: ${error instanceof Error ? error.message : String(error)}`];
+    return [`${at} "${value}" is not a valid rule: ${error instanceof Error ? error.message : String(error)}`];
   }
 }
 

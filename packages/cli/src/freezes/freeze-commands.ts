@@ -15,8 +15,8 @@ import { wholeNumber } from '../rollouts/rollout-request.ts';
 import { type Occurrence, readCalendar } from './read-calendar.ts';
 
 const AFTER = `
-Each time that an event takes place becomes a freeze policy; imported again, only what changed in the calendar is changed, and
-what it names no more is taken away. A calendar with a mistake is refused by line, and nothing is changed.
+Each occurrence of an event becomes a freeze policy. A later import updates the freezes that changed and deletes those
+that are no longer in the calendar. An invalid calendar is rejected with line numbers, and nothing is changed.
 
   $ hoodctl freeze import payouts.ics --time-zone Europe/Berlin --dry-run
   $ hoodctl freeze import https://calendar.example.org/holidays.ics --matching freeze --chain gaia --label customer=acme`;
@@ -38,20 +38,20 @@ interface ImportFlags {
 
 /** `hoodctl freeze …` */
 export function addFreezeCommands(program: Command, act: Act): void {
-  const freeze = program.command('freeze').description('times in which no node may be started');
+  const freeze = program.command('freeze').description('periods during which no node upgrade may start');
   freeze
     .command('import')
     .argument('<file|url>', 'a calendar (iCalendar, .ics)')
-    .description('make freezes of the events of a calendar')
-    .option('--calendar <name>', 'by which its freezes are known again; the name of the file when left out')
-    .option('--time-zone <zone>', 'for whole days and times that name no zone; what the calendar says when left out')
+    .description('create freezes from the events of a calendar')
+    .option('--calendar <name>', 'identifies its freezes in later imports (default: the file name)')
+    .option('--time-zone <zone>', "zone for all-day events and times without a zone (default: the calendar's)")
     .option('--matching <text>', 'only events whose summary or category has this text')
-    .option('--days <n>', 'how far ahead events are looked for', wholeNumber, 366)
+    .option('--days <n>', 'how many days ahead to import', wholeNumber, 366)
     .option('--chain <id...>', 'freeze only these chains')
     .option('--type <type...>', 'freeze only nodes of these types')
     .option('--label <name=value...>', 'freeze only nodes with these labels')
-    .option('--allow-empty', 'take every freeze of the calendar away when it has no event ahead')
-    .option('--dry-run', 'show what would change, change nothing')
+    .option('--allow-empty', "delete all of the calendar's freezes if it has no upcoming events")
+    .option('--dry-run', 'show the changes without applying them')
     .addHelpText('after', AFTER)
     .action(act<ImportFlags>(importFreezes));
 }
@@ -63,8 +63,8 @@ async function importFreezes(io: CommandIo, [from = '']: readonly string[], flag
   const { timeZone = null, matching = null, days } = flags;
   const found = readCalendar(source, { timeZone, matching, after: now, before: now + days * DAY_MS });
   if (found.length > MOST_FREEZES) {
-    throw new CliError(`${from} has ${found.length} events ahead, and at most ${MOST_FREEZES} are taken.`, {
-      next: 'take fewer by --matching or --days',
+    throw new CliError(`${from} has ${found.length} upcoming events; the limit is ${MOST_FREEZES}.`, {
+      next: 'narrow the import with --matching or --days',
     });
   }
   const managedBy = `calendar:${flags.calendar ?? basename(new URL(from, 'file:///').pathname, '.ics')}`;
@@ -83,8 +83,8 @@ async function changesOf(
   const policies = await allPages<PolicyView>(api, PATHS.policies, { kind: 'freeze' });
   const own = policies.filter((policy) => policy.managed_by === managedBy);
   if (found.length === 0 && own.length > 0 && !allowEmpty) {
-    throw new CliError(`The calendar has no event ahead, and ${own.length} of its freezes stand; they were left.`, {
-      next: 'see that it is the right calendar; --allow-empty takes them away',
+    throw new CliError(`The calendar has no upcoming events. Its existing freezes (${own.length}) were kept.`, {
+      next: 'check that it is the right calendar; --allow-empty deletes them',
     });
   }
   const present = { api, policies, managedBy };
@@ -95,7 +95,7 @@ async function changesOf(
   return [...wanted, ...own.filter(({ name }) => !names.has(name)).map((policy) => deletionOf(policy, present))];
 }
 
-/** By the event's UID, which stays when its words or times are changed. */
+/** Derived from the event's UID, which stays the same when its text or times change. */
 function nameOf({ uid, key }: Occurrence): string {
   const event = createHash('sha256').update(uid).digest('hex').slice(0, 12);
   return key === '' ? `ics-${event}` : `ics-${event}-${key}`;
@@ -109,7 +109,7 @@ function specOf({ from, to, summary }: Occurrence, scope: Freeze['scope']): Free
 function scopeOf({ chain, type, label = [] }: ImportFlags): Freeze['scope'] {
   const labels = label.map((text) => {
     const [, name = '', value = ''] = /^([^=]+)=(.+)$/s.exec(text) ?? [];
-    if (name === '') throw new UsageError(`"${text}" is no label: say NAME=VALUE, such as customer=acme`);
+    if (name === '') throw new UsageError(`"${text}" is not a label: use NAME=VALUE, such as customer=acme`);
     return [name, value] as const;
   });
   return {

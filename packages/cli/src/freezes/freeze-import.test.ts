@@ -20,7 +20,7 @@ async function file(...lines: string[]): Promise<string> {
   return path;
 }
 
-/** A control plane that keeps what it is sent. */
+/** A mock control plane that stores the policies it receives. */
 class Policies {
   readonly kept = new Map<string, object>();
 
@@ -42,7 +42,7 @@ class Policies {
   }
 }
 
-test('events become freezes by their UID; again nothing changes, a moved one is changed, one that is gone is taken away', async () => {
+test('creates freezes by UID; a later import keeps unchanged events, updates moved ones and deletes removed ones', async () => {
   const policies = new Policies();
   const audit = event('audit', 'SUMMARY:Audit', 'DTSTART:20260701T080000Z', 'DURATION:PT4H');
   const first = await policies.import(await file(...PAYOUT, ...audit), '--label', 'customer=acme');
@@ -77,18 +77,18 @@ test('a dry run changes nothing', async () => {
   expect(out).toContain('Payout week');
 });
 
-test('a calendar that has become empty takes no freeze away unless that is meant', async () => {
+test('an empty calendar deletes freezes only with --allow-empty', async () => {
   const policies = new Policies();
   await policies.import(await file(...PAYOUT));
   const emptied = await policies.import(await file());
   expect([emptied.code, emptied.sent]).toEqual([1, []]);
-  expect(emptied.err).toContain('no event ahead, and 1 of its freezes stand');
+  expect(emptied.err).toContain('no upcoming events. Its existing freezes (1) were kept');
   expect((await policies.import(await file(), '--allow-empty')).sent).toHaveLength(1);
 });
 
-test('a calendar with a mistake is refused by line, and nothing is sent', async () => {
+test('an invalid calendar is rejected with line numbers, and nothing is sent', async () => {
   const policies = new Policies();
   const { code, err, requests } = await policies.import(await file(...PAYOUT, ...event('bad', 'DTSTART:20261340')));
   expect([code, requests]).toEqual([1, []]);
-  expect(err).toContain('line 11: DTSTART "20261340" is no date and no time');
+  expect(err).toContain('line 11: DTSTART "20261340" is not a valid date or time');
 });

@@ -46,14 +46,14 @@ const OUTLOOK_ZONE = [
   'END:VTIMEZONE',
 ];
 
-describe('when the events of a calendar take place', () => {
-  test('in UTC, in a zone of IANA without VTIMEZONE, by a length', () => {
+describe('the occurrences of calendar events', () => {
+  test('reads UTC times, IANA zones without VTIMEZONE, and durations', () => {
     expect(read(event('DTSTART:20260601T080000Z', 'DTEND:20260601T100000Z'))).toEqual(['06-01T08:00 06-01T10:00']);
     const berlin = event('DTSTART;TZID=Europe/Berlin:20260601T080000', 'DURATION:PT2H');
     expect(read(berlin)).toEqual(['06-01T06:00 06-01T08:00']);
   });
 
-  test('by the VTIMEZONE of the calendar where its name is not of IANA, before and after the change of the clock', () => {
+  test('uses the VTIMEZONE of a non-IANA zone, across a daylight saving change', () => {
     const times = [
       'DTSTART;TZID=W. Europe Standard Time:20260327T080000',
       'DTEND;TZID=W. Europe Standard Time:20260327T090000',
@@ -74,7 +74,7 @@ describe('when the events of a calendar take place', () => {
     ]);
   });
 
-  test('whole days and times without a zone, in the zone of the calendar or the one that is given', () => {
+  test('reads all-day events and floating times in the zone of the calendar or the given one', () => {
     const days = ['DTSTART;VALUE=DATE:20261224', 'DTEND;VALUE=DATE:20261227'];
     expect(read(event(...days).replace('VERSION:2.0', 'X-WR-TIMEZONE:Europe/Berlin'))).toEqual([
       '12-23T23:00 12-26T23:00',
@@ -86,7 +86,7 @@ describe('when the events of a calendar take place', () => {
     ]);
   });
 
-  test('a rule by the clock of its zone, within the bound, without what is left out, moved or cancelled', () => {
+  test('expands a rule in its zone up to the limit, honouring excluded, moved and cancelled occurrences', () => {
     const text = calendar(
       'BEGIN:VEVENT',
       'UID:weekly',
@@ -119,7 +119,7 @@ describe('when the events of a calendar take place', () => {
     ]);
   });
 
-  test('not at all when it is cancelled, over, or of another summary and category', () => {
+  test('omits events that are cancelled, past or do not match', () => {
     const times = ['DTSTART:20260601T080000Z', 'DTEND:20260601T100000Z'];
     expect(read(event(...times, 'STATUS:CANCELLED'))).toEqual([]);
     expect(read(event('DTSTART:20250601T080000Z', 'DTEND:20250601T100000Z'))).toEqual([]);
@@ -128,7 +128,7 @@ describe('when the events of a calendar take place', () => {
     expect(read(party, { matching: 'payout' })).toEqual([]);
   });
 
-  test('of two that say the same, by the later one; of two calendars in a file, both; folded lines and quotes too', () => {
+  test('keeps the later duplicate, and reads several calendars, folded lines and quotes', () => {
     const of = (start: string, ...more: string[]) => [
       'BEGIN:VEVENT',
       'UID:one',
@@ -152,54 +152,55 @@ test.each([
   [
     'no calendar',
     'hello',
-    [
-      'line 1: it does not begin with BEGIN:VCALENDAR',
-      'line 1: "hello" is no line of iCalendar: it has no "NAME:value"',
-    ],
+    ['line 1: expected BEGIN:VCALENDAR', 'line 1: "hello" is not an iCalendar line: expected "NAME:value"'],
   ],
   [
     'a file that is cut off',
     'BEGIN:VCALENDAR\nBEGIN:VEVENT\nUID:a',
     [
-      'line 1: BEGIN:VCALENDAR has no end: the file is cut off',
-      'line 2: BEGIN:VEVENT has no end: the file is cut off',
+      'line 1: BEGIN:VCALENDAR has no END: the file is truncated',
+      'line 2: BEGIN:VEVENT has no END: the file is truncated',
       'line 2: the event has no DTSTART',
     ],
   ],
   [
-    'a date that is none',
+    'an invalid date',
     event('DTSTART:20260231T080000Z', 'DURATION:PT1H'),
-    ['line 5: DTSTART "20260231T080000Z" is no date and no time'],
+    ['line 5: DTSTART "20260231T080000Z" is not a valid date or time'],
   ],
   [
     'no UID, no end',
     calendar('BEGIN:VEVENT', 'DTSTART:20260601T080000Z', 'END:VEVENT'),
     [
-      'line 3: the event has no UID, so it would not be known again',
+      'line 3: the event has no UID, which later imports need to identify it',
       'line 3: the event has no end (DTEND or DURATION)',
     ],
   ],
   [
-    'a zone that nobody knows',
+    'an unknown zone',
     event('DTSTART;TZID=Mars/Olympus:20260601T080000', 'DURATION:PT1H'),
     ['line 5: time zone "Mars/Olympus" is not known, and the calendar has no VTIMEZONE for it'],
   ],
   [
-    'a day of no zone',
+    'a date without a zone',
     event('DTSTART;VALUE=DATE:20260601'),
-    ['line 5: DTSTART names no time zone, and neither does the calendar: give --time-zone'],
+    ['line 5: DTSTART has no time zone, and neither does the calendar: pass --time-zone'],
   ],
   [
     'a rule by the second',
     event('DTSTART:20260601T080000Z', 'DURATION:PT1H', 'RRULE:FREQ=SECONDLY'),
     ['line 7: a rule must repeat by day, week, month or year: "FREQ=SECONDLY"'],
   ],
-  ['a length that is none', event('DTSTART:20260601T080000Z', 'DURATION:1 hour'), ['line 6: "1 hour" is no length']],
+  [
+    'an invalid duration',
+    event('DTSTART:20260601T080000Z', 'DURATION:1 hour'),
+    ['line 6: "1 hour" is not a valid duration'],
+  ],
 ])('%s is refused by line', (_name, text, expected) => {
   expect(problems(text)).toEqual(expected);
 });
 
-test('a rule with a part that is none is refused by line', () => {
+test('a rule with an invalid part is rejected with its line number', () => {
   const text = event('DTSTART:20260601T080000Z', 'DURATION:PT1H', 'RRULE:FREQ=DAILY;BYMONTH=40');
-  expect(problems(text)[0]).toMatch(/^line 7: "FREQ=DAILY;BYMONTH=40" is no rule: /);
+  expect(problems(text)[0]).toMatch(/^line 7: "FREQ=DAILY;BYMONTH=40" is not a valid rule: /);
 });

@@ -7,19 +7,19 @@ import { calendarEvents, type WholeEvent } from './calendar-events.ts';
 import { calendarLines } from './calendar-lines.ts';
 import { eventProblems } from './event-problems.ts';
 
-/** One time that an event of a calendar takes place, in epoch milliseconds. */
+/** One occurrence of a calendar event. Times are epoch milliseconds. */
 export interface Occurrence {
   readonly uid: string;
-  /** Tells the times of one event apart, by when each was to be at first; empty: the event does not repeat. */
+  /** Identifies an occurrence by its original start time; empty if the event does not repeat. */
   readonly key: string;
   readonly summary: string;
   readonly from: number;
   readonly to: number;
 }
 
-/** What of a calendar is wanted. Times are epoch milliseconds. */
+/** Selects events from a calendar. Times are epoch milliseconds. */
 export interface CalendarQuery {
-  /** For times that name no zone; null: what the calendar says. */
+  /** The zone for times without one; null uses the calendar's. */
   readonly timeZone: string | null;
   /** Only what ends after this. */
   readonly after: number;
@@ -29,18 +29,19 @@ export interface CalendarQuery {
   readonly matching: string | null;
 }
 
-/** A rule that repeats more often before it comes to `before` is cut off with an error. */
+/** A rule with more occurrences than this before `before` is an error. */
 const MOST_REPETITIONS = 20_000;
 
 /**
- * When the events of a calendar take place, repetitions one by one, those that are cancelled left out.
- * @throws CliError with every problem of the file by its line; then nothing of it may be used
+ * Expands the events of a calendar into occurrences, without the cancelled ones.
+ * @throws CliError listing every problem by line; no part of the file may be used then
  */
 export function readCalendar({ name, text }: Source, query: CalendarQuery): Occurrence[] {
   const lines = calendarLines(text);
   const zone = query.timeZone ?? lines.zone;
   const problems = [...lines.problems, ...lines.events.flatMap((event) => eventProblems(event, lines, zone))];
-  if (zone !== null && !isTimeZone(zone)) problems.push(`"${zone}" is no time zone; give an IANA name by --time-zone`);
+  if (zone !== null && !isTimeZone(zone))
+    problems.push(`"${zone}" is not a time zone; pass an IANA name with --time-zone`);
   if (problems.length > 0) throw broken(name, problems);
   try {
     return inOrder(calendarEvents(text).flatMap((event) => occurrencesOf(event, query, zone ?? 'UTC')));
@@ -54,7 +55,7 @@ function inOrder(found: readonly Occurrence[]): Occurrence[] {
 }
 
 function broken(name: string, details: readonly string[], cause?: unknown): CliError {
-  return new CliError(`${name} can't be read as a calendar; nothing was changed.`, { details, cause });
+  return new CliError(`${name} is not a valid calendar; nothing was changed.`, { details, cause });
 }
 
 function occurrencesOf({ master, changed }: WholeEvent, query: CalendarQuery, zone: string): Occurrence[] {
@@ -77,7 +78,9 @@ function occurrencesOf({ master, changed }: WholeEvent, query: CalendarQuery, zo
     const time = times.next();
     if (!time || momentIn(time, zone) >= query.before) return isCancelled(master) ? [] : found;
     if (count >= MOST_REPETITIONS) {
-      throw new Error(`event ${event.uid} repeats more than ${MOST_REPETITIONS} times: end its rule by UNTIL or COUNT`);
+      throw new Error(
+        `event ${event.uid} repeats more than ${MOST_REPETITIONS} times: limit its rule with UNTIL or COUNT`,
+      );
     }
     const { item, startDate, endDate } = event.getOccurrenceDetails(time);
     add(item, keyOf(time.toString()), startDate, endDate);

@@ -19,15 +19,15 @@ import { groupPlanExitCode, renderGroup, renderGroupPlan, renderGroupStatus, ren
 import { groupExitCode, watchGroup } from './watch-group.ts';
 
 const AFTER = `
-A group upgrades several programs of the same hosts, one after the other: the next component begins when every node
-of the one before is proved healthy. ID is a group's id, the beginning of it, or "latest".
+A group upgrades several binaries on the same hosts in sequence. The next component starts when every node of the
+previous one has passed its health check. ID is a group's id, a prefix of it, or "latest".
 
   $ hoodctl group plan   -f group.yaml
   $ hoodctl group create -f group.yaml --start --watch
 When a component fails:
-  partial_ok     the group ends; what was upgraded stays
-  rollback_all   the failed component's nodes go back first, then the components before it
-  manual         the group pauses: "group resume" tries on, "group skip" goes on without it, "group rollback"`;
+  partial_ok     the group stops; upgraded nodes keep the new version
+  rollback_all   the failed component is rolled back first, then the earlier ones
+  manual         the group pauses until you run "group resume", "group skip" or "group rollback"`;
 
 const CREATE_AFTER = `
   $ hoodctl group create --chain holesky --type full --policy rollback_all --strategy canary \\
@@ -53,7 +53,7 @@ interface CreateFlags extends GroupFlags {
 export function addGroupCommands(program: Command, act: Act): void {
   const group = program
     .command('group')
-    .description('upgrade several programs of the same hosts, one after the other')
+    .description('upgrade several binaries on the same hosts in sequence')
     .addHelpText('after', AFTER);
   withGroupOptions(group.command('plan'))
     .description('show what a group would do, without creating it')
@@ -64,8 +64,8 @@ export function addGroupCommands(program: Command, act: Act): void {
     .action(act<GroupFlags>(plan));
   withGroupOptions(group.command('create'))
     .description('create a group')
-    .option('--start', 'start it at once')
-    .option('--watch', 'with --start: stay and show what happens')
+    .option('--start', 'start it immediately')
+    .option('--watch', 'with --start: watch the progress')
     .addHelpText('after', CREATE_AFTER)
     .action(act<CreateFlags>(create));
   group
@@ -77,24 +77,24 @@ export function addGroupCommands(program: Command, act: Act): void {
   group
     .command('show')
     .argument('<id>', 'the group, or "latest"')
-    .description('show a group and what can be ordered now')
+    .description('show a group and its available actions')
     .action(act(show));
   group
     .command('status')
     .argument('<id>', 'the group, or "latest"')
     .description('show the progress of each component')
-    .option('--watch', 'stay and show what happens')
+    .option('--watch', 'watch the progress')
     .option('--timeout <duration>', 'with --watch: give up after this time, e.g. 30m', duration)
     .addHelpText(
       'after',
-      '\nExits 0 completed or rolled back, 1 partial, failed or canceled, 3 when a person is needed.',
+      '\nExits 0 completed or rolled back, 1 partial, failed or canceled, 3 when operator action is needed.',
     )
     .action(act<{ watch?: boolean; timeout?: number }>(status));
   group
     .command('events')
     .argument('<id>', 'the group, or "latest"')
-    .description('show what happened in the group and in its components, oldest first')
-    .option('--follow', 'stay and show new events')
+    .description('show the events of the group and its components, oldest first')
+    .option('--follow', 'keep printing new events')
     .action(act<EventsFlags>(events));
   addGroupControlCommands(group, act);
 }
@@ -111,7 +111,7 @@ async function create(io: CommandIo, _: readonly string[], flags: CreateFlags): 
   const created = await (await io.api()).post<RolloutGroupDetail>(PATHS.groups, request);
   if (flags.start) return startGroup(io, created.id, flags.watch === true);
   io.answer(created, (group) => renderGroup(group, io.context.now()));
-  io.remark(`Nothing has begun. Next: hoodctl group start ${created.id} --watch`);
+  io.remark(`Created but not started. Next: hoodctl group start ${created.id} --watch`);
   return undefined;
 }
 
@@ -119,7 +119,7 @@ async function list(io: CommandIo, _: readonly string[], flags: { chain?: string
   const query = { chain_profile_id: flags.chain, status: flags.status };
   const items = await allPages<RolloutGroupView>(await io.api(), PATHS.groups, query);
   io.answer(items, (answer) => renderGroups(answer, io.context.now()));
-  if (items.length === 0) io.remark('There is none. Next: hoodctl group plan --help');
+  if (items.length === 0) io.remark('No groups found. Next: hoodctl group plan --help');
 }
 
 async function show(io: CommandIo, [given = '']: readonly string[]): Promise<void> {

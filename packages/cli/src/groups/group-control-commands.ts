@@ -15,28 +15,28 @@ interface OrderFlags {
   readonly component?: number;
 }
 
-/** What a person can order of a group, in the order of the help. */
+/** The actions on a group, in the order of the help text. */
 const CONTROLS = {
-  start: 'start a group that was created',
-  pause: 'begin nothing more; nodes in flight finish',
-  resume: 'go on; failures so far count as known',
-  skip: 'go on without a component; its nodes in flight finish',
-  cancel: 'end it for good; nodes in flight finish, later components never begin',
-  rollback: 'give every upgraded node its previous versions back, the last component first',
+  start: 'start a pending group',
+  pause: 'stop starting nodes; upgrades in progress finish',
+  resume: 'continue; earlier failures no longer count',
+  skip: 'skip a component; its upgrades in progress finish',
+  cancel: 'stop permanently; upgrades in progress finish and later components do not start',
+  rollback: 'roll back every upgraded node, last component first',
 } as const;
 
-/** The controls: one command each, all alike. */
+/** Adds one command per action. */
 export function addGroupControlCommands(group: Command, act: Act): void {
   for (const [name, what] of Object.entries(CONTROLS)) {
     const command = group
       .command(name)
       .argument('<id>', 'the group, or "latest"')
       .description(what)
-      .option('--reason <text>', 'why; kept in the history')
-      .option('--dry-run', 'only check whether it is allowed now')
-      .option('--watch', 'stay and show what happens');
+      .option('--reason <text>', 'reason, recorded in the audit log')
+      .option('--dry-run', 'check whether the action is allowed, without performing it')
+      .option('--watch', 'watch the progress');
     if (name === 'skip') {
-      command.option('--component <n>', 'which one, from 0; the one the group stands at when left out', wholeNumber);
+      command.option('--component <n>', 'zero-based index of the component (default: the current one)', wholeNumber);
     }
     command.action(
       act<OrderFlags>(async (io, [given = ''], flags) =>
@@ -61,11 +61,11 @@ async function orderOf(
   const api = await io.api();
   const group = await api.post<RolloutGroupDetail>(PATHS.groupControl(id, control), body, { dry_run: dryRun });
   if (dryRun) {
-    io.remark(`${control} is allowed now; nothing was done.`);
+    io.remark(`${control} is allowed now; nothing was changed.`);
     return undefined;
   }
   if (watch) return watchGroup(io, id);
   io.answer(group, (answer) => renderGroup(answer, io.context.now()));
-  io.remark(`Ordered. Next: hoodctl group status ${id} --watch`);
+  io.remark(`Requested. Next: hoodctl group status ${id} --watch`);
   return undefined;
 }

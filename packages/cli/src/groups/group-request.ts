@@ -8,7 +8,7 @@ import { parse } from 'yaml';
 import { UsageError } from '../cli-error.ts';
 import { duration, wholeNumber } from '../rollouts/rollout-request.ts';
 
-/** What `group plan` and `group create` take; flags win over the file. */
+/** What `group plan` and `group create` take; flags override the file. */
 export interface GroupFlags {
   readonly file?: string;
   readonly chain?: string;
@@ -24,7 +24,7 @@ export interface GroupFlags {
 /** Adds the options that describe a group. */
 export function withGroupOptions(command: Command): Command {
   return command
-    .option('-f, --file <file>', 'a YAML file with the fields of POST /api/v1/rollout-groups; flags win over it')
+    .option('-f, --file <file>', 'a YAML file with the fields of POST /api/v1/rollout-groups; flags take precedence')
     .option('--chain <id>', 'chain_profile_id')
     .option('--type <type>', 'node_type')
     .addOption(
@@ -32,10 +32,10 @@ export function withGroupOptions(command: Command): Command {
         FAILURE_POLICIES,
       ),
     )
-    .addOption(new Option('--strategy <name>', 'how nodes follow one another').choices(ROLLOUT_STRATEGIES))
-    .option('--component <spec...>', 'in their order: BINARY=VERSION@UPGRADE, where UPGRADE names the manifest')
+    .addOption(new Option('--strategy <name>', 'the rollout strategy').choices(ROLLOUT_STRATEGIES))
+    .option('--component <spec...>', 'BINARY=VERSION@UPGRADE, in upgrade order; UPGRADE is the id of the manifest')
     .option('--batch-size <n>', 'nodes at a time', wholeNumber)
-    .option('--health-wait <duration>', 'how long a node is watched after its upgrade, e.g. 90s', duration)
+    .option('--health-wait <duration>', 'how long a node is observed after its upgrade, e.g. 90s', duration)
     .option('--gate-timeout <duration>', 'how long the next component waits for healthy nodes, e.g. 30m', duration);
 }
 
@@ -79,7 +79,7 @@ function fromFlags(flags: GroupFlags): Partial<CreateRolloutGroupInput> {
 function component(text: string): { binary_name: string; version: string; upgrade_id: string } {
   const [, binary_name, version, upgrade_id] = /^([^=@]+)=([^=@]+)@([^=@]+)$/.exec(text) ?? [];
   if (binary_name && version && upgrade_id) return { binary_name, version, upgrade_id };
-  throw new UsageError(`"${text}" is no component: write BINARY=VERSION@UPGRADE, e.g. geth=v1.14.0@v1.14.0-fork.`, {
+  throw new UsageError(`"${text}" is not a component: use BINARY=VERSION@UPGRADE, e.g. geth=v1.14.0@v1.14.0-fork.`, {
     next: 'hoodctl group create --help',
   });
 }
@@ -90,9 +90,9 @@ async function readGroupFile(file: string): Promise<Partial<CreateRolloutGroupIn
   });
   try {
     parseYamlFile(file, text, createRolloutGroupSchema.partial());
-    return parse(text) as Partial<CreateRolloutGroupInput>; // as written: the defaults are the server's to add
+    return parse(text) as Partial<CreateRolloutGroupInput>; // unparsed by the schema, so that the server applies the defaults
   } catch (error) {
     if (!(error instanceof FileFormatError)) throw error;
-    throw new UsageError(`${file} isn't a group.`, { details: error.problems });
+    throw new UsageError(`${file} is not a valid group.`, { details: error.problems });
   }
 }

@@ -12,9 +12,9 @@ interface GroupScreenState {
   readonly group: RolloutGroupStatusView | null;
 }
 
-const HELP = ['q, Ctrl-C      leave; the group goes on on the server', '?              this help'];
+const HELP = ['q, Ctrl-C      quit; the group continues on the server', '?              this help'];
 
-/** Opens the full screen of a group. @param leave called when the person leaves */
+/** Opens the full-screen view of a group. @param leave called when the user quits */
 export function groupScreen(io: CommandIo, terminal: Terminal, leave: () => void) {
   const store = new ScreenStore<GroupScreenState>({ group: null });
   const colours = !io.context.env.NO_COLOR;
@@ -28,14 +28,14 @@ interface GroupScreenProps {
   readonly onLeave: () => void;
 }
 
-/** A group on the whole terminal: where it stands, why it waits, its components. */
+/** The full-screen view of a group: status, waiting reasons and components. */
 function GroupScreen({ store, colours, onLeave }: GroupScreenProps): ReactNode {
   const { group } = useSyncExternalStore(store.subscribe, store.get);
   return <Screen partsOf={() => partsOf(group)} colours={colours} help={HELP} onLeave={onLeave} />;
 }
 
 function partsOf(group: RolloutGroupStatusView | null): ScreenParts {
-  if (group === null) return { head: [line('Reading the group …')], count: 0, rows: () => [], foot: [] };
+  if (group === null) return { head: [line('Loading the group …')], count: 0, rows: () => [], foot: [] };
   const { id, status, direction, failure_policy: policy, why, components } = group;
   const next = nextStep(why);
   const table = renderComponents(components).trimEnd().split('\n');

@@ -22,14 +22,14 @@ export function renderGroup(group: RolloutGroupDetail, now: Date): string {
     ['Status', `${group.status}${group.direction === 'rollback' ? ' (rollback)' : ''}`],
     ['Reason', group.status_reason?.sentence],
     ['Created', `${renderAge(group.created_at, now)} by ${group.created_by}`],
-    ['Possible', group.legal_controls.length > 0 ? group.legal_controls.join(', ') : undefined],
+    ['Actions', group.legal_controls.length > 0 ? group.legal_controls.join(', ') : undefined],
   ]);
   return [pairs, ...whyLines(group)].join('');
 }
 
-/** Where a component stands, in one word. */
+/** The status of a component for display. */
 function standingOf({ status, skipped, direction }: ComponentProgress): string {
-  if (status === null) return skipped ? 'skipped' : 'not begun';
+  if (status === null) return skipped ? 'skipped' : 'not started';
   if (skipped && status === 'canceled') return 'skipped';
   return direction === 'rollback' && status === 'running' ? 'rolling back' : status;
 }
@@ -73,17 +73,17 @@ export function renderGroups(groups: readonly RolloutGroupView[], now: Date): st
   return renderTable(['id', 'chain', 'versions', 'policy', 'status', 'created'], rows);
 }
 
-/** Each component's plan in its order, then what is wrong. */
+/** Renders each component's plan in order, then the violations. */
 export function renderGroupPlan(plan: RolloutGroupPlanView): string {
   const components = plan.components.map(
     ({ component_index, binary_name, plan: one }) =>
       `Component ${component_index}: ${binary_name}\n${renderPlan({ ...one, violations: [] })}\n`,
   );
   const wrong = plan.violations.map(({ code, field, message }) => `  - ${field}: ${message} (${code})\n`);
-  return [...components, ...(wrong.length > 0 ? [`✗ It can't be created like this:\n`, ...wrong] : [])].join('');
+  return [...components, ...(wrong.length > 0 ? [`✗ The request is invalid:\n`, ...wrong] : [])].join('');
 }
 
-/** What a group's plan means for scripts. */
+/** The exit code for a group's plan. */
 export function groupPlanExitCode({ violations, components }: RolloutGroupPlanView): ExitCode {
   if (violations.length > 0) return EXIT.failed;
   const changes = components.some(({ plan }) => plan.batches.some(({ nodes }) => nodes.length > 0));

@@ -7,9 +7,9 @@ import type { CommandIo } from '../command-io.ts';
 import { EXIT, type ExitCode } from '../exit-code.ts';
 import { renderComponents, renderGroupStatus } from './group-text.ts';
 
-const LOOK_EVERY_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
-/** The end of a group, or its wait for a person; null while it goes on by itself. */
+/** The exit code if the group has finished or needs an operator; null while it is still progressing. */
 export function groupExitCode({ status, waiting, components }: RolloutGroupStatusView): ExitCode | null {
   switch (status) {
     case 'completed':
@@ -22,7 +22,7 @@ export function groupExitCode({ status, waiting, components }: RolloutGroupStatu
     case 'pending':
       return EXIT.needsPerson;
     case 'paused':
-      // What a person ordered since has not been answered yet, or is under way.
+      // Otherwise an operator's request is still pending or being carried out.
       return waiting?.kind === 'pause' ? EXIT.needsPerson : null;
     case 'running': {
       const asks = components.some(
@@ -33,7 +33,7 @@ export function groupExitCode({ status, waiting, components }: RolloutGroupStatu
   }
 }
 
-/** What a look shows that the one before didn't: the group's sentences and its components' progress. */
+/** The group's reasons and the progress of its components, as lines. */
 function linesOf(group: RolloutGroupStatusView): string[] {
   const why = group.status_reason ? ` ${group.status_reason.sentence}` : '';
   const waiting = group.why.flatMap(({ sentence }) => (sentence === group.status_reason?.sentence ? [] : [sentence]));
@@ -50,21 +50,20 @@ function linesOf(group: RolloutGroupStatusView): string[] {
   return [`${group.status}.${why}`, ...components, ...waiting.map((sentence) => `· ${sentence}`)];
 }
 
-/** What shows a watched group. */
+/** Displays a watched group. */
 interface GroupView {
   look(group: RolloutGroupStatusView): void;
   close(): void;
 }
 
-/** A line for everything that is new; for programs one object for each look that shows something new. */
+/** Prints each new line, or for JSON and YAML one object per poll that shows a change. */
 function linesView(io: CommandIo): GroupView {
   let before: readonly string[] = [];
   let told = '';
   return {
     look: (group) => {
       const lines = linesOf(group);
-      if (io.format === 'table')
-        for (const line of lines) if (!before.includes(line)) io.context.out.write(`${line}\n`);
+      if (io.format === 'table') for (const line of lines) if (!before.includes(line)) io.print(`${line}\n`);
       before = lines;
       const text = JSON.stringify(group);
       if (text !== told) io.tell({ type: 'group', group });
@@ -82,8 +81,8 @@ async function openView(io: CommandIo, leave: () => void): Promise<GroupView> {
 }
 
 /**
- * Shows a group until it ends, waits for a person, or `timeoutMs` passes: on a terminal as a full screen, else as lines, for
- * programs as objects. Leaving ends the watching only.
+ * Shows a group until it finishes, needs an operator or `timeoutMs` expires: full screen on a terminal, otherwise as
+ * lines or objects. Quitting does not affect the group.
  */
 export async function watchGroup(io: CommandIo, id: string, timeoutMs?: number): Promise<ExitCode> {
   const api = await io.api();
@@ -99,25 +98,25 @@ export async function watchGroup(io: CommandIo, id: string, timeoutMs?: number):
       if (code !== null) return end(io, view, group, code);
       if (Date.now() >= deadline) {
         view.close();
-        io.remark(`It goes on after ${renderDuration(timeoutMs ?? 0)}; the server's work was not touched.`);
+        io.remark(`Timed out after ${renderDuration(timeoutMs ?? 0)}; the group continues on the server.`);
         return EXIT.timedOut;
       }
-      await sleep(LOOK_EVERY_MS, undefined, { signal: left });
+      await sleep(POLL_INTERVAL_MS, undefined, { signal: left });
     }
   } catch (error) {
     if (!left.aborted) throw error;
     view.close();
-    io.remark(`The watching ended; the group goes on on the server. Next: hoodctl group status ${id} --watch`);
+    io.remark(`Stopped watching; the group continues on the server. Next: hoodctl group status ${id} --watch`);
     return EXIT.left;
   } finally {
-    view.close(); // whatever ended it, the terminal is given back
+    view.close(); // always restore the terminal
   }
 }
 
 function end(io: CommandIo, view: GroupView, group: RolloutGroupStatusView, code: ExitCode): ExitCode {
   view.close();
   if (io.format !== 'table') io.tell({ type: 'end', exit_code: code });
-  else if (io.terminal !== null) io.context.out.write(renderGroupStatus(group));
-  else io.context.out.write(renderComponents(group.components));
+  else if (io.terminal !== null) io.print(renderGroupStatus(group));
+  else io.print(renderComponents(group.components));
   return code;
 }

@@ -7,16 +7,16 @@ import { EXIT, type ExitCode } from '../exit-code.ts';
 import { renderTable } from '../output/table.ts';
 import { parseJson, readSource } from './read-source.ts';
 
-/** What an entry of a registry file is good for. */
+/** The result of checking one registry entry. */
 interface CheckedEntry {
   readonly chain: string;
   readonly name: string;
-  /** Platforms of which a manifest could be made as it stands. */
+  /** The platforms that can be imported from the entry as it is. */
   readonly platforms: readonly string[];
   readonly defects: readonly ImportDefect[];
 }
 
-/** `hoodctl import check`: every entry of registry files, without making a manifest of any. Fails when one can't be imported. */
+/** `hoodctl import check`: checks every entry without creating a manifest. Fails if one cannot be imported. */
 export async function checkRegistry(io: CommandIo, files: readonly string[]): Promise<ExitCode> {
   const checked: CheckedEntry[] = [];
   for (const file of files) {
@@ -54,9 +54,9 @@ function render(checked: readonly CheckedEntry[]): string {
     tally(entry.defects.filter(({ stops }) => !stops)),
   ]);
   const good = checked.filter((entry) => !isUnsafe(entry)).length;
-  const table = renderTable(['chain', 'entry', 'importable for', 'stopped by', 'told'], rows);
+  const table = renderTable(['chain', 'entry', 'importable for', 'errors', 'warnings'], rows);
   const all = checked.flatMap(({ defects }) => defects);
-  return `${table}\n${good} of ${checked.length} entries can be imported as they stand. Found: ${tally(all) || 'nothing'}\n`;
+  return `${table}\n${good} of ${checked.length} entries can be imported as they are. Found: ${tally(all) || 'nothing'}\n`;
 }
 
 /** `checksum_missing ×4, height_missing`, the most frequent first. */

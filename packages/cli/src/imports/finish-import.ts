@@ -14,8 +14,8 @@ import { readSource } from './read-source.ts';
 import { verifyArtifacts } from './verify-artifacts.ts';
 
 /**
- * Ends an import: every defect is told, and the manifest is made when none of them stops it.
- * @throws UsageError when the names that the options give fit no manifest, or `--out` is there already
+ * Reports every defect, and creates the manifest if none of them is an error.
+ * @throws UsageError if the names in the options make the manifest invalid, or `--out` already exists
  */
 export async function finishImport(
   io: CommandIo,
@@ -35,9 +35,9 @@ export async function finishImport(
   const manifest = yaml === null ? null : checked(yaml);
   for (const defect of defects) io.remark(render(defect));
   if (yaml !== null && options.out !== undefined) await write(options.out, yaml);
-  io.answer({ manifest, defects }, () => (options.out === undefined ? (yaml ?? '') : ''));
+  io.answerVerbatim({ manifest, defects }, () => (options.out === undefined ? (yaml ?? '') : ''));
   if (yaml === null) {
-    io.remark('No manifest was made. What each code means: docs/reference/import-defects.md');
+    io.remark('No manifest was created. The codes are explained in docs/reference/import-defects.md');
     return EXIT.failed;
   }
   if (options.out !== undefined) io.remark(`Written to ${options.out}. Next: hoodctl manifest lint ${options.out}`);
@@ -54,9 +54,9 @@ function checked(yaml: string) {
     return parseYamlFile('manifest', yaml, upgradeManifestSchema);
   } catch (error) {
     if (!(error instanceof FileFormatError)) throw error;
-    throw new UsageError('The names given make no valid manifest.', {
+    throw new UsageError('The given names do not produce a valid manifest.', {
       details: error.problems,
-      next: 'give --upgrade-id, --chain, --type and --binary as the chain has them',
+      next: 'pass --upgrade-id, --chain, --type and --binary values that match the chain profile',
     });
   }
 }
@@ -64,8 +64,8 @@ function checked(yaml: string) {
 async function write(file: string, yaml: string): Promise<void> {
   await writeFile(file, yaml, { flag: 'wx' }).catch((error: NodeJS.ErrnoException) => {
     const why =
-      error.code === 'EEXIST' ? 'is there already and is not written over' : `can't be written: ${error.message}`;
-    throw new UsageError(`${file} ${why}`, { next: 'name another file by --out' });
+      error.code === 'EEXIST' ? 'already exists and will not be overwritten' : `can't be written: ${error.message}`;
+    throw new UsageError(`${file} ${why}`, { next: 'choose another file with --out' });
   });
 }
 

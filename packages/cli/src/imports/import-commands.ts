@@ -7,16 +7,16 @@ import { withImportOptions } from './import-options.ts';
 import { importUpgradePlan } from './import-upgrade-plan.ts';
 
 const AFTER = `
-Each import reads what a project has announced and makes an upgrade manifest of it, every value with its source.
-What is wrong with the announcement is named, never guessed over: "✗" stops the import (exit 1, no manifest),
-"!" is told. It needs no control plane. Read the manifest before you use it.
+Each import creates an upgrade manifest from a project's release announcement and notes the source of every value.
+Defects in the announcement are reported: "✗" is an error (exit 1, no manifest) and "!" is a warning.
+No control plane is needed. Review the manifest before you use it.
 
-  docs/guides/import-a-release.md       which of them to take, and how to read the answer
+  docs/guides/manifests.md              which import to use, and how to read its output
   docs/reference/import-defects.md      each code, what it means and what to do`;
 
 const REGISTRY_AFTER = `
-The file is the chain's versions.json, or its chain.json for the version of now. Many entries have no checksums:
-the release's own list helps.
+The file is the chain's versions.json, or its chain.json for the current version. Many entries have no checksums;
+pass the release's own list with --checksums.
 
   $ hoodctl import cosmos-registry --chain-registry osmosis/versions.json --name v31 --verify \\
       --chain osmosis --type validator --binary osmosisd --out upgrades/osmosis/v31.yaml
@@ -24,22 +24,22 @@ the release's own list helps.
       --chain cosmoshub --type validator --binary gaiad`;
 
 const CHECK_AFTER = `
-Makes no manifest. Exits 1 when an entry can't be imported as it stands.
+Creates no manifest. Exits 1 if an entry cannot be imported as it is.
 
   $ git clone --depth 1 https://github.com/cosmos/chain-registry
   $ hoodctl import check chain-registry/*/versions.json`;
 
 const PLAN_AFTER = `
-FILE is what \`PROGRAM query upgrade plan -o json\` or a proposal says, Cosmovisor's upgrade-info.json, or the text of
-"info" alone. Where info is an address, it is followed if it has a ?checksum=. A plan has a name, not a version:
---target-version says which version its binaries are.
+FILE is the output of \`BINARY query upgrade plan -o json\`, a proposal, Cosmovisor's upgrade-info.json, or just the
+"info" text. If info is a URL, it is fetched only when it has a ?checksum=. A plan has a name but no version, so pass
+the version of its binaries with --target-version.
 
   $ gaiad query upgrade plan -o json > plan.json
   $ hoodctl import upgrade-plan --plan plan.json --target-version v25.1.0 \\
       --chain cosmoshub --type validator --binary gaiad --out upgrades/cosmoshub/v25.yaml`;
 
 const RELEASE_AFTER = `
-The release is GitHub's own answer, by curl or by gh; which file is for which platform its name must say.
+The release is GitHub's JSON response, fetched with curl or gh. Each asset's name must identify its platform.
 
   $ curl -sL https://api.github.com/repos/cometbft/cometbft/releases/tags/v0.38.21 > release.json
   $ hoodctl import github-release --release-json release.json --checksums SHA256SUMS --member cometbft \\
@@ -50,7 +50,7 @@ The release is GitHub's own answer, by curl or by gh; which file is for which pl
 export function addImportCommands(program: Command, act: Act): void {
   const group = program
     .command('import')
-    .description('make a manifest of what a project announced')
+    .description("create a manifest from a project's release announcement")
     .addHelpText('after', AFTER);
   withImportOptions(group.command('cosmos-registry'))
     .description('import a version of the Cosmos chain registry')
@@ -61,18 +61,18 @@ export function addImportCommands(program: Command, act: Act): void {
   group
     .command('check')
     .argument('<file|url...>', 'versions.json or chain.json of chains')
-    .description('tell what stands in the way of importing each entry of registry files')
+    .description('report the defects that block importing each entry of registry files')
     .addHelpText('after', CHECK_AFTER)
     .action(act(checkRegistry));
   withImportOptions(group.command('upgrade-plan'))
-    .description("import a chain's own upgrade plan, by the binaries in its info")
+    .description('import an on-chain upgrade plan, using the binaries in its info field')
     .requiredOption('--plan <file|url>', 'the plan, a proposal, upgrade-info.json, or info itself')
     .addHelpText('after', PLAN_AFTER)
     .action(act(importUpgradePlan));
   withImportOptions(group.command('github-release'))
-    .description('import a release of GitHub, by its list of files')
-    .requiredOption('--release-json <file|url>', "the release as GitHub's API answers it, or gh release view --json")
-    .option('--asset <platform=name...>', 'which file is for a platform, where several may be', [])
+    .description('import a GitHub release from its list of assets')
+    .requiredOption('--release-json <file|url>', "the release as returned by GitHub's API or gh release view --json")
+    .option('--asset <platform=name...>', 'the asset to use for a platform when several match', [])
     .addHelpText('after', RELEASE_AFTER)
     .action(act(importGithubRelease));
 }

@@ -8,7 +8,7 @@ const SUM = 'ab'.repeat(32);
 const OTHER = 'cd'.repeat(32);
 const at = (tag: string, name: string, query = '') => `https://releases.test/${tag}/${name}${query}`;
 
-/** Written by hand in the registry's form; the defects are those that its real files have. */
+/** A synthetic file in the registry's format, with defects that occur in the real files. */
 const VERSIONS = {
   chain_name: 'demo',
   versions: [
@@ -45,7 +45,7 @@ const NAMES = ['--chain', 'demo', '--type', 'validator', '--binary', 'demod'];
 const run = (name: string, ...more: string[]) =>
   runWith(() => null, 'import', 'cosmos-registry', '--chain-registry', registry, '--name', name, ...NAMES, ...more);
 
-it('makes a manifest in which each value has its source, and tells what is wrong beside it', async () => {
+it('creates a manifest with the source of each value, and reports warnings', async () => {
   const { code, out, err } = await run('v10');
   expect(code).toBe(0);
   expect(out).toContain(`  # ${registry}: versions[0].binaries.linux/arm64
@@ -58,18 +58,18 @@ it('makes a manifest in which each value has its source, and tells what is wrong
   expect(err).toContain(`! ${registry}: versions[0].binaries.darwin/arm64: "sha256:${SUM}demod-v10.0.1-linux-amd64"`);
 });
 
-it('writes the manifest as the linter wants it, and never over another file', async () => {
+it('writes a manifest that the linter can read, and never overwrites a file', async () => {
   const out = join(folder, 'v10.yaml');
   expect((await run('v10', '--out', out)).code).toBe(0);
-  expect((await runWith(() => null, 'manifest', 'lint', out)).out).toContain('the folder is named');
+  expect((await runWith(() => null, 'manifest', 'lint', out)).out).toContain('the directory is named');
   await writeFile(out, 'mine');
   const again = await run('v10', '--out', out);
   expect(again).toMatchObject({ code: 2, out: '' });
-  expect(again.err).toContain('is there already and is not written over');
+  expect(again.err).toContain('already exists and will not be overwritten');
   expect(await readFile(out, 'utf8')).toBe('mine');
 });
 
-it('makes no manifest of a hash that does not say what it is', async () => {
+it('creates no manifest from a checksum without an algorithm', async () => {
   const { code, out, err } = await run('v28');
   expect({ code, out }).toEqual({ code: 1, out: '' });
   expect(err).toContain('(checksum_without_algorithm)');
@@ -77,7 +77,7 @@ it('makes no manifest of a hash that does not say what it is', async () => {
   expect(err).toContain('recommended_version is 28.0.0, the tag v28.0.0: the tag is taken. (version_spelled_twice)');
 });
 
-it('gives machines manifest and defects as one answer', async () => {
+it('returns the manifest and the defects as one JSON object', async () => {
   const { code, out, err } = await run('v28', '--output', 'json');
   expect({ code, err }).toEqual({ code: 1, err: '' });
   expect(JSON.parse(out)).toMatchObject({

@@ -23,17 +23,14 @@ export function withImportOptions(command: Command): Command {
     .requiredOption('--chain <chain>', 'chain_profile_id of the manifest')
     .requiredOption('--type <type>', 'node_type of the manifest')
     .requiredOption('--binary <name>', 'binary_name of the manifest: the component that is upgraded')
-    .option('--upgrade-id <id>', "upgrade_id of the manifest; by default the announcement's own name of it")
-    .option(
-      '--target-version <version>',
-      'what the new program calls its version, where the announcement leaves it open',
-    )
+    .option('--upgrade-id <id>', 'upgrade_id of the manifest (default: the name in the announcement)')
+    .option('--target-version <version>', 'the version that the new binary reports, if the announcement does not say')
     .option('--platform <platform...>', 'platforms to import; by default every Linux one that is announced', [])
-    .option('--member <[platform=]file...>', 'the program inside the archive, as "tar -tf" lists it', [])
+    .option('--member <[platform=]file...>', 'the binary inside the archive, as "tar -tf" lists it', [])
     .option('--checksums <file|url...>', 'SHA-256 sums of the files: SHA256SUMS, checksums.txt, NAME.sha256', [])
-    .option('--verify', 'download each file, compare its hash, and look what the program is built for')
-    .option('--allow-prerelease', 'take a release candidate too')
-    .option('--out <file>', 'write the manifest there instead of showing it; never over another file');
+    .option('--verify', 'download each file and check its checksum and the platform of the binary')
+    .option('--allow-prerelease', 'accept a release candidate')
+    .option('--out <file>', 'write the manifest to this new file instead of printing it');
 }
 
 /** What the options ask of the announcement. */

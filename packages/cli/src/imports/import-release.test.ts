@@ -10,7 +10,7 @@ const folder = mkdtempSync(join(tmpdir(), 'import-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const SITE = 'https://releases.test/v2';
-/** First bytes of a program for Linux: 62 is amd64, 183 arm64. */
+/** The first bytes of a Linux binary: machine 62 is amd64, 183 is arm64. */
 const program = (machine: number) => Buffer.from([0x7f, 0x45, 0x4c, 0x46, 2, 1, 1, ...Array(11).fill(0), machine, 0]);
 const sha256 = (bytes: Buffer | string) => createHash('sha256').update(bytes).digest('hex');
 
@@ -20,7 +20,7 @@ function file(name: string, content: unknown): string {
   return path;
 }
 
-/** Runs `hoodctl import …` where `site` stands at the addresses. */
+/** Runs `hoodctl import …` with `site` as the content of each URL. */
 function run(site: Readonly<Record<string, Buffer | string>>, ...argv: string[]) {
   const answer: typeof fetch = async (input) => {
     const found = site[String(input)];
@@ -51,7 +51,7 @@ describe('hoodctl import github-release', () => {
   const importIt = (here: Record<string, Buffer>, ...more: string[]) =>
     run(here, 'github-release', '--release-json', release, ...more);
 
-  it('joins files and a list of sums, takes signatures along, and proves it by the files themselves', async () => {
+  it('combines assets, checksums and signatures, and verifies the files', async () => {
     const { code, out } = await importIt(site, '--checksums', sums, '--verify');
     expect(code).toBe(0);
     expect(out).toContain(`  linux/amd64:
@@ -61,7 +61,7 @@ describe('hoodctl import github-release', () => {
     signature: { format: minisign, url: "${SITE}/demod-linux-amd64.minisig" }
 `);
     expect(out).toContain(`checksum: sha256:${sha256(ARM)}`);
-    expect(out).toContain('released_at: 2026-01-05T00:00:00.000Z # published, or when its newest file was put there');
+    expect(out).toContain('released_at: 2026-01-05T00:00:00.000Z # the later of publication and the last asset upload');
     expect(out).not.toContain('darwin');
   });
 
@@ -71,7 +71,7 @@ describe('hoodctl import github-release', () => {
     expect(err).toContain(`✗ ${release}: assets[0]: No checksum is given for linux/amd64. (checksum_missing)`);
   });
 
-  it('tells a program of another platform by its own header, whatever it is called', async () => {
+  it('detects a binary for another platform by its header, regardless of its name', async () => {
     const swapped = { ...site, [`${SITE}/demod-linux-aarch64`]: AMD };
     const wrong = file('wrong.txt', lines(sha256(AMD), sha256(AMD)));
     const { code, err } = await importIt(swapped, '--checksums', wrong, '--verify');
@@ -82,17 +82,17 @@ describe('hoodctl import github-release', () => {
     expect(err).toContain('(checksum_shared)');
   });
 
-  it('tells a file that was replaced, and one that is gone', async () => {
+  it('reports a replaced file and a missing file', async () => {
     const replaced = { [`${SITE}/demod-linux-amd64`]: Buffer.from('evil') };
     const { code, out, err } = await importIt(replaced, '--checksums', sums, '--verify');
     expect({ code, out }).toEqual({ code: 1, out: '' });
     expect(err).toContain(
       `hashes to sha256:${sha256('evil')}, and sha256:${sha256(AMD)} was announced. (checksum_differs)`,
     );
-    expect(err).toContain('The file could not be downloaded: the server answers 404. (download_failed)');
+    expect(err).toContain('The file could not be downloaded: the server returned HTTP 404. (download_failed)');
   });
 
-  it('looks into archives, and knows a member that is not there', async () => {
+  it('inspects archives and reports a missing member', async () => {
     writeFileSync(join(folder, 'demod'), AMD);
     execFileSync('tar', ['-czf', join(folder, 'demo.tar.gz'), '-C', folder, './demod']);
     const archive = readFileSync(join(folder, 'demo.tar.gz'));
@@ -100,7 +100,10 @@ describe('hoodctl import github-release', () => {
     const of = file('archive.json', { tag_name: 'v2', assets: [asset('demo_Linux_x86_64.tar.gz', { digest })] });
     const there = { [`${SITE}/demo_Linux_x86_64.tar.gz`]: archive };
     const take = (member: string) => run(there, 'github-release', '--release-json', of, '--verify', '--member', member);
-    expect(await take('demod')).toMatchObject({ code: 0, out: expect.stringContaining('member: demod # by --member') });
+    expect(await take('demod')).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('member: demod # from --member'),
+    });
     const { code, err } = await take('bin/demod');
     expect(code).toBe(1);
     expect(err).toContain('The archive has no file "bin/demod". (member_not_found)');
@@ -126,7 +129,7 @@ describe('hoodctl import upgrade-plan', () => {
     expect(out).toContain('# fork: { plan: "v2", height: 77 }');
   });
 
-  it('follows an address whose content the chain voted on too, and no other', async () => {
+  it('follows a URL only if the chain also voted on its checksum', async () => {
     const text = JSON.stringify(info);
     const site = { 'https://gov.test/v2.json': text };
     const plan = (query: string) => ({ name: 'v2', height: '77', info: `https://gov.test/v2.json${query}` });
@@ -145,7 +148,7 @@ describe('hoodctl import upgrade-plan', () => {
   });
 });
 
-it('counts what stands in the way in whole registry files', async () => {
+it('counts the defects in whole registry files', async () => {
   const good = {
     name: 'v2',
     tag: 'v2',
@@ -156,5 +159,5 @@ it('counts what stands in the way in whole registry files', async () => {
   const answer: typeof fetch = async () => new Response('', { status: 404 });
   const { code, out } = await runAgainst(answer, ['import', 'check', path]);
   expect(code).toBe(1);
-  expect(out).toContain('1 of 2 entries can be imported as they stand. Found: binaries_missing');
+  expect(out).toContain('1 of 2 entries can be imported as they are. Found: binaries_missing');
 });

@@ -29,7 +29,7 @@ export async function importUpgradePlan(
   return finishImport(io, planAnnouncement(plan, read, options.targetVersion ?? null), options);
 }
 
-/** Reads info, or what stands at its address when the chain voted on the hash of that too. */
+/** Parses `info`. If it is a URL, fetches it only when the chain also voted on the checksum of its content. */
 async function followInfo(io: CommandIo, info: string, place: AnnouncedPlace): Promise<PlanBinaries> {
   const read = readPlanInfo(info, place);
   if (read.kind === 'binaries') return read;
@@ -43,7 +43,7 @@ async function followInfo(io: CommandIo, info: string, place: AnnouncedPlace): P
   if (found !== checksum) return { files: [], defects: [importDefect('checksum_differs', place, { found, checksum })] };
   const inside = readPlanInfo(there.text.trim(), { file: url, field: '' });
   if (inside.kind === 'binaries') return inside;
-  const what = 'An address that leads to another address';
+  const what = 'A URL that points to another URL';
   const wrong =
     inside.kind === 'unusable' ? inside.defect : importDefect('file_malformed', { file: url, field: '' }, { what });
   return { files: [], defects: [wrong] };

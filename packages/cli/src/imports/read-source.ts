@@ -8,12 +8,12 @@ export interface Source {
   readonly text: string;
 }
 
-/** Longer files are no announcement; so much is held in memory. */
+/** The file is held in memory, and no announcement is longer than this. */
 const MAX_CHARACTERS = 20_000_000;
 
 /**
- * Reads a file, or what stands at an https address.
- * @throws UsageError when the file can't be read; CliError when the address does not answer
+ * Reads a file or an https URL.
+ * @throws UsageError if the file cannot be read; CliError if the download fails
  */
 export async function readSource({ context }: CommandIo, from: string): Promise<Source> {
   if (!/^[a-z][a-z0-9+.-]*:\/\//i.test(from)) {
@@ -22,15 +22,15 @@ export async function readSource({ context }: CommandIo, from: string): Promise<
     });
     return { name: from, text };
   }
-  if (!/^https:\/\//i.test(from)) throw new UsageError(`${from} is not https: whoever is on the way could change it`);
+  if (!/^https:\/\//i.test(from)) throw new UsageError(`${from} is not https: it could be modified in transit`);
   const failed = (why: string, cause?: unknown) =>
-    new CliError(`${from} can't be read: ${why}`, { next: 'download it, and give the file instead', cause });
+    new CliError(`${from} can't be read: ${why}`, { next: 'download it and pass the file instead', cause });
   const answer = await context.fetch(from, { signal: context.interrupted }).catch((error: Error) => {
     throw failed(error.message, error);
   });
-  if (!answer.ok) throw failed(`the server answers ${answer.status}`);
+  if (!answer.ok) throw failed(`the server returned HTTP ${answer.status}`);
   const text = await answer.text();
-  if (text.length > MAX_CHARACTERS) throw failed(`it has ${text.length} characters`);
+  if (text.length > MAX_CHARACTERS) throw failed(`it is too large (${text.length} characters)`);
   return { name: from, text };
 }
 
@@ -42,7 +42,7 @@ export function parseJson({ name, text }: Source): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
-    throw new CliError(`${name} is no JSON: ${error instanceof Error ? error.message : String(error)}`, {
+    throw new CliError(`${name} is not valid JSON: ${error instanceof Error ? error.message : String(error)}`, {
       cause: error,
     });
   }

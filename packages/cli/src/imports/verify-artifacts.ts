@@ -12,7 +12,7 @@ import type { ImportedArtifact } from '@hoodcloud/domain/release-import/judge-an
 import { HEADER_BYTES, programPlatform } from '@hoodcloud/domain/release-import/program-header';
 import type { CommandIo } from '../command-io.ts';
 
-/** Downloads each artifact, one after the other, and tells where it is not what was announced. Nothing is kept. */
+/** Downloads each artifact in turn and reports where it differs from the announcement. The files are deleted. */
 export async function verifyArtifacts(io: CommandIo, artifacts: readonly ImportedArtifact[]): Promise<ImportDefect[]> {
   const folder = await mkdtemp(join(tmpdir(), 'hoodctl-import-'));
   try {
@@ -42,13 +42,13 @@ async function verify(io: CommandIo, artifact: ImportedArtifact, file: string): 
   if (start === null) return [importDefect('member_not_found', announced, { member: member ?? '' })];
   const built = programPlatform(start);
   if (built === platform) return [];
-  return [importDefect('program_other_platform', announced, { found: built ?? 'nothing that is known', platform })];
+  return [importDefect('program_other_platform', announced, { found: built ?? 'an unknown platform', platform })];
 }
 
 /** @returns `sha256:<hex>` of what was written to the file */
 async function download({ context }: CommandIo, url: string, file: string): Promise<string> {
   const answer = await context.fetch(url, { signal: context.interrupted });
-  if (!answer.ok || answer.body === null) throw new Error(`the server answers ${answer.status}`);
+  if (!answer.ok || answer.body === null) throw new Error(`the server returned HTTP ${answer.status}`);
   const hash = createHash('sha256');
   const hashing = new Transform({
     transform(chunk, _encoding, done) {
@@ -71,7 +71,7 @@ async function startOf(file: string): Promise<Uint8Array> {
   }
 }
 
-/** First bytes of a file in an archive; null: it has none of that name. Names may begin with `./` in the archive. */
+/** The first bytes of an archive member, or null if it is missing. Member names may begin with `./`. */
 async function startOfMember(archive: string, member: string): Promise<Uint8Array | null> {
   const start = await startOf(archive);
   const isZip = start[0] === 0x50 && start[1] === 0x4b;
@@ -84,7 +84,7 @@ async function startOfMember(archive: string, member: string): Promise<Uint8Arra
   return null;
 }
 
-/** The first bytes that a program writes; it is ended then. Empty: it wrote none. */
+/** Returns the first bytes of a command's output, which may be empty, and then kills it. */
 function firstOutput(program: string, args: readonly string[]): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'ignore'] });

@@ -14,7 +14,7 @@ interface Why {
 
 /** `hoodctl incident …` */
 export function addIncidentCommands(program: Command, act: Act): void {
-  const incident = program.command('incident').description('what needs a person');
+  const incident = program.command('incident').description('problems that need operator action');
   incident
     .command('list')
     .description('list incidents, newest first')
@@ -22,27 +22,27 @@ export function addIncidentCommands(program: Command, act: Act): void {
     .action(act<{ status?: string }>(list));
   incident
     .command('show')
-    .argument('<id>', 'the incident, or the beginning of its id')
+    .argument('<id>', 'the incident, or a prefix of its id')
     .description('show an incident with its recovery plan')
     .action(act(show));
   incident
     .command('ack')
-    .argument('<id>', 'the incident, or the beginning of its id')
-    .description('say that somebody looks after it')
-    .option('--reason <text>', 'why; kept in the history')
+    .argument('<id>', 'the incident, or a prefix of its id')
+    .description('acknowledge an incident to show that someone is working on it')
+    .option('--reason <text>', 'reason, recorded in the audit log')
     .action(act<Why>((io, args, flags) => order(io, args, 'acknowledge', flags)));
   incident
     .command('resolve')
-    .argument('<id>', 'the incident, or the beginning of its id')
-    .description('say that it is over')
-    .option('--reason <text>', 'why; kept in the history')
+    .argument('<id>', 'the incident, or a prefix of its id')
+    .description('mark an incident as resolved')
+    .option('--reason <text>', 'reason, recorded in the audit log')
     .action(act<Why>((io, args, flags) => order(io, args, 'resolve', flags)));
 }
 
 async function list(io: CommandIo, _: readonly string[], { status }: { status?: string }): Promise<void> {
   const items = await allPages<IncidentView>(await io.api(), PATHS.incidents, { status });
   io.answer(items, (incidents) => renderIncidents(incidents, io.context.now()));
-  if (items.length === 0) io.remark('There is none.');
+  if (items.length === 0) io.remark('No incidents found.');
 }
 
 async function show(io: CommandIo, [given = '']: readonly string[]): Promise<void> {
@@ -84,7 +84,7 @@ function renderIncident(incident: IncidentView, now: Date): string {
   const by = (who: string | null, at: string | null) => (who ? `${renderAge(at, now)} by ${who}` : undefined);
   return renderPairs([
     ['Incident', incident.id],
-    ['What', incident.summary],
+    ['Summary', incident.summary],
     ['Category', `${incident.category} (${incident.severity})`],
     ['Status', incident.status],
     ['Node', incident.node_name],

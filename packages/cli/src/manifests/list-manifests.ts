@@ -4,11 +4,11 @@ import { forkText } from '@hoodcloud/domain/fork/fork';
 import type { CommandIo } from '../command-io.ts';
 import { renderTable } from '../output/table.ts';
 
-/** `hoodctl manifest list CHAIN`: those that the control plane has now, usable or not. */
+/** `hoodctl manifest list CHAIN`: the manifests that the control plane has, including invalid ones. */
 export async function listManifests(io: CommandIo, [chain = '']: readonly string[]): Promise<void> {
   const { items } = await (await io.api()).get<{ items: ManifestView[] }>(PATHS.chainManifests(chain));
   io.answer(items, renderManifests);
-  if (items.length === 0) io.remark(`There is none: write upgrades/${chain}/UPGRADE.yaml into the config folder.`);
+  if (items.length === 0) io.remark(`No manifests found. Add upgrades/${chain}/UPGRADE.yaml to the config directory.`);
 }
 
 function renderManifests(manifests: readonly ManifestView[]): string {
@@ -21,6 +21,6 @@ function renderManifests(manifests: readonly ManifestView[]): string {
     problems.length === 0 ? 'yes' : 'no',
     content_hash,
   ]);
-  const table = renderTable(['upgrade', 'type', 'brings', 'migration', 'signature', 'usable', 'content hash'], rows);
+  const table = renderTable(['upgrade', 'type', 'target', 'migration', 'signature', 'usable', 'content hash'], rows);
   return table + manifests.flatMap(({ problems }) => problems.map((problem) => `✗ ${problem}\n`)).join('');
 }

@@ -13,12 +13,12 @@ import { listManifests } from './list-manifests.ts';
 
 const AFTER = `
 Needs no control plane: run it in the repository of your chain configs, before a manifest is published.
-Exits 1 when a file is wrong; each problem names file, line and column.
+Exits 1 if a file is invalid; each problem is reported with its file, line and column.
 
   $ hoodctl manifest lint upgrades/celestia-mocha/*.yaml`;
 
 const SCHEMA_AFTER = `
-Made from the schema that the control plane judges by. An editor completes and checks a manifest that begins with
+Generated from the schema that the control plane validates with. Editors complete and check a manifest that begins with
   # yaml-language-server: $schema=./upgrade-manifest.schema.json
 
   $ hoodctl manifest schema > upgrade-manifest.schema.json
@@ -49,7 +49,7 @@ export function addManifestCommands(program: Command, act: Act): void {
 
 async function schema(io: CommandIo, [wanted]: readonly string[]): Promise<ExitCode> {
   const name: SchemaName = SCHEMA_NAMES.find((one) => one === wanted) ?? 'upgrade-manifest';
-  io.answer(fileJsonSchema(name), (found) => `${JSON.stringify(found, null, 2)}\n`);
+  io.answerVerbatim(fileJsonSchema(name), (found) => `${JSON.stringify(found, null, 2)}\n`);
   return EXIT.done;
 }
 
@@ -69,15 +69,16 @@ async function lint(
 function readKey(text: string): MinisignKey {
   const key = minisignKey(text);
   if (key === null)
-    throw new UsageError(`--key ${text} is no minisign public key: it begins with RW and has 56 characters`);
+    throw new UsageError(`--key ${text} is not a minisign public key: expected 56 characters starting with RW`);
   return key;
 }
 
-/** What the control plane says of the signature when its HOODCLOUD_MANIFEST_KEYS names these keys. */
+/** The signature problems that a control plane with these keys in HOODCLOUD_MANIFEST_KEYS would report. */
 async function unsigned(file: string, keys: readonly MinisignKey[]): Promise<string[]> {
   if (keys.length === 0) return [];
   const signature = await readFile(`${file}.minisig`, 'utf8').catch(() => null);
-  if (signature === null) return [`${file}: ${file}.minisig can't be read: sign the manifest by minisign -Sm ${file}`];
+  if (signature === null)
+    return [`${file}: ${file}.minisig can't be read: sign the manifest with minisign -Sm ${file}`];
   const digest = async () =>
     createHash('blake2b512')
       .update(await readFile(file))
@@ -87,8 +88,8 @@ async function unsigned(file: string, keys: readonly MinisignKey[]): Promise<str
 }
 
 /**
- * What is wrong with a manifest, the place it stands in included: `upgrades/{chain_profile_id}/{upgrade_id}.yaml` is how
- * the control plane finds it.
+ * Lists the problems of a manifest, including its path: the control plane looks for it at
+ * `upgrades/{chain_profile_id}/{upgrade_id}.yaml`.
  */
 async function problemsOf(file: string): Promise<readonly string[]> {
   const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
@@ -104,7 +105,7 @@ async function problemsOf(file: string): Promise<readonly string[]> {
         : [`${file}: upgrade_id is "${manifest.upgrade_id}", the file is named "${name}"`]),
       ...(folder === manifest.chain_profile_id || folder === '.'
         ? []
-        : [`${file}: chain_profile_id is "${manifest.chain_profile_id}", the folder is named "${folder}"`]),
+        : [`${file}: chain_profile_id is "${manifest.chain_profile_id}", the directory is named "${folder}"`]),
     ];
   } catch (error) {
     if (error instanceof FileFormatError) return error.problems;

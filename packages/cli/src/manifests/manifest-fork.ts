@@ -8,7 +8,7 @@ interface NamedManifest {
   readonly upgrade_id?: string | undefined;
 }
 
-/** The fork that a request's manifest declares; undefined if it declares none, or the request names no readable manifest. */
+/** The fork that a request's manifest declares; undefined if there is none or the manifest is unreadable. */
 export async function manifestFork(
   api: ApiClient,
   { chain_profile_id, upgrade_id }: NamedManifest,

@@ -27,7 +27,7 @@ async function lint(name: string, text: string) {
   return { file, ...(await runWith(() => null, 'manifest', 'lint', file)) };
 }
 
-it('passes a manifest that the control plane would take', async () => {
+it('accepts a valid manifest', async () => {
   const { code, out, file } = await lint('v2.yaml', MANIFEST);
   expect({ code, out }).toEqual({ code: 0, out: `✓ ${file}\n` });
 });
@@ -38,7 +38,7 @@ it('names file, line and column of a misspelled field', async () => {
   expect(out).toContain(`✗ ${file}:8:1: unknown field "tarjet_member"`);
 });
 
-it('refuses a manifest where the control plane would not find it', async () => {
+it('rejects a manifest at a path where the control plane would not find it', async () => {
   const { code, out } = await lint('v3.yaml', MANIFEST);
   expect(code).toBe(1);
   expect(out).toContain('upgrade_id is "v2", the file is named "v3"');
@@ -56,7 +56,7 @@ it('refuses a manifest that none of the named keys signed', async () => {
   expect((await run()).out).toContain('signed another file');
 });
 
-it('prints the JSON Schema by which an editor judges a manifest', async () => {
+it('prints the JSON Schema of a manifest for editors', async () => {
   const { code, out } = await runWith(() => null, 'manifest', 'schema');
   expect(code).toBe(0);
   expect(JSON.parse(out)).toMatchObject({ $schema: 'https://json-schema.org/draft/2020-12/schema', type: 'object' });

@@ -24,24 +24,24 @@ export function addHoldCommands(node: Command, act: Act): void {
   node
     .command('hold')
     .argument('<node>', 'name or id')
-    .description('keep a node from being changed for a while: rollouts wait for it')
-    .requiredOption('--reason <text>', 'why; everybody who waits reads it')
-    .requiredOption('--for <duration>', 'how long at the most, e.g. 48h', duration)
+    .description('temporarily block upgrades of a node; rollouts wait for it')
+    .requiredOption('--reason <text>', 'reason, shown on the rollouts that wait for the node')
+    .requiredOption('--for <duration>', 'when the hold expires, e.g. 48h', duration)
     .action(act<HoldFlags>(hold));
   node
     .command('pin')
     .argument('<node>', 'name or id')
-    .description('keep a component at its version: rollouts to another one leave the node out')
-    .requiredOption('--reason <text>', 'why; everybody who wonders reads it')
-    .option('--for <duration>', 'how long at the most; until it is released when left out', duration)
+    .description('pin a component to a version; rollouts to other versions skip the node')
+    .requiredOption('--reason <text>', 'reason, shown wherever the pin applies')
+    .option('--for <duration>', 'when the pin expires (default: never)', duration)
     .option('--binary <name>', 'the component, where the node has more than one')
-    .option('--version <version>', 'the version to stay at; what it runs when left out')
+    .option('--version <version>', 'the version to pin (default: the running version)')
     .action(act<PinFlags>(pin));
   node
     .command('release')
     .argument('<node>', 'name or id')
-    .description('end every hold and pin of a node')
-    .option('--reason <text>', 'why; kept in the history')
+    .description('remove all holds and pins from a node')
+    .option('--reason <text>', 'reason, recorded in the audit log')
     .action(act<{ reason?: string }>(release));
 }
 

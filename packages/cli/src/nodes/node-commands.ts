@@ -10,7 +10,7 @@ import { nodeHistory, nodeSummary } from './node-history.ts';
 import { renderJoinToken, renderNode, renderNodes, renderWhy } from './node-text.ts';
 
 const AFTER = `
-Bring a host into the fleet:
+Add a host to the fleet:
   $ hoodctl node add validator-1 --chain celestia-mocha --type full
   $ hoodctl node join-token validator-1              shown once; on the host: hoodcloud-agent join --token TOKEN …
   $ hoodctl node list                                online, with the version that was recognised by its checksum
@@ -35,10 +35,7 @@ interface AddFlags {
 
 /** `hoodctl node …` */
 export function addNodeCommands(program: Command, act: Act): void {
-  const node = program
-    .command('node')
-    .description('the fleet: hosts, what they run, how they join')
-    .addHelpText('after', AFTER);
+  const node = program.command('node').description('register nodes and inspect the fleet').addHelpText('after', AFTER);
   node
     .command('list')
     .description('list nodes')
@@ -46,20 +43,20 @@ export function addNodeCommands(program: Command, act: Act): void {
     .option('--type <type>', 'only this node type')
     .option('--state <state>', 'only nodes in this state, e.g. down')
     .option('--runs <version>', 'only nodes that run this version')
-    .option('--name <part>', 'only nodes with this in their name')
-    .option('--zone <zone>', 'only nodes with this label zone')
-    .option('--offline', 'only nodes that nothing is heard of')
+    .option('--name <part>', 'only nodes whose name contains this text')
+    .option('--zone <zone>', 'only nodes with this zone label')
+    .option('--offline', 'only offline nodes')
     .action(act<ListFlags>(list));
   node.command('show').argument('<node>', 'name or id').description('show one node in full').action(act(show));
   node
     .command('why')
     .argument('<node>', 'name or id')
-    .description('say why a node waits, and what to do about it')
+    .description('explain why a node is waiting and what to do about it')
     .action(act(why));
   node
     .command('history')
     .argument('<node>', 'name or id')
-    .description('list what rollouts did to a node, the newest first')
+    .description("list a node's upgrades, newest first")
     .action(act(nodeHistory));
   node
     .command('summary')
@@ -73,20 +70,20 @@ export function addNodeCommands(program: Command, act: Act): void {
     .requiredOption('--chain <id>', 'chain_profile_id')
     .requiredOption('--type <type>', 'node_type')
     .option('--label <name=value>', 'a label; may be repeated', pairs)
-    .option('--var <name=value>', 'a value for config templates that is its own; may be repeated', pairs)
+    .option('--var <name=value>', 'a node-specific variable for config templates; may be repeated', pairs)
     .action(act<AddFlags>(add));
   node
     .command('join-token')
     .argument('<node>', 'name or id')
-    .description('make a one-time token with which the agent of the node joins')
-    .option('--expires <duration>', 'how long it may be used', duration)
+    .description("create a one-time join token for the node's agent")
+    .option('--expires <duration>', 'how long the token is valid', duration)
     .action(act<{ expires?: number }>(joinToken));
   node
     .command('name-version')
     .argument('<node>', 'name or id')
     .argument('<binary>', 'the component, e.g. celestia-node')
-    .argument('<version>', 'what is running there')
-    .description('say which version a node runs when its checksum is known nowhere')
+    .argument('<version>', 'the version that is running')
+    .description('set the version of a node whose checksum is not in any manifest or profile')
     .action(act(nameVersion));
   addHoldCommands(node, act);
 }
@@ -104,7 +101,7 @@ async function list(io: CommandIo, _: readonly string[], flags: ListFlags): Prom
   io.answer(items, (nodes) => renderNodes(nodes, io.context.now()));
   if (items.length > 0) return;
   const filtered = Object.keys(flags).length > 0;
-  io.remark(filtered ? 'No node fits.' : 'There is none. Next: hoodctl node add --help');
+  io.remark(filtered ? 'No nodes match.' : 'No nodes found. Next: hoodctl node add --help');
 }
 
 async function show(io: CommandIo, [given = '']: readonly string[]): Promise<void> {

@@ -11,7 +11,7 @@ export async function nodeHistory(io: CommandIo, [given = '']: readonly string[]
   const api = await io.api();
   const items = await allPages<NodeUpgradeView>(api, PATHS.nodeUpgrades(await resolveNodeId(api, given)));
   io.answer(items, (upgrades) => renderUpgrades(upgrades, io.context.now()));
-  if (items.length === 0) io.remark('No rollout has touched it.');
+  if (items.length === 0) io.remark('This node has not been part of any rollout.');
 }
 
 /** `hoodctl node summary` */
@@ -35,7 +35,7 @@ function renderUpgrades(upgrades: readonly NodeUpgradeView[], now: Date): string
     one.error_message ?? one.reason?.sentence,
     one.rollout_id,
   ]);
-  return renderTable(['when', 'what', 'direction', 'status', 'attempts', 'took', 'why', 'rollout'], rows);
+  return renderTable(['started', 'upgrade', 'direction', 'status', 'attempts', 'duration', 'reason', 'rollout'], rows);
 }
 
 function renderSummary({ chains, states, zones, versions }: FleetSummary): string {

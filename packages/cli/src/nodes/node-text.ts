@@ -17,7 +17,7 @@ export function renderNodes(nodes: readonly NodeView[], now: Date): string {
     renderAge(node.last_heartbeat_at, now),
     node.holds.map(({ kind, version }) => (kind === 'hold' ? 'held' : `pinned to ${version}`)).join(', '),
   ]);
-  return renderTable(['node', 'chain', 'type', 'state', 'agent', 'height', 'runs', 'heartbeat', 'kept'], rows);
+  return renderTable(['node', 'chain', 'type', 'state', 'agent', 'height', 'versions', 'heartbeat', 'holds'], rows);
 }
 
 export function renderNode(node: NodeView & Partial<Pick<NodeDetail, 'why'>>, now: Date): string {
@@ -28,9 +28,9 @@ export function renderNode(node: NodeView & Partial<Pick<NodeDetail, 'why'>>, no
     ['Health', `${node.application_health}, ${node.sync_status}`],
     ['Height', node.height],
     ['Agent', agentOf(node, now)],
-    ['Clock', node.clock_skew_ms === null ? undefined : `${node.clock_skew_ms} ms beside the server's`],
+    ['Clock skew', node.clock_skew_ms === null ? undefined : `${node.clock_skew_ms} ms`],
     ['Labels', pairsOf(node.labels)],
-    ...(node.holds ?? []).map((hold) => ['Kept', holdText(hold)] as const),
+    ...(node.holds ?? []).map((hold) => ['Hold', holdText(hold)] as const),
   ]);
   const why = node.why ? renderWhy({ why: node.why }) : '';
   return node.components.length === 0 ? head + why : `${head}${why}\n${renderComponents(node)}`;
@@ -58,7 +58,7 @@ function renderComponents({ components }: NodeView): string {
     part.running_checksum,
   ]);
   const table = renderTable(
-    ['component', 'runtime', 'process', 'restarts', 'version', 'known from', 'running checksum'],
+    ['component', 'runtime', 'process', 'restarts', 'version', 'version source', 'running checksum'],
     rows,
   );
   const drifted = components.flatMap(({ configs = [] }) => configs.filter(({ state }) => state !== 'as_written'));
@@ -67,7 +67,7 @@ function renderComponents({ components }: NodeView): string {
   return (
     table +
     problems.join('') +
-    drifted.map(({ path, state }) => `! ${path} is ${state}: not as the last rollout wrote it\n`).join('')
+    drifted.map(({ path, state }) => `! ${path} is ${state}: it differs from what the last rollout wrote\n`).join('')
   );
 }
 
@@ -75,7 +75,7 @@ export function renderJoinToken({ join_token, expires_at }: JoinTokenView): stri
   return [
     `Token    ${join_token}`,
     `Expires  ${expires_at}`,
-    'It is shown this once and works once. On the host:',
+    'The token is shown only once and can be used once. On the host:',
     `  hoodcloud-agent join --token ${join_token}`,
     '',
   ].join('\n');

@@ -6,12 +6,12 @@ import { CliError } from '../cli-error.ts';
 import { EXIT } from '../exit-code.ts';
 
 const POLL_MS = 500;
-/** A receiver has 10 s to answer, and the channel may be in the middle of another message. */
+/** A receiver has 10 s to respond, and the channel may still be sending another message. */
 const PATIENCE_MS = 40_000;
 
 /**
- * Waits until a message that was ordered is taken by its receiver.
- * @throws CliError with the receiver's answer when it was not, or when no reconciler sent it in time
+ * Waits until the receiver accepts a queued message.
+ * @throws CliError if delivery fails, or if no reconciler sends the message in time
  */
 export async function awaitDelivery(
   api: ApiClient,
@@ -22,9 +22,9 @@ export async function awaitDelivery(
   let delivery = ordered;
   while (delivery.status === 'due') {
     if (Date.now() > deadline) {
-      throw new CliError(`Nothing was sent within ${PATIENCE_MS / 1000} s; it stays ordered.`, {
+      throw new CliError(`Nothing was sent within ${PATIENCE_MS / 1000} s; the message is still queued.`, {
         exitCode: EXIT.timedOut,
-        next: 'see that a reconciler runs (its /readyz), then: hoodctl notification list',
+        next: 'check that a reconciler is running (its /readyz), then: hoodctl notification list',
       });
     }
     await sleep(POLL_MS, undefined, { signal: interrupted });
@@ -32,6 +32,6 @@ export async function awaitDelivery(
   }
   if (delivery.status === 'delivered') return delivery;
   throw new CliError(`${delivery.channel}: ${delivery.last_error ?? 'not delivered'}.`, {
-    next: `set the channel right and repeat: hoodctl notification test ${delivery.channel}`,
+    next: `fix the channel and try again: hoodctl notification test ${delivery.channel}`,
   });
 }

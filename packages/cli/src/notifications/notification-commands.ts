@@ -18,53 +18,54 @@ interface ChannelOption {
 
 /** `hoodctl notification …` */
 export function addNotificationCommands(program: Command, act: Act): void {
-  const notification = program.command('notification').description('who is told what, and whether it arrives');
-  notification.command('list').description('list channels and how they do').action(act(list));
+  const notification = program.command('notification').description('inspect notification channels and deliveries');
+  notification.command('list').description('list channels and their status').action(act(list));
   notification
     .command('test')
     .argument('<channel>', 'name of the channel')
-    .description('send a test message and wait for the answer of its receiver')
+    .description("send a test message and wait for the receiver's response")
     .action(act(test));
   notification
     .command('dead-letters')
-    .option('--channel <name>', 'only of this channel')
-    .description('list messages that were given up, newest first')
+    .option('--channel <name>', 'only this channel')
+    .description('list messages that could not be delivered, newest first')
     .action(act<ChannelOption>(deadLetters));
   notification
     .command('retry')
-    .argument('[id]', 'the message, or the beginning of its id')
+    .argument('[id]', 'the message, or a prefix of its id')
     .option('--channel <name>', 'every dead letter of this channel')
-    .description('send dead letters once more')
+    .description('resend dead letters')
     .action(act<ChannelOption>(retry));
 }
 
 async function list(io: CommandIo): Promise<void> {
   const { items } = await (await io.api()).get<{ items: NotificationChannelView[] }>(PATHS.notificationChannels);
   io.answer(items, (channels) => renderChannels(channels, io.context.now()));
-  if (items.length === 0) io.remark('There is none: HOODCLOUD_NOTIFICATIONS_FILE of the reconciler names them.');
+  if (items.length === 0)
+    io.remark("No channels found. Configure them in the reconciler's HOODCLOUD_NOTIFICATIONS_FILE.");
 }
 
 async function test(io: CommandIo, [name = '']: readonly string[]): Promise<void> {
   const api = await io.api();
   const ordered = await api.post<NotificationDeliveryView>(PATHS.notificationChannelControl(name, 'test'));
   const delivery = await awaitDelivery(api, ordered, io.context.interrupted);
-  io.answer(delivery, ({ channel }) => `The receiver of ${channel} took the test message.\n`);
+  io.answer(delivery, ({ channel }) => `Delivered the test message to ${channel}.\n`);
 }
 
 async function deadLetters(io: CommandIo, _: readonly string[], { channel }: ChannelOption): Promise<void> {
   const items = await dead(io, channel);
   io.answer(items, (letters) => renderLetters(letters, io.context.now()));
-  if (items.length === 0) io.remark('There is none.');
+  if (items.length === 0) io.remark('No dead letters found.');
 }
 
 async function retry(io: CommandIo, [given]: readonly string[], { channel }: ChannelOption): Promise<void> {
   if ((given === undefined) === (channel === undefined)) {
-    throw new UsageError('Name one message, or a channel.', { next: 'hoodctl notification dead-letters' });
+    throw new UsageError('Specify either one message or a channel.', { next: 'hoodctl notification dead-letters' });
   }
   const api = await io.api();
   if (channel !== undefined) {
     const answer = await api.post<ResendAnswer>(PATHS.notificationChannelControl(channel, 'retry'));
-    io.answer(answer, ({ due }) => `${due} sent once more: hoodctl notification list\n`);
+    io.answer(answer, ({ due }) => `${due} queued for redelivery: hoodctl notification list\n`);
     return;
   }
   const letters = (await dead(io)).filter(({ id }) => id.startsWith(given ?? ''));
@@ -75,7 +76,7 @@ async function retry(io: CommandIo, [given]: readonly string[], { channel }: Cha
   }
   const ordered = await api.post<NotificationDeliveryView>(PATHS.notificationDeliveryRetry(letter.id));
   const delivery = await awaitDelivery(api, ordered, io.context.interrupted);
-  io.answer(delivery, ({ channel: name }) => `The receiver of ${name} took it.\n`);
+  io.answer(delivery, ({ channel: name }) => `Delivered to ${name}.\n`);
 }
 
 async function dead(io: CommandIo, channel?: string): Promise<NotificationDeliveryView[]> {
@@ -101,10 +102,10 @@ function renderChannels(channels: readonly NotificationChannelView[], now: Date)
     'state',
     'events',
     'chains',
-    'from',
+    'min severity',
     'waiting',
     'dead letters',
-    'last taken',
+    'last delivered',
     'last error',
   ];
   return renderTable(head, rows);
@@ -112,7 +113,7 @@ function renderChannels(channels: readonly NotificationChannelView[], now: Date)
 
 function stateOf({ configured, failing_since }: NotificationChannelView, now: Date): string {
   if (!configured) return 'not configured';
-  return failing_since ? `failing since ${renderAge(failing_since, now)}` : 'works';
+  return failing_since ? `failing since ${renderAge(failing_since, now)}` : 'ok';
 }
 
 function renderLetters(letters: readonly NotificationDeliveryView[], now: Date): string {
@@ -125,5 +126,5 @@ function renderLetters(letters: readonly NotificationDeliveryView[], now: Date):
     renderAge(letter.ended_at, now),
     letter.last_error,
   ]);
-  return renderTable(['id', 'channel', 'what', 'rollout', 'tries', 'given up', 'last error'], rows);
+  return renderTable(['id', 'channel', 'event', 'rollout', 'attempts', 'failed', 'last error'], rows);
 }

@@ -22,7 +22,7 @@ const PLAIN = {
   style: { 'padding-left': 0, 'padding-right': 0, head: [], border: [] },
 };
 
-/** A table of text with upper-case heads; a missing value shows as `-`. No line at all but the heads when it is empty. */
+/** A table with upper-case headings. A missing value is shown as `-`; an empty table has only the headings. */
 export function renderTable(heads: readonly string[], rows: readonly (readonly unknown[])[]): string {
   const table = new Table({ ...PLAIN, head: heads.map((head) => head.toUpperCase()) });
   for (const row of rows) table.push(row.map(cell));
@@ -34,7 +34,7 @@ function cell(value: unknown): string {
   return value === null || value === undefined || value === '' ? '-' : String(value);
 }
 
-/** Names and values one below the other; pairs with an undefined value are left out. */
+/** One name and value per line; pairs with an undefined value are omitted. */
 export function renderPairs(pairs: readonly (readonly [name: string, value: unknown])[]): string {
   const shown = pairs.filter(([, value]) => value !== undefined);
   const width = Math.max(...shown.map(([name]) => name.length));

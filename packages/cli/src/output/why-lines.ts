@@ -6,7 +6,7 @@ interface Standing {
   readonly status_reason?: ReasonView | null;
 }
 
-/** Why it waits, one sentence a line, then what to do about it; what is shown as its reason already is left out. */
+/** Renders the waiting reasons and the next step, omitting the reason that is already shown as the status reason. */
 export function whyLines({ why, status_reason: shown = null }: Standing): string[] {
   const lines = why
     .filter(({ sentence }) => sentence !== shown?.sentence)

@@ -53,11 +53,11 @@ it('a plan shows diffs, what the artifact is, how long it takes and how much is 
   );
   expect(code).toBe(4);
   for (const line of [
-    "Vendor's steps  compact after the install, before the start: {binary} db (at most 60 s; nothing undoes it)",
-    'Found           92.4 MB, reachable from here',
-    'Duration        about 5 min 20 s in all, 1 min 20 s a node, 2.1 s of it down (by the median of 14 past upgrades)',
-    'First start     2026-12-05T21:00:00.000Z. Now: Frozen until then. (3 nodes)',
-    'Down at once    all: 2 of 5 nodes (40 %) in batch 1; zone eu: 1 of 2 nodes (50 %) in batch 1',
+    'Hooks          compact after the install, before the start: {binary} db (timeout 60 s; cannot be undone)',
+    'Found          92.4 MB, reachable from here',
+    'Duration       about 5 min 20 s in total, 1 min 20 s per node, including 2.1 s of downtime (based on the median of 14 past upgrades)',
+    'First start    2026-12-05 21:00:00 UTC. Now: Frozen until then. (3 nodes)',
+    'Down at once   all: 2 of 5 nodes (40 %) in batch 1; zone eu: 1 of 2 nodes (50 %) in batch 1',
     '/etc/c.toml changes on validator-1',
     '  -peers = 10',
     '  +peers = 40',
@@ -90,7 +90,7 @@ it('rollout plan --save saves it, for the time that is given, and names the next
       body: { request: { chain_profile_id: 'demo' }, valid_for_ms: 7_200_000, reason: 'board' },
     },
   ]);
-  expect(out).toContain('Nothing has changed since: it can be started.');
+  expect(out).toContain('Nothing has changed since the plan was saved. It can be started.');
   expect(err).toContain(`hoodctl plan start ${ROLLOUT_ID} --watch`);
 });
 
@@ -98,10 +98,10 @@ it('plan show names what has changed since', async () => {
   const message = 'val-1 had v1 and has v2 now.';
   const body = savedPlanView({ differences: [{ field: 'val-1', code: 'node_changed', message }] });
   const { out } = await runWith(() => ({ body }), 'plan', 'show', ROLLOUT_ID);
-  expect(out).toContain(`✗ It can't be started, since this has changed:\n  - ${message}\n`);
+  expect(out).toContain(`✗ The plan cannot be started because of these changes:\n  - ${message}\n`);
 });
 
-it('plan start tells every difference of a plan that is refused, and exits 1', async () => {
+it('plan start lists every difference of a rejected plan and exits 1', async () => {
   const errors = ['val-1 had v1 and has v2 now.', 'val-6 has come since and is not in the plan.'].map((message) => ({
     field: 'val',
     code: 'node_changed',
@@ -114,7 +114,7 @@ it('plan start tells every difference of a plan that is refused, and exits 1', a
   for (const { message } of errors) expect(err).toContain(message);
 });
 
-it('plan start latest starts the newest, and plan list speaks JSON', async () => {
+it('plan start latest starts the newest plan, and plan list supports JSON', async () => {
   const list = { items: [savedPlanView()], next_cursor: null };
   const answer = ({ method }: { method: string }) => ({ body: method === 'GET' ? list : rolloutView() });
   const { requests } = await runWith(answer, 'plan', 'start', 'latest', '--reason', 'tonight');

@@ -9,21 +9,21 @@ import { type StartFlags, startAt } from '../rollouts/start-rollout.ts';
 import { renderSavedPlan, renderSavedPlans } from './saved-plan-text.ts';
 
 const AFTER = `
-ID is a plan's id, the beginning of it, or "latest".
+ID is a plan's id, a prefix of it, or "latest".
 
   $ hoodctl rollout plan --chain CHAIN --type TYPE --upgrade UPGRADE --strategy canary --save
-  $ hoodctl plan show latest                           what it says, and what has changed since
+  $ hoodctl plan show latest                           the plan, and what changed since it was saved
   $ hoodctl plan start latest --watch`;
 
 const START_AFTER = `
-Creates the rollout and starts it, when manifest, profile, templates, nodes, versions and configs are as they were; else it
-is refused and every difference is named. Needs the scope admin, since it creates a rollout.`;
+Creates and starts the rollout if the manifest, profile, templates, nodes, versions and configs are unchanged.
+Otherwise it fails and lists every difference. Requires the admin scope, because it creates a rollout.
 
-/** `hoodctl plan …`: plans that somebody saved. */
+/** `hoodctl plan …` */
 export function addPlanCommands(program: Command, act: Act): void {
   const plan = program
     .command('plan')
-    .description('plans that were saved, and their start')
+    .description('show and start saved plans')
     .addHelpText('after', AFTER);
   plan
     .command('list')
@@ -34,15 +34,15 @@ export function addPlanCommands(program: Command, act: Act): void {
   plan
     .command('show')
     .argument('<id>', 'the plan, or "latest"')
-    .description('show a saved plan, and what has changed since')
+    .description('show a saved plan and what changed since it was saved')
     .action(act(show));
   plan
     .command('start')
     .argument('<id>', 'the plan, or "latest"')
-    .description('start the rollout that was planned, if nothing has changed since')
-    .option('--watch', 'stay and show what happens')
-    .option('--reason <text>', 'why; kept in the history')
-    .option('--dry-run', 'only check whether it is allowed now')
+    .description('start the planned rollout if nothing changed since the plan was saved')
+    .option('--watch', 'watch the progress')
+    .option('--reason <text>', 'reason, recorded in the audit log')
+    .option('--dry-run', 'check whether the action is allowed, without performing it')
     .addHelpText('after', START_AFTER)
     .action(act<StartFlags>(start));
 }
@@ -50,7 +50,7 @@ export function addPlanCommands(program: Command, act: Act): void {
 async function list(io: CommandIo, _: readonly string[], { chain, state }: { chain?: string; state?: string }) {
   const plans = await allPages<SavedPlanView>(await io.api(), PATHS.savedPlans, { chain_profile_id: chain, state });
   io.answer(plans, renderSavedPlans);
-  if (plans.length === 0) io.remark('There is none. Next: hoodctl rollout plan --help');
+  if (plans.length === 0) io.remark('No saved plans found. Next: hoodctl rollout plan --help');
 }
 
 async function show(io: CommandIo, [given = '']: readonly string[]): Promise<void> {

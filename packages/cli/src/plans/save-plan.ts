@@ -22,6 +22,6 @@ export async function savePlan(io: CommandIo, { request, validFor, reason }: Sav
     ...(reason !== undefined && { reason }),
   });
   io.answer(saved, renderSavedPlan);
-  io.remark(`Saved; nothing has begun. Next: hoodctl plan start ${saved.id} --watch`);
+  io.remark(`Saved but not started. Next: hoodctl plan start ${saved.id} --watch`);
   return planExitCode(saved.plan);
 }

@@ -2,14 +2,14 @@ import type { SavedPlanDetail, SavedPlanView } from '@hoodcloud/contracts/http/r
 import { renderPairs, renderTable } from '../output/table.ts';
 import { renderPlan } from '../rollouts/plan-text.ts';
 
-/** A saved plan for people: who saved it, whether it still holds, and the plan itself. */
+/** Renders a saved plan: who saved it, whether it is still valid, and the plan itself. */
 export function renderSavedPlan(saved: SavedPlanDetail): string {
   return [renderPairs(facts(saved)), changes(saved), renderPlan(saved.plan)].filter((part) => part !== '').join('\n');
 }
 
 /** Saved plans, one a line. */
 export function renderSavedPlans(plans: readonly SavedPlanView[]): string {
-  const heads = ['id', 'state', 'chain', 'upgrade', 'strategy', 'nodes', 'saved by', 'until'];
+  const heads = ['id', 'state', 'chain', 'upgrade', 'strategy', 'nodes', 'saved by', 'expires'];
   const rows = plans.map((plan) => [
     plan.id,
     plan.state,
@@ -29,8 +29,8 @@ function facts(saved: SavedPlanDetail): [string, string | undefined][] {
     ['Plan', saved.id],
     ['State', saved.state],
     ['Saved by', `${saved.saved_by} at ${saved.created_at}`],
-    ['For', saved.reason ?? undefined],
-    ['Until', saved.expires_at],
+    ['Reason', saved.reason ?? undefined],
+    ['Expires', saved.expires_at],
     ['Started by', started],
     ['Rollout', saved.rollout_id ?? undefined],
   ];
@@ -38,7 +38,7 @@ function facts(saved: SavedPlanDetail): [string, string | undefined][] {
 
 function changes({ state, differences }: SavedPlanDetail): string {
   if (state !== 'saved') return '';
-  if (differences.length === 0) return 'Nothing has changed since: it can be started.\n';
+  if (differences.length === 0) return 'Nothing has changed since the plan was saved. It can be started.\n';
   const lines = differences.map(({ message }) => `  - ${message}\n`);
-  return `✗ It can't be started, since this has changed:\n${lines.join('')}`;
+  return `✗ The plan cannot be started because of these changes:\n${lines.join('')}`;
 }

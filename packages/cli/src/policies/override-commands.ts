@@ -20,15 +20,15 @@ export function addOverrideCommands(rollout: Command, act: Act): void {
     .command('override')
     .argument('<id>', 'the rollout, or "latest"')
     .argument('<rule>', 'as "rollout overrides" lists it, such as freeze/payout')
-    .description('set one rule aside for one rollout, until it expires; needs the scope override')
-    .requiredOption('--reason <text>', 'why; kept in the history with your name')
-    .option('--for <duration>', 'how long it holds, at most 7d; 4h when left out', duration)
-    .option('--dry-run', 'only check whether it is allowed now')
+    .description('temporarily override one rule for one rollout; requires the override scope')
+    .requiredOption('--reason <text>', 'reason, recorded in the audit log with your name')
+    .option('--for <duration>', 'when the override expires, at most 7d (default: 4h)', duration)
+    .option('--dry-run', 'check whether the action is allowed, without performing it')
     .action(act<OverrideFlags>(override));
   rollout
     .command('overrides')
     .argument('<id>', 'the rollout, or "latest"')
-    .description('list which rules hold it back that can be set aside, and which were')
+    .description('list the blocking rules that can be overridden, and existing overrides')
     .action(act(overrides));
 }
 
@@ -45,7 +45,7 @@ async function override(
   };
   const id = await resolveRolloutId(api, given);
   const answer = await api.post<RolloutOverrides>(PATHS.rolloutOverrides(id), body, { dry_run: dryRun });
-  if (dryRun) io.remark('It is allowed now; nothing was done.');
+  if (dryRun) io.remark('It is allowed now; nothing was changed.');
   else io.answer(answer, (found) => renderOverrides(found, io.context.now()));
 }
 
@@ -65,7 +65,7 @@ function renderOverrides({ holding, items }: RolloutOverrides, now: Date): strin
   ]);
   const holds =
     held.length === 0
-      ? 'No rule that can be set aside holds it back now.\n'
-      : renderTable(['rule', 'nodes', 'agreed', 'why'], held);
-  return said.length === 0 ? holds : `${holds}\n${renderTable(['set aside', 'when', 'holds', 'why'], said)}`;
+      ? 'No rule that can be overridden is blocking the rollout.\n'
+      : renderTable(['rule', 'nodes', 'agreed', 'reason'], held);
+  return said.length === 0 ? holds : `${holds}\n${renderTable(['override', 'created', 'valid', 'reason'], said)}`;
 }

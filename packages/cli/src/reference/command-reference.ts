@@ -13,10 +13,10 @@ const SILENT: CliContext = {
 
 const HEAD = `# hoodctl
 
-Written by \`npm run generate\` from the program itself; don't edit it.
+Generated from the CLI by \`npm run generate\`. Do not edit.
 `;
 
-/** The Markdown reference of every command: what \`--help\` says, in one page. */
+/** The Markdown reference: the `--help` output of every command on one page. */
 export function commandReference(): string {
   const program = buildProgram(SILENT, () => undefined);
   return `${[HEAD, ...sections(program, 2)].join('\n').trimEnd()}\n`;

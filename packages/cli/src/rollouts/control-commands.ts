@@ -12,8 +12,8 @@ import type { ExitCode } from '../exit-code.ts';
 import { watchRollout } from '../watch/watch-rollout.ts';
 import { renderRollout } from './rollout-text.ts';
 
-const LOOK_MS = 200;
-const MOST_LOOKS = 25;
+const POLL_MS = 200;
+const MAX_POLLS = 25;
 
 interface ControlFlags {
   readonly reason?: string;
@@ -27,41 +27,41 @@ interface ControlCommand {
   readonly endpoint: string;
   readonly what: string;
   readonly forNode: boolean;
-  /** Whether the rollout shows that it has taken the order up; left out where the order itself is all there is to see. */
+  /** Whether the rollout has processed the request. Absent if the request has no visible effect to wait for. */
   readonly taken?: (rollout: RolloutDetail) => boolean;
 }
 
-/** Whether the rollout says this about itself now. */
+/** Whether the rollout currently has this waiting reason. */
 const says = ({ waiting }: RolloutDetail, code: ReasonCode): boolean =>
   waiting?.reasons.some((reason) => reason.code === code) ?? false;
 
-/** What a person can order, in the order of the help. */
+/** The actions on a rollout, in the order of the help text. */
 const CONTROLS: readonly ControlCommand[] = [
   {
     name: 'pause',
     endpoint: 'pause',
-    what: 'start no further node; those in flight finish',
+    what: 'stop starting nodes; upgrades in progress finish',
     forNode: false,
     taken: (rollout) => rollout.status !== 'running' || says(rollout, 'pausing'),
   },
   {
     name: 'resume',
     endpoint: 'resume',
-    what: 'go on; failures so far count as known',
+    what: 'continue; earlier failures no longer count',
     forNode: false,
     taken: ({ status }) => status !== 'paused',
   },
   {
     name: 'approve',
     endpoint: 'approve',
-    what: 'let a breaking migration go beyond its canaries, or begin as the second person',
+    what: 'approve the canaries of a breaking migration, or the start as the second approver',
     forNode: false,
     taken: ({ waiting }) => !(waiting?.reasons ?? []).some(({ code }) => asksForApproval(code)),
   },
   {
     name: 'cancel',
     endpoint: 'cancel',
-    what: 'end it for good; those in flight finish, unless their agent is offline',
+    what: 'stop permanently; upgrades in progress finish unless their agent is offline',
     forNode: false,
     taken: (rollout) => isEndedRollout(rollout.status) || says(rollout, 'canceling'),
   },
@@ -69,15 +69,20 @@ const CONTROLS: readonly ControlCommand[] = [
   {
     name: 'rollback',
     endpoint: 'rollback',
-    what: 'give every upgraded node its previous version back',
+    what: 'roll back every upgraded node to its previous version',
     forNode: false,
     taken: (rollout) => rollout.direction === 'rollback' || says(rollout, 'rollback_draining'),
   },
-  { name: 'retry', endpoint: 'retry', what: 'try a node again that failed, was undone or was skipped', forNode: true },
-  { name: 'skip', endpoint: 'skip', what: 'skip a node that has not begun, or whose agent is offline', forNode: true },
+  { name: 'retry', endpoint: 'retry', what: 'retry a node that failed, was rolled back or was skipped', forNode: true },
+  {
+    name: 'skip',
+    endpoint: 'skip',
+    what: 'skip a node that has not started, or whose agent is offline',
+    forNode: true,
+  },
 ];
 
-/** The controls: one command each, all alike. */
+/** Adds one command per action. */
 export function addControlCommands(rollout: Command, act: Act): void {
   for (const control of CONTROLS) {
     const command = rollout
@@ -86,9 +91,9 @@ export function addControlCommands(rollout: Command, act: Act): void {
       .description(control.what);
     if (control.forNode) command.argument('<node>', 'the node, by name or id');
     command
-      .option('--reason <text>', 'why; kept in the history')
-      .option('--dry-run', 'only check whether it is allowed now')
-      .option('--watch', 'stay and show what happens')
+      .option('--reason <text>', 'reason, recorded in the audit log')
+      .option('--dry-run', 'check whether the action is allowed, without performing it')
+      .option('--watch', 'watch the progress')
       .action(act<ControlFlags>((io, args, flags) => order(io, control, args, flags)));
   }
 }
@@ -106,19 +111,19 @@ async function order(
     : PATHS.rolloutControl(id, control.endpoint);
   await api.post(path, reason ? { reason } : {}, { dry_run: dryRun });
   if (dryRun) {
-    io.remark(`${control.name} is allowed now; nothing was done.`);
+    io.remark(`${control.name} is allowed now; nothing was changed.`);
     return undefined;
   }
   const rollout = await untilTaken(io, api, id, control);
   if (watch) return watchRollout(io, id);
   io.answer(rollout, (answer) => renderRollout(answer, io.context.now()));
-  if (!isEndedRollout(rollout.status)) io.remark(`Ordered. Next: hoodctl rollout status ${id} --watch`);
+  if (!isEndedRollout(rollout.status)) io.remark(`Requested. Next: hoodctl rollout status ${id} --watch`);
   return undefined;
 }
 
 /**
- * An order is a row that the rollout takes up a moment later: what is shown should be what came of it. Gives up
- * quietly after some seconds, since nodes in flight may have to finish first.
+ * The rollout processes a request asynchronously, so this polls until the effect is visible. It gives up silently after
+ * a few seconds, since upgrades in progress may have to finish first.
  */
 async function untilTaken(
   io: CommandIo,
@@ -128,7 +133,7 @@ async function untilTaken(
 ): Promise<RolloutDetail> {
   for (let look = 0; ; look += 1) {
     const rollout = await api.get<RolloutDetail>(PATHS.rollout(id));
-    if (taken(rollout) || look === MOST_LOOKS) return rollout;
-    await sleep(LOOK_MS, undefined, { signal: io.context.interrupted });
+    if (taken(rollout) || look === MAX_POLLS) return rollout;
+    await sleep(POLL_MS, undefined, { signal: io.context.interrupted });
   }
 }

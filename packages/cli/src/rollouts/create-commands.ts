@@ -18,9 +18,9 @@ interface StartFlags {
 }
 
 const PLAN_AFTER = `
-Shows which nodes would be upgraded in which order, who is left out and why, and every rule the request breaks.
+Shows which nodes would be upgraded in which order, which are skipped and why, and every rule the request breaks.
 Changes nothing. Exits 4 when nodes would be changed, 0 when there is nothing to do, 1 when a rule is broken.
---save keeps it on the server: hoodctl plan start begins exactly that, and refuses when anything changed since.
+--save stores the plan on the server. "hoodctl plan start" runs exactly that plan, and fails if anything has changed.
 
   $ hoodctl rollout plan --chain celestia-mocha --type full --upgrade v1.5.0-hotfix --strategy canary`;
 
@@ -36,30 +36,30 @@ rollout.yaml:
   batch_size: 5
   failure_threshold: 0.1
 
-What is created does nothing until it is started: hoodctl rollout start latest --watch`;
+A new rollout does nothing until it is started: hoodctl rollout start latest --watch
 
 /** `plan`, `create`, `start`. */
 export function addCreateCommands(rollout: Command, act: Act): void {
   withRequestOptions(rollout.command('plan'))
     .description('show what a rollout would do, without creating it')
-    .option('--save', 'keep it, so that it can be started as it is shown')
-    .option('--valid-for <duration>', 'with --save: how long it may be started, e.g. 2h; a day when left out', duration)
-    .option('--reason <text>', 'with --save: what it is for')
+    .option('--save', 'save the plan so that it can be started exactly as shown')
+    .option('--valid-for <duration>', 'with --save: when the plan expires, e.g. 2h (default: 24h)', duration)
+    .option('--reason <text>', 'with --save: the purpose of the plan')
     .addHelpText('after', PLAN_AFTER)
     .action(act<PlanFlags>(plan));
   withRequestOptions(rollout.command('create'))
     .description('create a rollout')
-    .option('--start', 'start it at once')
-    .option('--watch', 'with --start: stay and show what happens')
+    .option('--start', 'start it immediately')
+    .option('--watch', 'with --start: watch the progress')
     .addHelpText('after', CREATE_AFTER)
     .action(act<RequestFlags & { start?: boolean; watch?: boolean }>(create));
   rollout
     .command('start')
     .argument('<id>', 'the rollout, or "latest"')
-    .description('start a rollout that was created')
-    .option('--watch', 'stay and show what happens')
-    .option('--reason <text>', 'why; kept in the history')
-    .option('--dry-run', 'only check whether it is allowed now')
+    .description('start a pending rollout')
+    .option('--watch', 'watch the progress')
+    .option('--reason <text>', 'reason, recorded in the audit log')
+    .option('--dry-run', 'check whether the action is allowed, without performing it')
     .action(act<StartFlags>(start));
 }
 
@@ -86,7 +86,7 @@ async function create(
   const created = await api.post<RolloutDetail>(PATHS.rollouts, await rolloutRequest(api, flags));
   if (!flags.start) {
     io.answer(created, (rollout) => renderRollout(rollout, io.context.now()));
-    io.remark(`Nothing has begun. Next: hoodctl rollout start ${created.id} --watch`);
+    io.remark(`Created but not started. Next: hoodctl rollout start ${created.id} --watch`);
     return undefined;
   }
   return startAndShow(io, created.id, flags);

@@ -4,7 +4,7 @@ import { planView } from '../testing/sample-views.ts';
 
 const PLAN = ['rollout', 'plan', '--chain', 'demo', '--type', 'full', '--strategy', 'canary'];
 
-it('says the order in flags, and shows whose batch each one is', async () => {
+it('sends the batch flags and shows the selector of each batch', async () => {
   const view = planView();
   const batches = view.batches.map((batch) => ({ ...batch, canary: false, of: 'zone=eu, 50 %' }));
   const words = '--canary-label zone=eu --batch zone=asia --batch zone=eu,tier=1:50% --batch zone=us:2 --ramp 1:2:50';
@@ -35,4 +35,19 @@ it.each([
 ])('refuses %s %s before anything is sent', async (flag, value) => {
   const { requests, code } = await runWith(() => ({ body: planView() }), ...PLAN, flag, value);
   expect({ requests, code }).toEqual({ requests: [], code: 2 });
+});
+
+it.each([
+  ['--tolerate', '--tolerate'],
+  ['--bear', '--bear'],
+  ['--bear', '--tolerate'],
+])('sends %s and %s as failure_classes', async (first, second) => {
+  const { requests } = await runWith(() => ({ body: planView() }), ...PLAN, first, 'artifact=1', second, 'state=2');
+  expect(requests.at(-1)?.body).toHaveProperty('failure_classes', { artifact: 1, state: 2 });
+});
+
+it.each(['rollout plan --help', 'rollout create --help', 'completion bash'])('hides --bear in %s', async (line) => {
+  const { out } = await runWith(() => null, ...line.split(' '));
+  expect(out).toContain('--tolerate');
+  expect(out).not.toContain('--bear');
 });

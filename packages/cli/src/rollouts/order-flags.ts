@@ -18,11 +18,12 @@ export function namedBatch(text: string, before: Batches = []): Batches {
   if (size === undefined) return [...before, { selector: { labels: selected } }];
   const percent = size.endsWith('%');
   const value = Number(percent ? size.slice(0, -1) : size);
-  if (!percent && !Number.isInteger(value)) throw new InvalidArgumentError('A batch has whole nodes: 2, or 50%.');
+  if (!percent && !Number.isInteger(value))
+    throw new InvalidArgumentError('The batch size must be a whole number or a percentage, e.g. 2 or 50%.');
   return [...before, { selector: { labels: selected }, ...(percent ? { percent: value } : { count: value }) }];
 }
 
-/** `1:2:50`: start with 1, twice as many each time, at most 50; the last may be left out. */
+/** Parses `1:2:50`: start with 1 node, double each batch, up to 50. The maximum is optional. */
 export function ramp(text: string): NonNullable<CreateRolloutInput['ramp']> {
   const [, start, factor, max] = /^(\d+):(\d+(?:\.\d+)?)(?::(\d+))?$/.exec(text) ?? [];
   if (start === undefined || factor === undefined) {
@@ -33,8 +34,8 @@ export function ramp(text: string): NonNullable<CreateRolloutInput['ramp']> {
 
 type FailureClasses = NonNullable<CreateRolloutInput['failure_classes']>;
 
-/** `artifact=0`, added to the classes given before; a class that is not named has the server's default. */
-export function borne(text: string, before: FailureClasses = {}): FailureClasses {
+/** Adds `artifact=0` to the earlier limits. Classes that are not given keep the server's default. */
+export function failureLimit(text: string, before: FailureClasses = {}): FailureClasses {
   const [, kind, count] = /^(artifact|infrastructure|state)=(\d+)$/.exec(text) ?? [];
   if (kind === undefined) throw new InvalidArgumentError('It must be artifact=n, infrastructure=n or state=n.');
   return { ...before, [kind]: Number(count) };

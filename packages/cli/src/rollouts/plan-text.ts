@@ -12,13 +12,13 @@ import { forkText } from '@hoodcloud/domain/fork/fork';
 import { EXIT, type ExitCode } from '../exit-code.ts';
 import { renderPairs } from '../output/table.ts';
 
-/** What a plan means for scripts: broken rules, something to do, or nothing to do. */
+/** The exit code for a plan: violations, changes to make, or nothing to do. */
 export function planExitCode(plan: RolloutPlanView): ExitCode {
   if (plan.violations.length > 0) return EXIT.failed;
   return plan.batches.some(({ nodes }) => nodes.length > 0) ? EXIT.planWouldChange : EXIT.done;
 }
 
-/** A plan for people: what, who in which order, who not and why, what is wrong. */
+/** Renders a plan: the upgrade, its batches, skipped nodes, config diffs, warnings and violations. */
 export function renderPlan(plan: RolloutPlanView): string {
   return [head(plan), batches(plan), leftOut(plan), configs(plan), remarks(plan), violations(plan)]
     .filter((part) => part !== '')
@@ -38,9 +38,9 @@ function head(plan: RolloutPlanView): string {
     ...plan.artifact_checks.map((check) => [check.platform ?? 'Found', artifactText(check)] as const),
     ...(plan.fork === undefined ? [] : [['Fork', forkText(plan.fork)] as const]),
     ['State risk', `${plan.migration_type}${tier}`],
-    ['Configs', plan.config_paths.length > 0 ? plan.config_paths.join(', ') : 'none changes'],
-    ...(vendor === null ? [] : [["Vendor's steps", vendor] as const]),
-    ['Failures borne', allowed],
+    ['Configs', plan.config_paths.length > 0 ? plan.config_paths.join(', ') : 'unchanged'],
+    ...(vendor === null ? [] : [['Hooks', vendor] as const]),
+    ['Failure limit', allowed],
     ['Duration', estimateText(plan)],
     ['First start', scheduleText(plan)],
     ['Down at once', plan.shares.length > 0 ? plan.shares.map(shareText).join('; ') : 'nothing'],
@@ -57,7 +57,7 @@ function batches({ batches }: RolloutPlanView): string {
 }
 
 function leftOut({ ineligible }: RolloutPlanView): string {
-  return ineligible.map(({ node_name, reason }) => `Left out: ${node_name}: ${reason.sentence}\n`).join('');
+  return ineligible.map(({ node_name, reason }) => `Skipped: ${node_name}: ${reason.sentence}\n`).join('');
 }
 
 /** Every file with its diff, as `git diff` shows it; unchanged files in one line. */
@@ -78,7 +78,7 @@ function remarks({ warnings }: RolloutPlanView): string {
 function violations({ violations }: RolloutPlanView): string {
   if (violations.length === 0) return '';
   const lines = violations.map(({ code, message }) => `  - ${message} (${code})\n`);
-  return `✗ It can't be created like this:\n${lines.join('')}`;
+  return `✗ The request is invalid:\n${lines.join('')}`;
 }
 
 const count = (nodes: number): string => (nodes === 1 ? '1 node' : `${nodes} nodes`);

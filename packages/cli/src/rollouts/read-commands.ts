@@ -19,8 +19,8 @@ import { duration } from './rollout-request.ts';
 import { renderRollout, renderRolloutBatches, renderRolloutNodes, renderRollouts } from './rollout-text.ts';
 
 const STATUS_AFTER = `
---watch stays until the rollout ends or waits for a person. Ctrl-C ends the watching, never the rollout.
-Exits 0 completed, 1 failed or canceled, 3 paused or waiting for a person, 5 when --timeout passes first.
+--watch runs until the rollout finishes or needs operator action. Ctrl-C stops watching; the rollout continues.
+Exits 0 completed, 1 failed or canceled, 3 paused or waiting for an operator, 5 when --timeout expires first.
 
   $ hoodctl rollout status latest --watch
   $ hoodctl rollout status latest --watch --timeout 30m && ./announce.sh`;
@@ -30,20 +30,20 @@ export function addReadCommands(rollout: Command, act: Act): void {
   rollout
     .command('status')
     .argument('<id>', 'the rollout, or "latest"')
-    .description('show a rollout and why it waits')
-    .option('--watch', 'stay and show what happens')
+    .description('show a rollout and why it is waiting')
+    .option('--watch', 'watch the progress')
     .option('--timeout <duration>', 'with --watch: give up after this time, e.g. 30m', duration)
     .addHelpText('after', STATUS_AFTER)
     .action(act<{ watch?: boolean; timeout?: number }>(status));
   rollout
     .command('nodes')
     .argument('<id>', 'the rollout, or "latest"')
-    .description('show the nodes of a rollout: status, phase, what happens, why it failed')
+    .description('show the nodes of a rollout with their status, phase and reason')
     .action(act(nodes));
   rollout
     .command('batches')
     .argument('<id>', 'the rollout, or "latest"')
-    .description('show how far each batch of a rollout is; batches that look alike in one line')
+    .description('show the progress of each batch; similar batches share a line')
     .action(act(batches));
   rollout
     .command('logs')
@@ -55,7 +55,7 @@ export function addReadCommands(rollout: Command, act: Act): void {
     .command('events')
     .argument('<id>', 'the rollout, or "latest"')
     .description('show the history of a rollout')
-    .option('--follow', 'stay and show new events')
+    .option('--follow', 'keep printing new events')
     .action(act<EventsFlags>(events));
   rollout
     .command('list')
@@ -100,9 +100,9 @@ async function logs(io: CommandIo, [given = '', node = '']: readonly string[]): 
   const id = await resolveRolloutId(api, given);
   const nodeId = await resolveRolloutNodeId(api, id, node);
   const answer = await api.get<RolloutNodeLogs>(PATHS.rolloutNodeLogs(id, nodeId));
-  io.answer(answer, ({ lines }) => lines.map((line) => `${line}\n`).join(''));
+  io.answerVerbatim(answer, ({ lines }) => lines.map((line) => `${line}\n`).join(''));
   if (answer.lines.length === 0)
-    io.remark(`No version failed on ${answer.node_name} in this rollout, so no log was kept.`);
+    io.remark(`No version failed on ${answer.node_name} in this rollout, so no log was stored.`);
 }
 
 async function events(io: CommandIo, [given = '']: readonly string[], flags: EventsFlags): Promise<void> {
@@ -114,5 +114,5 @@ async function list(io: CommandIo, _: readonly string[], flags: { chain?: string
   const query = { chain_profile_id: flags.chain, status: flags.status };
   const items = await allPages<RolloutView>(api, PATHS.rollouts, query);
   io.answer(items, (answer) => renderRollouts(answer, io.context.now()));
-  if (items.length === 0) io.remark('There is none. Next: hoodctl rollout plan --help');
+  if (items.length === 0) io.remark('No rollouts found. Next: hoodctl rollout plan --help');
 }

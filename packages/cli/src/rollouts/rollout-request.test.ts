@@ -4,7 +4,7 @@ import { planView, rolloutView } from '../testing/sample-views.ts';
 
 const PLAN = ['rollout', 'plan', '--chain=demo', '--type=validator', '--strategy=rolling'];
 
-it('a time and windows of its own are sent as the API takes them', async () => {
+it('sends the start time and windows in the format of the API', async () => {
   const { requests } = await runWith(
     () => ({ body: planView() }),
     ...PLAN,
@@ -34,7 +34,7 @@ it.each([
   expect([code, requests]).toEqual([2, []]);
 });
 
-it('the status tells both', async () => {
+it('the status shows the start time and windows', async () => {
   const own = {
     start_at: '2026-12-05T21:00:00.000Z',
     windows: [
@@ -42,6 +42,6 @@ it('the status tells both', async () => {
     ],
   };
   const { out } = await runWith(() => ({ body: rolloutView(own) }), 'rollout', 'status', rolloutView().id);
-  expect(out).toMatch(/^Starts at +2026-12-05T21:00:00.000Z$/m);
+  expect(out).toMatch(/^Starts at +2026-12-05 21:00:00 UTC$/m);
   expect(out).toMatch(/^Windows +sat 10:00-12:00 UTC$/m);
 });

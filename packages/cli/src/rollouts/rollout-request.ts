@@ -14,9 +14,9 @@ import { resolveNodeId } from '../api/resolve-id.ts';
 import { UsageError } from '../cli-error.ts';
 import { manifestFork } from '../manifests/manifest-fork.ts';
 import { parseDuration } from '../output/time.ts';
-import { borne, labels, namedBatch, ramp } from './order-flags.ts';
+import { failureLimit, labels, namedBatch, ramp } from './order-flags.ts';
 
-/** What `plan` and `create` take; flags win over the file. */
+/** What `plan` and `create` take; flags override the file. */
 export interface RequestFlags {
   readonly file?: string;
   readonly chain?: string;
@@ -31,6 +31,8 @@ export interface RequestFlags {
   readonly ramp?: CreateRolloutInput['ramp'];
   readonly threshold?: number;
   readonly maxFailures?: number;
+  readonly tolerate?: NonNullable<CreateRolloutInput['failure_classes']>;
+  /** The former name of `--tolerate`. */
   readonly bear?: NonNullable<CreateRolloutInput['failure_classes']>;
   readonly maxInFlight?: number;
   readonly healthWait?: number;
@@ -54,32 +56,33 @@ export interface RequestFlags {
 /** Adds the options that describe a rollout. */
 export function withRequestOptions(command: Command): Command {
   return command
-    .option('-f, --file <file>', 'a YAML file with the fields of POST /api/v1/rollouts; flags win over it')
+    .option('-f, --file <file>', 'a YAML file with the fields of POST /api/v1/rollouts; flags take precedence')
     .option('--chain <id>', 'chain_profile_id')
     .option('--type <type>', 'node_type')
     .option('--upgrade <id>', 'upgrade_id of the manifest (auto mode)')
     .addOption(
-      new Option('--strategy <name>', 'how nodes follow one another; not needed when the manifest has a fork').choices([
+      new Option('--strategy <name>', 'the rollout strategy; not needed when the manifest has a fork').choices([
         'rolling',
         'canary',
         'all_at_once',
       ]),
     )
     .option('--batch-size <n>', 'nodes at a time', wholeNumber)
-    .option('--canary-size <n>', 'nodes of the first, watched batch (canary)', wholeNumber)
+    .option('--canary-size <n>', 'number of nodes in the canary batch', wholeNumber)
     .option('--canary <name...>', 'exactly these canaries, by name or id')
-    .option('--canary-label <name=value>', 'draw the canaries from nodes with this label; may be repeated', labels)
+    .option('--canary-label <name=value>', 'choose the canaries from nodes with this label; may be repeated', labels)
     .option('--batch <spec>', 'a batch: zone=eu, zone=eu:2 or zone=eu,tier=1:50%; may be repeated', namedBatch)
     .option('--ramp <start:factor:max>', 'batches that grow, e.g. 1:2:50', ramp)
-    .option('--threshold <share>', 'share of attempted nodes that may fail, 0..1', share)
-    .option('--max-failures <n>', 'nodes that may fail, whatever the share', wholeNumber)
+    .option('--threshold <share>', 'fraction of attempted nodes that may fail, 0..1', share)
+    .option('--max-failures <n>', 'number of nodes that may fail, regardless of --threshold', wholeNumber)
     .option(
-      '--bear <class=n>',
-      'tell failures apart, and bear so many: artifact=0, infrastructure=3, state=0; may be repeated',
-      borne,
+      '--tolerate <class=n>',
+      'failures to tolerate per class: artifact=0, infrastructure=3, state=0; may be repeated',
+      failureLimit,
     )
-    .option('--max-in-flight <n>', 'nodes in flight at once, whatever the batch', wholeNumber)
-    .option('--health-wait <duration>', 'how long a node is watched after its upgrade, e.g. 90s', duration)
+    .addOption(new Option('--bear <class=n>').argParser(failureLimit).hideHelp())
+    .option('--max-in-flight <n>', 'maximum number of concurrent upgrades, regardless of the batch size', wholeNumber)
+    .option('--health-wait <duration>', 'how long a node is observed after its upgrade, e.g. 90s', duration)
     .option('--source-version <version>', 'the version that the nodes must have now')
     .option('--node <name...>', 'only these nodes, by name or id')
     .addOption(
@@ -88,15 +91,15 @@ export function withRequestOptions(command: Command): Command {
     .addOption(
       new Option(
         '--late <policy>',
-        'nodes that join or come back while it runs: ignored, or taken after all others',
+        'whether nodes that join or reconnect during the rollout are ignored or upgraded last',
       ).choices(LATE_NODE_POLICIES),
     )
-    .option('--retry-failed', 'offer the version again to nodes that failed it in an earlier rollout')
-    .option('--stage', 'every node downloads, verifies and checks ahead, all at once, before the first is stopped')
+    .option('--retry-failed', 'include nodes on which this version failed in an earlier rollout')
+    .option('--stage', 'download and verify the release on every node before the first one is stopped')
     .addOption(
       new Option(
         '--activate <by>',
-        'who swaps at the height: the rollout, or each agent by itself (height, plan)',
+        'what swaps the binary at the height: the rollout, or each agent (height, plan)',
       ).choices(ACTIVATION_MODES),
     )
     .option(
@@ -107,18 +110,21 @@ export function withRequestOptions(command: Command): Command {
     .option('--start-at <time>', 'no node starts before this time, e.g. 2026-12-05T22:00:00+01:00', pointInTime)
     .option(
       '--window <window>',
-      'starts nodes only in this window, beside those that cover them, e.g. "mon-fri 22:00-04:00 Europe/Berlin"; of several one is enough',
+      'start nodes only in this window, in addition to their maintenance windows, e.g. "mon-fri 22:00-04:00 Europe/Berlin"; if repeated, any one of them suffices',
       weeklyWindows,
     )
     .addOption(
       new Option('--drift <policy>', 'what to do with config files edited on the host').choices(['fail', 'overwrite']),
     )
     .option('--force-continue', 'ignore the failure threshold')
-    .option('--skip-validation', 'do not wait for health after an upgrade')
-    .option('--acknowledge-state-risk', 'needed for migration_type breaking: chain state may not go back')
+    .option('--skip-validation', 'skip the health check after each upgrade')
+    .option(
+      '--acknowledge-state-risk',
+      'required for migration_type breaking: chain state may not be recoverable by a rollback',
+    )
     .option(
       '--acknowledge-quorum-share <share>',
-      'needed for all_at_once over the limit of the quorum: the figure that the refusal names',
+      'required for all_at_once above the quorum limit: the share given in the error message',
     );
 }
 
@@ -143,7 +149,7 @@ export async function rolloutRequest(api: ApiClient, flags: RequestFlags): Promi
     throw new UsageError(
       `The manifest declares a fork (${forkText(fork)}), which is always staged and swapped by the agents.`,
       {
-        next: 'leave out --activate, and stage and activation in the file',
+        next: 'omit --activate, and remove stage and activation from the file',
       },
     );
   }
@@ -158,7 +164,7 @@ export async function rolloutRequest(api: ApiClient, flags: RequestFlags): Promi
   });
 }
 
-/** Fields that flags name; what is left out stays the server's default. */
+/** The fields set by flags. Omitted fields keep the server's default. */
 function fromFlags(flags: RequestFlags): Partial<CreateRolloutInput> {
   const fields: { [Field in keyof CreateRolloutInput]?: CreateRolloutInput[Field] | undefined } = {
     chain_profile_id: flags.chain,
@@ -172,7 +178,7 @@ function fromFlags(flags: RequestFlags): Partial<CreateRolloutInput> {
     ramp: flags.ramp,
     failure_threshold: flags.threshold,
     max_failures: flags.maxFailures,
-    failure_classes: flags.bear,
+    failure_classes: (flags.tolerate ?? flags.bear) && { ...flags.bear, ...flags.tolerate },
     max_in_flight: flags.maxInFlight,
     health_wait_ms: flags.healthWait,
     source_version: flags.sourceVersion,
@@ -199,12 +205,12 @@ async function readRequestFile(file: string): Promise<Partial<CreateRolloutInput
   });
   try {
     parseYamlFile(file, text, createRolloutSchema.partial());
-    return parse(text) as Partial<CreateRolloutInput>; // as written: the defaults are the server's to add
+    return parse(text) as Partial<CreateRolloutInput>; // unparsed by the schema, so that the server applies the defaults
   } catch (error) {
     if (!(error instanceof FileFormatError)) throw error;
-    throw new UsageError(`${file} isn't a rollout.`, {
+    throw new UsageError(`${file} is not a valid rollout.`, {
       details: error.problems,
-      next: 'mend those fields; what there is: hoodctl rollout create --help',
+      next: 'fix these fields; for usage: hoodctl rollout create --help',
     });
   }
 }

@@ -21,7 +21,7 @@ import { whyLines } from '../output/why-lines.ts';
 /** One rollout in full, for people. */
 export function renderRollout(rollout: RolloutDetail, now: Date): string {
   const canary = rollout.strategy === 'canary' ? `, ${rollout.canary_size} canary` : '';
-  const health = `watched for ${renderDuration(rollout.health_wait_ms)} each`;
+  const health = `observed for ${renderDuration(rollout.health_wait_ms)} each`;
   const text = renderPairs([
     ['Rollout', rollout.id],
     ['Chain', `${rollout.chain_profile_id} (${rollout.node_type})`],
@@ -33,23 +33,23 @@ export function renderRollout(rollout: RolloutDetail, now: Date): string {
       rollout.start_at_height === null ? undefined : `${rollout.start_at_height}, activation ${rollout.activation}`,
     ],
     ['Windows', rollout.windows?.map(weeklyWindowText).join('; ')],
-    ['Failed nodes', rollout.retry_failed ? 'offered the version again' : undefined],
-    ['Late nodes', rollout.late_nodes === 'include' ? 'taken after all others' : undefined],
+    ['Failed nodes', rollout.retry_failed ? 'retried' : undefined],
+    ['Late nodes', rollout.late_nodes === 'include' ? 'upgraded last' : undefined],
     ['State risk', rollout.migration_type],
     ['Status', `${rollout.status} since ${renderAge(rollout.status_changed_at, now)}`.replace(' since -', '')],
     ['Reason', rollout.status_reason?.sentence],
     ['Progress', progressOf(rollout)],
     ['Manifest', manifestOf(rollout)],
     ['Created', `${renderAge(rollout.created_at, now)} by ${rollout.created_by}`],
-    ['Possible', rollout.legal_controls.length > 0 ? rollout.legal_controls.join(', ') : undefined],
+    ['Actions', rollout.legal_controls.length > 0 ? rollout.legal_controls.join(', ') : undefined],
   ]);
   return text + whyLines(rollout).join('');
 }
 
 function manifestOf({ upgrade_id, manifest_drift }: RolloutDetail): string {
-  if (upgrade_id === null) return 'none (given by hand)';
+  if (upgrade_id === null) return 'none (manual mode)';
   const drift = manifest_drift === 'changed' || manifest_drift === 'missing';
-  return drift ? `${upgrade_id} (${manifest_drift} since; the rollout keeps what it stored)` : upgrade_id;
+  return drift ? `${upgrade_id} (${manifest_drift} since creation; the rollout uses its stored copy)` : upgrade_id;
 }
 
 export function renderRollouts(rollouts: readonly RolloutView[], now: Date): string {
@@ -78,17 +78,17 @@ export function renderRolloutNodes(rollout: RolloutView, nodes: readonly Rollout
     node.downtime_ms === null ? null : `${node.downtime_ms} ms`,
     sentencesOf(node.why),
   ]);
-  const columns = ['node', 'batch', 'status', 'phase', 'attempt', 'height', 'downtime', 'why'];
+  const columns = ['node', 'batch', 'status', 'phase', 'attempt', 'height', 'downtime', 'reason'];
   if (!rollout.stage) return renderTable(columns, rows);
   const staged = rows.map((row, index) => [...row.slice(0, 3), stagedOf(nodes[index]), ...row.slice(3)]);
-  return renderTable([...columns.slice(0, 3), 'ready ahead', ...columns.slice(3)], staged);
+  return renderTable([...columns.slice(0, 3), 'staged', ...columns.slice(3)], staged);
 }
 
 function stagedOf(node: RolloutNodeView | undefined): string | null {
   return node ? stagedText(node) : null;
 }
 
-/** Batch by batch how many nodes have which status. */
+/** The number of nodes in each status, per batch. */
 export function renderRolloutBatches(rollout: RolloutView, { items }: RolloutBatchesView): string {
   const rows = items.map((range) => [batchRangeName(rollout, range), range.nodes, batchCountsText(range)]);
   return renderTable(['batch', 'nodes', 'status'], rows);

@@ -11,12 +11,12 @@ export interface StartFlags {
   readonly dryRun?: boolean;
 }
 
-/** Starts a rollout that was created, and stays with `--watch`. */
+/** Starts a pending rollout, and watches it if `--watch` is set. */
 export async function startAndShow(io: CommandIo, id: string, flags: StartFlags): Promise<ExitCode | undefined> {
   return startAt(io, PATHS.rolloutControl(id, 'start'), flags);
 }
 
-/** Orders a start at an endpoint that answers with the rollout. */
+/** Posts a start request to an endpoint that returns the rollout. */
 export async function startAt(
   io: CommandIo,
   path: string,
@@ -25,11 +25,11 @@ export async function startAt(
   const api = await io.api();
   const started = await api.post<RolloutDetail>(path, reason ? { reason } : {}, { dry_run: dryRun });
   if (dryRun) {
-    io.remark('start is allowed now; nothing was done.');
+    io.remark('start is allowed now; nothing was changed.');
     return undefined;
   }
   if (watch) return watchRollout(io, started.id);
   io.answer(started, (rollout) => renderRollout(rollout, io.context.now()));
-  io.remark(`It runs on the server. Next: hoodctl rollout status ${started.id} --watch`);
+  io.remark(`The rollout is running on the server. Next: hoodctl rollout status ${started.id} --watch`);
   return undefined;
 }

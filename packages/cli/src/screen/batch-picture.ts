@@ -1,7 +1,7 @@
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
 import { isInFlight } from '@hoodcloud/domain/node-upgrade-status';
 
-/** One letter each, so that the picture says the same without colours. */
+/** Each status has its own character, so that the diagram works without colours. */
 function markOf({ status }: RolloutNodeView): string {
   if (status === 'succeeded') return '█';
   if (status === 'skipped') return '-';
@@ -10,9 +10,9 @@ function markOf({ status }: RolloutNodeView): string {
 }
 
 /** What the marks mean. */
-export const PICTURE_LEGEND = '█ succeeded  ▶ in flight  · waits  ✗ failed or undone  - left out';
+export const PICTURE_LEGEND = '█ succeeded  ▶ in progress  · pending  ✗ failed or rolled back  - skipped';
 
-/** A batch's nodes as marks; of a large one each mark stands for several, the worst of them. */
+/** One mark per node. In a large batch, each mark shows the worst status of several nodes. */
 function marksOf(nodes: readonly RolloutNodeView[], most: number): string {
   const marks = nodes.map(markOf);
   if (marks.length <= most) return marks.join('');
@@ -25,7 +25,7 @@ function marksOf(nodes: readonly RolloutNodeView[], most: number): string {
 }
 
 /**
- * The batches in one line, `[canary █] [1 █▶·]`: those around the first that has not ended, when there are more than fit.
+ * The batches in one line, `[canary █] [1 █▶·]`. If they do not fit, shows those around the first unfinished one.
  * @param nameOf what a batch is called
  */
 export function batchPicture(

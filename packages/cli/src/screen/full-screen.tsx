@@ -1,10 +1,11 @@
 import { Box, render, Text, useInput, useStdout } from 'ink';
 import { type ReactNode, useEffect, useState } from 'react';
 import type { Terminal } from '../cli-context.ts';
+import { localTimes } from '../output/local-time.ts';
 import { inSight, moveWindow, type RowWindow, windowText } from './row-window.ts';
 import type { Line, Tone } from './screen-lines.ts';
 
-const ENTER = '\x1b[?1049h\x1b[H'; // the other screen: what stood on the terminal comes back afterwards
+const ENTER = '\x1b[?1049h\x1b[H'; // the alternate screen, so that the previous content returns afterwards
 const LEAVE = '\x1b[?1049l\x1b[?25h';
 const FRAMES_A_SECOND = 8;
 
@@ -17,10 +18,10 @@ const COLOURS: Readonly<Record<Tone, { color?: string; bold?: boolean; dimColor?
   bad: { color: 'red' },
 };
 
-/** What a screen is made of, from top to bottom: what stays, rows that can be scrolled, what stays below them. */
+/** The parts of a screen: a fixed header, scrollable rows and a fixed footer. */
 export interface ScreenParts {
   readonly head: readonly Line[];
-  /** How many rows there are, and those of a range: only rows in sight are made. */
+  /** The number of rows. Only the visible ones are rendered. */
   readonly count: number;
   readonly rows: (window: RowWindow) => readonly Line[];
   readonly foot: readonly Line[];
@@ -35,7 +36,7 @@ interface ScreenProps {
   readonly size?: { readonly columns: number; readonly rows: number };
 }
 
-/** Draws the parts into the terminal's size and answers keys: arrows and pages scroll, `?` helps, `q` leaves. */
+/** Fits the parts to the terminal and handles keys: arrows and page keys scroll, `?` shows help, `q` quits. */
 export function Screen({ partsOf, colours, help, onLeave, onSight, size: fixed }: ScreenProps): ReactNode {
   const terminal = useSize();
   const { columns, rows } = fixed ?? terminal;
@@ -58,7 +59,7 @@ export function Screen({ partsOf, colours, help, onLeave, onSight, size: fixed }
   });
   const shown = helping ? help.map((text): Line => ({ text, tone: 'plain' })) : parts.rows(window);
   const place = helping ? '' : windowText(window, parts.count);
-  const keys = `q leave · ↑↓ PgUp PgDn scroll · ? help${place === '' ? '' : ` · ${place}`}`;
+  const keys = `q quit · ↑↓ PgUp PgDn scroll · ? help${place === '' ? '' : ` · ${place}`}`;
   return (
     <Box flexDirection="column" width={columns} height={rows - 1} overflow="hidden">
       <Lines lines={parts.head} colours={colours} />
@@ -73,14 +74,14 @@ export function Screen({ partsOf, colours, help, onLeave, onSight, size: fixed }
 
 function Lines({ lines, colours }: { readonly lines: readonly Line[]; readonly colours: boolean }): ReactNode {
   return lines.map(({ text, tone }, at) => (
-    // biome-ignore lint/suspicious/noArrayIndexKey: a line is its place on the screen
+    // biome-ignore lint/suspicious/noArrayIndexKey: a line is identified by its position
     <Text key={at} wrap="truncate" {...(colours ? COLOURS[tone] : {})}>
-      {text === '' ? ' ' : text}
+      {text === '' ? ' ' : localTimes(text)}
     </Text>
   ));
 }
 
-/** The terminal's size, also after it was changed. */
+/** The terminal's current size. */
 function useSize(): { columns: number; rows: number } {
   const { stdout } = useStdout();
   const read = () => ({ columns: stdout.columns || 80, rows: stdout.rows || 24 });
@@ -94,8 +95,8 @@ function useSize(): { columns: number; rows: number } {
 }
 
 /**
- * Takes the terminal over until `close`: another screen, keys without echo. `close` gives it back as it was, whatever ended the
- * watch, and so does the end of the program.
+ * Switches to the alternate screen and turns off echo. `close` restores the terminal, and also runs when the process
+ * exits.
  */
 export function openScreen({ stdin, stdout }: Terminal, view: ReactNode): { close: () => void } {
   let open = true;
@@ -112,7 +113,7 @@ export function openScreen({ stdin, stdout }: Terminal, view: ReactNode): { clos
     stdout,
     exitOnCtrlC: false,
     patchConsole: false,
-    maxFps: FRAMES_A_SECOND, // whole frames: Ink's incremental ones end up a line too low and show lines twice
+    maxFps: FRAMES_A_SECOND, // full frames: Ink's incremental rendering is off by one line and duplicates lines
   });
   process.once('exit', close);
   return { close };

@@ -54,7 +54,7 @@ const thousands = Array.from({ length: 10_000 }, (_, at) =>
 );
 
 describe('the full screen of a rollout', () => {
-  it('shows head, batches, threshold, why, each node with its time, and the last events', () => {
+  it('shows the header, batches, threshold, reasons, nodes and recent events', () => {
     const events = [
       {
         severity: 'info',
@@ -69,7 +69,7 @@ describe('the full screen of a rollout', () => {
       screen({ events: events as unknown as EventView[] })
         .lastFrame()
         ?.split('\n') ?? [];
-    expect(lines[0]).toBe('noded the version each node has → v2 · demo · canary · running 1 min 5 s');
+    expect(lines[0]).toBe('noded previous version → v2 · demo · canary · running 1 min 5 s');
     expect(lines[2]).toBe('[canary █] [1 ▶]');
     expect(lines).toEqual(
       expect.arrayContaining([
@@ -77,8 +77,8 @@ describe('the full screen of a rollout', () => {
         'Paused by key:anna: the disk alarm',
         'What to do: Ask whoever paused it, then resume it.',
         expect.stringMatching(/^validator-2 +1 +in_progress +PREPARING 12 s +The agent acknowledged/),
-        expect.stringMatching(/rollout +ordered: pause: “the disk alarm”/),
-        'q leave · ↑↓ PgUp PgDn scroll · ? help',
+        expect.stringMatching(/rollout +requested: pause: “the disk alarm”/),
+        'q quit · ↑↓ PgUp PgDn scroll · ? help',
       ]),
     );
   });
@@ -89,7 +89,7 @@ describe('the full screen of a rollout', () => {
     expect(Math.max(...lines.map((text) => text.length))).toBeLessThanOrEqual(SIZE.columns);
   });
 
-  it('makes only the rows in sight of ten thousand, scrolls by keys, and says which rows it has', async () => {
+  it('renders only the visible rows of ten thousand, scrolls by key and shows the row range', async () => {
     const { stdin, lastFrame, seen } = screen({ nodes: thousands });
     await expect.poll(() => seen.sight.length).toBeGreaterThan(3);
     expect(seen.sight.length).toBeLessThan(SIZE.rows);
@@ -99,24 +99,24 @@ describe('the full screen of a rollout', () => {
     await expect.poll(() => seen.sight.at(-1)).toBe('n9999');
   });
 
-  it('draws nothing in colour when they are not wanted (NO_COLOR)', () => {
+  it('uses no colour with NO_COLOR', () => {
     expect(screen({ nodes: [rolloutNodeView({ status: 'failed' })] }).lastFrame()).not.toContain('\x1b[');
   });
 
-  it('leaves by q and by Ctrl-C, and helps by ?', async () => {
+  it('quits on q and Ctrl-C, and shows help on ?', async () => {
     const { stdin, lastFrame, seen } = screen();
-    await expect.poll(() => seen.sight.length).toBe(2); // keys are heard from then on
+    await expect.poll(() => seen.sight.length).toBe(2); // keys are handled from then on
     stdin.write('?');
-    await expect.poll(() => lastFrame()).toContain('the rollout goes on on the server');
+    await expect.poll(() => lastFrame()).toContain('the rollout continues on the server');
     stdin.write('q');
     await expect.poll(() => seen.left).toBe(1);
     stdin.write('\x03');
     await expect.poll(() => seen.left).toBe(2);
   });
 
-  it('says that it is not live while the server is away', () => {
+  it('reports a lost connection', () => {
     expect(screen({ trouble: 'it is away. Trying again.' }).lastFrame()).toContain(
-      'Not live: it is away. Trying again.',
+      'Connection lost: it is away. Trying again.',
     );
   });
 });

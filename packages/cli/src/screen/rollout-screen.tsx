@@ -15,7 +15,7 @@ export interface RolloutScreenState {
   readonly nodes: readonly RolloutNodeView[];
   /** The newest last. */
   readonly events: readonly EventView[];
-  /** Why nothing new is heard; null while all is well. */
+  /** The connection error; null while connected. */
   readonly trouble: string | null;
   readonly now: Date;
 }
@@ -27,12 +27,12 @@ interface RolloutScreenProps {
   readonly store: ScreenStore<RolloutScreenState>;
   readonly colours: boolean;
   readonly onLeave: () => void;
-  /** Told which nodes are in sight, so that these are read anew. */
+  /** Called with the visible nodes, so that they are refreshed. */
   readonly onSight?: (nodeIds: readonly string[]) => void;
   readonly size?: { readonly columns: number; readonly rows: number };
 }
 
-/** A rollout on the whole terminal: head, batches as a picture, threshold, why it waits, its nodes, the last events. */
+/** The full-screen view of a rollout: header, batches, threshold, waiting reasons, nodes and recent events. */
 export function RolloutScreen({ store, colours, onLeave, onSight, size }: RolloutScreenProps): ReactNode {
   const state = useSyncExternalStore(store.subscribe, store.get);
   const ordered = useMemo(() => inOrder(state.nodes), [state.nodes]);
@@ -61,7 +61,7 @@ export function RolloutScreen({ store, colours, onLeave, onSight, size }: Rollou
 
 function partsOf(state: RolloutScreenState, ordered: readonly RolloutNodeView[], width: number): ScreenParts {
   const { rollout, nodes, events, trouble, now } = state;
-  if (rollout === null) return { head: [line(trouble ?? 'Reading the rollout …')], count: 0, rows: () => [], foot: [] };
+  if (rollout === null) return { head: [line(trouble ?? 'Loading the rollout …')], count: 0, rows: () => [], foot: [] };
   const next = nextStep(rollout.why);
   const head = [
     line(headOf(rollout, now), 'strong'),
@@ -72,15 +72,15 @@ function partsOf(state: RolloutScreenState, ordered: readonly RolloutNodeView[],
       .slice(0, WHY_SHOWN)
       .map(({ sentence, severity }) => line(sentence, severity === 'info' ? 'plain' : 'bad')),
     ...(next === null ? [] : [line(`What to do: ${next}`)]),
-    ...(trouble === null ? [] : [line(`Not live: ${trouble}`, 'bad')]),
-    line(columns(['NODE', 'BATCH', 'STATUS', 'PHASE', 'WHY']), 'dim'),
+    ...(trouble === null ? [] : [line(`Connection lost: ${trouble}`, 'bad')]),
+    line(columns(['NODE', 'BATCH', 'STATUS', 'PHASE', 'REASON']), 'dim'),
   ];
   return {
     head,
     count: ordered.length,
     rows: ({ first, height }) => ordered.slice(first, first + height).map((node) => nodeLine(rollout, node, now)),
     foot: [
-      line('LAST EVENTS (UTC)', 'dim'),
+      line('LAST EVENTS', 'dim'),
       ...events
         .slice(-EVENTS_SHOWN)
         .map((event) => line(renderEvent(event), event.severity === 'info' ? 'plain' : 'bad')),
@@ -94,13 +94,13 @@ function helpOf({ rollout }: RolloutScreenState): readonly string[] {
     (control) => `  hoodctl rollout ${control.replace('_canary', '')} ${id}`,
   );
   return [
-    'q, Ctrl-C      leave; the rollout goes on on the server',
-    '↑ ↓ k j        one row; PgUp, PgDn, Space: a page; g, G: the first, the last',
+    'q, Ctrl-C      quit; the rollout continues on the server',
+    '↑ ↓ k j        scroll a row; PgUp, PgDn, Space: a page; g, G: top, bottom',
     '?              this help',
     '',
     PICTURE_LEGEND,
     '',
-    'What can be ordered now, in another terminal:',
+    'Available actions (run them in another terminal):',
     ...(controls ?? []),
   ];
 }

@@ -3,7 +3,7 @@ import { nodeBatchName, progressOf, sentencesOf, versionsOf } from '@hoodcloud/c
 import { renderDuration } from '@hoodcloud/domain/duration-text';
 import { isInFlight } from '@hoodcloud/domain/node-upgrade-status';
 
-/** How a line looks; without colours its words say the same. */
+/** The style of a line. The text must convey the same without colours. */
 export type Tone = 'plain' | 'strong' | 'dim' | 'good' | 'busy' | 'bad';
 
 /** A line of the screen. */
@@ -37,7 +37,7 @@ export function thresholdOf(rollout: RolloutDetail): Line {
   return line(text, failed === 0 ? 'plain' : 'bad');
 }
 
-/** How far it is, and the best height that a node of it reports. */
+/** The progress, and the highest block height that any node reports. */
 export function progressLine(rollout: RolloutDetail, nodes: readonly RolloutNodeView[]): string {
   const height = bestHeight(nodes);
   return `${progressOf(rollout)}${height === null ? '' : ` · chain height ${height}`}`;
@@ -56,7 +56,7 @@ function toneOf({ status }: RolloutNodeView): Tone {
   return status === 'failed' || status === 'rolled_back' ? 'bad' : 'dim';
 }
 
-/** A node's columns: name, batch, status, phase with the time in it, why. */
+/** A node's columns: name, batch, status, phase with elapsed time, and reason. */
 export function nodeLine(rollout: RolloutDetail, node: RolloutNodeView, now: Date): Line {
   const since = node.phase_changed_at ?? node.started_at;
   const moving = isInFlight(node.status) && since !== null;
@@ -68,7 +68,7 @@ export function nodeLine(rollout: RolloutDetail, node: RolloutNodeView, now: Dat
 
 const WIDTHS = [22, 8, 13, 22] as const;
 
-/** Cells one beside the other; the last takes what is left. */
+/** Joins fixed-width cells; the last one takes the remaining width. */
 export function columns(cells: readonly string[]): string {
   return cells.map((cell, at) => fit(cell, WIDTHS[at])).join(' ');
 }
@@ -78,7 +78,7 @@ function fit(text: string, width: number | undefined): string {
   return text.length > width ? `${text.slice(0, width - 1)}…` : text.padEnd(width);
 }
 
-/** Of many nodes those in flight and those that failed come first: they are what people look for. */
+/** Sorts nodes in progress and failed nodes first, because operators look for those. */
 export function inOrder(nodes: readonly RolloutNodeView[]): readonly RolloutNodeView[] {
   const rank = ({ status }: RolloutNodeView) =>
     isInFlight(status) ? 0 : status === 'failed' || status === 'rolled_back' ? 1 : status === 'pending' ? 2 : 3;

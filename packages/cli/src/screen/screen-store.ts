@@ -1,4 +1,4 @@
-/** What a screen shows, kept outside of it: whoever watches sets it, the screen is told. */
+/** Holds a screen's state outside React. The watch loop sets it and the screen subscribes to it. */
 export class ScreenStore<State> {
   #state: State;
   readonly #listeners = new Set<() => void>();

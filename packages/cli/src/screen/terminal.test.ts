@@ -45,7 +45,7 @@ interface Run {
   readonly ended: Promise<{ code: string; before: string; after: string }>;
 }
 
-/** `hoodctl rollout status --watch`, as it is shipped, on a real terminal: what script(1) of every Debian makes. */
+/** Runs the bundled `hoodctl rollout status --watch` on a pseudo-terminal created by script(1). */
 function watch(name: string, ...options: string[]): Run {
   const file = (what: string) => join(folder, `${name}.${what}`);
   const hoodctl = `exec ${process.execPath} hoodctl.mjs rollout status ${ROLLOUT_ID} --watch ${options.join(' ')}`;
@@ -74,7 +74,7 @@ function watch(name: string, ...options: string[]): Run {
   return { child, ended, output: () => output, pid: async () => Number(await text('pid')) };
 }
 
-/** What stands on the terminal when the full screen is gone. */
+/** The terminal output after the full-screen view has closed. */
 const afterScreen = (output: string) => output.slice(output.lastIndexOf(LEAVE));
 
 async function restored(run: Run): Promise<string> {
@@ -87,16 +87,16 @@ async function restored(run: Run): Promise<string> {
 }
 
 describe('the full screen on a real terminal', { timeout: 120_000 }, () => {
-  it('gives the terminal back when a person leaves by q, and says that the rollout goes on', async () => {
+  it('restores the terminal on q and says that the rollout continues', async () => {
     rollout = rolloutView();
     const run = watch('quit');
     await expect.poll(run.output, LONG).toContain('validator-1');
     run.child.stdin?.write('q');
     expect(await restored(run)).toBe('130');
-    expect(afterScreen(run.output())).toContain('the rollout goes on on the server');
+    expect(afterScreen(run.output())).toContain('the rollout continues on the server');
   });
 
-  it('gives the terminal back when it is told to end (SIGTERM)', async () => {
+  it('restores the terminal on SIGTERM', async () => {
     rollout = rolloutView();
     const run = watch('term');
     await expect.poll(run.output, LONG).toContain('validator-1');
@@ -104,7 +104,7 @@ describe('the full screen on a real terminal', { timeout: 120_000 }, () => {
     expect(await restored(run)).toBe('130');
   });
 
-  it('gives the terminal back when the rollout ends, with its exit code and how it ended', async () => {
+  it('restores the terminal when the rollout finishes, and reports the outcome and exit code', async () => {
     rollout = rolloutView();
     const run = watch('end');
     await expect.poll(run.output, LONG).toContain('validator-1');

@@ -8,7 +8,7 @@ export interface ConnectionFlags {
 }
 
 /**
- * Decides whom to talk to: flags win over HOODCLOUD_URL and HOODCLOUD_API_KEY, these over what `login` stored.
+ * Resolves the URL and key: flags override HOODCLOUD_URL and HOODCLOUD_API_KEY, which override what `login` stored.
  * @throws UsageError naming what is missing
  */
 export async function resolveConnection(
@@ -21,7 +21,7 @@ export async function resolveConnection(
   const stored = await readCredentials(credentialsPath(env));
   const found = { url: url || stored?.url, apiKey: apiKey || stored?.apiKey };
   if (found.url && found.apiKey) return { url: normalUrl(found.url), apiKey: found.apiKey };
-  const missing = found.url ? 'No API key is known' : 'No control plane is known';
+  const missing = found.url ? 'No API key is configured' : 'No control plane is configured';
   throw new UsageError(`${missing}: log in once, or set HOODCLOUD_URL and HOODCLOUD_API_KEY.`, {
     next: 'hoodctl login --url http://HOST:8080',
   });

@@ -30,7 +30,7 @@ it('lets flags win over the environment, and the environment over the file', asy
 it('refuses a file that others may read', async () => {
   const path = credentialsPath({ XDG_CONFIG_HOME: home });
   await chmod(path, 0o644);
-  await expect(readCredentials(path)).rejects.toThrow('others may read it');
+  await expect(readCredentials(path)).rejects.toThrow('is readable by other users');
 });
 
 it('says what to do when nobody has logged in', async () => {

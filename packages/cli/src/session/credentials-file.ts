@@ -3,7 +3,7 @@ import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { CliError } from '../cli-error.ts';
 
-/** What `hoodctl login` keeps. */
+/** What `hoodctl login` stores. */
 export interface Credentials {
   readonly url: string;
   readonly apiKey: string;
@@ -25,7 +25,7 @@ export async function readCredentials(path: string): Promise<Credentials | null>
   });
   if (!found) return null;
   if ((found.mode & 0o077) !== 0) {
-    throw new CliError(`${path} holds an API key and others may read it.`, { next: `chmod 600 ${path}` });
+    throw new CliError(`${path} contains an API key and is readable by other users.`, { next: `chmod 600 ${path}` });
   }
   const { url, api_key: apiKey } = parse(path, await readFile(path, 'utf8'));
   if (typeof url === 'string' && typeof apiKey === 'string') return { url, apiKey };

@@ -1,6 +1,6 @@
 import { runCli } from '../run-cli.ts';
 
-/** What a command line printed and answered. */
+/** The output and exit code of a command line. */
 export interface CliRun {
   readonly code: number;
   readonly out: string;
@@ -17,7 +17,7 @@ export interface SentRequest {
 
 type Answer = (request: SentRequest) => { readonly status?: number; readonly body?: unknown } | null;
 
-/** Runs a command line against answers at the HTTP edge; a path that has none gets 404. */
+/** Runs a command line against mocked HTTP responses. A path without one gets 404. */
 export async function runWith(answer: Answer, ...argv: string[]): Promise<CliRun & { requests: SentRequest[] }> {
   const requests: SentRequest[] = [];
   const fetchAnswer: typeof fetch = async (input, init) => {
@@ -46,6 +46,7 @@ export async function runAgainst(fetchAnswer: typeof fetch, argv: readonly strin
     err: { write: (text) => (err += text) },
     fetch: fetchAnswer,
     now: () => new Date('2026-01-01T00:01:00Z'),
+    timeZone: 'UTC',
     interrupted: new AbortController().signal,
   });
   return { code, out, err };

@@ -19,11 +19,11 @@ const event: EventView = {
   occurred_at: '2026-01-01T08:14:03.250Z',
 };
 
-it('tells when, whom, what and why in one line', () => {
-  expect(renderEvent(event)).toBe('08:14:03   validator-1  succeeded (COMPLETED) · Proved healthy.');
+it('shows the time, subject, event and reason in one line', () => {
+  expect(renderEvent(event, 'UTC')).toBe('08:14:03   validator-1  succeeded (COMPLETED) · Proved healthy.');
 });
 
-it('marks what is worse than information', () => {
+it('marks warnings', () => {
   const paused = {
     ...event,
     kind: 'rollout_paused',
@@ -31,5 +31,5 @@ it('marks what is worse than information', () => {
     node_name: null,
     severity: 'warning',
   } as const;
-  expect(renderEvent({ ...paused, reason: null, data: {} })).toBe('08:14:03 ! rollout      rollout paused');
+  expect(renderEvent({ ...paused, reason: null, data: {} }, 'UTC')).toBe('08:14:03 ! rollout      rollout paused');
 });

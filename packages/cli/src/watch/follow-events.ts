@@ -6,8 +6,8 @@ import { ApiError } from '../api/problem.ts';
 const AGAIN_AFTER_MS = 1000;
 
 /**
- * Every event of a path from the first on, each once, until `signal` aborts. A lost connection is taken up after the
- * last event seen.
+ * Yields every event of a path exactly once, from the first, until `signal` aborts. After a lost connection it resumes
+ * from the last event seen.
  * @throws ApiError when the server refuses
  */
 export async function* followEvents(api: ApiClient, path: string, signal: AbortSignal): AsyncGenerator<EventView> {
@@ -21,7 +21,7 @@ export async function* followEvents(api: ApiClient, path: string, signal: AbortS
     } catch (error) {
       if (signal.aborted) return;
       if (error instanceof ApiError && error.status < 500) throw error;
-      // The stream broke or the server restarts: what it missed is asked for again below.
+      // The stream broke or the server is restarting. The next request fetches the missed events.
     }
     await sleep(AGAIN_AFTER_MS, undefined, { signal }).catch(() => undefined); // ends early with the watch
   }

@@ -8,16 +8,18 @@ export interface EventsFlags {
   readonly follow?: boolean;
 }
 
-/** Prints the events of a path, one a line; with `follow` also what comes, until Ctrl-C. */
+/** Prints the events of a path, one per line. With `follow`, keeps printing new ones until Ctrl-C. */
 export async function printEvents(io: CommandIo, path: string, flags: EventsFlags): Promise<void> {
   const api = await io.api();
   if (!flags.follow) {
-    io.answer(await allEvents(api, path), (items) => items.map((event) => `${renderEvent(event)}\n`).join(''));
+    io.answer(await allEvents(api, path), (items) =>
+      items.map((event) => `${renderEvent(event, io.context.timeZone)}\n`).join(''),
+    );
     return;
   }
   for await (const event of followEvents(api, path, io.context.interrupted)) {
     io.tell(event);
-    if (io.format === 'table') io.context.out.write(`${renderEvent(event)}\n`);
+    if (io.format === 'table') io.print(`${renderEvent(event, io.context.timeZone)}\n`);
   }
 }
 

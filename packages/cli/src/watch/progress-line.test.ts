@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { rolloutNodeView, rolloutView } from '../testing/sample-views.ts';
 import { renderProgressLine } from './progress-line.ts';
 
-it('says in one line for pipes how far it is, who moves and why it waits', () => {
+it('shows progress, active nodes and waiting reasons in one line', () => {
   const done = rolloutNodeView({ status: 'succeeded', upgrade_phase: 'COMPLETED' });
   const moving = rolloutNodeView({
     node_name: 'validator-2',

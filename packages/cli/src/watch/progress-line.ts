@@ -4,7 +4,7 @@ import { isInFlight } from '@hoodcloud/domain/node-upgrade-status';
 import { isEndedRollout } from '@hoodcloud/domain/rollout-status';
 import { bestHeight } from '../screen/screen-lines.ts';
 
-/** Where a rollout stands, in one line for logs and pipes. */
+/** A rollout's progress in one line, for logs and pipes. */
 export function renderProgressLine(rollout: RolloutDetail, nodes: readonly RolloutNodeView[]): string {
   const height = bestHeight(nodes);
   const moving = nodes

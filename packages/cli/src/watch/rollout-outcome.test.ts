@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { ROLLOUT_ID, reasonView, rolloutView } from '../testing/sample-views.ts';
 import { outcomeOf } from './rollout-outcome.ts';
 
-it('goes on while a paused rollout still has nodes in flight', () => {
+it('keeps watching while a paused rollout has upgrades in progress', () => {
   expect(outcomeOf(rolloutView({ status: 'paused', in_flight_nodes: 1 }))).toBeNull();
 });
 

@@ -2,14 +2,14 @@ import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import { asksForApproval } from '@hoodcloud/domain/approval-reasons';
 import { EXIT, type ExitCode } from '../exit-code.ts';
 
-/** That nothing further happens by itself, and what a person does next. */
+/** A state in which the rollout makes no progress on its own, and the operator's next step. */
 export interface RolloutOutcome {
   readonly exitCode: ExitCode;
   readonly sentence: string;
   readonly next: string | null;
 }
 
-/** The end of a rollout, or its wait for a person; null while it goes on by itself. */
+/** The outcome if the rollout has finished or needs an operator; null while it is still progressing. */
 export function outcomeOf(rollout: RolloutView & { readonly in_flight_nodes?: number }): RolloutOutcome | null {
   const why = rollout.status_reason ? ` ${rollout.status_reason.sentence}` : '';
   const order = (command: string) => `hoodctl rollout ${command} ${rollout.id}`;
@@ -27,7 +27,7 @@ export function outcomeOf(rollout: RolloutView & { readonly in_flight_nodes?: nu
     case 'pending':
       return { exitCode: EXIT.needsPerson, sentence: 'Not started.', next: order('start') };
     case 'paused':
-      if ((rollout.in_flight_nodes ?? 0) > 0) return null; // those nodes end first
+      if ((rollout.in_flight_nodes ?? 0) > 0) return null; // those upgrades finish first
       return {
         exitCode: EXIT.needsPerson,
         sentence: `Paused.${why}`,

@@ -10,14 +10,14 @@ export interface SeenRollout {
   readonly nodes: readonly RolloutNodeView[];
 }
 
-/** So many nodes are read whole at each look; of more, only those that move, those in sight and those that events name. */
+/** Up to this size each poll reads all nodes; above it, only those in progress, visible or named by an event. */
 const SMALL = 500;
 /** Every node is read again after this time. */
 const WHOLE_EVERY_MS = 60_000;
-/** The API reads so many by their ids at once. */
+/** The API's limit on ids per request. */
 const MOST_IDS = 100;
 
-/** Reads a rollout again and again; a look costs the same whether it has fifty nodes or ten thousand. */
+/** Polls a rollout. A poll costs about the same for fifty nodes as for ten thousand. */
 export class RolloutReader {
   readonly #api: ApiClient;
   readonly #id: string;
@@ -31,17 +31,17 @@ export class RolloutReader {
     this.#id = id;
   }
 
-  /** Something happened to the node: the next look reads it. */
+  /** Marks a node to be read by the next poll. */
   changed(nodeId: string): void {
     this.#stale.add(nodeId);
   }
 
-  /** These are on the screen: each look reads them. */
+  /** Sets the visible nodes, which every poll reads. */
   show(nodeIds: readonly string[]): void {
     this.#inSight = nodeIds;
   }
 
-  /** @throws CliError when the server refuses or is away */
+  /** @throws CliError if the server returns an error or is unreachable */
   async look(): Promise<SeenRollout> {
     const rollout = await this.#api.get<RolloutDetail>(PATHS.rollout(this.#id));
     const due = performance.now() - this.#wholeAt > WHOLE_EVERY_MS;

@@ -6,27 +6,27 @@ import { renderEvent } from './event-text.ts';
 import { renderProgressLine } from './progress-line.ts';
 import type { SeenRollout } from './rollout-reader.ts';
 
-/** How a watch ends: what happened, and what a person does next. */
+/** How a watch ends: the outcome and the operator's next step. */
 export interface WatchEnd {
   readonly exitCode: ExitCode;
   readonly sentence: string;
   readonly next: string | null;
 }
 
-/** What shows a watched rollout. */
+/** Displays a watched rollout. */
 export interface RolloutWatchView {
   look(seen: SeenRollout): void;
   event(event: EventView): void;
   logs(logs: RolloutNodeLogs): void;
-  /** The server is away for a moment. */
+  /** Reports that the server is temporarily unreachable. */
   trouble(text: string): void;
   end(end: WatchEnd): void;
 }
 
-/** Without a terminal one line of progress each five seconds is enough to see that it lives. */
+/** Without a terminal, a progress line every five seconds is enough to show activity. */
 const LINE_EVERY_MS = 5000;
 
-/** The end of a watch, and the last log lines of what failed, as lines for people. */
+/** The closing lines of a watch. */
 export function endLines({ sentence, next }: WatchEnd): string {
   return [sentence, ...(next ? [`Next: ${next}`] : [])].map((line) => `${line}\n`).join('');
 }
@@ -36,7 +36,7 @@ export function logLines({ node_name, lines }: RolloutNodeLogs): string {
   return [head, ...lines.map((line) => `         │ ${line}`)].map((line) => `${line}\n`).join('');
 }
 
-/** Lines for logs and pipes: each event, and now and then how far it is. */
+/** Line output for logs and pipes: every event, and periodic progress. */
 export class LinesView implements RolloutWatchView {
   readonly #io: CommandIo;
   #last = { text: '', at: 0 };
@@ -50,7 +50,7 @@ export class LinesView implements RolloutWatchView {
   }
 
   event(event: EventView): void {
-    this.#io.context.out.write(`${renderEvent(event)}\n`);
+    this.#io.print(`${renderEvent(event, this.#io.context.timeZone)}\n`);
   }
 
   logs(logs: RolloutNodeLogs): void {
@@ -62,18 +62,18 @@ export class LinesView implements RolloutWatchView {
   }
 
   end(end: WatchEnd): void {
-    this.#io.context.out.write(endLines(end));
+    this.#io.print(endLines(end));
   }
 
   #progress(text: string): void {
     const now = this.#io.context.now().getTime();
     if (text === this.#last.text || now - this.#last.at < LINE_EVERY_MS) return;
     this.#last = { text, at: now };
-    this.#io.context.out.write(`         · ${text}\n`);
+    this.#io.context.out.write(`         · ${this.#io.localTimes(text)}\n`);
   }
 }
 
-/** For programs: one object for each look that shows something new, each event, each log, and the end. */
+/** JSON and YAML output: one object per changed poll, event and log, and one at the end. */
 export class ObjectsView implements RolloutWatchView {
   readonly #io: CommandIo;
   #last = '';

@@ -8,17 +8,17 @@ import { ScreenStore } from '../screen/screen-store.ts';
 import type { RolloutReader, SeenRollout } from './rollout-reader.ts';
 import { endLines, logLines, type RolloutWatchView, type WatchEnd } from './rollout-views.ts';
 
-/** More events than a screen has lines are kept by the server. */
+/** More than a screen can show. The server has the full history. */
 const EVENTS_KEPT = 50;
 
-/** The full screen of a rollout; when it ends, the terminal has its old lines back, and below them how it ended. */
+/** The full-screen view of a rollout. When it ends, it restores the terminal and prints the outcome. */
 export class ScreenView implements RolloutWatchView {
   readonly #io: CommandIo;
   readonly #store: ScreenStore<RolloutScreenState>;
   readonly #screen: { close: () => void };
   readonly #logs: RolloutNodeLogs[] = [];
 
-  /** @param leave called when the person leaves */
+  /** @param leave called when the user quits */
   constructor(io: CommandIo, terminal: Terminal, reader: RolloutReader, leave: () => void) {
     this.#io = io;
     this.#store = new ScreenStore<RolloutScreenState>({
@@ -58,10 +58,10 @@ export class ScreenView implements RolloutWatchView {
   end(end: WatchEnd): void {
     this.close();
     for (const logs of this.#logs) this.#io.context.out.write(logLines(logs));
-    this.#io.context.out.write(endLines(end));
+    this.#io.print(endLines(end));
   }
 
-  /** Gives the terminal back. */
+  /** Restores the terminal. */
   close(): void {
     this.#screen.close();
   }

@@ -23,7 +23,7 @@ it('a watch with --output json is one object a line, the last with the exit code
   ]);
 });
 
-it('so is the watch of a group', async () => {
+it('a group watch with --output json has the same format', async () => {
   const why = [reasonView('all_components_ended', { completed: 1, of: 1, skipped: 0 })];
   const group = { id: ROLLOUT_ID, status: 'completed', status_reason: null, why, components: [] };
   const { code, out } = await runWith(

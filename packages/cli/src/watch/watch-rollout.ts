@@ -13,15 +13,15 @@ import { outcomeOf } from './rollout-outcome.ts';
 import { RolloutReader, type SeenRollout } from './rollout-reader.ts';
 import { LinesView, ObjectsView, type RolloutWatchView, type WatchEnd } from './rollout-views.ts';
 
-const LOOK_EVERY_MS = 1000;
-/** What the live view, the progress lines and the nodes' own events say already. */
+const POLL_INTERVAL_MS = 1000;
+/** Events that repeat what the live view, the progress lines or other node events show. */
 const SHOWN_OTHERWISE: ReadonlySet<EventView['kind']> = new Set(['rollout_progress', 'node_state_changed']);
-/** The last events are on their way when the rollout has ended: the relay needs a moment. */
+/** The relay publishes the last events shortly after the rollout has finished. */
 const LAST_EVENTS_MS = 1500;
 
 /**
- * Shows a rollout until it ends, waits for a person, or `timeoutMs` passes: on a terminal as a full screen, else as lines,
- * for programs as objects. Leaving ends the watching only.
+ * Shows a rollout until it finishes, needs an operator or `timeoutMs` expires: full screen on a terminal, otherwise as
+ * lines or objects. Quitting does not affect the rollout.
  */
 export async function watchRollout(io: CommandIo, id: string, timeoutMs?: number): Promise<ExitCode> {
   const watch = new RolloutWatch(await io.api(), io, id);
@@ -59,11 +59,11 @@ class RolloutWatch {
     } finally {
       this.#ending.abort();
       this.#leaving.abort();
-      close(); // whatever ended it, the terminal is given back
+      close(); // always restore the terminal
     }
   }
 
-  /** The view for what stdout is; the full screen is loaded only where it is shown. */
+  /** Picks the view that suits stdout. The full-screen code is loaded only when it is needed. */
   async #open(): Promise<{ view: RolloutWatchView; close: () => void }> {
     const { terminal, format } = this.#io;
     if (terminal === null) {
@@ -85,7 +85,7 @@ class RolloutWatch {
           return end;
         }
         if (Date.now() >= deadline) return this.#timedOut(timeoutMs ?? 0);
-        await sleep(Math.min(LOOK_EVERY_MS, deadline - Date.now()), undefined, { signal: left });
+        await sleep(Math.min(POLL_INTERVAL_MS, deadline - Date.now()), undefined, { signal: left });
       }
     } catch (error) {
       if (left.aborted) return this.#left();
@@ -93,7 +93,7 @@ class RolloutWatch {
     }
   }
 
-  /** One look at the rollout, with the logs of nodes that failed since; answers the outcome if there is one. */
+  /** Polls once and shows the logs of newly failed nodes. Returns the outcome if there is one. */
   async #look(view: RolloutWatchView): Promise<WatchEnd | null> {
     const seen = await this.#read(view);
     if (!seen) return null;
@@ -102,7 +102,7 @@ class RolloutWatch {
     return outcomeOf(seen.rollout);
   }
 
-  /** null when the server is away for a moment: a rollout outlives a restart of its control plane, so does the watch. */
+  /** Null while the server is unreachable: a rollout survives a control plane restart, so the watch must too. */
   async #read(view: RolloutWatchView): Promise<SeenRollout | null> {
     try {
       return await this.#reader.look();
@@ -132,7 +132,7 @@ class RolloutWatch {
   }
 
   #timedOut(timeoutMs: number): WatchEnd {
-    const sentence = `It goes on after ${renderDuration(timeoutMs)}; the server's work was not touched.`;
+    const sentence = `Timed out after ${renderDuration(timeoutMs)}; the rollout continues on the server.`;
     return { exitCode: EXIT.timedOut, sentence, next: null };
   }
 
@@ -140,8 +140,8 @@ class RolloutWatch {
     const again = `hoodctl rollout status ${this.#id} --watch`;
     return {
       exitCode: EXIT.left,
-      sentence: 'The watching ended; the rollout goes on on the server.',
-      next: `${again}   (to see it again)`,
+      sentence: 'Stopped watching; the rollout continues on the server.',
+      next: `${again}   (to watch again)`,
     };
   }
 }

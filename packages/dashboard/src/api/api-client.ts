@@ -1,15 +1,16 @@
 import { type ServerSentEvent, serverSentEvents } from '@hoodcloud/contracts/http/event-stream';
 import type { FieldError, Problem } from '@hoodcloud/contracts/http/problem';
+import { parseResponse } from './local-time.ts';
 
 const TIMEOUT_MS = 30_000;
 
-/** Query values; undefined, null and empty ones are left out. */
+/** Query parameters; undefined, null and empty values are omitted. */
 export type Query = Readonly<Record<string, string | number | boolean | null | undefined>>;
 
-/** The control plane refused, or can't be reached (`status` 0); the message is the sentence people read. */
+/** The control plane returned an error or is unreachable (`status` 0). The message is shown to the user. */
 export class ApiError extends Error {
   readonly status: number;
-  /** Each thing that is wrong, with its field. */
+  /** The individual errors, each with its field. */
   readonly errors: readonly FieldError[];
 
   constructor(status: number, message: string, errors: readonly FieldError[] = []) {
@@ -20,21 +21,21 @@ export class ApiError extends Error {
   }
 }
 
-/** Something read from the API, and the entity tag it had then. */
+/** A resource and the ETag it had when it was read. */
 export interface Seen {
   readonly path: string;
   readonly etag: string;
 }
 
-/** Speaks to the API of the origin that served the page. */
+/** Client for the API at the origin that served the page. */
 export class ApiClient {
   readonly #credential: () => string;
   readonly #onRefusedKey: (why: string) => void;
   readonly #etags = new Map<string, string>();
 
   /**
-   * @param credential the key or token of this moment
-   * @param onRefusedKey called with the API's sentence when it says 401
+   * @param credential returns the current key or token
+   * @param onRefusedKey called with the API's message on a 401
    */
   constructor(credential: () => string, onRefusedKey: (why: string) => void) {
     this.#credential = credential;
@@ -46,19 +47,19 @@ export class ApiClient {
     const response = await this.#send('GET', withQuery(path, query), { ...(signal && { signal }) });
     const etag = response.headers.get('etag');
     if (etag !== null) this.#etags.set(path, etag);
-    return response.json() as Promise<Answer>;
+    return parseResponse<Answer>(await response.text());
   }
 
-  /** What was read last from a path: what one decides upon. Null: nothing, or it has no entity tag. */
+  /** The ETag of the last read of a path; null if it was not read or had none. */
   seenAt(path: string): Seen | null {
     const etag = this.#etags.get(path);
     return etag === undefined ? null : { path, etag };
   }
 
   /**
-   * Sends a POST with an Idempotency-Key of its own, so that a proxy's second try does nothing twice.
-   * @param seen what was decided upon; the order is refused (412) when that changed meanwhile, by others than oneself: the
-   *   answer is what is seen next. Null: whatever it is now
+   * Sends a POST with a fresh Idempotency-Key, so that a retry by a proxy does nothing twice.
+   * @param seen the version the user acted on. The request fails with 412 if someone else has changed it since, and the
+   * response's ETag replaces it. Null sends the request unconditionally.
    * @throws ApiError
    */
   async post<Answer>(path: string, body: unknown = {}, seen: Seen | null = null): Promise<Answer> {
@@ -70,12 +71,12 @@ export class ApiClient {
     const response = await this.#send('POST', path, { headers, body: JSON.stringify(body) });
     const etag = response.headers.get('etag');
     if (seen !== null && etag !== null) this.#etags.set(seen.path, etag);
-    return response.json() as Promise<Answer>;
+    return parseResponse<Answer>(await response.text());
   }
 
   /**
    * Reads a stream of server-sent events until it ends; `lastId` continues after that event.
-   * @param onChunk called at the beginning and whenever anything arrives, a keep-alive as well
+   * @param onChunk called on connect and for every chunk, including keep-alives
    * @throws ApiError
    */
   async *events(
@@ -103,7 +104,7 @@ export class ApiClient {
       cache: 'no-store',
     }).catch((cause: unknown) => {
       if (signal?.aborted) throw cause;
-      throw new ApiError(0, 'The control plane does not answer.');
+      throw new ApiError(0, 'Cannot reach the control plane.');
     });
     if (response.ok) return response;
     const error = await refusal(response);
@@ -128,8 +129,11 @@ async function* chunksOf(body: ReadableStream<Uint8Array>, onChunk: () => void):
 }
 
 async function refusal(response: Response): Promise<ApiError> {
-  const problem = (await response.json().catch(() => null)) as Partial<Problem> | null;
-  const sentence = problem?.detail ?? `The control plane answered ${response.status}.`;
+  const problem = await response
+    .text()
+    .then(parseResponse<Partial<Problem> | null>)
+    .catch(() => null);
+  const sentence = problem?.detail ?? `The control plane returned HTTP ${response.status}.`;
   return new ApiError(response.status, sentence, problem?.errors ?? []);
 }
 

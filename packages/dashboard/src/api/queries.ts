@@ -30,19 +30,19 @@ import { TIMELINE_LENGTH } from '../live/timelines.ts';
 import { useSession } from '../session/session.tsx';
 import type { Query } from './api-client.ts';
 
-/** What a list of nodes is filtered by, by the server. */
+/** Server-side filter for the list of nodes. */
 export type NodeFilter = Partial<Omit<NodeListQuery, 'limit' | 'cursor' | 'node_id'>>;
 
-/** What the nodes of a rollout are filtered by, by the server. */
+/** Server-side filter for the nodes of a rollout. */
 export type RolloutNodeFilter = Partial<Omit<RolloutNodeListQuery, 'limit' | 'cursor' | 'node_id'>>;
 
 const PAGE = 200;
-/** Without a stream nothing tells that data got old, so it is asked for again now and then whatever happens. */
+/** Data is also refetched periodically, because nothing invalidates it while the event stream is down. */
 export const ASK_AGAIN_MS = 30_000;
-/** Longer lists would take a request a page. */
+/** Longer lists are not refetched periodically, since that takes one request per page. */
 const MOST_PAGES_ASKED_AGAIN = 2;
 
-/** First words of the query keys: what an event makes stale is named by them (`live/stale-queries.ts`). */
+/** Query key prefixes. Events invalidate queries by these (`live/stale-queries.ts`). */
 export const TOPICS = {
   rollouts: 'rollouts',
   rollout: 'rollout',
@@ -67,7 +67,7 @@ function useOne<Answer>(key: readonly string[], path: string, query: Query = {})
   return useQuery({ queryKey: [...key, query], queryFn: ({ signal }) => api.get<Answer>(path, query, signal) });
 }
 
-/** A list that grows page by page as it is scrolled; its filters are the server's. */
+/** A list that loads page by page as it is scrolled. The server applies the filters. */
 function usePages<Item>(key: readonly string[], path: string, query: Query) {
   const { api } = useSession();
   return useInfiniteQuery({
@@ -81,7 +81,7 @@ function usePages<Item>(key: readonly string[], path: string, query: Query) {
 
 export type ListResult<Item> = ReturnType<typeof usePages<Item>>;
 
-/** What has been read of a list. */
+/** The items loaded so far. */
 export function itemsOf<Item>(data: InfiniteData<Page<Item>, unknown> | undefined): Item[] {
   return data?.pages.flatMap(({ items }) => items) ?? [];
 }
@@ -124,7 +124,7 @@ export const useRolloutBatches = (id: string) =>
 export const useRolloutNodes = (id: string, filter: RolloutNodeFilter) =>
   usePages<RolloutNodeView>([TOPICS.rolloutNodes, id], PATHS.rolloutNodes(id), filter);
 
-/** A node's row in the newest rollout of its chain; null when that rollout has it not. */
+/** A node's row in the latest rollout of its chain; null if it is not part of that rollout. */
 export function useNewestRowOf(node: NodeView) {
   const { api } = useSession();
   return useQuery({

@@ -1,12 +1,13 @@
 import { renderAge } from '@hoodcloud/domain/duration-text';
+import { localTime } from '../api/local-time.ts';
 import { useNow } from './use-now.ts';
 
-/** How long ago something was; the exact time when one points at it. */
+/** How long ago something happened, with the exact time as a tooltip. */
 export function Ago({ at }: { readonly at: string | null }) {
   const now = useNow();
   if (at === null) return <>–</>;
   return (
-    <time dateTime={at} title={at}>
+    <time dateTime={at} title={localTime(at)}>
       {renderAge(at, now)}
     </time>
   );

@@ -6,28 +6,28 @@ import { useLive } from '../live/live.tsx';
 import { useIdentity } from '../session/identity.tsx';
 import { useSession } from '../session/session.tsx';
 
-/** HTTP 412: what was decided upon is not what is. */
+/** HTTP 412: the resource changed after the user last saw it. */
 const CHANGED = 412;
 
-/** What is asked before an order is given; null: nothing is being asked. */
+/** The content of the confirmation dialog for an action. */
 export interface Question {
   readonly title: string;
   readonly consequence: string;
   readonly button: string;
   readonly grave: boolean;
-  /** Where the order is sent. */
+  /** The API path of the action. */
   readonly path: string;
-  /** What the order says beside why. */
+  /** Request fields other than the reason. */
   readonly body?: Readonly<Record<string, unknown>>;
-  /** What was seen when it was asked; null: whatever it is, the order holds. */
+  /** The version the user saw when the dialog opened; null sends the request unconditionally. */
   readonly seen: Seen | null;
 }
 
-/** Spells out what will happen, asks why, gives the order; a refusal is read where it was asked. */
+/** Explains an action, asks for a reason and sends the request. Errors are shown in the dialog. */
 export function AskReason({ question, onClose }: { readonly question: Question | null; readonly onClose: () => void }) {
   return (
-    // its parts instead of the whole, whose header element would be a second banner of the page; the page's style policy has
-    // no place for what locking the scroll would add
+    // Built from parts because Modal's header element would be a second banner landmark. The scroll lock is off because
+    // the Content Security Policy blocks the style it injects.
     <Modal.Root opened={question !== null} onClose={onClose} centered lockScroll={false}>
       <Modal.Overlay />
       <Modal.Content>
@@ -39,7 +39,7 @@ export function AskReason({ question, onClose }: { readonly question: Question |
   );
 }
 
-/** A refusal with each thing that is wrong. */
+/** An error's message followed by its details. */
 function sentencesOf(error: Error): string {
   const details = error instanceof ApiError ? error.errors.map(({ message }) => message) : [];
   return [error.message, ...details].join(' ');
@@ -67,8 +67,8 @@ function Form({ question, onClose }: { readonly question: Question; readonly onC
         <Modal.Title fw={700}>{question.title}</Modal.Title>
         <Text>{question.consequence}</Text>
         <Textarea
-          label="Why"
-          description={`Kept in the history with your name${actor === undefined ? '' : `, ${actor}`}.`}
+          label="Reason"
+          description={`Recorded in the audit log with your name${actor === undefined ? '' : `, ${actor}`}.`}
           value={reason}
           onChange={(event) => setReason(event.currentTarget.value)}
           required
@@ -80,19 +80,19 @@ function Form({ question, onClose }: { readonly question: Question; readonly onC
             color="red"
             variant="outline"
             role="alert"
-            title={changed ? 'Not done: it changed meanwhile' : 'Not done'}
+            title={changed ? 'Not applied: it changed in the meantime' : 'Request failed'}
           >
             {sentencesOf(order.error)}
           </Alert>
         )}
         {!live && (
-          <Alert color="orange" variant="outline" role="alert" title="Not live">
-            What you decided upon may be old. It can be ordered when the control plane is heard again.
+          <Alert color="orange" variant="outline" role="alert" title="Connection lost">
+            Actions are disabled until the connection is restored.
           </Alert>
         )}
         <Group justify="flex-end">
           <Button variant="default" onClick={onClose}>
-            {changed ? 'Look again' : 'Don’t'}
+            {changed ? 'Review changes' : 'Close'}
           </Button>
           <Button
             type="submit"

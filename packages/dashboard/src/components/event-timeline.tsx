@@ -1,16 +1,16 @@
 import { placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { EventPage, EventView } from '@hoodcloud/contracts/http/events';
 import { happeningText, whyText } from '@hoodcloud/contracts/http/view-text';
-import { renderClock } from '@hoodcloud/domain/duration-text';
 import { Anchor, Text } from '@mantine/core';
 import { Link } from 'react-router';
+import { localClock, localTime } from '../api/local-time.ts';
 
-/** The newest first: when, whom it is about, what happened, why, and who did it. Times are UTC, as in logs. */
+/** Events, newest first: local time, subject, what happened, reason and actor. */
 export function EventTimeline({ page }: { readonly page: EventPage }) {
-  if (page.items.length === 0) return <Text c="dimmed">Nothing has happened yet.</Text>;
+  if (page.items.length === 0) return <Text c="dimmed">No events yet.</Text>;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, so the keyboard must reach it
-    <ol className="timeline" tabIndex={0} aria-label="Events, the newest first">
+    <ol className="timeline" tabIndex={0} aria-label="Events, newest first">
       {page.items.toReversed().map((event) => (
         <Entry key={event.seq} event={event} />
       ))}
@@ -23,8 +23,8 @@ function Entry({ event }: { readonly event: EventView }) {
   const why = whyText(event);
   return (
     <li data-severity={severity}>
-      <time dateTime={at} title={at}>
-        {renderClock(at)}
+      <time dateTime={at} title={localTime(at)}>
+        {localClock(at)}
       </time>
       <div>
         {severity !== 'info' && <strong>{severity}: </strong>}

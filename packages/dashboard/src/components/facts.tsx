@@ -1,6 +1,6 @@
 import { Fragment, type ReactNode } from 'react';
 
-/** Pairs of name and value; those without a value are left out. */
+/** Pairs of name and value; those without a value are omitted. */
 export function Facts({ of }: { readonly of: readonly (readonly [string, ReactNode])[] }) {
   return (
     <dl className="facts">

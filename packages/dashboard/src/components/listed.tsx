@@ -3,14 +3,14 @@ import { itemsOf, type ListResult } from '../api/queries.ts';
 import { Loaded } from './loaded.tsx';
 import { type Column, VirtualRows } from './virtual-rows.tsx';
 
-/** A list of the API as rows: loading, failed, empty, or what there is. */
+/** An API list as a table, with its loading, error and empty states. */
 export function Listed<Item>({
   list,
   what,
   ...rows
 }: {
   readonly list: ListResult<Item>;
-  /** In words: `rollouts`. */
+  /** The name shown to the user, such as `rollouts`. */
   readonly what: string;
   readonly columns: readonly Column<Item>[];
   readonly idOf: (item: Item) => string;

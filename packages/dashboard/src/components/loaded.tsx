@@ -4,14 +4,14 @@ import type { ReactNode } from 'react';
 
 type Asked<Data> = Pick<UseQueryResult<Data>, 'data' | 'error' | 'isPending' | 'refetch'>;
 
-/** What is shown of a question: that it is asked, what went wrong, or the answer. An answer that got old stays, with the error. */
+/** Shows a query's loading state, error or data. Stale data stays visible next to the error. */
 export function Loaded<Data>({
   query,
   what,
   children,
 }: {
   readonly query: Asked<Data>;
-  /** Of what, in words: `the rollouts`. */
+  /** The name shown to the user, such as `the rollouts`. */
   readonly what: string;
   readonly children: (data: Data) => ReactNode;
 }) {

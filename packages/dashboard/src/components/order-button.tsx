@@ -5,7 +5,7 @@ import { useMay } from '../session/identity.tsx';
 import type { Question } from './ask-reason.tsx';
 import { useAsk } from './orders.tsx';
 
-/** Asks why, then orders. It is off while what is shown may be old, and for who may not order it. */
+/** Opens the confirmation dialog for an action. Disabled while disconnected or if the user lacks the scope. */
 export function OrderButton({
   label,
   ariaLabel,
@@ -18,12 +18,12 @@ export function OrderButton({
   readonly label: string;
   /** When the label alone does not say what it is about. */
   readonly ariaLabel?: string;
-  /** Made when the button is pressed, of what is seen then. */
+  /** Called on click, so that it captures what the user sees at that moment. */
   readonly question: () => Question;
   readonly scope?: Scope;
   readonly plain?: boolean;
   readonly small?: boolean;
-  /** Off for a reason that is told beside it. */
+  /** Disables the button for a reason that the caller shows next to it. */
   readonly barred?: boolean;
 }) {
   const ask = useAsk();
@@ -34,7 +34,7 @@ export function OrderButton({
       size={small ? 'compact-sm' : 'sm'}
       variant={plain ? 'default' : 'filled'}
       disabled={kind !== 'live' || !may || barred}
-      title={may ? undefined : `It takes the scope ${scope}.`}
+      title={may ? undefined : `Requires the ${scope} scope.`}
       aria-label={ariaLabel}
       onClick={() => ask(question())}
     >

@@ -3,14 +3,14 @@ import { AskReason, type Question } from './ask-reason.tsx';
 
 const OrdersContext = createContext<((question: Question) => void) | null>(null);
 
-/** Asks a question before an order is given. @throws when used outside of `Orders` */
+/** Returns a function that opens the confirmation dialog. @throws outside `Orders` */
 export function useAsk(): (question: Question) => void {
   const ask = use(OrdersContext);
-  if (ask === null) throw new Error('nothing asks questions here');
+  if (ask === null) throw new Error('useAsk must be used inside Orders');
   return ask;
 }
 
-/** The one place where questions are asked: a row that vanishes under it does not take the question with it. */
+/** Hosts the single confirmation dialog, so that it stays open when the row that opened it disappears. */
 export function Orders({ children }: { readonly children: ReactNode }) {
   const [question, setQuestion] = useState<Question | null>(null);
   return (

@@ -1,7 +1,7 @@
 import { Group, Title } from '@mantine/core';
 import { type ReactNode, useEffect } from 'react';
 
-/** Name of a page, in the page and in the browser's tab, with what belongs beside it. */
+/** The page title, also set on the browser tab, with optional content next to it. */
 export function PageHead({ title, children }: { readonly title: string; readonly children?: ReactNode }) {
   useEffect(() => {
     document.title = `${title} · hoodcloud rollout`;

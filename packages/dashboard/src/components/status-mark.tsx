@@ -8,7 +8,7 @@ import type { RolloutGroupStatus } from '@hoodcloud/domain/rollout-group-status'
 type Tone = 'good' | 'busy' | 'warn' | 'bad' | 'quiet';
 type IncidentStatus = (typeof INCIDENT_STATUSES)[number];
 
-/** Every status that has a mark; the word is always beside the colour. */
+/** The colour of each status. The status is always shown as text too. */
 const TONES: Readonly<
   Record<
     | SavedPlanView['state']

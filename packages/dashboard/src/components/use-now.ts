@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'react';
 
-/** The present moment, again and again, for times that grow while one looks. */
+/** The current time, updated periodically for elapsed-time displays. */
 export function useNow(everyMs = 1000): Date {
   const [now, setNow] = useState(() => new Date());
   useEffect(() => {

@@ -1,8 +1,8 @@
 import { useSearchParams } from 'react-router';
 
 /**
- * A list's filter, kept in the address: it can be sent to somebody, and going back brings it again. What is not set is ''.
- * @returns the values by name, and what changes some of them
+ * Keeps a list's filter in the URL, so that it can be shared and survives Back. Unset values are ''.
+ * @returns the values by name, and a function that updates some of them
  */
 export function useUrlFilter<Name extends string>(
   names: readonly Name[],

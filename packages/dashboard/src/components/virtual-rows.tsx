@@ -13,7 +13,7 @@ export interface Column<Item> {
 
 const ESTIMATED_ROW_PX = 48;
 
-/** A table of any length: only the rows in sight are in the document, and more are asked for when the end comes near. */
+/** A virtualised table: only visible rows are in the DOM, and more are loaded near the end. */
 export function VirtualRows<Item>({
   label,
   columns,
@@ -27,10 +27,10 @@ export function VirtualRows<Item>({
   readonly columns: readonly Column<Item>[];
   readonly items: readonly Item[];
   readonly idOf: (item: Item) => string;
-  /** What is said when there is none. */
+  /** Shown when there are no items. */
   readonly empty: ReactNode;
   readonly more?: { readonly hasMore: boolean; readonly load: () => void };
-  /** Told which items are in the document, whenever they change. */
+  /** Called with the rendered items whenever they change. */
   readonly onSight?: ((inSight: readonly Item[]) => void) | undefined;
 }) {
   const scroll = useRef<HTMLDivElement>(null);
@@ -64,7 +64,7 @@ export function VirtualRows<Item>({
   }
   const style = { '--columns': columns.map(({ width }) => `minmax(0, ${width})`).join(' ') } as React.CSSProperties;
   return (
-    // biome-ignore lint/a11y/useSemanticElements: rows of a table element can't be placed where they are in sight
+    // biome-ignore lint/a11y/useSemanticElements: rows of a table element cannot be positioned absolutely
     <div className="surface rows" role="table" aria-label={label} aria-rowcount={items.length + 1} style={style}>
       {/* biome-ignore lint/a11y/useSemanticElements: see above */}
       <div role="rowgroup">
@@ -107,7 +107,7 @@ export function VirtualRows<Item>({
   );
 }
 
-/** On a phone each cell says which column it is of, and one that holds nothing is left out. */
+/** On a phone, each cell shows its column name and empty cells are hidden. */
 function Cell<Item>({ column, item }: { readonly column: Column<Item>; readonly item: Item }) {
   const content = column.cell(item);
   const empty = content === null || content === '';

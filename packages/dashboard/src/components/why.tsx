@@ -3,7 +3,7 @@ import { nextStep } from '@hoodcloud/contracts/http/view-text';
 
 const RANK = { info: 0, warning: 1, critical: 2 } as const;
 
-/** Why something is as it is, in the reasons' own sentences. */
+/** Shows a list of reasons and the suggested next step. */
 export function Why({ title, reasons }: { readonly title: string; readonly reasons: readonly ReasonView[] }) {
   if (reasons.length === 0) return null;
   const worst = reasons.reduce(

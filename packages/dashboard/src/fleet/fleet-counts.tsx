@@ -3,7 +3,7 @@ import { UnstyledButton } from '@mantine/core';
 import { StatusMark } from '../components/status-mark.tsx';
 import type { FleetFilter } from './fleet-filter.ts';
 
-/** How the fleet stands at a glance: states and who is offline, each as the way to those nodes, and where versions differ. */
+/** Node counts by state and offline, each a filter button, and version drift. */
 export function FleetCounts({
   summary,
   filter,

@@ -1,11 +1,11 @@
 import { NODE_STATES } from '@hoodcloud/domain/node-state';
 import type { NodeFilter } from '../api/queries.ts';
 
-/** What the fleet is filtered by, as it stands in the address. */
+/** The fleet filters, as URL parameters. */
 export const FLEET_FILTERS = ['name', 'chain', 'version', 'state', 'zone', 'offline'] as const;
 export type FleetFilter = Readonly<Record<(typeof FLEET_FILTERS)[number], string>>;
 
-/** The same as the server is asked; what the address says wrongly is left out. */
+/** Converts the URL filter to an API query, ignoring invalid values. */
 export function nodeFilterOf({ name, chain, version, state, zone, offline }: FleetFilter): NodeFilter {
   const known = NODE_STATES.find((one) => one === state);
   return {

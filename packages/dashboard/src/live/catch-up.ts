@@ -4,9 +4,9 @@ import { ApiError } from '../api/api-client.ts';
 const TRY_AGAIN_MS = 1000;
 
 /**
- * After a loss: what is not shown is forgotten, what is shown is read anew, until the control plane has answered for all of
- * it. Only then is what one sees what is, so nothing old is seen as new, not even for a moment.
- * @returns false when it was given up by `signal`
+ * After a reconnect, drops inactive queries and refetches the active ones until all have a response. The page counts as
+ * live only after that, so stale data is never presented as current.
+ * @returns false if `signal` aborted it
  */
 export async function catchUp(client: QueryClient, signal: AbortSignal): Promise<boolean> {
   client.removeQueries({ type: 'inactive' });
@@ -18,7 +18,7 @@ export async function catchUp(client: QueryClient, signal: AbortSignal): Promise
   return false;
 }
 
-/** A refusal is an answer too: what was asked for may be gone. */
+/** A 4xx counts as a response, because the resource may have been deleted. */
 function isAnswered(client: QueryClient): boolean {
   const shown = client.getQueryCache().findAll({ type: 'active' });
   return shown.every(

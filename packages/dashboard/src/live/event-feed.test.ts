@@ -4,7 +4,7 @@ import { followEvents, type LiveState } from './event-feed.ts';
 
 const SOON = { timeout: 30_000 };
 
-/** An API whose streams a test scripts: each entry is what one connection brings before it breaks. */
+/** A mock API. Each entry lists the events that one connection delivers before it breaks. */
 function scripted(connections: readonly (readonly string[])[], breaks: Error = new Error('the connection broke')) {
   const asked: string[] = [];
   let next = 0;
@@ -26,7 +26,7 @@ function scripted(connections: readonly (readonly string[])[], breaks: Error = n
   };
 }
 
-it('begins at the newest event, and comes back after the last one that it had', async () => {
+it('starts at the newest event and resumes after the last one received', async () => {
   const api = scripted([['8', '9']]);
   const states: LiveState['kind'][] = [];
   const seen: number[] = [];
@@ -43,7 +43,7 @@ it('begins at the newest event, and comes back after the last one that it had', 
   expect(states).toEqual(['live', 'lost', 'live']);
 });
 
-it('begins at the newest event again when those after its last one are no longer kept', async () => {
+it('restarts at the newest event if the missed ones have expired', async () => {
   const api = scripted([['8'], []], new ApiError(410, 'Some events are no longer kept.'));
   const stop = new AbortController();
   const following = followEvents(api, { onState: () => undefined, onEvent: () => undefined }, stop.signal);

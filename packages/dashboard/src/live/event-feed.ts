@@ -1,13 +1,14 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { EventPage, EventView } from '@hoodcloud/contracts/http/events';
 import { type ApiClient, ApiError } from '../api/api-client.ts';
+import { parseResponse } from '../api/local-time.ts';
 
-/** The server sends a comment every 15 s; a stream silent for longer than two of them is dead, whatever TCP says. */
+/** The server sends a keep-alive every 15 s. A stream that misses two is dead, even if TCP has not noticed. */
 const SILENT_MS = 40_000;
 const FIRST_RETRY_MS = 500;
 const LAST_RETRY_MS = 10_000;
 
-/** Whether what is shown is what is; `since` is when news stopped coming, epoch milliseconds. */
+/** The state of the event stream. `since` is when data last arrived, in epoch milliseconds. */
 export type LiveState =
   | { readonly kind: 'connecting' }
   | { readonly kind: 'live' }
@@ -19,8 +20,8 @@ export interface FeedListener {
 }
 
 /**
- * Follows all events from now on until `signal` aborts. A lost stream is made again after the last event that came
- * (`Last-Event-ID`), so none is missed.
+ * Follows new events until `signal` aborts. A lost stream resumes after the last event received (`Last-Event-ID`), so
+ * none is missed.
  */
 export async function followEvents(
   api: Pick<ApiClient, 'get' | 'events'>,
@@ -45,7 +46,7 @@ export async function followEvents(
     try {
       for await (const { id, data } of api.events(PATHS.events, { lastId, signal: either, onChunk })) {
         lastId = id ?? lastId;
-        onEvent(JSON.parse(data) as EventView);
+        onEvent(parseResponse<EventView>(data));
       }
     } finally {
       clearTimeout(silence);
@@ -53,9 +54,9 @@ export async function followEvents(
   };
   while (!signal.aborted) {
     await connect().catch((error: unknown) => {
-      // so long away that events have gone: what is shown is read anew anyway, so go on with what comes
+      // The missed events have expired. All data is refetched anyway, so continue from the newest event.
       if (error instanceof ApiError && error.status === 410) lastId = null;
-    }); // whatever ended it, what follows is the same: say so and try again
+    }); // after any failure, report the loss and retry
     if (signal.aborted) return;
     onState({ kind: 'lost', since: heardAt });
     await pause(retryMs, signal);

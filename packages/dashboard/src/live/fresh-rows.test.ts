@@ -10,7 +10,7 @@ const page = (...items: Row[]): Page<Row> => ({ items, next_cursor: null });
 const list = { pages: [page({ id: 'a', status: 'old' }), page({ id: 'b', status: 'old' })], pageParams: [null, 'x'] };
 const idOf = ({ id }: Row) => id;
 
-it('replaces rows where they stand and leaves the other pages the objects they were', () => {
+it('replaces rows in place and keeps the identity of other pages', () => {
   const next = withRows(list, [{ id: 'b', status: 'new' }], idOf);
   expect(next.pages[1]?.items).toEqual([{ id: 'b', status: 'new' }]);
   expect(next.pages[0]).toBe(list.pages[0]);

@@ -6,10 +6,10 @@ import { useSession } from '../session/session.tsx';
 import { useEvents } from './live.tsx';
 import { Pace } from './pace.ts';
 
-/** A row that moves is looked at so often whatever happens: progress within a step is no event. */
+/** Rows in progress are polled at this interval, because progress within a step emits no event. */
 const MOVING_MS = 500;
 const ROWS = { gatherMs: 100, restMs: 150, restTimes: 2 };
-/** The API takes no more ids at once; a screen shows fewer. */
+/** The API's limit on ids per request. A screen shows fewer rows. */
 const MOST_IDS = 100;
 
 type Pages<Item> = InfiniteData<Page<Item>, unknown>;
@@ -32,14 +32,14 @@ export interface FreshList<Item> {
   readonly path: string;
   readonly query?: Query;
   readonly idOf: (item: Item) => string;
-  /** Whether the row changes without events, so that it is looked at twice a second while it is in sight. */
+  /** Whether the row changes without events. Such a row is polled twice a second while it is visible. */
   readonly isMoving: (item: Item) => boolean;
 }
 
 /**
- * Keeps the rows in sight of a list of nodes fresh, whatever its length: a row that an event is about is read alone, at once
- * when it is in sight, otherwise when it comes into sight.
- * @returns what the list calls with the rows in sight
+ * Keeps the visible rows of a node list up to date, however long it is. A row named by an event is refetched
+ * individually: immediately if it is visible, otherwise when it scrolls into view.
+ * @returns the callback that the list calls with its visible rows
  */
 export function useFreshRows<Item>(list: FreshList<Item>): (inSight: readonly Item[]) => void {
   const { api } = useSession();
@@ -59,7 +59,7 @@ export function useFreshRows<Item>(list: FreshList<Item>): (inSight: readonly It
       for (const id of asked) dirty.current.delete(id);
       const rows = api.get<Page<Item>>(path, { ...query, node_id: asked.join(','), limit: MOST_IDS });
       const { items } = await rows.catch((error: unknown) => {
-        for (const id of asked) dirty.current.add(id); // for the next look
+        for (const id of asked) dirty.current.add(id); // retried by the next poll
         throw error;
       });
       client.setQueryData<Pages<Item>>(queryKey, (pages) => pages && withRows(pages, items, idOf));

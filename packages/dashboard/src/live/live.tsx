@@ -9,9 +9,9 @@ import { Pace } from './pace.ts';
 import { isLongList, staleQueries } from './stale-queries.ts';
 import { withNews } from './timelines.ts';
 
-/** Timelines are drawn anew once in this time, however many events come. */
+/** Timelines are redrawn at most once per interval, however many events arrive. */
 const DRAW_MS = 100;
-/** What is counted over many nodes costs the server most. */
+/** Aggregates over many nodes are the most expensive queries for the server. */
 const COUNTED = { gatherMs: 250, restMs: 750, restTimes: 4 };
 
 type Listener = (event: EventView) => void;
@@ -22,7 +22,7 @@ interface LiveParts {
 }
 const LiveContext = createContext<LiveParts>({ state: { kind: 'connecting' }, onEvent: () => () => undefined });
 
-/** Whether what is shown is what is. */
+/** The state of the event stream. */
 export function useLive(): LiveState {
   return use(LiveContext).state;
 }
@@ -35,7 +35,7 @@ export function useEvents(listener: Listener): void {
   useEffect(() => onEvent((event) => latest.current(event)), [onEvent]);
 }
 
-/** Follows the events of the control plane and asks anew for what they make stale; everything, after a loss. */
+/** Follows the control plane's events and refetches what they invalidate. After a reconnect it refetches everything. */
 export function Live({ children }: { readonly children: ReactNode }) {
   const { api } = useSession();
   const client = useQueryClient();
@@ -88,7 +88,7 @@ export function Live({ children }: { readonly children: ReactNode }) {
   return <LiveContext value={parts}>{children}</LiveContext>;
 }
 
-/** What events bring to the queries: timelines take them in, counted things are asked for again. */
+/** Applies events to the query cache: appends them to timelines and refetches aggregates. */
 class News {
   readonly #client: QueryClient;
   #events: EventView[] = [];

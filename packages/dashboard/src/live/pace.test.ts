@@ -11,7 +11,7 @@ afterEach(() => {
 const OPTIONS = { gatherMs: 100, restMs: 1000, restTimes: 5 };
 const takes = (ms: number) => vi.fn(() => new Promise((resolve) => setTimeout(resolve, ms)));
 
-it('does the work of a whole burst once, soon after its first news', async () => {
+it('runs once per burst, soon after the first request', async () => {
   const work = takes(10);
   const pace = new Pace(work, OPTIONS);
   for (let index = 0; index < 50; index += 1) pace.ask();
@@ -21,7 +21,7 @@ it('does the work of a whole burst once, soon after its first news', async () =>
   expect(work).toHaveBeenCalledTimes(1);
 });
 
-it('what is asked for meanwhile is done after a rest', async () => {
+it('runs again after a pause if requested during a run', async () => {
   const work = takes(10);
   const pace = new Pace(work, OPTIONS);
   pace.ask();
@@ -33,7 +33,7 @@ it('what is asked for meanwhile is done after a rest', async () => {
   expect(work).toHaveBeenCalledTimes(2);
 });
 
-it('rests five times as long as slow work took', async () => {
+it('pauses five times as long as a slow run took', async () => {
   const work = takes(2000);
   const pace = new Pace(work, OPTIONS);
   pace.ask();
@@ -45,7 +45,7 @@ it('rests five times as long as slow work took', async () => {
   expect(work).toHaveBeenCalledTimes(2);
 });
 
-it('begins nothing after it was stopped', async () => {
+it('does not run after it was stopped', async () => {
   const work = takes(10);
   const pace = new Pace(work, OPTIONS);
   pace.ask();

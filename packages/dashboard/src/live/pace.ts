@@ -1,16 +1,15 @@
-/** Times in milliseconds; `now` and `later` are the browser's, another one's in tests. */
+/** Times are in milliseconds. */
 export interface PaceOptions {
-  /** News come in bursts: work begins this long after the first of one. */
+  /** Events arrive in bursts, so the work starts this long after the first request. */
   readonly gatherMs: number;
-  /** At least this long between the end of one piece of work and the beginning of the next. */
+  /** The minimum pause between two runs. */
   readonly restMs: number;
-  /** And at least so many times what the last piece took, so that a slow server is asked less, not more. */
+  /** The pause is also at least this multiple of the last run's duration, so that a slow server gets fewer requests. */
   readonly restTimes: number;
 }
 
 /**
- * Does `work` soon after it was asked for, once for everybody who asked meanwhile, and never so often that it is all that is
- * done: after each piece there is a rest in proportion to what it cost.
+ * Throttles `work`: coalesces requests into one run, and pauses after each run in proportion to its duration.
  */
 export class Pace {
   readonly #work: () => Promise<unknown>;
@@ -33,7 +32,7 @@ export class Pace {
     }
   }
 
-  /** Nothing is begun any more. */
+  /** Prevents further runs. */
   stop(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#working = true;
@@ -44,7 +43,7 @@ export class Pace {
     this.#working = true;
     this.#wanted = false;
     const began = Date.now();
-    await this.#work().catch(() => undefined); // whoever shows the data shows why it could not be had
+    await this.#work().catch(() => undefined); // the component that shows the data also shows the error
     const ended = Date.now();
     this.#notBefore = ended + Math.max(this.#options.restMs, (ended - began) * this.#options.restTimes);
     this.#working = false;

@@ -30,19 +30,19 @@ it('a list is long when it has more than its first page, read or not', () => {
   expect(isLongList(undefined)).toBe(false);
 });
 
-it('only a turn of the rollout itself changes what waits for a person, not each of its nodes', () => {
+it('only a state change of the rollout invalidates approvals, not node progress', () => {
   const stale = (kind: EventView['kind']) => staleQueries(event({ kind, rollout_id: 'r' })).flat();
   expect(stale('rollout_paused')).toContain('approvals');
   expect(stale('node_upgrade_phase_changed')).not.toContain('approvals');
   expect(stale('rollout_progress')).not.toContain('approvals');
 });
 
-it('what a person did changes the audit', () => {
+it('an operator action invalidates the audit log', () => {
   expect(staleQueries(event({ actor: 'key:anna' })).flat()).toContain('audit');
   expect(staleQueries(event({})).flat()).not.toContain('audit');
 });
 
-it('a changed policy makes every rollout stale, and a phase of a node no rule that holds the others', () => {
+it('a policy change invalidates every rollout, and a phase change does not invalidate overrides', () => {
   const keys = staleQueries(event({ subject_type: 'policy', kind: 'policy_deleted' })).map((key) => key.join(' '));
   expect(keys).toEqual(expect.arrayContaining(['policies', 'overrides', 'rollout', 'rollout-nodes']));
   const ofRollout = (kind: EventView['kind']) => staleQueries(event({ kind, rollout_id: 'r' })).flat();

@@ -3,8 +3,8 @@ import type { EventView } from '@hoodcloud/contracts/http/events';
 import { TOPICS } from '../api/queries.ts';
 
 /**
- * Beginnings of the query keys that an event makes stale. Timelines are not among them: they take the event itself
- * (`timelines.ts`).
+ * The query key prefixes that an event invalidates. Timelines are not included, because the event is appended to them
+ * directly (`timelines.ts`).
  */
 export function staleQueries(event: EventView): readonly (readonly string[])[] {
   const { subject_type: subject, rollout_id: rolloutId, node_id: nodeId } = event;
@@ -15,7 +15,7 @@ export function staleQueries(event: EventView): readonly (readonly string[])[] {
   }
   if (nodeId !== null) keys.push([TOPICS.nodes], [TOPICS.node, nodeId]);
   if (subject === 'incident') keys.push([TOPICS.incidents]);
-  // any rollout may wait otherwise now, and none of them has an event of its own when it only waits for longer
+  // A policy can change the waiting reasons of any rollout without an event for that rollout.
   if (subject === 'policy') {
     keys.push([TOPICS.policies], [TOPICS.overrides], [TOPICS.rollouts], [TOPICS.rollout], [TOPICS.rolloutNodes]);
   }
@@ -27,15 +27,15 @@ export function staleQueries(event: EventView): readonly (readonly string[])[] {
   return keys;
 }
 
-/** Whether a rollout or a group itself took a turn: then something may wait for a person, or wait no more. */
+/** Whether the rollout or group itself changed state, which can add or remove a pending approval. */
 function isTurn({ subject_type: subject, kind }: EventView): boolean {
   if (subject === 'rollout_group') return true;
   return subject === 'rollout' && !kind.startsWith('node_') && kind !== 'rollout_progress';
 }
 
 /**
- * Whether it is a list of more than one page. Such a list isn't read again because one of its rows changed: the rows in
- * sight are read alone (`fresh-rows.ts`).
+ * Whether the data is a list of more than one page. Such a list is not refetched when a row changes; its visible rows
+ * are refetched individually (`fresh-rows.ts`).
  */
 export function isLongList(data: unknown): boolean {
   const pages = (data as { pages?: readonly Page<unknown>[] } | undefined)?.pages;

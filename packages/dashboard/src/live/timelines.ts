@@ -1,9 +1,9 @@
 import type { EventPage, EventView } from '@hoodcloud/contracts/http/events';
 
-/** A timeline shows so many of the newest events; older ones are on the page of all events. */
+/** The number of recent events that a timeline shows. */
 export const TIMELINE_LENGTH = 200;
 
-/** A timeline with what came since, each event once, the oldest left out when it gets too long. */
+/** Appends new events without duplicates, and drops the oldest ones beyond the limit. */
 export function withNews(page: EventPage, news: readonly EventView[]): EventPage {
   const last = page.items.at(-1)?.seq ?? 0;
   const newer = news.filter(({ seq }) => seq > last);

@@ -7,19 +7,19 @@ import { StatusMark } from '../components/status-mark.tsx';
 type Component = NodeView['components'][number];
 
 const CONFIG_STATES = {
-  as_written: ['healthy', 'as written'],
+  as_written: ['healthy', 'unchanged'],
   edited: ['degraded', 'edited on the host'],
-  missing: ['down', 'not there'],
+  missing: ['down', 'missing'],
 } as const satisfies Record<Component['configs'][number]['state'], readonly [string, string]>;
 
-/** What runs on the node: the hash of what runs, what is installed, and whether its configs are as rollouts wrote them. */
+/** The node's components: running and installed checksums, and config drift. */
 export function NodeComponents({ node: { components } }: { readonly node: NodeView }) {
-  if (components.length === 0) return <Text c="dimmed">Its agent has reported none yet.</Text>;
+  if (components.length === 0) return <Text c="dimmed">The agent has not reported any components yet.</Text>;
   return components.map((part) => (
     <Facts
       key={part.binary_name}
       of={[
-        [part.binary_name, `${part.binary_version ?? 'unknown version'} (known from: ${part.version_source})`],
+        [part.binary_name, `${part.binary_version ?? 'unknown version'} (source: ${part.version_source})`],
         ['Runtime', part.runtime_type],
         ['Process', processText(part)],
         [
@@ -29,7 +29,7 @@ export function NodeComponents({ node: { components } }: { readonly node: NodeVi
             .join(' '),
         ],
         ['Restarts', part.restarts],
-        ['Says of itself', part.reported_version],
+        ['Reported version', part.reported_version],
         ['Running', part.running_checksum && <Hash key="running" of={part.running_checksum} />],
         ['Installed', installedText(part)],
         ['Configs', part.configs.length > 0 && <Configs key="configs" of={part.configs} />],
@@ -40,10 +40,10 @@ export function NodeComponents({ node: { components } }: { readonly node: NodeVi
 
 function installedText({ installed_checksum: installed, running_checksum: running }: Component) {
   if (installed === null) return null;
-  if (installed === running) return 'the same';
+  if (installed === running) return 'same as running';
   return (
     <>
-      another one: <Hash of={installed} />
+      differs from running: <Hash of={installed} />
     </>
   );
 }

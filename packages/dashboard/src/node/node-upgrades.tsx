@@ -11,13 +11,13 @@ import { Loaded } from '../components/loaded.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
 import { useMay } from '../session/identity.tsx';
 
-/** The newest twenty rollouts that had the node: which way, how it ended, and the log of a version that failed. */
+/** The node's last twenty rollouts: direction, outcome, and the log of a failed version. */
 export function NodeUpgrades({ nodeId }: { readonly nodeId: string }) {
   return (
-    <Loaded query={useNodeUpgrades(nodeId)} what="its history">
+    <Loaded query={useNodeUpgrades(nodeId)} what="the upgrade history">
       {({ items, next_cursor }) =>
         items.length === 0 ? (
-          <Text c="dimmed">No rollout has had it yet.</Text>
+          <Text c="dimmed">This node has not been part of any rollout.</Text>
         ) : (
           <>
             <ul className="cards">
@@ -25,7 +25,7 @@ export function NodeUpgrades({ nodeId }: { readonly nodeId: string }) {
                 <Upgrade key={one.rollout_id} nodeId={nodeId} one={one} />
               ))}
             </ul>
-            {next_cursor !== null && <Text c="dimmed">Older ones: hoodctl node history.</Text>}
+            {next_cursor !== null && <Text c="dimmed">For older upgrades, run hoodctl node history.</Text>}
           </>
         )
       }
@@ -43,12 +43,12 @@ function Upgrade({ nodeId, one }: { readonly nodeId: string; readonly one: NodeU
       </Anchor>
       <Facts
         of={[
-          ['Ended', <StatusMark key="status" status={one.status} />],
+          ['Status', <StatusMark key="status" status={one.status} />],
           ['Phase', one.phase],
-          ['Why', one.error_message ?? one.reason?.sentence],
-          ['Began', one.started_at && <Ago key="began" at={one.started_at} />],
-          ['Took', duration_ms !== null && renderDuration(duration_ms)],
-          ['Node was down', downtime_ms !== null && renderDuration(downtime_ms)],
+          ['Reason', one.error_message ?? one.reason?.sentence],
+          ['Started', one.started_at && <Ago key="began" at={one.started_at} />],
+          ['Duration', duration_ms !== null && renderDuration(duration_ms)],
+          ['Downtime', downtime_ms !== null && renderDuration(downtime_ms)],
           ['Attempts', one.attempts > 1 && one.attempts],
         ]}
       />
@@ -57,7 +57,7 @@ function Upgrade({ nodeId, one }: { readonly nodeId: string; readonly one: NodeU
   );
 }
 
-/** Asked for only when somebody reads it: logs may hold what not everybody may see, so they take the scope operate. */
+/** Loaded on demand. Logs may contain sensitive data, so they require the operate scope. */
 function FailedLog({ rolloutId, nodeId }: { readonly rolloutId: string; readonly nodeId: string }) {
   const [open, setOpen] = useState(false);
   const may = useMay('operate');
@@ -68,7 +68,7 @@ function FailedLog({ rolloutId, nodeId }: { readonly rolloutId: string; readonly
         variant="default"
         aria-expanded={open}
         disabled={!may}
-        title={may ? undefined : 'It takes the scope operate.'}
+        title={may ? undefined : 'Requires the operate scope.'}
         onClick={() => setOpen(!open)}
       >
         {open ? 'Hide the log' : 'Log of the failed version'}

@@ -11,23 +11,23 @@ import { Why } from '../components/why.tsx';
 import { GroupControls } from '../rollout/group-controls.tsx';
 import { RolloutControls } from '../rollout/rollout-controls.tsx';
 
-/** What is asked of a person, as the headline of what waits. */
+/** The headline for each kind of required action. */
 const NEEDS: Readonly<Record<ApprovalView['needs'], string>> = {
   approve: 'Approve the canaries',
-  decide: 'Decide how it goes on',
-  start: 'Start it, or cancel it',
+  decide: 'Resume, cancel or roll back',
+  start: 'Start or cancel',
 };
 
-/** Everything that stands still until a person acts, what waits longest first. */
+/** Everything that needs operator action, longest wait first. */
 export function ApprovalsPage() {
   return (
     <>
       <PageHead title="Approvals" />
-      <Loaded query={useApprovals()} what="what waits for a person">
+      <Loaded query={useApprovals()} what="the approvals">
         {({ items }) =>
           items.length === 0 ? (
             <Text className="surface" p="lg" c="dimmed">
-              Nothing waits for a person.
+              Nothing needs operator action.
             </Text>
           ) : (
             <ul className="cards">
@@ -53,12 +53,12 @@ function Waiting({ one }: { readonly one: ApprovalView }) {
       <Anchor component={Link} to={place} fw={600}>
         {chain_profile_id}: {brings}
       </Anchor>
-      <Why title="Why it waits" reasons={reasons} />
+      <Why title="Waiting for" reasons={reasons} />
       <Facts
         of={[
-          ['Waits since', <Ago key="since" at={since} />],
+          ['Waiting since', <Ago key="since" at={since} />],
           ['Created by', created_by],
-          ['Who may', whoMay(one)],
+          ['Who can act', whoMay(one)],
         ]}
       />
       {refusal !== null && (
@@ -72,21 +72,19 @@ function Waiting({ one }: { readonly one: ApprovalView }) {
 }
 
 function headline({ needs, reasons }: ApprovalView): string {
-  return reasons.some(({ code }) => code === 'start_approval_needed')
-    ? 'Approve it before its first node'
-    : NEEDS[needs];
+  return reasons.some(({ code }) => code === 'start_approval_needed') ? 'Approve the start' : NEEDS[needs];
 }
 
 function whoMay({ needs, two_person_approval: two, created_by: creator }: ApprovalView): string {
-  if (needs !== 'approve') return 'who has the scope operate';
-  return two ? `a second person: not ${creator}, nor who made its key` : 'who has the scope operate';
+  if (needs !== 'approve') return 'anyone with the operate scope';
+  return two ? `a second person: neither ${creator} nor the creator of that key` : 'anyone with the operate scope';
 }
 
 const WANTED = { approve: 'approve_canary', decide: 'resume', start: 'start' } as const;
 
 function OfRollout({ one: { subject_id: id, needs, refusal } }: { readonly one: ApprovalView }) {
   return (
-    <Loaded query={useRollout(id)} what="its controls">
+    <Loaded query={useRollout(id)} what="the actions">
       {(rollout) => <RolloutControls rollout={rollout} refusal={refusal} wanted={WANTED[needs]} />}
     </Loaded>
   );
@@ -94,7 +92,7 @@ function OfRollout({ one: { subject_id: id, needs, refusal } }: { readonly one: 
 
 function OfGroup({ id }: { readonly id: string }) {
   return (
-    <Loaded query={useGroup(id)} what="its controls">
+    <Loaded query={useGroup(id)} what="the actions">
       {(group) => <GroupControls group={group} />}
     </Loaded>
   );

@@ -6,6 +6,7 @@ import { Anchor, Group, Select, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { Link } from 'react-router';
 import type { Query } from '../api/api-client.ts';
+import { localTime } from '../api/local-time.ts';
 import { useAudit } from '../api/queries.ts';
 import { Listed } from '../components/listed.tsx';
 import { PageHead } from '../components/page-head.tsx';
@@ -14,21 +15,21 @@ import type { Column } from '../components/virtual-rows.tsx';
 
 const COLUMNS: readonly Column<EventView>[] = [
   {
-    name: 'When (UTC)',
+    name: 'Time',
     width: '1.1fr',
     cell: ({ occurred_at: at }) => (
       <time dateTime={at} title={at}>
-        {at.slice(0, 10)} {at.slice(11, 19)}
+        {localTime(at)}
       </time>
     ),
   },
-  { name: 'Who', width: '1fr', cell: ({ actor }) => actor },
-  { name: 'What', width: '1.3fr', cell: happeningText },
-  { name: 'About', width: '1.2fr', cell: (event) => <About event={event} /> },
-  { name: 'Why', width: '2.4fr', wide: true, cell: whyText },
+  { name: 'Actor', width: '1fr', cell: ({ actor }) => actor },
+  { name: 'Event', width: '1.3fr', cell: happeningText },
+  { name: 'Subject', width: '1.2fr', cell: (event) => <About event={event} /> },
+  { name: 'Reason', width: '2.4fr', wide: true, cell: whyText },
 ];
 
-/** What it is about, as the way there. */
+/** A link to the event's subject. */
 function About({ event }: { readonly event: EventView }) {
   const { subject_type: type, subject_id: id, node_id, node_name, rollout_id, chain_profile_id, data } = event;
   const link = (to: string, text: string) => (
@@ -58,7 +59,7 @@ function queryOf(filter: Readonly<Record<'by' | 'actor' | 'kind' | 'chain' | 'fr
   };
 }
 
-/** Who did what and why, the newest first. */
+/** The audit log, newest first. */
 export function AuditPage() {
   const [filter, set] = useUrlFilter(['by', 'actor', 'kind', 'chain', 'from', 'until']);
   const [asked] = useDebouncedValue(filter, 250);
@@ -76,26 +77,26 @@ export function AuditPage() {
       <PageHead title="Audit" />
       <Group component="search" className="filters" gap="sm" mb="md" align="flex-end">
         <Select
-          label="By"
+          label="Actor type"
           data={[
             { value: 'people', label: 'people' },
             { value: 'system', label: 'the system' },
-            { value: 'all', label: 'everybody' },
+            { value: 'all', label: 'all' },
           ]}
           value={filter.by === '' ? 'people' : filter.by}
           onChange={(by) => set({ by })}
           allowDeselect={false}
         />
-        {text('actor', 'Who')}
+        {text('actor', 'Actor')}
         <Select
-          label="What"
-          placeholder="anything"
+          label="Event"
+          placeholder="any"
           data={EVENT_KINDS.map((value) => ({ value, label: value.replaceAll('_', ' ') }))}
           value={filter.kind === '' ? null : filter.kind}
           onChange={(kind) => set({ kind })}
           searchable
           clearable
-          clearButtonProps={{ 'aria-label': 'Anything' }}
+          clearButtonProps={{ 'aria-label': 'Any event' }}
         />
         {text('chain', 'Chain', { placeholder: 'exact id' })}
         {text('from', 'From (UTC)', { type: 'date' })}
@@ -103,10 +104,10 @@ export function AuditPage() {
       </Group>
       <Listed
         list={list}
-        what="what was done"
+        what="the audit log"
         columns={COLUMNS}
         idOf={({ seq }) => String(seq)}
-        empty="Nothing fits. What the system did by itself is shown by another choice of “By”."
+        empty="No events match. Change “Actor type” to see automatic actions."
       />
     </>
   );

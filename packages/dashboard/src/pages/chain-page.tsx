@@ -14,7 +14,7 @@ import { Panel } from '../components/panel.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
 import { ChangedBy } from './chains-page.tsx';
 
-/** One chain: what its files say, how it stands, and its upgrade manifests. */
+/** One chain: its configuration, status and upgrade manifests. */
 export function ChainPage() {
   const { id = '' } = useParams();
   return (
@@ -30,10 +30,10 @@ function Whole({ chain }: { readonly chain: ChainView }) {
       <PageHead title={chain.chain_profile_id} />
       {chain.problems.length > 0 && <Problems of={chain.problems} />}
       <div className="two">
-        <Panel title="How it stands">
+        <Panel title="Status">
           <Stand chain={chain} />
         </Panel>
-        <Panel title="What is healthy">
+        <Panel title="Health checks">
           <Health chain={chain} />
         </Panel>
       </div>
@@ -42,7 +42,7 @@ function Whole({ chain }: { readonly chain: ChainView }) {
           {({ items }) =>
             items.length === 0 ? (
               <Text c="dimmed">
-                There is none: write upgrades/{chain.chain_profile_id}/UPGRADE.yaml into the config folder.
+                No manifests found. Add upgrades/{chain.chain_profile_id}/UPGRADE.yaml to the config directory.
               </Text>
             ) : (
               <ul className="cards">
@@ -70,7 +70,7 @@ function Stand({ chain }: { readonly chain: ChainView }) {
             {online} of {nodes} online
           </Anchor>,
         ],
-        ['Changed by', active && <ChangedBy key="active" active={active} />],
+        ['Active', active && <ChangedBy key="active" active={active} />],
         ['Runtime', runtime_type],
         ['Node types', chain.node_types.join(', ')],
         ...chain.binaries.map(
@@ -90,7 +90,7 @@ function Stand({ chain }: { readonly chain: ChainView }) {
 }
 
 function Health({ chain: { health } }: { readonly chain: ChainView }) {
-  if (health === null) return <Text c="dimmed">Its profile can’t be read, so nothing is judged.</Text>;
+  if (health === null) return <Text c="dimmed">The chain profile cannot be read, so health is not evaluated.</Text>;
   const cel = (text: string | undefined) => text && <code key="cel">{text}</code>;
   const halt = health.max_block_interval_seconds;
   return (
@@ -100,8 +100,8 @@ function Health({ chain: { health } }: { readonly chain: ChainView }) {
         ['Synced', cel(health.synced_expression)],
         ['Ready', cel(health.ready_expression)],
         ['Height metric', cel(health.height_metric)],
-        ['Halted after', halt === undefined ? 'never judged' : `${renderDuration(halt * 1000)} without a block`],
-        ['Watched', `${renderDuration(health.health_wait_seconds * 1000)} after an upgrade`],
+        ['Halted after', halt === undefined ? 'not checked' : `${renderDuration(halt * 1000)} without a block`],
+        ['Observed for', `${renderDuration(health.health_wait_seconds * 1000)} after an upgrade`],
         ['Crash loop', `more than ${health.max_restarts} restarts`],
       ]}
     />
@@ -109,9 +109,9 @@ function Health({ chain: { health } }: { readonly chain: ChainView }) {
 }
 
 const SIGNATURES = {
-  not_required: 'not required here',
+  not_required: 'not required',
   verified: 'verified',
-  refused: 'refused',
+  refused: 'rejected',
 } as const satisfies Record<ManifestView['signature'], string>;
 
 function Manifest({ manifest }: { readonly manifest: ManifestView }) {
@@ -128,7 +128,7 @@ function Manifest({ manifest }: { readonly manifest: ManifestView }) {
       {problems.length > 0 && <Problems of={problems} />}
       <Facts
         of={[
-          ['Brings', upgrade && `${upgrade.binary_name} ${upgrade.target_version} to ${upgrade.node_type} nodes`],
+          ['Target', upgrade && `${upgrade.binary_name} ${upgrade.target_version} for ${upgrade.node_type} nodes`],
           ['Fork', upgrade?.fork && forkText(upgrade.fork)],
           ['Migration', upgrade && migrationText(upgrade)],
           ['Recovery plan', upgrade?.recovery_plan],
@@ -157,8 +157,8 @@ function Manifest({ manifest }: { readonly manifest: ManifestView }) {
 function migrationText({ migration_type, notes, fork }: NonNullable<ManifestView['upgrade']>): string {
   const meaning = {
     none: 'none',
-    compatible: 'compatible: the old version reads what the new one wrote',
-    breaking: `breaking: ${fork ? '' : 'canaries first, an approval, and '}no way back for the state`,
+    compatible: 'compatible: the old version can read the state of the new one',
+    breaking: `breaking: ${fork ? '' : 'canaries first, an approval, and '}the state cannot be rolled back`,
   };
   return notes === null ? meaning[migration_type] : `${meaning[migration_type]}. ${notes}`;
 }

@@ -20,17 +20,17 @@ const COLUMNS: readonly Column<ChainView>[] = [
   },
   { name: 'Nodes', width: '1fr', cell: ({ nodes, nodes_online }) => `${nodes_online} of ${nodes} online` },
   { name: 'Height', width: '1.6fr', cell: (chain) => <ChainHeight chain={chain} /> },
-  { name: 'Changed by', width: '1fr', cell: ({ active }) => (active === null ? '–' : <ChangedBy active={active} />) },
+  { name: 'Active', width: '1fr', cell: ({ active }) => (active === null ? '–' : <ChangedBy active={active} />) },
   { name: 'Manifests', width: '0.7fr', cell: ({ manifests }) => manifests },
   {
     name: 'Files',
     width: '2fr',
     wide: true,
-    cell: ({ problems }) => (problems.length === 0 ? 'in order' : <span className="problem">{problems[0]}</span>),
+    cell: ({ problems }) => (problems.length === 0 ? 'valid' : <span className="problem">{problems[0]}</span>),
   },
 ];
 
-/** What changes a chain at this moment, as the way there. */
+/** A link to the chain's active rollout or group. */
 export function ChangedBy({ active }: { readonly active: NonNullable<ChainView['active']> }) {
   const page = active.type === 'rollout' ? 'rollout' : 'group';
   return (
@@ -40,7 +40,7 @@ export function ChangedBy({ active }: { readonly active: NonNullable<ChainView['
   );
 }
 
-/** Every chain of the config folder and of the fleet. */
+/** Every chain in the config directory or the fleet. */
 export function ChainsPage() {
   return (
     <>
@@ -52,7 +52,7 @@ export function ChainsPage() {
             columns={COLUMNS}
             items={items}
             idOf={({ chain_profile_id }) => chain_profile_id}
-            empty="There is none: write CHAIN/profile.yaml into the config folder."
+            empty="No chains found. Add CHAIN/profile.yaml to the config directory."
           />
         )}
       </Loaded>

@@ -6,6 +6,7 @@ import type { FleetSummary, NodeView } from '@hoodcloud/contracts/http/nodes';
 import { Anchor, Group, Select, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { Link } from 'react-router';
+import { localTimes } from '../api/local-time.ts';
 import { TOPICS, useFleetSummary, useNodes } from '../api/queries.ts';
 import { Ago } from '../components/ago.tsx';
 import { Listed } from '../components/listed.tsx';
@@ -34,15 +35,15 @@ const COLUMNS: readonly Column<NodeView>[] = [
     cell: ({ display_state, components, holds }) => (
       <>
         <StatusMark status={display_state} text={stateText({ display_state, components })} />
-        {holds.length > 0 && <span title={holds.map(holdText).join('; ')}> {keptText(holds)}</span>}
+        {holds.length > 0 && <span title={localTimes(holds.map(holdText).join('; '))}> {keptText(holds)}</span>}
       </>
     ),
   },
   { name: 'Chain', width: '1.4fr', cell: ({ chain_profile_id, node_type }) => `${chain_profile_id} (${node_type})` },
-  { name: 'Runs', width: '2fr', wide: true, cell: versionsText },
+  { name: 'Versions', width: '2fr', wide: true, cell: versionsText },
   { name: 'Height', width: '0.8fr', cell: ({ height }) => height?.toLocaleString('en') ?? '–' },
   {
-    name: 'Heard',
+    name: 'Last seen',
     width: '1fr',
     cell: ({ last_heartbeat_at: at, online }) =>
       at === null ? (
@@ -70,7 +71,7 @@ function versionsText({ components }: NodeView): string {
 
 type Counted = readonly { readonly value: string; readonly nodes: number }[];
 
-/** Every node; what is filtered is filtered by the server, and kept in the address. */
+/** All nodes. The filter is kept in the URL and applied by the server. */
 export function FleetPage() {
   const [filter, set] = useUrlFilter(FLEET_FILTERS);
   const [settled] = useDebouncedValue(filter, 250);
@@ -122,13 +123,13 @@ export function FleetPage() {
         columns={COLUMNS}
         idOf={({ id }) => id}
         onSight={onSight}
-        empty="No node fits. hoodctl node add --help tells how hosts join."
+        empty="No nodes match. To add a host, see hoodctl node add --help."
       />
     </>
   );
 }
 
-/** Every version that is named, whatever binary has it. */
+/** Node counts by known version, across all binaries. */
 function versionsOf(summary: FleetSummary | undefined): Counted {
   const nodes = new Map<string, number>();
   for (const one of summary?.versions ?? []) {

@@ -31,7 +31,7 @@ const COLUMNS: readonly Column<ComponentProgress>[] = [
   {
     name: 'Status',
     width: '1fr',
-    cell: ({ status, skipped }) => <StatusMark status={skipped ? 'skipped' : (status ?? 'not begun')} />,
+    cell: ({ status, skipped }) => <StatusMark status={skipped ? 'skipped' : (status ?? 'not started')} />,
   },
   {
     name: 'Nodes',
@@ -39,10 +39,10 @@ const COLUMNS: readonly Column<ComponentProgress>[] = [
     cell: (it) =>
       it.rollout_id === null ? '–' : `${it.succeeded_nodes} of ${it.total_nodes} succeeded, ${it.failed_nodes} failed`,
   },
-  { name: 'Why', width: '3fr', wide: true, cell: ({ status_reason }) => status_reason?.sentence ?? '–' },
+  { name: 'Reason', width: '3fr', wide: true, cell: ({ status_reason }) => status_reason?.sentence ?? '–' },
 ];
 
-/** One group: where it stands and why, and its components in their order. */
+/** One group: its status, reasons and components. */
 export function GroupPage() {
   const { id = '' } = useParams();
   return (
@@ -59,13 +59,13 @@ function Whole({ group }: { readonly group: RolloutGroupDetail }) {
       <PageHead title={`${group.chain_profile_id}: ${group.component_order.length} components`}>
         <GroupControls group={group} />
       </PageHead>
-      <Panel title="Where it stands">
-        <Why title={group.status === 'running' ? 'Now' : 'Why'} reasons={group.why} />
+      <Panel title="Status">
+        <Why title={group.status === 'running' ? 'Now' : 'Reason'} reasons={group.why} />
         <Facts
           of={[
             ['Status', <StatusMark key="status" status={group.status} />],
             ['Since', <Ago key="since" at={group.status_changed_at} />],
-            ['When one fails', group.failure_policy.replaceAll('_', ' ')],
+            ['Failure policy', group.failure_policy.replaceAll('_', ' ')],
             ['Gate', `the next component waits up to ${renderDuration(group.gate_timeout_ms)} for healthy nodes`],
             ['Created by', group.created_by],
             [
@@ -77,7 +77,7 @@ function Whole({ group }: { readonly group: RolloutGroupDetail }) {
           ]}
         />
       </Panel>
-      <Panel title="Components, in their order">
+      <Panel title="Components in upgrade order">
         <Loaded query={status} what="the components">
           {({ components }) => (
             <VirtualRows
@@ -85,7 +85,7 @@ function Whole({ group }: { readonly group: RolloutGroupDetail }) {
               columns={COLUMNS}
               items={components}
               idOf={({ component_index }) => String(component_index)}
-              empty="It has none."
+              empty="No components."
             />
           )}
         </Loaded>

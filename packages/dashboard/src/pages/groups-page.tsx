@@ -24,9 +24,9 @@ const COLUMNS: readonly Column<RolloutGroupView>[] = [
     ),
   },
   { name: 'Status', width: '0.9fr', cell: ({ status }) => <StatusMark status={status} /> },
-  { name: 'When one fails', width: '1fr', cell: ({ failure_policy }) => failure_policy.replaceAll('_', ' ') },
+  { name: 'Failure policy', width: '1fr', cell: ({ failure_policy }) => failure_policy.replaceAll('_', ' ') },
   {
-    name: 'Why',
+    name: 'Reason',
     width: '2.4fr',
     wide: true,
     cell: ({ status, waiting, status_reason }) =>
@@ -45,7 +45,7 @@ export function GroupsPage() {
         what="groups"
         columns={COLUMNS}
         idOf={({ id }) => id}
-        empty="There is no group. A group upgrades several components of a chain one after the other: hoodctl group create --help."
+        empty="No groups found. A group upgrades several components of a chain in sequence. See hoodctl group create --help."
       />
     </>
   );

@@ -22,7 +22,7 @@ const SHOWN: Readonly<Record<IncidentView['status'] | 'all', string>> = {
 
 const COLUMNS: readonly Column<IncidentView>[] = [
   {
-    name: 'What needs a person',
+    name: 'Summary',
     width: '4fr',
     wide: true,
     cell: ({ summary, recovery_plan, category, runbook }) => (
@@ -38,7 +38,7 @@ const COLUMNS: readonly Column<IncidentView>[] = [
   { name: 'Severity', width: '0.9fr', cell: ({ severity }) => <StatusMark status={severity} /> },
   { name: 'Status', width: '1fr', cell: ({ status }) => <StatusMark status={status} /> },
   {
-    name: 'Where',
+    name: 'Affects',
     width: '1.2fr',
     cell: ({ node_id, node_name, rollout_id }) => (
       <>
@@ -57,28 +57,28 @@ const COLUMNS: readonly Column<IncidentView>[] = [
     ),
   },
   { name: 'Opened', width: '0.8fr', cell: ({ created_at }) => <Ago at={created_at} /> },
-  { name: 'Controls', width: '1.6fr', wide: true, cell: (incident) => <Controls incident={incident} /> },
+  { name: 'Actions', width: '1.6fr', wide: true, cell: (incident) => <Controls incident={incident} /> },
 ];
 
-/** A link where the control plane was told an address, else the page's place in the source tree. */
+/** A link if the control plane has a runbook URL configured, otherwise the page's path in the repository. */
 function Runbook({ place }: { readonly place: string }) {
   if (!/^https?:\/\//.test(place)) return <>{place}</>;
   return (
     <Anchor href={place} target="_blank" rel="noreferrer" inherit>
-      what to do
+      open
     </Anchor>
   );
 }
 
-/** What each order says before it is given. */
+/** The confirmation text of each action. */
 const ORDERS = {
   acknowledge: {
     button: 'Acknowledge',
-    consequence: 'It is seen: others read that you are on it. It stays here until it is resolved.',
+    consequence: 'Others will see that you are working on it. The incident stays listed until it is resolved.',
   },
   resolve: {
     button: 'Resolve',
-    consequence: 'It is over. The same cause opens a new incident; nothing on the host is changed by this.',
+    consequence: 'This closes the incident and changes nothing on the host. If the cause recurs, a new incident opens.',
   },
 } as const;
 
@@ -96,12 +96,12 @@ function Controls({ incident }: { readonly incident: IncidentView }) {
     <Group gap="xs">
       {status === 'open' && <OrderButton small label="Acknowledge" question={question('acknowledge')} />}
       <OrderButton small label="Resolve" question={question('resolve')} />
-      {acknowledged_by !== null && <Text size="sm">{acknowledged_by} is on it</Text>}
+      {acknowledged_by !== null && <Text size="sm">acknowledged by {acknowledged_by}</Text>}
     </Group>
   );
 }
 
-/** What needs a person, the open ones first asked for. */
+/** The incidents; the open ones by default. */
 export function IncidentsPage() {
   const [filter, set] = useUrlFilter(['status']);
   const shown = isShown(filter.status) ? filter.status : 'open';
@@ -110,13 +110,13 @@ export function IncidentsPage() {
     <>
       <PageHead title="Incidents">
         <SegmentedControl
-          aria-label="Which incidents"
+          aria-label="Incident status"
           value={shown}
           onChange={(status) => set({ status })}
           data={Object.entries(SHOWN).map(([value, label]) => ({ value, label }))}
         />
       </PageHead>
-      <Listed list={list} what="incidents" columns={COLUMNS} idOf={({ id }) => id} empty="There is none." />
+      <Listed list={list} what="incidents" columns={COLUMNS} idOf={({ id }) => id} empty="No incidents found." />
     </>
   );
 }

@@ -31,7 +31,7 @@ import { useSession } from '../session/session.tsx';
 
 const NO_MANIFESTS: readonly ManifestView[] = [];
 
-/** Describes a rollout, shows what it would do, and saves that, so that it can be started exactly so. */
+/** The rollout form: previews the plan and saves it, so that it can be started exactly as shown. */
 export function NewPlanPage() {
   const chains = useChains();
   const [named] = useSearchParams();
@@ -81,7 +81,7 @@ export function NewPlanPage() {
                   Show the plan
                 </Button>
                 <Text size="sm" c="dimmed">
-                  Nothing is changed by it.
+                  This does not change anything.
                 </Text>
               </Group>
             </form>
@@ -97,7 +97,7 @@ export function NewPlanPage() {
   );
 }
 
-/** Asks for a plan, and saves what was asked for last. */
+/** Requests a plan, and saves the most recently planned request. */
 function usePlanning() {
   const { api } = useSession();
   const navigate = useNavigate();
@@ -125,7 +125,7 @@ function Planned({
   readonly onSave: () => void;
 }) {
   const lost = useLive().kind === 'lost';
-  // a chain that is taken now may be free when the plan is started (rule 5)
+  // Rule 5 is one active rollout per chain. The chain may be free by the time the plan is started.
   const broken = plan.violations.some(({ rule }) => rule !== 5);
   return (
     <>
@@ -135,14 +135,14 @@ function Planned({
           Save the plan
         </Button>
         <Text size="sm" c="dimmed">
-          {broken ? 'It breaks a rule: put it right first.' : 'Nothing begins by it; it is started from its own page.'}
+          {broken ? 'Fix the rule violations first.' : 'Saving does not start the rollout.'}
         </Text>
       </Group>
     </>
   );
 }
 
-/** What the server found, at the fields it is about: of a refusal, or of a plan that breaks rules. */
+/** Maps the server's errors, or a plan's violations, to form fields. */
 function problemsOf(error: Error | null, plan: RolloutPlanView | undefined): ReturnType<typeof fieldProblems> {
   if (error instanceof ApiError) return fieldProblems(error.errors);
   return { fields: fieldProblems(plan?.violations ?? []).fields, rest: [] };
@@ -152,7 +152,7 @@ function Refusal({ error, sentences }: { readonly error: Error | null; readonly 
   if (error === null) return null;
   return (
     <div role="alert" className="plan-refusal">
-      <Sentences title="Not done" severity="critical" of={[error.message, ...sentences]} />
+      <Sentences title="Request failed" severity="critical" of={[error.message, ...sentences]} />
     </div>
   );
 }

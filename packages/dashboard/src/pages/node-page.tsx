@@ -5,6 +5,7 @@ import type { NodeDetail, NodeView } from '@hoodcloud/contracts/http/nodes';
 import { sentencesOf, versionsOf } from '@hoodcloud/contracts/http/view-text';
 import { Anchor, Text } from '@mantine/core';
 import { Link, useParams } from 'react-router';
+import { localTimes } from '../api/local-time.ts';
 import { useNewestNodeEvents, useNewestRowOf, useNode } from '../api/queries.ts';
 import { Ago } from '../components/ago.tsx';
 import { EventTimeline } from '../components/event-timeline.tsx';
@@ -18,7 +19,7 @@ import { NodeComponents } from '../node/node-components.tsx';
 import { NodeUpgrades } from '../node/node-upgrades.tsx';
 import { TimeInPhase } from '../rollout/time-in-phase.tsx';
 
-/** One node: what it is, what it runs, its newest rollout and why it waits there, its history. */
+/** One node: its details, components, latest rollout and history. */
 export function NodePage() {
   const { id = '' } = useParams();
   return (
@@ -41,20 +42,20 @@ function Whole({ node }: { readonly node: NodeDetail }) {
           <Panel title="Node">
             <About node={node} />
           </Panel>
-          <Panel title="In its chain’s newest rollout">
+          <Panel title="Latest rollout of the chain">
             <NewestRollout node={node} />
           </Panel>
           <Panel title="Components">
             <NodeComponents node={node} />
           </Panel>
         </div>
-        <Panel title="Timeline (UTC)">
+        <Panel title="Timeline">
           <Loaded query={events} what="the events">
             {(page) => <EventTimeline page={page} />}
           </Loaded>
         </Panel>
       </div>
-      <Panel title="What rollouts did here">
+      <Panel title="Upgrade history">
         <NodeUpgrades nodeId={node.id} />
       </Panel>
     </>
@@ -71,11 +72,11 @@ function About({ node }: { readonly node: NodeView }) {
         ['Health', `${node.application_health}, ${node.sync_status}`],
         ['Height', node.height?.toLocaleString('en')],
         ['Agent', node.joined_at === null ? 'has never joined' : node.online ? 'online' : 'offline'],
-        ['Heard', node.last_heartbeat_at && <Ago key="heard" at={node.last_heartbeat_at} />],
+        ['Last seen', node.last_heartbeat_at && <Ago key="heard" at={node.last_heartbeat_at} />],
         ['Quarantined', node.quarantined_at && 'two hosts claim to be this node'],
-        ['Clock', node.clock_skew_ms !== null && `${node.clock_skew_ms} ms beside the server’s`],
+        ['Clock skew', node.clock_skew_ms !== null && `${node.clock_skew_ms} ms`],
         ['Platform', node.platform],
-        ['Kept', node.holds.length > 0 && node.holds.map(holdText).join('; ')],
+        ['Holds', node.holds.length > 0 && localTimes(node.holds.map(holdText).join('; '))],
         ['Labels', labels.join(', ')],
         [
           'Id',
@@ -92,7 +93,7 @@ function NewestRollout({ node }: { readonly node: NodeView }) {
   return (
     <Loaded query={useNewestRowOf(node)} what="its rollout">
       {(found) => {
-        if (found === null) return <Text c="dimmed">The newest rollout of its chain does not have it.</Text>;
+        if (found === null) return <Text c="dimmed">This node is not part of the latest rollout.</Text>;
         const { rollout, row } = found;
         return (
           <Facts
@@ -105,9 +106,9 @@ function NewestRollout({ node }: { readonly node: NodeView }) {
               ],
               ['Status', <StatusMark key="status" status={row.status} />],
               ['Phase', row.upgrade_phase && <TimeInPhase key="phase" node={row} />],
-              ['Why', sentencesOf(row.why)],
+              ['Reason', sentencesOf(row.why)],
               ['Attempts', row.attempt_count],
-              ['Version before', row.previous_version],
+              ['Previous version', row.previous_version],
             ]}
           />
         );

@@ -4,6 +4,7 @@ import { startConsequence } from '@hoodcloud/contracts/http/plan-text';
 import type { SavedPlanDetail } from '@hoodcloud/contracts/http/rollout-plans';
 import { Anchor } from '@mantine/core';
 import { Link, useParams } from 'react-router';
+import { localTime, localTimes } from '../api/local-time.ts';
 import { Facts } from '../components/facts.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { OrderButton } from '../components/order-button.tsx';
@@ -14,7 +15,7 @@ import { PlanPanels } from '../plan/plan-panels.tsx';
 import { useSavedPlan } from '../plan/plan-queries.ts';
 import { Sentences } from '../plan/sentences.tsx';
 
-/** A saved plan: whether it still holds, its start, and what it says. */
+/** A saved plan: whether it is still valid, its start button and its content. */
 export function PlanPage() {
   const { id = '' } = useParams();
   return (
@@ -27,10 +28,10 @@ export function PlanPage() {
             <Facts
               of={[
                 ['State', <StatusMark key="state" status={saved.state} />],
-                ['Saved by', `${saved.saved_by}, ${timeOf(saved.created_at)}`],
-                ['For', saved.reason],
-                ['May be started until', timeOf(saved.expires_at)],
-                ['Started by', saved.started_by && `${saved.started_by}, ${timeOf(saved.started_at ?? '')}`],
+                ['Saved by', `${saved.saved_by}, ${localTime(saved.created_at)}`],
+                ['Reason', saved.reason],
+                ['Expires', localTime(saved.expires_at)],
+                ['Started by', saved.started_by && `${saved.started_by}, ${localTime(saved.started_at ?? '')}`],
                 ['Rollout', saved.rollout_id && <RolloutLink id={saved.rollout_id} />],
               ]}
             />
@@ -45,8 +46,6 @@ export function PlanPage() {
 const titleOf = ({ chain_profile_id, binary_name, target_version }: SavedPlanDetail) =>
   `Plan: ${chain_profile_id}, ${binary_name} ${target_version}`;
 
-const timeOf = (time: string) => `${time.slice(0, 16).replace('T', ' ')} UTC`;
-
 function RolloutLink({ id }: { readonly id: string }) {
   return (
     <Anchor component={Link} to={placeOf('rollout', id)} inherit>
@@ -55,15 +54,15 @@ function RolloutLink({ id }: { readonly id: string }) {
   );
 }
 
-/** Says what will happen and asks why; refused when anything has changed since, by the server as well. */
+/** The start button. It is disabled if anything has changed since the plan was saved; the server checks that too. */
 function Start({ saved }: { readonly saved: SavedPlanDetail }) {
   const question = () => ({
     title: `Start: ${saved.chain_profile_id}, ${saved.binary_name} ${saved.target_version}`,
-    consequence: startConsequence(saved.plan),
+    consequence: localTimes(startConsequence(saved.plan)),
     button: 'Start the rollout',
     grave: saved.plan.migration_type === 'breaking',
     path: PATHS.savedPlanStart(saved.id),
-    // the server compares everything that the plan rests on
+    // No ETag is needed: the server compares all inputs of the plan.
     seen: null,
   });
   return (
@@ -74,12 +73,12 @@ function Start({ saved }: { readonly saved: SavedPlanDetail }) {
 function Differences({ saved: { state, differences } }: { readonly saved: SavedPlanDetail }) {
   if (state !== 'saved') return null;
   if (differences.length === 0) {
-    const sentence = 'What is shown here is what a start would do.';
-    return <Sentences title="Nothing has changed since" severity="info" of={[sentence]} />;
+    const sentence = 'Starting the plan will do exactly what is shown here.';
+    return <Sentences title="Nothing has changed since the plan was saved" severity="info" of={[sentence]} />;
   }
   const sentences = differences.map(({ message }) => message);
   return (
-    <Sentences title="It can’t be started: this has changed since" severity="critical" of={sentences}>
+    <Sentences title="The plan cannot be started because of these changes" severity="critical" of={sentences}>
       <Anchor component={Link} to={DASHBOARD_PATHS.newPlan} inherit>
         Plan again
       </Anchor>

@@ -43,7 +43,7 @@ export function PlansPage() {
             items={items}
             columns={COLUMNS}
             idOf={({ id }) => id}
-            empty="No plan is saved. Plan a rollout, look at what it would do, and save it."
+            empty="No saved plans. Plan a rollout, review it and save it."
           />
         )}
       </Loaded>

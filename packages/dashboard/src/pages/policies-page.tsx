@@ -7,6 +7,7 @@ import {
   policyText,
 } from '@hoodcloud/contracts/http/policy-text';
 import { Code } from '@mantine/core';
+import { localTimes } from '../api/local-time.ts';
 import { itemsOf, usePolicies } from '../api/queries.ts';
 import { Ago } from '../components/ago.tsx';
 import { Listed } from '../components/listed.tsx';
@@ -15,7 +16,7 @@ import { StatusMark } from '../components/status-mark.tsx';
 import { useNow } from '../components/use-now.ts';
 import type { Column } from '../components/virtual-rows.tsx';
 
-/** How a freeze is marked: as the status whose colour it has. */
+/** Each freeze state borrows the colour of a status. */
 const MARKS: Readonly<Record<FreezeState, string>> = {
   stands: 'warning',
   next: 'running',
@@ -32,12 +33,12 @@ function columnsOf(all: readonly PolicyView[]): readonly Column<PolicyView>[] {
       cell: ({ kind, name }) => <span className="mono">{`${kind}/${name}`}</span>,
     },
     {
-      name: 'What it says',
+      name: 'Rule',
       width: '3fr',
       wide: true,
       cell: (policy) => (
         <>
-          <div>{policyText(policy)}</div>
+          <div>{localTimes(policyText(policy))}</div>
           <FreezeMark policy={policy} all={all} />
         </>
       ),
@@ -56,15 +57,15 @@ function columnsOf(all: readonly PolicyView[]): readonly Column<PolicyView>[] {
   ];
 }
 
-/** Whether a freeze stands now or next. */
+/** Shows whether a freeze is active, upcoming or over. */
 function FreezeMark({ policy, all }: { readonly policy: PolicyView; readonly all: readonly PolicyView[] }) {
   const now = useNow();
   const state = freezeState(policy, all, now);
   if (state === null) return null;
-  return <StatusMark status={MARKS[state]} text={freezeStateText(policy, all, now) ?? ''} />;
+  return <StatusMark status={MARKS[state]} text={localTimes(freezeStateText(policy, all, now) ?? '')} />;
 }
 
-/** The rules over the whole fleet: what they say, whom they cover, who changed them last. */
+/** The fleet-wide policies: their rules, the nodes they cover and who changed them last. */
 export function PoliciesPage() {
   const list = usePolicies();
   return (
@@ -77,8 +78,8 @@ export function PoliciesPage() {
         idOf={({ id }) => id}
         empty={
           <>
-            There is none: nothing limits when nodes are changed, or how many at once. Write budgets, windows and
-            freezes into a file, then <Code>hoodctl apply -f policies.yaml</Code>.
+            No policies found. Write disruption budgets, maintenance windows and freezes into a file, then run{' '}
+            <Code>hoodctl apply -f policies.yaml</Code>.
           </>
         }
       />

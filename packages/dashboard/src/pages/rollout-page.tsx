@@ -27,11 +27,11 @@ import { RolloutNodeRows } from '../rollout/rollout-node-rows.tsx';
 import { RolloutRules } from '../rollout/rollout-rules.tsx';
 import { ThresholdGauge } from '../rollout/threshold-gauge.tsx';
 
-/** One rollout: where it stands and why, what can be ordered, its batches, its nodes, its history. */
+/** One rollout: its status, actions, batches, nodes and history. */
 export function RolloutPage() {
   const { id = '' } = useParams();
   const rollout = useRollout(id);
-  // asked for at once with the rollout, not after it: over ten thousand nodes it takes the server longest
+  // Fetched in parallel with the rollout, because these are the slowest queries at ten thousand nodes.
   useRolloutBatches(id);
   useNewestRolloutEvents(id);
   useRolloutNodes(id, {});
@@ -53,7 +53,7 @@ function Whole({ rollout }: { readonly rollout: RolloutDetail }) {
       </PageHead>
       <div className="two">
         <div>
-          <Panel title="Where it stands">
+          <Panel title="Status">
             <Where rollout={rollout} />
           </Panel>
           <RolloutRules rollout={rollout} />
@@ -66,7 +66,7 @@ function Whole({ rollout }: { readonly rollout: RolloutDetail }) {
             <ThresholdGauge rollout={rollout} />
           </Panel>
         </div>
-        <Panel title="Timeline (UTC)">
+        <Panel title="Timeline">
           <Loaded query={events} what="the events">
             {(page) => <EventTimeline page={page} />}
           </Loaded>
@@ -85,28 +85,28 @@ function Where({ rollout }: { readonly rollout: RolloutDetail }) {
   const changed = rollout.manifest_drift === 'changed' || rollout.manifest_drift === 'missing';
   return (
     <>
-      <Why title={rollout.status === 'running' ? 'Now' : 'Why'} reasons={rollout.why} />
+      <Why title={rollout.status === 'running' ? 'Now' : 'Reason'} reasons={rollout.why} />
       <Facts
         of={[
           ['Status', <StatusMark key="status" status={rollout.status} />],
           ['Since', <Ago key="since" at={rollout.status_changed_at} />],
           ['Progress', progressOf(rollout)],
           ['Chain', chain && <ChainHeight key="chain" chain={chain} />],
-          ['In flight', rollout.in_flight_nodes],
+          ['In progress', rollout.in_flight_nodes],
           ['Strategy', `${strategy}, ${size} at a time${strategy === 'canary' ? `, ${canaries} canary first` : ''}`],
-          ['Health', `each node is watched for ${renderDuration(rollout.health_wait_ms)}`],
+          ['Health', `each node is observed for ${renderDuration(rollout.health_wait_ms)}`],
           ['Migration', rollout.migration_type],
           [
             'Manifest',
             rollout.upgrade_id &&
-              `${rollout.upgrade_id}${changed ? ` (${rollout.manifest_drift} since; the rollout keeps what it stored)` : ''}`,
+              `${rollout.upgrade_id}${changed ? ` (${rollout.manifest_drift} since creation; the rollout uses its stored copy)` : ''}`,
           ],
           ['Recovery plan', rollout.recovery_plan],
           [
             'Group',
             rollout.group_id && (
               <Anchor component={Link} to={placeOf('group', rollout.group_id)} inherit>
-                the group it belongs to
+                open the group
               </Anchor>
             ),
           ],

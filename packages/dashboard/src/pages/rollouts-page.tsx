@@ -27,7 +27,7 @@ const COLUMNS: readonly Column<RolloutView>[] = [
   { name: 'Status', width: '0.9fr', cell: ({ status }) => <StatusMark status={status} /> },
   { name: 'Progress', width: '1.3fr', cell: progressOf },
   {
-    name: 'Why',
+    name: 'Reason',
     width: '2.4fr',
     wide: true,
     cell: (rollout) => reasonsOf(rollout)[0]?.sentence ?? '–',
@@ -58,11 +58,7 @@ export function RolloutsPage() {
         what="rollouts"
         columns={COLUMNS}
         idOf={({ id }) => id}
-        empty={
-          status === null
-            ? 'There is no rollout yet: plan one, look at what it would do, and start it.'
-            : 'No rollout has this status.'
-        }
+        empty={status === null ? 'No rollouts yet. Plan one, review it and start it.' : 'No rollout has this status.'}
       />
     </>
   );

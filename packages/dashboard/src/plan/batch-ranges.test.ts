@@ -13,7 +13,7 @@ const batch = (index: number, nodes: number, canary = false) => ({
   })),
 });
 
-it('a few batches are a line each, an offline node says so', () => {
+it('a few batches get a line each, and offline nodes are marked', () => {
   expect(plannedRanges([batch(0, 1, true), batch(1, 2), batch(2, 2)])).toEqual([
     { first: 0, last: 0, canary: true, of: null, nodes: 1, names: ['n0-0'] },
     { first: 1, last: 1, canary: false, of: null, nodes: 2, names: ['n1-0', 'n1-1 (offline)'] },
@@ -21,7 +21,7 @@ it('a few batches are a line each, an offline node says so', () => {
   ]);
 });
 
-it('many alike are one line, and canaries and a smaller last one keep theirs', () => {
+it('many similar batches share a line, except canaries and a smaller last batch', () => {
   const batches = [batch(0, 2, true), ...Array.from({ length: 2000 }, (_, at) => batch(at + 1, 2)), batch(2001, 1)];
   expect(plannedRanges(batches).map(({ first, last, nodes }) => [first, last, nodes])).toEqual([
     [0, 0, 2],

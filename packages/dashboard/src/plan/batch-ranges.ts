@@ -2,20 +2,20 @@ import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 
 type PlanBatch = RolloutPlanView['batches'][number];
 
-/** Neighbouring batches of one size: thousands of batches are a few lines. */
+/** Adjacent batches of the same size, so that thousands of batches take a few lines. */
 export interface PlannedRange {
   readonly first: number;
   readonly last: number;
   readonly canary: boolean;
-  /** Which nodes those are, where batches were named. */
+  /** The selector of the batches, if they have one. */
   readonly of: string | null;
-  /** Of each batch. */
+  /** Nodes per batch. */
   readonly nodes: number;
-  /** Of all of them. */
+  /** The node names of all batches in the range. */
   readonly names: readonly string[];
 }
 
-/** Batches that are alike together; `most` single ones are left as they are. */
+/** Merges similar adjacent batches if there are more than `most`. */
 export function plannedRanges(batches: readonly PlanBatch[], most = 12): PlannedRange[] {
   const ranges: PlannedRange[] = [];
   for (const { index, canary, of, nodes } of batches) {

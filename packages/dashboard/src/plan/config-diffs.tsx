@@ -2,7 +2,7 @@ import { checksumsText, configText } from '@hoodcloud/contracts/http/plan-text';
 import type { ConfigDiffView } from '@hoodcloud/contracts/http/rollout-plan';
 import { Text } from '@mantine/core';
 
-/** What becomes of each config file, line by line where that is known; secrets were masked by the server. */
+/** The change to each config file, as a diff where one is available. The server has masked secrets. */
 export function ConfigDiffs({ diffs }: { readonly diffs: readonly ConfigDiffView[] }) {
   if (diffs.length === 0) return <Text c="dimmed">No config file changes.</Text>;
   return (

@@ -6,7 +6,7 @@ import type { FieldProblems, PlanForm } from './plan-form.ts';
 
 const STRATEGY_WORDS = {
   rolling: 'rolling: batch after batch',
-  canary: 'canary: a few first, watched, then batch after batch',
+  canary: 'canary: a few nodes first, then batch after batch',
   all_at_once: 'all at once: for a deadline',
 } as const;
 
@@ -16,7 +16,7 @@ interface Fields {
   readonly problems: FieldProblems;
 }
 
-/** Everything that describes a rollout; a problem is read at the field it is about. */
+/** The fields of the rollout form. Each error is shown at its field. */
 export function PlanFields({
   chains,
   manifests,
@@ -50,7 +50,7 @@ function What({
     <SimpleGrid cols={{ base: 1, sm: 2 }}>
       <Select
         label="Chain"
-        description="One rollout at a time changes a chain"
+        description="A chain can have one active rollout at a time"
         placeholder="Choose a chain"
         data={chains.map(({ chain_profile_id, nodes }) => ({
           value: chain_profile_id,
@@ -66,7 +66,7 @@ function What({
         description={
           chosen
             ? `${chosen.binary_name} ${chosen.target_version} for nodes of type ${chosen.node_type}, migration ${chosen.migration_type}`
-            : 'The manifests of the chain; one that can not be used is greyed out.'
+            : 'The manifests of the chain; invalid ones are disabled'
         }
         placeholder={form.chain === null ? 'Choose a chain first' : 'Choose an upgrade'}
         disabled={form.chain === null}
@@ -98,7 +98,7 @@ function How({ form, change, problems, fork }: Fields & { readonly fork: Fork | 
     <SimpleGrid cols={{ base: 1, xs: 2, md: 3 }}>
       <Select
         label="Strategy"
-        description={fork ? 'Set by the fork' : 'How nodes follow one another'}
+        description={fork ? 'Set by the fork' : 'The order in which nodes are upgraded'}
         disabled={fork !== undefined}
         data={ROLLOUT_STRATEGIES.map((value) => ({ value, label: STRATEGY_WORDS[value] }))}
         value={form.strategy}
@@ -108,12 +108,12 @@ function How({ form, change, problems, fork }: Fields & { readonly fork: Fork | 
       />
       {form.strategy === 'canary' && text('canarySize', 'Canaries', 'Nodes of the first batch', 'canary_size')}
       {form.strategy !== 'all_at_once' && text('batchSize', 'Batch size', 'Nodes at a time', 'batch_size')}
-      {!fork && text('maxInFlight', 'In flight at most', 'Empty: as many as a batch has', 'max_in_flight')}
-      {text('threshold', 'Failures borne, %', 'Of the nodes attempted', 'failure_threshold')}
-      {text('healthWait', 'Watched for, seconds', "Empty: as the chain's profile says", 'health_wait_ms')}
+      {!fork && text('maxInFlight', 'Maximum concurrent upgrades', 'Default: the whole batch', 'max_in_flight')}
+      {text('threshold', 'Failure threshold, %', 'Of the nodes attempted', 'failure_threshold')}
+      {text('healthWait', 'Observation time, seconds', 'Default: from the chain profile', 'health_wait_ms')}
       <TextInput
         label="Not before"
-        description="By your clock; empty: at once"
+        description="Local time; default: immediately"
         type="datetime-local"
         value={form.startAt}
         onChange={(event) => change({ startAt: event.currentTarget.value })}
@@ -121,7 +121,7 @@ function How({ form, change, problems, fork }: Fields & { readonly fork: Fork | 
       />
       <Select
         label="Offline nodes"
-        description="At their turn"
+        description="When their turn comes"
         data={[
           { value: 'skip', label: 'are skipped' },
           { value: 'wait', label: 'are waited for' },
@@ -133,11 +133,11 @@ function How({ form, change, problems, fork }: Fields & { readonly fork: Fork | 
       />
       <Select
         label="Late nodes"
-        description="That join or come back while it runs"
+        description="Nodes that join or reconnect during the rollout"
         disabled={fork !== undefined}
         data={[
-          { value: 'ignore', label: 'are left out' },
-          { value: 'include', label: 'come after all others' },
+          { value: 'ignore', label: 'are ignored' },
+          { value: 'include', label: 'are upgraded last' },
         ]}
         value={form.late}
         onChange={(late) => late !== null && change({ late })}
@@ -146,16 +146,16 @@ function How({ form, change, problems, fork }: Fields & { readonly fork: Fork | 
       />
       <Select
         label="Configs edited on a host"
-        description="Empty: as the manifest says"
+        description="Default: from the manifest"
         data={[
-          { value: 'fail', label: 'fail the upgrade there' },
+          { value: 'fail', label: 'fail the upgrade of that node' },
           { value: 'overwrite', label: 'are overwritten' },
         ]}
         value={form.drift}
         onChange={(drift) => change({ drift })}
         error={problems.drift_policy}
         clearable
-        clearButtonProps={{ 'aria-label': 'As the manifest says' }}
+        clearButtonProps={{ 'aria-label': "Use the manifest's setting" }}
       />
     </SimpleGrid>
   );
@@ -179,12 +179,12 @@ function Overrides({ form, change, problems, breaking }: Fields & { readonly bre
       {(breaking || problems.acknowledge_state_risk !== undefined) &&
         box(
           'acknowledgeStateRisk',
-          'The chain’s data may not go back: I have read the recovery plan',
+          'I understand that chain state may not be recoverable by a rollback, and I have read the recovery plan',
           problems.acknowledge_state_risk,
         )}
-      {box('retryFailed', 'Offer the version again to nodes that failed it before')}
-      {box('skipValidation', 'Do not wait for a proof of health after an upgrade')}
-      {box('forceContinue', 'Go on whatever fails')}
+      {box('retryFailed', 'Include nodes on which this version failed before')}
+      {box('skipValidation', 'Skip the health check after each upgrade')}
+      {box('forceContinue', 'Ignore the failure threshold')}
     </Stack>
   );
 }

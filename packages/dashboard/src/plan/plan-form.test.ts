@@ -47,23 +47,23 @@ describe('the form of a rollout', () => {
     ['failure_threshold', { threshold: '101' }],
     ['max_in_flight', { maxInFlight: '-1' }],
     ['health_wait_ms', { healthWait: 'soon' }],
-  ])('names %s when it is no number that fits: %o', (field, typed) => {
+  ])('reports an invalid number in %s: %o', (field, typed) => {
     expect(Object.keys(formProblems({ ...FORM, ...typed }))).toEqual([field]);
   });
 
-  it('asks for no size of batches where all go at once', () => {
+  it('needs no batch size for all_at_once', () => {
     const form = { ...FORM, strategy: 'all_at_once' as const, batchSize: '' };
     expect(formProblems(form)).toEqual({});
     expect(requestOf(form, MANIFEST)).not.toHaveProperty('batch_size');
   });
 
-  it('sends the time that nothing starts before in UTC, and none when none was chosen', () => {
+  it('sends the start time in UTC, and omits it if none was chosen', () => {
     const startAt = '2026-12-05T22:00';
     expect(requestOf({ ...FORM, startAt }, MANIFEST).start_at).toBe(new Date(startAt).toISOString());
     expect(requestOf(FORM, MANIFEST)).not.toHaveProperty('start_at');
   });
 
-  it('sends shares as shares and seconds as milliseconds, and leaves to the chain what was left empty', () => {
+  it('converts percent to a fraction and seconds to milliseconds, and omits empty fields', () => {
     expect(requestOf({ ...FORM, threshold: '12.5', healthWait: '90' }, MANIFEST)).toMatchObject({
       chain_profile_id: 'demo',
       node_type: 'validator',
@@ -75,7 +75,7 @@ describe('the form of a rollout', () => {
     expect(requestOf(FORM, MANIFEST)).not.toHaveProperty('drift_policy');
   });
 
-  it('shows what the server found at its field, and what has none beside the form', () => {
+  it('assigns server errors to their fields and returns the rest', () => {
     const errors = [
       { field: 'body.request.batch_size', code: 'too_small', message: 'is too small' },
       { field: 'strategy', code: 'rule', message: 'A breaking migration needs canaries.' },

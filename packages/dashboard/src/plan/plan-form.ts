@@ -3,7 +3,7 @@ import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import type { CreateRolloutInput } from '@hoodcloud/contracts/http/rollout-requests';
 import type { RolloutStrategyName } from '@hoodcloud/domain/rollout-strategy-name';
 
-/** What is typed and chosen; numbers are texts until they are sent. */
+/** The form's values. Numbers stay strings until they are sent. */
 export interface PlanForm {
   readonly chain: string | null;
   readonly upgrade: string | null;
@@ -13,12 +13,12 @@ export interface PlanForm {
   /** Per cent. */
   readonly threshold: string;
   readonly maxInFlight: string;
-  /** Seconds; empty: what the chain's profile says. */
+  /** Seconds; empty uses the chain profile's value. */
   readonly healthWait: string;
-  /** By the browser's clock, `2026-12-05T22:00`; empty: at once. */
+  /** Local time, `2026-12-05T22:00`; empty starts immediately. */
   readonly startAt: string;
   readonly offline: 'skip' | 'wait';
-  /** Null: what the manifest says. */
+  /** Null uses the manifest's setting. */
   readonly drift: 'fail' | 'overwrite' | null;
   readonly late: 'ignore' | 'include';
   readonly retryFailed: boolean;
@@ -51,7 +51,7 @@ export function formFor(form: PlanForm, manifest: ManifestView | undefined): Pla
   return manifest?.upgrade?.fork ? { ...form, strategy: 'all_at_once', maxInFlight: '', late: 'ignore' } : form;
 }
 
-/** By the API's name of the field: what is wrong with it. */
+/** Error messages, keyed by API field name. */
 export type FieldProblems = Readonly<Record<string, string>>;
 
 interface NumberField {
@@ -75,7 +75,7 @@ function numbersOf(form: PlanForm): NumberField[] {
 
 const whole = (field: string, text: string): NumberField => ({ field, text, least: 1, whole: true });
 
-/** What must be put right before the control plane can be asked; the rules themselves are the server's. */
+/** Input errors to fix before the request is sent. The server checks the rollout rules. */
 export function formProblems(form: PlanForm): FieldProblems {
   const problems: Record<string, string> = {};
   if (form.chain === null) problems.chain_profile_id = 'Choose a chain.';
@@ -115,7 +115,7 @@ export function requestOf(form: PlanForm, manifest: ManifestView): CreateRollout
   };
 }
 
-/** Fields that the form has: what the server says of another one is told beside the form. */
+/** The fields that the form has. Errors for other fields are shown below the form. */
 const FIELDS = [
   'chain_profile_id',
   'upgrade_id',
@@ -132,7 +132,7 @@ const FIELDS = [
   'acknowledge_state_risk',
 ];
 
-/** Tells each thing that the server found where it is put right; what belongs to no field is left over. */
+/** Assigns server errors to form fields, and returns the others in `rest`. */
 export function fieldProblems(errors: readonly FieldError[]): { fields: FieldProblems; rest: string[] } {
   const fields: Record<string, string> = {};
   const rest: string[] = [];

@@ -2,6 +2,7 @@ import { artifactText, estimateText, hooksText, scheduleText, shareText } from '
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import { forkText } from '@hoodcloud/domain/fork/fork';
 import type { ReactNode } from 'react';
+import { localTimes } from '../api/local-time.ts';
 import { Facts } from '../components/facts.tsx';
 import { Panel } from '../components/panel.tsx';
 import { ConfigDiffs } from './config-diffs.tsx';
@@ -9,12 +10,12 @@ import './plan.css';
 import { PlannedBatches } from './planned-batches.tsx';
 import { Sentences } from './sentences.tsx';
 
-/** A plan: what is wrong and what is dangerous first, then what would happen. */
+/** A plan: violations and warnings first, then what would happen. */
 export function PlanPanels({ plan }: { readonly plan: RolloutPlanView }) {
   return (
     <>
       <Sentences
-        title="It can’t be created like this"
+        title="The request is invalid"
         severity="critical"
         of={plan.violations.map(({ message }) => message)}
       />
@@ -26,9 +27,9 @@ export function PlanPanels({ plan }: { readonly plan: RolloutPlanView }) {
         <PlannedBatches plan={plan} />
       </Panel>
       {plan.ineligible.length > 0 && (
-        <Panel title={`Left out: ${plan.ineligible.length}`}>
+        <Panel title={`Skipped: ${plan.ineligible.length}`}>
           {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, so the keyboard must reach it */}
-          <ul className="plan-list plan-scroll" tabIndex={0} aria-label="Nodes that are left out">
+          <ul className="plan-list plan-scroll" tabIndex={0} aria-label="Skipped nodes">
             {plan.ineligible.map(({ node_id, node_name, reason }) => (
               <li key={node_id}>
                 <b>{node_name}</b>: {reason.sentence}
@@ -63,9 +64,9 @@ function factsOf(plan: RolloutPlanView): [string, ReactNode][] {
     ...(plan.fork === undefined ? [] : [['Fork', forkText(plan.fork)] as [string, ReactNode]]),
     ['Migration', `${plan.migration_type}, rollback tier ${plan.rollback_tier}`],
     ['Duration', estimateText(plan)],
-    ['First start', scheduleText(plan)],
+    ['First start', localTimes(scheduleText(plan))],
     ['Down at once', plan.shares.map(shareText).join('; ')],
-    ...(vendor === null ? [] : [["Vendor's steps", vendor] as [string, ReactNode]]),
-    ['Failures borne', plan.failures_allowed === null ? 'no limit' : String(plan.failures_allowed)],
+    ...(vendor === null ? [] : [['Hooks', vendor] as [string, ReactNode]]),
+    ['Failure limit', plan.failures_allowed === null ? 'no limit' : String(plan.failures_allowed)],
   ];
 }

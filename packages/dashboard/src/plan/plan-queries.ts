@@ -6,7 +6,7 @@ import { useQuery } from '@tanstack/react-query';
 import { TOPICS } from '../api/queries.ts';
 import { useSession } from '../session/session.tsx';
 
-/** Manifests of a chain; nothing is asked before one is chosen. */
+/** The manifests of a chain. Nothing is fetched until a chain is chosen. */
 export function useManifestChoice(chain: string | null) {
   const { api } = useSession();
   return useQuery({

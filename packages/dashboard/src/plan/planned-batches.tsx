@@ -4,10 +4,10 @@ import { type PlannedRange, plannedRanges } from './batch-ranges.ts';
 
 /** A batch with more nodes is drawn as a bar. */
 const MOST_CELLS = 60;
-/** Nobody reads more names in a row. */
+/** Longer lists of names are truncated. */
 const MOST_NAMES = 40;
 
-/** The batches that a plan has, in their order: each node a square, and its name. */
+/** The planned batches in order, with a square and the name for each node. */
 export function PlannedBatches({ plan }: { readonly plan: RolloutPlanView }) {
   if (plan.batches.length === 0) return <Text c="dimmed">No node would be upgraded.</Text>;
   return (

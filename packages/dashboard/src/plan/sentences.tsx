@@ -1,6 +1,6 @@
 import type { ReactNode } from 'react';
 
-/** Sentences that matter, together; nothing where there are none. */
+/** A titled list of messages. Renders nothing if the list is empty. */
 export function Sentences({
   title,
   severity,

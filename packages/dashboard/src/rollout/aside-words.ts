@@ -1,17 +1,17 @@
 import type { RolloutOverrides } from '@hoodcloud/contracts/http/policies';
 import { renderDuration } from '@hoodcloud/domain/duration-text';
 
-/** How long a rule that is set aside here stays so; `hoodctl rollout override --for` says another time. */
+/** How long an override from the dashboard lasts. `hoodctl rollout override --for` can set another duration. */
 export const ASIDE_SECONDS = 4 * 3600;
 
-/** What it means to set a rule aside, before it is done. */
+/** The confirmation text for an override. */
 export function asideConsequence({
   persons,
   agreed,
   nodes,
 }: Pick<RolloutOverrides['holding'][number], 'persons' | 'agreed' | 'nodes'>): string {
   const which = nodes === 1 ? '1 node' : `${nodes} nodes`;
-  const holds = `It holds for ${renderDuration(ASIDE_SECONDS * 1000)}, for this rollout alone`;
+  const holds = `The override lasts ${renderDuration(ASIDE_SECONDS * 1000)} and applies only to this rollout`;
   if (agreed.length + 1 < persons) return `${holds}. A second person must agree too before ${which} may start.`;
-  return `${holds}: ${which} may start that wait for it now.`;
+  return `${holds}. ${which} blocked by this rule may start.`;
 }

@@ -7,7 +7,7 @@ type Range = RolloutBatchesView['items'][number];
 /** A batch with more nodes is drawn as a bar: single nodes would be too small to see. */
 const MOST_CELLS = 60;
 
-/** Every batch in its order: each node a square, or a bar of shares, with the same in words; batches alike in one line. */
+/** The batches in order, as squares or a proportional bar with a text summary. Similar batches share a line. */
 export function BatchPicture({
   rollout,
   batches,

@@ -1,26 +1,29 @@
 import type { RolloutGroupControlKind } from '@hoodcloud/domain/rollout-group-control';
 
-/** What each control of a group does, before it is done. */
+/** The button label and confirmation text of each group action. */
 export const GROUP_CONTROL_WORDS: Readonly<
   Record<RolloutGroupControlKind, { readonly button: string; readonly consequence: string }>
 > = {
   start: {
     button: 'Start',
-    consequence: 'The first component begins to be upgraded; the others follow in their order.',
+    consequence: 'The components will be upgraded in sequence, starting with the first.',
   },
-  pause: { button: 'Pause', consequence: 'No further node begins in any component; those under way will end first.' },
-  resume: { button: 'Resume', consequence: 'The group goes on where it stands; failures so far count as known.' },
+  pause: {
+    button: 'Pause',
+    consequence: 'No more nodes will start in any component. Upgrades in progress will finish.',
+  },
+  resume: { button: 'Resume', consequence: 'The group continues where it paused. Earlier failures no longer count.' },
   cancel: {
     button: 'Cancel group',
-    consequence: 'It ends for good. Nodes under way will end first; what was upgraded keeps the new version.',
+    consequence:
+      'The group stops permanently. Upgrades in progress will finish, and upgraded nodes keep the new version.',
   },
   rollback: {
     button: 'Roll back',
-    consequence:
-      'Every upgraded component gets its previous version back, in reverse order, each node with a stop and a start.',
+    consequence: 'Every upgraded component will be rolled back, in reverse order. Each node is restarted.',
   },
   skip: {
     button: 'Skip component',
-    consequence: 'The component the group stands at is left out; the next one begins.',
+    consequence: 'The current component is skipped and the next one starts.',
   },
 };

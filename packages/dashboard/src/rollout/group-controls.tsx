@@ -5,11 +5,11 @@ import { OrderButton } from '../components/order-button.tsx';
 import { useSession } from '../session/session.tsx';
 import { GROUP_CONTROL_WORDS } from './group-control-words.ts';
 
-/** Those of a group that are legal now. */
+/** The actions that a group currently allows. */
 export function GroupControls({ group }: { readonly group: RolloutGroupDetail }) {
   const { api } = useSession();
   return (
-    <Group gap="xs" role="group" aria-label="Controls of the group">
+    <Group gap="xs" role="group" aria-label="Group actions">
       {group.legal_controls.map((kind) => {
         const { button, consequence } = GROUP_CONTROL_WORDS[kind];
         const question = () => ({

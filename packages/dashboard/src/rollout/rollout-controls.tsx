@@ -6,16 +6,16 @@ import { OrderButton } from '../components/order-button.tsx';
 import { useSession } from '../session/session.tsx';
 import { wordsOf } from './control-words.ts';
 
-/** Those of the whole rollout that are legal now; a node's own are in its row. */
+/** The actions that a rollout currently allows. Per-node actions are in the node's row. */
 export function RolloutControls({
   rollout,
   refusal = null,
   wanted = null,
 }: {
   readonly rollout: RolloutDetail;
-  /** What the rollout waits for: it comes first. */
+  /** The action that the rollout is waiting for. It is shown first. */
   readonly wanted?: RolloutControlKind | null;
-  /** Why this caller may not approve; null: it may. */
+  /** Why this user may not approve; null if they may. */
   readonly refusal?: string | null;
 }) {
   const { api } = useSession();
@@ -33,7 +33,7 @@ export function RolloutControls({
     };
   };
   return (
-    <Group gap="xs" role="group" aria-label="Controls of the rollout">
+    <Group gap="xs" role="group" aria-label="Rollout actions">
       {kinds.map((kind) => (
         <OrderButton
           key={kind}

@@ -4,7 +4,7 @@ import type { RolloutNodeFilter } from '../api/queries.ts';
 
 const STATUSES = NODE_UPGRADE_STATUSES.map((status) => ({ value: status, label: status.replaceAll('_', ' ') }));
 
-/** Which nodes of a rollout are listed; the server looks for them. */
+/** Server-side filters for the nodes of a rollout. */
 export function RolloutNodeFilters({
   filter,
   onChange,

@@ -19,7 +19,7 @@ import { CONTROL_WORDS } from './control-words.ts';
 import { RolloutNodeFilters } from './rollout-node-filters.tsx';
 import { TimeInPhase } from './time-in-phase.tsx';
 
-/** Each node: its phase with the time in it, and why it is there, in one sentence. */
+/** The nodes of a rollout, each with its phase, elapsed time and reason. */
 export function RolloutNodeRows({ rollout }: { readonly rollout: RolloutDetail }) {
   const [filter, setFilter] = useState<RolloutNodeFilter>({});
   const [asked] = useDebouncedValue(filter, 250);
@@ -60,11 +60,11 @@ export function RolloutNodeRows({ rollout }: { readonly rollout: RolloutDetail }
     { name: 'Status', width: '1fr', cell: ({ status }) => <StatusMark status={status} /> },
     { name: 'Phase', width: '1.2fr', cell: (node) => <TimeInPhase node={node} /> },
     ...(rollout.stage
-      ? [{ name: 'Ready ahead', width: '1.2fr', cell: (node: RolloutNodeView) => stagedText(node) ?? '–' }]
+      ? [{ name: 'Staged', width: '1.2fr', cell: (node: RolloutNodeView) => stagedText(node) ?? '–' }]
       : []),
-    { name: 'Why', width: '3fr', wide: true, cell: (node) => sentencesOf(node.why) },
+    { name: 'Reason', width: '3fr', wide: true, cell: (node) => sentencesOf(node.why) },
     {
-      name: 'Controls',
+      name: 'Actions',
       width: '0.8fr',
       cell: (node) => {
         const kind = controlOf(rollout, node);
@@ -90,15 +90,13 @@ export function RolloutNodeRows({ rollout }: { readonly rollout: RolloutDetail }
         columns={columns}
         idOf={({ node_id }) => node_id}
         onSight={onSight}
-        empty={
-          rollout.total_nodes === 0 ? 'The nodes are chosen when the rollout starts.' : 'No node of the rollout fits.'
-        }
+        empty={rollout.total_nodes === 0 ? 'The nodes are chosen when the rollout starts.' : 'No nodes match.'}
       />
     </>
   );
 }
 
-/** What can be ordered for the node now; the API has the last word. */
+/** The action to offer for a node. The API makes the final check. */
 function controlOf({ legal_controls }: RolloutDetail, node: RolloutNodeView): 'retry' | 'skip' | null {
   const kind = controlFor(node);
   return kind !== null && legal_controls.includes(kind) ? kind : null;

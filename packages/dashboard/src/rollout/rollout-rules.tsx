@@ -4,6 +4,7 @@ import { agreedText, asideText } from '@hoodcloud/contracts/http/policy-text';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { isEndedRollout } from '@hoodcloud/domain/rollout-status';
 import { Text } from '@mantine/core';
+import { localTimes } from '../api/local-time.ts';
 import { useRolloutOverrides } from '../api/queries.ts';
 import { Ago } from '../components/ago.tsx';
 import { OrderButton } from '../components/order-button.tsx';
@@ -14,7 +15,7 @@ import { ASIDE_SECONDS, asideConsequence } from './aside-words.ts';
 type Held = RolloutOverrides['holding'][number];
 type Aside = RolloutOverrides['items'][number];
 
-/** Which rules hold nodes of a rollout back, and which were set aside for it; nothing where there is neither. */
+/** The rules that block a rollout's nodes, and its overrides. Renders nothing if there are neither. */
 export function RolloutRules({ rollout }: { readonly rollout: RolloutDetail }) {
   const { data } = useRolloutOverrides(rollout.id);
   if (data === undefined) return null;
@@ -39,30 +40,30 @@ function Holding({ held, rolloutId }: { readonly held: Held; readonly rolloutId:
   const me = useIdentity()?.actor;
   const haveAgreed = me !== undefined && agreed.includes(me);
   const question = () => ({
-    title: `Set ${rule} aside for this rollout`,
+    title: `Override ${rule} for this rollout`,
     consequence: asideConsequence(held),
-    button: 'Set aside',
+    button: 'Override',
     grave: true,
     path: PATHS.rolloutOverrides(rolloutId),
     body: { rule, expires_in_seconds: ASIDE_SECONDS },
-    seen: null, // the API refuses what holds nothing any more
+    seen: null, // the API rejects an override of a rule that no longer blocks
   });
   return (
     <li className="card manifest">
       <strong className="mono">{rule}</strong>
       <div>{reason.sentence}</div>
       <Text size="sm">
-        {nodes === 1 ? '1 node waits' : `${nodes} nodes wait`}. To set it aside: {agreedText(held)}.
+        {nodes === 1 ? '1 node is' : `${nodes} nodes are`} waiting. To override: {agreedText(held)}.
       </Text>
       {haveAgreed && (
         <Text size="sm" role="note" fw={600}>
-          You have agreed; somebody else must, too.
+          You have agreed. A second person must also agree.
         </Text>
       )}
       <OrderButton
         small
-        label="Set aside"
-        ariaLabel={`Set aside ${rule}`}
+        label="Override"
+        ariaLabel={`Override ${rule}`}
         question={question}
         scope="override"
         barred={haveAgreed}
@@ -77,7 +78,7 @@ function SetAside({ aside }: { readonly aside: Aside }) {
     <li className="card manifest">
       <strong className="mono">{rule}</strong>
       <div>
-        Set aside {asideText(aside)}: {actor}, <Ago at={created_at} />: “{reason}”
+        Override {localTimes(asideText(aside))}: {actor}, <Ago at={created_at} />: “{reason}”
       </div>
     </li>
   );

@@ -3,7 +3,7 @@ import { Text } from '@mantine/core';
 
 const percent = (ratio: number) => `${Math.round(ratio * 1000) / 10} %`;
 
-/** How near the failures are to what pauses the rollout by itself: the filled part is now, the line is the limit. */
+/** The failure ratio (the bar) against the threshold that pauses the rollout (the line). */
 export function ThresholdGauge({ rollout }: { readonly rollout: RolloutDetail }) {
   const { attempted_nodes: attempted, counted_failures: failed, failure_threshold: limit } = rollout;
   const ratio = attempted === 0 ? 0 : failed / attempted;
@@ -22,9 +22,9 @@ export function ThresholdGauge({ rollout }: { readonly rollout: RolloutDetail })
 }
 
 function limitText(rollout: RolloutDetail): string {
-  if (rollout.threshold_ignored) return 'The threshold is ignored: the rollout goes on whatever fails.';
+  if (rollout.threshold_ignored) return 'The threshold is ignored: the rollout continues regardless of failures.';
   const { failure_threshold: ratio, min_attempted: least, max_failures: most } = rollout;
   const absolute = most === null ? '' : `, or more than ${most} nodes`;
   const from = least > 1 ? ` once ${least} were attempted` : '';
-  return `It pauses itself above ${percent(ratio)}${from}${absolute}.`;
+  return `The rollout pauses above ${percent(ratio)}${from}${absolute}.`;
 }

@@ -3,7 +3,7 @@ import { renderDuration } from '@hoodcloud/domain/duration-text';
 import { isInFlight } from '@hoodcloud/domain/node-upgrade-status';
 import { useNow } from '../components/use-now.ts';
 
-/** The phase and, while an attempt is under way, how long the node is in it; afterwards how long the attempt took. */
+/** The phase with the time spent in it, or the total duration once the attempt has finished. */
 export function TimeInPhase({ node }: { readonly node: RolloutNodeView }) {
   const now = useNow();
   if (node.upgrade_phase === null) return <>–</>;

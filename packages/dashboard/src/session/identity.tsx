@@ -4,7 +4,7 @@ import type { Scope } from '@hoodcloud/contracts/http/scopes';
 import { useQuery } from '@tanstack/react-query';
 import { useSession } from './session.tsx';
 
-/** Who the API takes this session for; undefined until it has said so. */
+/** The identity of this session; undefined while it is loading. */
 export function useIdentity(): IdentityView | undefined {
   const { api } = useSession();
   const { data } = useQuery({
@@ -15,7 +15,7 @@ export function useIdentity(): IdentityView | undefined {
   return data;
 }
 
-/** Whether the API would take an order of this scope; the API has the last word. */
+/** Whether the session has this scope. The API makes the final check. */
 export function useMay(scope: Scope): boolean {
   return useIdentity()?.scopes.includes(scope) ?? false;
 }

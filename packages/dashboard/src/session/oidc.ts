@@ -1,7 +1,7 @@
 import { DASHBOARD_PATHS } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { DashboardSignIn } from '@hoodcloud/contracts/http/dashboard-sign-in';
 
-/** What must outlive the way to the provider and back; it opens nothing by itself. */
+/** Stores the state that must survive the redirect to the provider. It grants no access by itself. */
 const STORED_AS = 'hoodcloud-sign-in';
 
 interface Begun {
@@ -10,7 +10,7 @@ interface Begun {
   readonly returnTo: string;
 }
 
-/** What the provider gave; kept in memory alone. */
+/** The provider's tokens, kept only in memory. */
 export interface Tokens {
   readonly access: string;
   readonly refresh: string | null;
@@ -25,9 +25,9 @@ export function signInSettings(): DashboardSignIn | null {
   return text.startsWith('{') ? (JSON.parse(text) as DashboardSignIn) : null;
 }
 
-/** Leaves for the provider: Authorization Code with PKCE (RFC 7636, RFC 9700). @throws Error without https */
+/** Redirects to the provider: Authorization Code with PKCE (RFC 7636, RFC 9700). @throws Error without https */
 export async function beginSignIn(settings: DashboardSignIn): Promise<void> {
-  if (!isSecureContext) throw new Error('Browsers do this over https only. Open the dashboard by its https address.');
+  if (!isSecureContext) throw new Error('Single sign-on requires https. Open the dashboard at its https address.');
   const begun: Begun = { state: randomText(), verifier: randomText(), returnTo: placeToReturnTo() };
   sessionStorage.setItem(STORED_AS, JSON.stringify(begun));
   const digest = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(begun.verifier));
@@ -44,15 +44,15 @@ export async function beginSignIn(settings: DashboardSignIn): Promise<void> {
   location.assign(`${settings.authorizationEndpoint}?${query}`);
 }
 
-/** Whether the provider has just sent somebody back here. */
+/** Whether this page load is the redirect back from the provider. */
 export function isComingBack(): boolean {
   return location.pathname === DASHBOARD_PATHS.signIn && /[?&](code|error)=/.test(location.search);
 }
 
 /**
- * Takes what the provider sent back with, and gets the tokens for it. The address is cleared at once, so that the code is
- * neither in the history nor tried twice.
- * @throws Error with the sentence people read
+ * Exchanges the authorization code for tokens. The URL is cleared first, so that the code is neither kept in the
+ * browser history nor used twice.
+ * @throws Error with a message for the user
  */
 export async function finishSignIn(settings: DashboardSignIn): Promise<Tokens> {
   const answer = new URLSearchParams(location.search);
@@ -62,11 +62,11 @@ export async function finishSignIn(settings: DashboardSignIn): Promise<Tokens> {
   const error = answer.get('error');
   if (error !== null) throw new Error(`The provider refused: ${answer.get('error_description') ?? error}.`);
   if (begun === null || answer.get('state') !== begun.state) {
-    throw new Error('This sign-in was not begun in this tab. Begin it again.');
+    throw new Error('This sign-in was not started in this tab. Sign in again.');
   }
   const from = answer.get('iss'); // RFC 9207
   if (from !== null && from !== settings.issuer)
-    throw new Error(`The answer came from ${from}, not from ${settings.issuer}.`);
+    throw new Error(`The response came from ${from}, not from ${settings.issuer}.`);
   return askForTokens(settings, {
     grant_type: 'authorization_code',
     code: answer.get('code') ?? '',
@@ -82,7 +82,7 @@ export async function refreshTokens(settings: DashboardSignIn, before: Tokens): 
   return { ...tokens, refresh: tokens.refresh ?? before.refresh, id: tokens.id ?? before.id };
 }
 
-/** Ends the session at the provider too, where it can; it sends people back here. */
+/** Ends the session at the provider too, if it supports that. The provider redirects back here. */
 export function endSession(settings: DashboardSignIn, { id }: Tokens): void {
   if (settings.endSessionEndpoint === null) return;
   const query = new URLSearchParams({
@@ -100,12 +100,12 @@ async function askForTokens(settings: DashboardSignIn, asked: Record<string, str
     ...(settings.resource !== null && { resource: settings.resource }),
   });
   const response = await fetch(settings.tokenEndpoint, { method: 'POST', body, credentials: 'omit' }).catch(() => {
-    throw new Error('The provider does not answer. Sign in again, or with an API key.');
+    throw new Error('Cannot reach the provider. Try again, or sign in with an API key.');
   });
   const answer = (await response.json().catch(() => ({}))) as Record<string, unknown>;
   if (!response.ok || typeof answer.access_token !== 'string') {
-    const why = String(answer.error_description ?? answer.error ?? `it answered ${response.status}`);
-    throw new Error(`The provider gave no token: ${why}.`);
+    const why = String(answer.error_description ?? answer.error ?? `HTTP ${response.status}`);
+    throw new Error(`The provider returned no token: ${why}.`);
   }
   const text = (name: string) => (typeof answer[name] === 'string' ? answer[name] : null);
   const seconds = Number(answer.expires_in);

@@ -4,24 +4,24 @@ import { endSession, refreshTokens, signInSettings, type Tokens } from './oidc.t
 import { useComingBack } from './use-coming-back.ts';
 
 const STORED_AS = 'hoodcloud-api-key';
-/** Before a token expires a new one is asked for. */
+/** A token is renewed this long before it expires. */
 const BEFORE_EXPIRY_MS = 30_000;
 
-/** By what one is signed in. */
+/** The credential of the session. */
 export type Credential =
   | { readonly kind: 'key'; readonly key: string }
   | { readonly kind: 'oidc'; readonly tokens: Tokens };
 
 interface Session {
   readonly api: ApiClient;
-  /** Forgets key and tokens; `why` is shown where one signs in. */
+  /** Discards the key and tokens. `why` is shown on the sign-in page. */
   readonly signOut: (why?: string) => void;
 }
 
 interface Entry {
-  /** Why one has to sign in again; null the first time. */
+  /** Why the user must sign in again; null the first time. */
   readonly why: string | null;
-  /** The provider's answer is being looked at. */
+  /** The provider's response is being processed. */
   readonly busy: boolean;
   readonly signIn: (key: string) => void;
 }
@@ -31,13 +31,13 @@ const SessionContext = createContext<Session | null>(null);
 /** @throws when used outside of a session */
 export function useSession(): Session {
   const session = use(SessionContext);
-  if (session === null) throw new Error('there is no session here');
+  if (session === null) throw new Error('useSession must be used inside SessionGate');
   return session;
 }
 
 /**
- * A key lives in this tab's session storage alone, tokens in memory alone: closing the tab forgets both, and no cookie means
- * that no other site can act with them.
+ * A key is kept only in this tab's session storage, and tokens only in memory, so closing the tab discards both. There
+ * is no cookie, so other sites cannot forge requests.
  */
 export function SessionGate({
   children,
@@ -71,7 +71,7 @@ function storedKey(): Credential | null {
   return key === null ? null : { kind: 'key', key };
 }
 
-/** One session from signing in to signing out, however often its token is renewed meanwhile. */
+/** Returns the same session object from sign-in to sign-out, across token renewals. */
 function useSessionOf(credential: Credential | null, leave: (why: string | null) => void): Session | null {
   const latest = useRef({ credential, leave });
   latest.current = { credential, leave };
@@ -96,7 +96,7 @@ function useSessionOf(credential: Credential | null, leave: (why: string | null)
   }, [kind]);
 }
 
-/** Renews a token before it expires, where the provider gave the means to. */
+/** Renews the access token before it expires, if there is a refresh token. */
 function useFreshTokens(
   credential: Credential | null,
   onTokens: (credential: Credential) => void,

@@ -5,14 +5,14 @@ import { type FormEvent, useState } from 'react';
 import { ApiClient } from '../api/api-client.ts';
 import { beginSignIn, signInSettings } from './oidc.ts';
 
-/** Leads to the OpenID provider, or asks for an API key and tries it before it is kept. */
+/** Redirects to the OpenID provider, or asks for an API key and verifies it before storing it. */
 export function SignInPage({
   why,
   busy,
   signIn,
 }: {
   readonly why: string | null;
-  /** Somebody has just come back from the provider. */
+  /** The redirect back from the provider is being processed. */
   readonly busy: boolean;
   readonly signIn: (key: string) => void;
 }) {
@@ -41,7 +41,7 @@ export function SignInPage({
               hoodcloud rollout
             </Title>
             <Text c="dimmed" size="sm">
-              What you sign in with is kept in this tab only and forgotten when you close it.
+              Your credentials are stored in this tab only and discarded when you close it.
             </Text>
             {refusal !== null && (
               <Alert color="red" role="alert" variant="outline">
@@ -58,7 +58,7 @@ export function SignInPage({
             )}
             <PasswordInput
               label="API key"
-              description="hoodctl api-key create NAME prints one"
+              description="Create one with hoodctl api-key create NAME"
               value={key}
               onChange={(event) => setKey(event.currentTarget.value)}
               autoComplete="off"

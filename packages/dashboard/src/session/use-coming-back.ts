@@ -4,9 +4,9 @@ import { ApiClient } from '../api/api-client.ts';
 import { finishSignIn, isComingBack, signInSettings, type Tokens } from './oidc.ts';
 
 /**
- * Finishes what was begun at the provider, and tries the token before it is taken, so that who may do nothing here reads it
- * where one signs in.
- * @returns whether it is still at it
+ * Completes an OpenID sign-in. The token is verified against the API first, so that a user without scopes sees the
+ * error on the sign-in page.
+ * @returns whether the sign-in is still in progress
  */
 export function useComingBack(told: {
   readonly onTokens: (tokens: Tokens) => void;

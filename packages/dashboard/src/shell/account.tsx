@@ -2,7 +2,7 @@ import { ActionIcon, Menu } from '@mantine/core';
 import { useIdentity } from '../session/identity.tsx';
 import { useSession } from '../session/session.tsx';
 
-/** Who is signed in, what that one may do, and the way out. */
+/** The account menu: identity, scopes and sign-out. */
 export function Account() {
   const { signOut } = useSession();
   const identity = useIdentity();
@@ -15,7 +15,7 @@ export function Account() {
       </Menu.Target>
       <Menu.Dropdown>
         <Menu.Label>
-          {identity === undefined ? 'Signed in' : `${identity.actor} may ${identity.scopes.join(', ')}`}
+          {identity === undefined ? 'Signed in' : `${identity.actor} (${identity.scopes.join(', ')})`}
         </Menu.Label>
         <Menu.Item onClick={() => signOut()}>Sign out</Menu.Item>
       </Menu.Dropdown>

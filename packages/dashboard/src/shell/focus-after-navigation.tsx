@@ -1,7 +1,7 @@
 import { useEffect, useRef } from 'react';
 import { useLocation } from 'react-router';
 
-/** On another page the focus is at its content's beginning, so that keyboard and screen reader go on there and not in the menu. */
+/** Moves the focus to the content after navigation, so that keyboards and screen readers do not stay in the menu. */
 export function FocusAfterNavigation() {
   const { pathname } = useLocation();
   const before = useRef(pathname);

@@ -3,7 +3,7 @@ import { NavLink } from 'react-router';
 import { useApprovals, useOpenIncidents } from '../api/queries.ts';
 import { PLACES } from './places.ts';
 
-/** The ways to the pages, with how much waits for a person behind two of them. On a phone they are a menu. */
+/** The page links, with counts of pending approvals and open incidents. On a phone they collapse into a menu. */
 export function Navigation({ open, onGone }: { readonly open: boolean; readonly onGone: () => void }) {
   const waiting = useApprovals().data?.items.filter(({ needs }) => needs !== 'start').length ?? 0;
   const incidents = useOpenIncidents().data;

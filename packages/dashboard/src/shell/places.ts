@@ -1,6 +1,6 @@
 import { DASHBOARD_PATHS } from '@hoodcloud/contracts/http/dashboard-paths';
 
-/** The pages that one goes to by themselves, in the order of the menu; `key` follows `g` on the keyboard. */
+/** The top-level pages in menu order. The keyboard shortcut is `g` followed by `key`. */
 export const PLACES = [
   { name: 'Rollouts', path: DASHBOARD_PATHS.rollouts, key: 'r' },
   { name: 'Plans', path: DASHBOARD_PATHS.plans, key: 'l' },

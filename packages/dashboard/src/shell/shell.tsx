@@ -7,9 +7,9 @@ import { FocusAfterNavigation } from './focus-after-navigation.tsx';
 import { Navigation } from './navigation.tsx';
 import { Shortcuts } from './shortcuts.tsx';
 
-const LIVE_TEXT = { connecting: 'connecting', live: 'live', lost: 'not live' } as const;
+const LIVE_TEXT = { connecting: 'connecting', live: 'live', lost: 'disconnected' } as const;
 
-/** What is around every page: the ways to the others, whether it is live, light or dark, and the way out. */
+/** The frame around every page: navigation, connection state, theme switch and account menu. */
 export function Shell({ children }: { readonly children: ReactNode }) {
   const { kind } = useLive();
   const [open, setOpen] = useState(false);
@@ -52,7 +52,7 @@ function SchemeButton() {
   const { setColorScheme } = useMantineColorScheme();
   const other = useComputedColorScheme('light') === 'dark' ? 'light' : 'dark';
   return (
-    <ActionIcon variant="default" onClick={() => setColorScheme(other)} aria-label={`Make it ${other}`}>
+    <ActionIcon variant="default" onClick={() => setColorScheme(other)} aria-label={`Switch to the ${other} theme`}>
       <span aria-hidden>{other === 'dark' ? '☾' : '☀'}</span>
     </ActionIcon>
   );

@@ -8,8 +8,8 @@ const STORED_AS = 'hoodcloud-shortcuts';
 const SECOND_KEY_MS = 1500;
 
 /**
- * `g` and a letter goes to a page, `/` to the first filter, `?` tells these. They can be switched off, since who dictates or
- * slips on a key would fall over them (WCAG 2.1.4).
+ * `g` and a letter opens a page, `/` focuses the first filter and `?` shows help. Shortcuts can be disabled, because
+ * speech input or a stray key press can trigger them (WCAG 2.1.4).
  */
 export function Shortcuts() {
   const [open, setOpen] = useState(false);
@@ -58,12 +58,12 @@ export function Shortcuts() {
               {PLACES.map(({ name, key }) => (
                 <Keys key={name} keys={['g', key]} does={name} />
               ))}
-              <Keys keys={['/']} does="the first filter of the page" />
-              <Keys keys={['?']} does="this" />
+              <Keys keys={['/']} does="Focus the first filter" />
+              <Keys keys={['?']} does="Show this help" />
             </dl>
             <Switch
               mt="md"
-              label="Shortcuts are on"
+              label="Enable shortcuts"
               checked={on}
               onChange={(event) => toggle(event.currentTarget.checked)}
               data-autofocus
