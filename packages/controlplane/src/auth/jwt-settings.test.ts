@@ -51,7 +51,7 @@ it.each([
   ['a claim without roles', { ...JWT, HOODCLOUD_JWT_ROLES_CLAIM: 'roles' }, /set both or neither/],
   ['keys over plain http', { ...JWT, HOODCLOUD_JWT_JWKS: 'http://issuer.example/k' }, /must be an https URL or a file/],
   [
-    'a role with a scope that is none',
+    'a role with an unknown scope',
     { ...JWT, HOODCLOUD_JWT_ROLES_CLAIM: 'roles', HOODCLOUD_JWT_ROLES: 'sre=root' },
     /HOODCLOUD_JWT_ROLES is wrong: it must be ROLE=SCOPE/,
   ],

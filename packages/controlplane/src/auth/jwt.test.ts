@@ -92,8 +92,8 @@ describe('a JWT is refused', () => {
     ['that holds only later', { nbf: now + 3600 }],
     ['without subject', { sub: undefined }],
     ['whose subject would break a log line', { sub: 'a\nb' }],
-    ['whose subject is longer than a history takes', { sub: 'a'.repeat(201) }],
-    ['for several audiences, made for nobody we know', { aud: ['hoodcloud', 'shop'], azp: 'shop' }],
+    ['whose subject is too long for the audit log', { sub: 'a'.repeat(201) }],
+    ['for several audiences, issued to an unknown client', { aud: ['hoodcloud', 'shop'], azp: 'shop' }],
   ])('%s', async (_, claims) => {
     expect(await outcome(authenticator(), await issuer.token(claims))).toEqual(REFUSED);
   });

@@ -141,7 +141,7 @@ describe('an invalid message closes the stream with an explanation and stores no
       /cometbft is listed twice/,
     ],
     [
-      'an id that is none',
+      'an invalid ID',
       (agent: WireAgent) => agent.send({ case: 'commandAck', value: { commandId: "'; drop table" } }),
       /command_ack.command_id is not a UUID/,
     ],

@@ -253,7 +253,7 @@ it.each([
   ['a version that is cut in the middle of a character', { reportedVersion: `${'v'.repeat(49)}🚀` }],
   ['NUL in the name of a file', { configChecksums: { 'a\0b': 'sha256:0' } }],
   ['a kind of artifact that only a newer agent knows', { artifactKind: Number(99) }],
-])('one agent’s odd report costs the others no heartbeat: %s', async (_, odd) => {
+])('one agent’s malformed report does not lose the heartbeats of others: %s', async (_, odd) => {
   const own = await fixture.gateway();
   const [strange, plain] = [await fixture.joinedNode(), await fixture.joinedNode()];
   (await fixture.agent(own.address, strange.credential)).heartbeat(componentReport(odd));

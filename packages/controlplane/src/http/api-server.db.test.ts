@@ -18,7 +18,7 @@ describe('authentication', () => {
   it.each([
     ['nobody', { authorization: '' }],
     ['an unknown key', { authorization: 'Bearer hc_11111111-1111-4111-8111-111111111111.abc' }],
-    ['a key that is none', { authorization: 'Bearer hc_x' }],
+    ['a malformed key', { authorization: 'Bearer hc_x' }],
     ['another kind of token', { authorization: 'Bearer eyJhbGciOi.J9.x' }],
     ['a basic login', { authorization: 'Basic YTpi' }],
   ])('refuses %s with 401', async (_, headers) => {
@@ -76,7 +76,7 @@ describe('errors are problems (RFC 9457)', () => {
   });
 
   it.each([
-    ['a body that is no JSON', '{"name":', 400, 'invalid_json'],
+    ['a body that is not JSON', '{"name":', 400, 'invalid_json'],
     ['an oversize body', JSON.stringify({ name: 'x'.repeat(30_000) }), 413, 'body_too_large'],
   ])('refuses %s', async (_, payload, status, code) => {
     const answer = await api.call<Problem>('POST', '/nodes', payload, { 'content-type': 'application/json' });
@@ -117,10 +117,10 @@ describe('errors are problems (RFC 9457)', () => {
   });
 
   it.each([
-    ['a body null, which is no object', 'POST', '/nodes/11111111-1111-4111-8111-111111111111/join-token', 'null', 400],
+    ['a null body', 'POST', '/nodes/11111111-1111-4111-8111-111111111111/join-token', 'null', 400],
     ['a parameter of a thousand letters', 'GET', `/nodes/${'a'.repeat(1000)}`, '', 400],
     ['a method that only a longer path has', 'GET', '/rollouts/plan', '', 405],
-    ['a method that nobody has', 'QUERY', '/nodes', '', 405],
+    ['an unsupported method', 'QUERY', '/nodes', '', 405],
   ])('refuses %s', async (_, method, path, payload, status) => {
     const headers = { authorization: `Bearer ${api.key}`, ...(payload && { 'content-type': 'application/json' }) };
     const answer = await api.app.inject({ method: method as 'GET', url: `/api/v1${path}`, headers, payload });

@@ -22,8 +22,8 @@ describe('toProblem', () => {
     ['an unforeseen identity', databaseError('23505', 'other'), 409, 'conflict'],
     ['a database that shuts down', databaseError('57P01'), 503, 'database_unavailable'],
     ['a database that is away', Object.assign(new Error('x'), { code: 'ECONNREFUSED' }), 503, 'database_unavailable'],
-    ['what nobody foresaw', new Error('secret detail'), 500, 'internal_error'],
-    ['what is no error', 'secret detail', 500, 'internal_error'],
+    ['an unexpected error', new Error('secret detail'), 500, 'internal_error'],
+    ['a thrown string', 'secret detail', 500, 'internal_error'],
   ])('maps %s to its status and code without revealing internals', (_, error, status, code) => {
     const problem = toProblem(error);
     expect(problem).toMatchObject({ status, code, type: `urn:hoodcloud:problem:${code}` });

@@ -81,7 +81,7 @@ describe('FileReader', () => {
     const refused = (why: RegExp) => ({ code: 'manifest_signature', message: expect.stringMatching(why) });
     await expect(reader.get('testchain', 'v2')).rejects.toMatchObject(refused(/v2\.yaml\.minisig does not exist/));
     await write(`${file}.minisig`, manifestSigner().sign(MANIFEST));
-    await expect(reader.get('testchain', 'v2')).rejects.toMatchObject(refused(/none of those that count/));
+    await expect(reader.get('testchain', 'v2')).rejects.toMatchObject(refused(/which is not a trusted key/));
     await write(`${file}.minisig`, sign(MANIFEST));
     expect((await reader.get('testchain', 'v2')).manifest.upgrade_id).toBe('v2');
     await write(file, MANIFEST.replace('example.org', 'example.com'));
@@ -123,7 +123,7 @@ describe('FileReader', () => {
       'v2.yaml:1:13: "upgrade_id": is "v1"',
     ],
     ['a key twice', `${MANIFEST}upgrade_id: v2\n`, 'v2.yaml:8:1: Map keys must be unique'],
-    ['text that is no YAML', 'upgrade_id: [', 'v2.yaml:1:14:'],
+    ['invalid YAML', 'upgrade_id: [', 'v2.yaml:1:14:'],
   ])('refuses %s', async (_, text, expected) => {
     expect((await problemsOf(text)).join('\n')).toContain(expected);
   });

@@ -50,7 +50,7 @@ describe('a node of a chain with duties', () => {
 
   it('waits while its latest heartbeat says so, and says when it is free next', async () => {
     await heartbeat({ duties: [{ name: 'proposer', free: false, waitSeconds: 24, missing: [] }] });
-    const next = 'its next free window comes in about 24 s';
+    const next = 'its next free window starts in about 24 s';
     expect(await why()).toMatchObject([{ code: 'on_duty', params: { next } }]);
     await heartbeat({ duties: [{ name: 'proposer', free: true, waitSeconds: null, missing: [] }] });
     expect(await why()).toMatchObject([{ code: 'batch_started' }]);

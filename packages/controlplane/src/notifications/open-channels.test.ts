@@ -115,8 +115,8 @@ describe('an invalid file is rejected with', () => {
       { ...slack, url: { file: '/nowhere/hook' } },
       /"ops": the file \/nowhere\/hook/,
     ],
-    ['a kind of event that is none', { ...slack, events: ['rollout_done'] }, /events/],
-    ['a field that is none', { ...slack, severity: 'info' }, /unknown field "channels\.0\.severity"/],
+    ['an unknown kind of event', { ...slack, events: ['rollout_done'] }, /events/],
+    ['an unknown field', { ...slack, severity: 'info' }, /unknown field "channels\.0\.severity"/],
   ])('%s', async (_, channel, complaint) => {
     await expect(opened(channel)).rejects.toThrow(complaint);
   });
