@@ -15,7 +15,7 @@ export interface PolicyRef {
 
 type PolicyRow = Selectable<PoliciesTable>;
 
-/** Locks and returns a policy's row; null when there is none. Concurrent writes to the same policy are serialized. */
+/** Locks and returns a policy's row; null when there is none. The lock serializes changes to an existing policy. */
 export async function lockPolicy(tx: Db, { kind, name }: PolicyRef): Promise<PolicyRow | null> {
   const row = await tx
     .selectFrom('policies')

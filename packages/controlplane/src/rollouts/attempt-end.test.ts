@@ -171,7 +171,7 @@ describe('a rollback', () => {
     ['unanswered', { upgrade: expired }],
     ['not sent', { upgrade: null, controlPlaneError: 'no previous version' }],
     ['unhealthy', { healthFailure: UNHEALTHY }],
-  ] as const)('%s: the row is failed, never rolled_back, and a person is told', (_, change) => {
+  ] as const)('%s: the row is failed, never rolled_back, and an incident is raised', (_, change) => {
     const end = judgeAttemptEnd(evidence({ direction: 'rollback', ...change }));
     expect(end).toMatchObject({ status: 'failed', incident: 'upgrade_rollback_failed' });
   });
