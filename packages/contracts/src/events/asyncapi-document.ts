@@ -4,9 +4,9 @@ import { EVENT_KINDS, type EventKind } from './event-kinds.ts';
 import { eventMessageSchema } from './event-message.ts';
 import { EVENT_SUBJECTS } from './event-subjects.ts';
 
-const ABOUT = `What happens in rollouts, published from the control plane's outbox by JetStream: at least once, in order per rollout.
-The header Nats-Msg-Id is the same whenever an event is published again. Payloads grow by new fields without notice; schema_version
-changes when a field changes or goes.`;
+const ABOUT = `Rollout events, published from the control plane's outbox to JetStream at least once, in order per
+rollout. The Nats-Msg-Id header stays the same when an event is published again. Fields may be added to payloads without
+notice; schema_version changes when a field is changed or removed.`;
 
 /** `rollout_started` → `RolloutStarted` */
 function typeName(kind: EventKind): string {
@@ -19,7 +19,7 @@ function channelOf(kind: EventKind) {
   const whose = parameter.replace('ID', '');
   return {
     address,
-    parameters: { [parameter]: { description: `Id of the ${whose} that the event is about` } },
+    parameters: { [parameter]: { description: `The ID of the ${whose} that the event is about` } },
     messages: { [kind]: { $ref: `#/components/messages/${kind}` } },
   };
 }
@@ -30,15 +30,20 @@ function messageOf(kind: EventKind) {
     contentType: 'application/json',
     headers: {
       type: 'object',
-      properties: { 'Nats-Msg-Id': { type: 'string', description: 'the same whenever the event is published again' } },
+      properties: {
+        'Nats-Msg-Id': { type: 'string', description: 'Stays the same when the event is published again.' },
+      },
     },
     payload: { $ref: `#/components/schemas/${typeName(kind)}` },
   };
 }
 
 function schemaOf(kind: EventKind) {
-  const schema = eventMessageSchema.extend({ kind: z.literal(kind), data: EVENT_DATA[kind] });
-  // as input: a reader must bear fields that it doesn't know
+  const schema = eventMessageSchema.extend({
+    kind: z.literal(kind).describe('What happened.'),
+    data: EVENT_DATA[kind].describe('The details of this kind of event.'),
+  });
+  // The input form allows unknown fields, which subscribers must tolerate.
   const { $schema: _, ...rest } = z.toJSONSchema(schema, { io: 'input', target: 'draft-7' });
   return JSON.parse(JSON.stringify(rest).replaceAll('"#/definitions/', '"#/components/schemas/'));
 }

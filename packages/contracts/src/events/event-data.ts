@@ -14,51 +14,68 @@ import type { EventKind } from './event-kinds.ts';
 const count = z.number().int().nonnegative();
 const phase = z.enum(UPGRADE_PHASES);
 const nothing = z.object({});
-/** What the person said; null when nothing. */
-const why = z.string().nullable().optional();
+const why = z
+  .string()
+  .nullable()
+  .optional()
+  .describe('The reason that the operator gave; null or absent if there was none.');
 
 const rolloutStatusChange = z.object({
-  from: z.enum(ROLLOUT_STATUSES),
-  to: z.enum(ROLLOUT_STATUSES),
-  direction: z.enum(ROLLOUT_DIRECTIONS),
+  from: z.enum(ROLLOUT_STATUSES).describe('The status of the rollout before the change.'),
+  to: z.enum(ROLLOUT_STATUSES).describe('The status of the rollout after the change.'),
+  direction: z.enum(ROLLOUT_DIRECTIONS).describe('Whether nodes are being upgraded or rolled back.'),
 });
 const groupStatusChange = z.object({
-  from: z.enum(ROLLOUT_GROUP_STATUSES),
-  to: z.enum(ROLLOUT_GROUP_STATUSES),
-  direction: z.enum(ROLLOUT_DIRECTIONS),
+  from: z.enum(ROLLOUT_GROUP_STATUSES).describe('The status of the group before the change.'),
+  to: z.enum(ROLLOUT_GROUP_STATUSES).describe('The status of the group after the change.'),
+  direction: z.enum(ROLLOUT_DIRECTIONS).describe('Whether nodes are being upgraded or rolled back.'),
 });
 const attempt = z.object({
-  from: z.enum(NODE_UPGRADE_STATUSES),
-  to: z.enum(NODE_UPGRADE_STATUSES),
-  phase: phase.nullable(),
-  attempt: count,
-  direction: z.enum(ROLLOUT_DIRECTIONS),
+  from: z.enum(NODE_UPGRADE_STATUSES).describe("The node's status in the rollout before the change."),
+  to: z.enum(NODE_UPGRADE_STATUSES).describe("The node's status in the rollout after the change."),
+  phase: phase.nullable().describe('The last phase that the attempt reached; null if it reached none.'),
+  attempt: count.describe('How many attempts have been started on the node in this rollout.'),
+  direction: z.enum(ROLLOUT_DIRECTIONS).describe('Whether the attempt is an upgrade or a rollback.'),
 });
-/** A phase that agent or control plane entered; from the status `validating` on it is the node's status that changed. */
+/** A change of phase. From the status `validating` on, `from` and `to` are node statuses instead of phases. */
 const phaseChange = z.object({
-  from: z.union([phase, z.enum(NODE_UPGRADE_STATUSES)]).nullable(),
-  to: z.union([phase, z.enum(NODE_UPGRADE_STATUSES)]),
-  phase: phase.nullable(),
-  command_id: z.string().optional(),
-  action_name: z.string().optional(),
+  from: z
+    .union([phase, z.enum(NODE_UPGRADE_STATUSES)])
+    .nullable()
+    .describe('The previous phase or node status; null before the first phase.'),
+  to: z.union([phase, z.enum(NODE_UPGRADE_STATUSES)]).describe('The new phase or node status.'),
+  phase: phase.nullable().describe('The current phase of the attempt; null if it has none.'),
+  command_id: z
+    .string()
+    .optional()
+    .describe('The command that reported the phase. Absent if the control plane made the change.'),
+  action_name: z.string().optional().describe('The step that the agent was running, if it reported one.'),
 });
 
-/** A policy as it was before and is now; null: there was none, or is none any more. */
+/** A policy before and after a change. `before` is null on creation, and `after` is null on deletion. */
 const policy = z.object({
-  kind: z.string(),
-  name: z.string(),
-  before: z.record(z.string(), z.unknown()).nullable(),
-  after: z.record(z.string(), z.unknown()).nullable(),
-  managed_by: z.string().nullable(),
+  kind: z.string().describe('The type of policy, such as `freeze`.'),
+  name: z.string().describe('The name of the policy, unique among policies of its kind.'),
+  before: z
+    .record(z.string(), z.unknown())
+    .nullable()
+    .describe('The policy before the change; null if it was created.'),
+  after: z.record(z.string(), z.unknown()).nullable().describe('The policy after the change; null if it was deleted.'),
+  managed_by: z.string().nullable().describe('The source that manages the policy; null for a manual change.'),
   reason: why,
 });
 
-/** `data` of each kind of event. Receivers must bear more fields than these (schema_version says when one changes). */
+/** The `data` of each kind of event. Receivers must tolerate additional fields. */
 export const EVENT_DATA = {
   rollout_created: z.object({
-    chain_profile_id: z.string(),
-    target_version: z.string().nullable(),
-    strategy: z.enum(ROLLOUT_STRATEGIES),
+    chain_profile_id: z.string().describe('The ID of the chain, as in its `profile.yaml`.'),
+    target_version: z.string().nullable().describe('The version that nodes are upgraded to; null if unknown.'),
+    strategy: z
+      .enum(ROLLOUT_STRATEGIES)
+      .describe(
+        'How nodes are batched: `rolling` in successive batches, `canary` with ' +
+          'an observed first batch, or `all_at_once` in a single batch.',
+      ),
   }),
   rollout_started: rolloutStatusChange,
   rollout_resumed: rolloutStatusChange,
@@ -70,19 +87,39 @@ export const EVENT_DATA = {
   rollback_initiated: rolloutStatusChange,
   rollback_completed: rolloutStatusChange,
   rollout_progress: z.object({
-    total_nodes: count,
-    succeeded_nodes: count,
-    failed_nodes: count,
-    pending_nodes: count,
-    skipped_nodes: count,
+    total_nodes: count.describe('The number of nodes in the rollout, including skipped ones. 0 until it starts.'),
+    succeeded_nodes: count.describe('The number of nodes whose status is `succeeded`.'),
+    failed_nodes: count.describe(
+      'The number of nodes that failed, including those rolled back after a failed upgrade.',
+    ),
+    pending_nodes: count.describe('The number of nodes that are waiting, in progress or in their health check.'),
+    skipped_nodes: count.describe('The number of nodes that the rollout skipped.'),
   }),
-  rollout_control_ordered: z.object({ control: z.enum(ROLLOUT_CONTROLS), reason: z.string().nullable().optional() }),
-  rollout_plan_saved: z.object({ chain_profile_id: z.string(), target_version: z.string().nullable(), reason: why }),
-  rollout_plan_started: z.object({ saved_by: z.string(), reason: why }),
+  rollout_control_ordered: z.object({
+    control: z.enum(ROLLOUT_CONTROLS).describe('The control that was requested.'),
+    reason: z
+      .string()
+      .nullable()
+      .optional()
+      .describe('The reason that the operator gave; null or absent if there was none.'),
+  }),
+  rollout_plan_saved: z.object({
+    chain_profile_id: z.string().describe('The ID of the chain, as in its `profile.yaml`.'),
+    target_version: z.string().nullable().describe('The version that nodes would be upgraded to; null if unknown.'),
+    reason: why,
+  }),
+  rollout_plan_started: z.object({ saved_by: z.string().describe('The actor who saved the plan.'), reason: why }),
   group_created: z.object({
-    chain_profile_id: z.string(),
-    failure_policy: z.enum(FAILURE_POLICIES),
-    desired_versions: z.record(z.string(), z.string()),
+    chain_profile_id: z.string().describe('The ID of the chain, as in its `profile.yaml`.'),
+    failure_policy: z
+      .enum(FAILURE_POLICIES)
+      .describe(
+        'What happens when a component fails. `partial_ok` ends the group and keeps what was ' +
+          'upgraded, `rollback_all` rolls back every component, and `manual` pauses the group.',
+      ),
+    desired_versions: z
+      .record(z.string(), z.string())
+      .describe('The target version of each component, keyed by `binary_name`.'),
   }),
   group_started: groupStatusChange,
   group_resumed: groupStatusChange,
@@ -94,49 +131,100 @@ export const EVENT_DATA = {
   group_rollback_initiated: groupStatusChange,
   group_rolled_back: groupStatusChange,
   group_control_ordered: z.object({
-    control: z.enum(ROLLOUT_GROUP_CONTROLS),
-    component_index: z.number().int().nullable(),
-    reason: z.string().nullable(),
+    control: z.enum(ROLLOUT_GROUP_CONTROLS).describe('The control that was requested.'),
+    component_index: z.number().int().nullable().describe('The component that it applies to; null if it names none.'),
+    reason: z.string().nullable().describe('The reason that the operator gave; null if there was none.'),
   }),
   node_upgrade_started: attempt,
   node_upgrade_phase_changed: phaseChange,
   node_upgrade_completed: attempt,
   node_upgrade_skipped: attempt,
-  node_upgrade_picked_up: z.object({ batch: count }),
-  node_state_changed: z.object({ from: z.enum(NODE_STATES), to: z.enum(NODE_STATES) }),
-  node_added: z.object({ name: z.string(), chain_profile_id: z.string(), reason: why }),
-  join_token_issued: z.object({ expires_at: z.iso.datetime(), reason: why }),
-  node_joined: z.object({ hostname: z.string(), agent_version: z.string(), os: z.string(), arch: z.string() }),
+  node_upgrade_picked_up: z.object({ batch: count.describe('The batch that the late node was added to.') }),
+  node_state_changed: z.object({
+    from: z.enum(NODE_STATES).describe("The node's lifecycle state before the change."),
+    to: z.enum(NODE_STATES).describe("The node's lifecycle state after the change."),
+  }),
+  node_added: z.object({
+    name: z.string().describe('The name that the node was registered with.'),
+    chain_profile_id: z.string().describe('The ID of the chain, as in its `profile.yaml`.'),
+    reason: why,
+  }),
+  join_token_issued: z.object({ expires_at: z.iso.datetime().describe('When the token expires.'), reason: why }),
+  node_joined: z.object({
+    hostname: z.string().describe('The host name that the agent reported.'),
+    agent_version: z.string().describe('The version of the agent that joined.'),
+    os: z.string().describe("The host's operating system, such as `linux`."),
+    arch: z.string().describe("The host's CPU architecture, such as `amd64`."),
+  }),
   node_version_named: z.object({
-    binary_name: z.string(),
-    version: z.string(),
-    source: z.string(),
-    reason: z.string().optional(),
+    binary_name: z.string().describe('The component, by its name in the chain profile.'),
+    version: z.string().describe('The version that was recorded for the component.'),
+    source: z.string().describe('Where the version came from, such as `operator`.'),
+    reason: z.string().optional().describe('The reason that the operator gave. Absent if there was none.'),
   }),
   /** The hosts that claim to be the node, newest first. */
   node_quarantined: z.object({
-    sessions: z.array(z.object({ instance_nonce: z.string(), hostname: z.string(), boot_id: z.string() })),
+    sessions: z
+      .array(
+        z.object({
+          instance_nonce: z.string().describe('A value that the agent generates each time it starts.'),
+          hostname: z.string().describe('The host name that the agent reported.'),
+          boot_id: z.string().describe('The boot ID that the agent reported.'),
+        }),
+      )
+      .describe('The hosts that claim to be the node, newest first.'),
   }),
-  node_held: z.object({ expires_at: z.iso.datetime(), reason: z.string() }),
+  node_held: z.object({
+    expires_at: z.iso.datetime().describe('When the hold expires.'),
+    reason: z.string().describe('The reason that the operator gave.'),
+  }),
   node_pinned: z.object({
-    binary_name: z.string(),
-    version: z.string(),
-    expires_at: z.iso.datetime().nullable(),
-    reason: z.string(),
+    binary_name: z.string().describe('The component, by its name in the chain profile.'),
+    version: z.string().describe('The version that the component is pinned to.'),
+    expires_at: z.iso.datetime().nullable().describe('When the pin expires; null if it lasts until it is released.'),
+    reason: z.string().describe('The reason that the operator gave.'),
   }),
-  node_released: z.object({ released: z.array(z.enum(['hold', 'pin'])), reason: why }),
-  config_drift_overwritten: z.object({ path: z.string(), places: z.string(), attempt_id: z.string() }),
-  incident_opened: z.object({ category: z.enum(INCIDENT_CATEGORIES), summary: z.string() }),
+  node_released: z.object({
+    released: z.array(z.enum(['hold', 'pin'])).describe('What was removed from the node.'),
+    reason: why,
+  }),
+  config_drift_overwritten: z.object({
+    path: z.string().describe('Absolute path of the config file on the host.'),
+    places: z.string().describe('The edited lines, such as `3-4, 10`. Empty if unknown.'),
+    attempt_id: z.string().describe('The attempt whose backup contains the edited file.'),
+  }),
+  incident_opened: z.object({
+    category: z.enum(INCIDENT_CATEGORIES).describe('The kind of problem. Each category has a runbook.'),
+    summary: z.string().describe('A short account of what happened.'),
+  }),
   incident_acknowledged: z.object({ reason: why }),
-  incident_resolved: z.object({ reason: why, why: z.string().optional() }),
-  api_key_created: z.object({ name: z.string(), scopes: z.array(scopeSchema), reason: why }),
-  api_key_revoked: z.object({ name: z.string() }),
-  scope_granted: z.object({ subject: z.string(), scope: scopeSchema, reason: why }),
-  scope_revoked: z.object({ subject: z.string(), scope: scopeSchema }),
+  incident_resolved: z.object({
+    reason: why,
+    why: z.string().optional().describe('Why the incident was resolved automatically. Otherwise absent.'),
+  }),
+  api_key_created: z.object({
+    name: z.string().describe('The name of the new key.'),
+    scopes: z.array(scopeSchema).describe('The scopes that the key was created with.'),
+    reason: why,
+  }),
+  api_key_revoked: z.object({ name: z.string().describe('The name of the revoked key.') }),
+  scope_granted: z.object({
+    subject: z.string().describe('The `sub` claim of the user.'),
+    scope: scopeSchema.describe('The scope that was granted.'),
+    reason: why,
+  }),
+  scope_revoked: z.object({
+    subject: z.string().describe('The `sub` claim of the user.'),
+    scope: scopeSchema.describe('The scope that was revoked.'),
+  }),
   policy_created: policy,
   policy_changed: policy,
   policy_deleted: policy,
-  rule_overridden: z.object({ rule: z.string(), reason: z.string(), expires_at: z.iso.datetime() }),
+  rule_overridden: z.object({
+    rule: z.string().describe('The overridden rule, such as `freeze/payout`.'),
+    reason: z.string().describe('The reason that the operator gave.'),
+    expires_at: z.iso.datetime().describe('When the override expires.'),
+  }),
 } as const satisfies Readonly<Record<EventKind, z.ZodType>>;
 
 export type EventData = { readonly [Kind in EventKind]: z.infer<(typeof EVENT_DATA)[Kind]> };

@@ -1,4 +1,4 @@
-/** What an event can tell (closed list; spec "Notification Events", "NATS Event Subjects", C11). */
+/** Every kind of event (spec "Notification Events" and "NATS Event Subjects"). */
 export const EVENT_KINDS = [
   'rollout_created',
   'rollout_started',
@@ -55,8 +55,8 @@ export const EVENT_KINDS = [
 export type EventKind = (typeof EVENT_KINDS)[number];
 
 /**
- * What a channel tells when its configuration names nothing else: the specification's six "Notification Events", a rollout
- * that waits for a person, and critical incidents.
+ * The events that a channel sends by default: the specification's six "Notification Events", a rollout that waits for
+ * approval, and critical incidents.
  */
 export const NOTIFICATION_EVENTS = [
   'rollout_started',

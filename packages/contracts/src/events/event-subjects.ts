@@ -1,8 +1,8 @@
 import type { EventKind } from './event-kinds.ts';
 
 /**
- * Where each kind of event is published in NATS. The specification's six subjects stand as it has them ("NATS Event
- * Subjects"); every other kind has a subject of the same form, so that a subscriber can hear everything the outbox has.
+ * The NATS subject of each kind of event. Six come from the specification ("NATS Event Subjects"). The others have the
+ * same form, so that a subscriber can receive every event in the outbox.
  */
 export const EVENT_SUBJECTS = {
   rollout_created: 'events.rollout.{rolloutID}.created',
@@ -58,12 +58,12 @@ export const EVENT_SUBJECTS = {
   rule_overridden: 'events.rollout.{rolloutID}.rule_overridden',
 } as const satisfies Readonly<Record<EventKind, `events.${string}.{${string}}.${string}`>>;
 
-/** What a stream must listen to in order to keep every event. */
+/** The subjects that a stream needs in order to capture every event. */
 export const STREAM_SUBJECTS = [
   ...new Set(Object.values(EVENT_SUBJECTS).map((subject) => `${subject.split('.').slice(0, 2).join('.')}.>`)),
 ];
 
-/** The subject of one event: its kind's, with the id of what it is about. */
+/** The subject of one event, with the ID of the resource that it is about. */
 export function subjectOf(kind: EventKind, subjectId: string): string {
   return EVENT_SUBJECTS[kind].replace(/\{\w+\}/, subjectId);
 }

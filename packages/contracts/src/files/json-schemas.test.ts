@@ -10,7 +10,7 @@ const example = (path: string) =>
 const ajv = new Ajv2020({ strict: false, formats: { uri: true, 'date-time': true } });
 const validate = (name: (typeof SCHEMA_NAMES)[number]) => ajv.compile(fileJsonSchema(name));
 
-it('each is a schema of JSON Schema 2020-12, and the examples fit theirs', () => {
+it('each schema is valid JSON Schema 2020-12, and the examples match theirs', () => {
   for (const name of SCHEMA_NAMES) validate(name);
   expect(validate('chain-profile')(example('cometbft/profile.yaml'))).toBe(true);
   expect(validate('chain-runtime')(example('cometbft/runtime.yaml'))).toBe(true);
@@ -30,22 +30,22 @@ const { target_url: url, target_checksum: checksum, ...without } = GOOD;
 const artifacts = { 'linux/amd64': { url, checksum } };
 
 it.each([
-  ['a whole one', GOOD],
-  ['one for several platforms', { ...without, artifacts }],
+  ['all required fields', GOOD],
+  ['several platforms', { ...without, artifacts }],
   ['a misspelled field', { ...GOOD, tarjet_member: 'bin/noded' }],
   ['no checksum', { ...without, target_url: url }],
-  ['neither an address nor artifacts', without],
-  ['both an address and artifacts', { ...GOOD, artifacts }],
+  ['neither a URL nor artifacts', without],
+  ['both a URL and artifacts', { ...GOOD, artifacts }],
   ['a member for all platforms beside artifacts', { ...without, artifacts, target_member: 'bin/noded' }],
-  ['a checksum without its kind', { ...GOOD, target_checksum: 'a'.repeat(64) }],
+  ['a checksum without its algorithm', { ...GOOD, target_checksum: 'a'.repeat(64) }],
   ['a config with a relative path', { ...GOOD, config_changes: [{ path: 'etc/x', template: 'x.tmpl' }] }],
-  ['an id that leads out of its folder', { ...GOOD, upgrade_id: '../v2' }],
+  ['an id that escapes its directory', { ...GOOD, upgrade_id: '../v2' }],
   ['a plan', { ...GOOD, fork: { plan: 'V2 Lambda', height: 5 } }],
   ['a halt height', { ...GOOD, fork: { halt_height: 5 } }],
   ['a fork with a height alone', { ...GOOD, fork: { height: 5 } }],
   ['a plan without a height', { ...GOOD, fork: { plan: 'v2' } }],
   ['both a plan and a halt height', { ...GOOD, fork: { plan: 'v2', height: 5, halt_height: 5 } }],
   ['an unknown kind of migration', { ...GOOD, state_compatibility: { migration_type: 'big' } }],
-])('of a manifest with %s both the JSON Schema and the control plane say the same', (_, manifest) => {
+])('the JSON Schema and the control plane agree on a manifest with %s', (_, manifest) => {
   expect(validate('upgrade-manifest')(manifest)).toBe(upgradeManifestSchema.safeParse(manifest).success);
 });

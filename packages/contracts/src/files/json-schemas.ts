@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { chainProfileSchema, chainRuntimeSchema } from './chain-profile.ts';
+import { chainProfileSchema } from './chain-profile.ts';
+import { chainRuntimeSchema } from './chain-runtime.ts';
 import { notificationChannelsSchema } from './notification-channels.ts';
 import { upgradeManifestSchema } from './upgrade-manifest.ts';
 
@@ -15,8 +16,8 @@ export type SchemaName = keyof typeof FILES;
 export const SCHEMA_NAMES = Object.keys(FILES) as SchemaName[];
 
 /**
- * JSON Schema (2020-12) of a file, made from the very schema that the control plane and `hoodctl manifest lint` judge by, for
- * editors and pipelines. What only code can judge, such as CEL expressions and the place of a file, it leaves open.
+ * The JSON Schema (2020-12) of a file, for editors and pipelines. It is generated from the schema that the control
+ * plane and `hoodctl manifest lint` use. It omits checks that need code, such as CEL syntax and the file's location.
  */
 export function fileJsonSchema(name: SchemaName): Record<string, unknown> {
   const { schema, title } = FILES[name];
@@ -25,7 +26,7 @@ export function fileJsonSchema(name: SchemaName): Record<string, unknown> {
     target: 'draft-2020-12',
     unrepresentable: 'any',
     override: ({ jsonSchema }) => {
-      // Zod's own name, unknown to others; the pattern beside it says the same
+      // Only Zod knows this format, and the accompanying pattern is equivalent.
       if (jsonSchema.format === 'starts_with') delete jsonSchema.format;
     },
   });

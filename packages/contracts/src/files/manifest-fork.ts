@@ -5,17 +5,17 @@ const NOT_A_HEIGHT = 'must be the announced block height, a whole number such as
 const heightSchema = z.int({ error: NOT_A_HEIGHT }).min(1, NOT_A_HEIGHT);
 
 const forkFields = z.strictObject({
-  /** The name of the governance plan, exactly as in the proposal. */
   plan: z
     .string({ error: 'must be the name of the plan as text; put a name such as 2.0 in quotes' })
     .max(200)
     .regex(/^\S(.*\S)?$/, 'must be the name of the plan, on one line and without spaces at its ends')
     .refine((name) => !/\p{Cc}/u.test(name), 'must not contain control characters')
-    .optional(),
-  /** The plan's height as announced. */
-  height: heightSchema.optional(),
-  /** Instead of `plan` and `height`: the halt height that operators set in the node's config, as announced. */
-  halt_height: heightSchema.optional(),
+    .optional()
+    .describe('The name of the governance plan, exactly as in the proposal. Requires `height`.'),
+  height: heightSchema.optional().describe('The block height of the plan, as announced. Requires `plan`.'),
+  halt_height: heightSchema
+    .optional()
+    .describe("The announced halt height that operators set in the node's config. Replaces `plan` and `height`."),
 });
 
 /** The `fork` of a manifest: `plan` with `height`, or `halt_height` alone. */

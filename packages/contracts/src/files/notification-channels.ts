@@ -2,66 +2,110 @@ import { z } from 'zod';
 import { EVENT_KINDS } from '../events/event-kinds.ts';
 import { severitySchema } from '../http/common.ts';
 
-/** A secret is named, never written into the file: the environment variable or the file that holds it. */
+/** A reference to a secret in an environment variable or a file. Secrets are never written inline. */
 const secretSchema = z.union(
-  [z.strictObject({ env: z.string().min(1) }), z.strictObject({ file: z.string().min(1) })],
+  [
+    z.strictObject({ env: z.string().min(1).describe('The environment variable that contains the secret.') }),
+    z.strictObject({ file: z.string().min(1).describe('Path of the file that contains the secret.') }),
+  ],
   {
-    error: 'must name where the secret is: { env: NAME } or { file: PATH }',
+    error: 'must reference a secret: { env: NAME } or { file: PATH }',
   },
 );
 export type SecretSource = z.infer<typeof secretSchema>;
 
 const filter = {
-  name: z.string().regex(/^[a-z0-9][a-z0-9-]{0,49}$/, 'must be lower-case letters, digits and dashes, at most 50'),
-  /**
-   * Kinds of events, or `all`; left out: the specification's six, a rollout that waits for approval, and critical incidents.
-   */
-  events: z.union([z.literal('all'), z.array(z.enum(EVENT_KINDS)).min(1)]).optional(),
-  /** Only events of these chains; left out: of every chain. */
-  chains: z.array(z.string().min(1)).min(1).optional(),
-  /** Only events that matter at least so much. */
-  min_severity: severitySchema.default('info'),
-  /** Failed tries of one message before it becomes a dead letter; their pauses grow from 2 s to 5 min. */
-  max_attempts: z.number().int().min(1).max(1000).default(15),
+  name: z
+    .string()
+    .regex(/^[a-z0-9][a-z0-9-]{0,49}$/, 'must be lower-case letters, digits and dashes, at most 50')
+    .describe('A unique name that identifies the channel in the API and in hoodctl.'),
+  events: z
+    .union([z.literal('all'), z.array(z.enum(EVENT_KINDS)).min(1)])
+    .optional()
+    .describe(
+      'The event kinds to send, or `all`. By default: a rollout starts, pauses, waits for ' +
+        'approval, completes or fails; a rollback starts or completes; a critical incident opens.',
+    ),
+  chains: z
+    .array(z.string().min(1))
+    .min(1)
+    .optional()
+    .describe('Send only events of these chains. If omitted, events of every chain are sent.'),
+  min_severity: severitySchema.default('info').describe('Send only events of at least this severity.'),
+  max_attempts: z
+    .number()
+    .int()
+    .min(1)
+    .max(1000)
+    .default(15)
+    .describe('Failed attempts after which a message becomes a dead letter. The backoff grows from 2 s to 5 min.'),
 };
 
-const toPeople = { ...filter, max_per_minute: z.number().int().min(1).max(600).default(20) };
+const toPeople = {
+  ...filter,
+  max_per_minute: z
+    .number()
+    .int()
+    .min(1)
+    .max(600)
+    .default(20)
+    .describe('The maximum number of messages sent per minute.'),
+};
 
-/** What a hook's address may be beyond the rule: https, to a public address. */
-const hook = { allow_http: z.boolean().default(false), allow_private_addresses: z.boolean().default(false) };
+/** Exceptions to the rule that a webhook uses HTTPS and a public address. */
+const hook = {
+  allow_http: z.boolean().default(false).describe('Allows a URL without TLS.'),
+  allow_private_addresses: z.boolean().default(false).describe('Allows a URL whose host is in a private network.'),
+};
 
 const webhookSchema = z.strictObject({
-  type: z.literal('webhook'),
+  type: z.literal('webhook').describe('Posts each event as signed JSON.'),
   ...filter,
   ...hook,
-  url: z.url({ protocol: /^https?$/, error: 'must be an http or https URL' }),
-  /** Key of the signature: `whsec_` and base64 of 24 to 64 bytes (Standard Webhooks). */
-  secret: secretSchema,
-  /** Messages above it wait; a program gets every one of them. */
-  max_per_minute: z.number().int().min(1).max(60_000).optional(),
+  url: z
+    .url({ protocol: /^https?$/, error: 'must be an http or https URL' })
+    .describe('The URL that events are posted to.'),
+  secret: secretSchema.describe(
+    'Where to read the signing key, which is `whsec_` and 24 to 64 bytes in base64 (Standard Webhooks).',
+  ),
+  max_per_minute: z
+    .number()
+    .int()
+    .min(1)
+    .max(60_000)
+    .optional()
+    .describe('The maximum number of messages per minute. The rest are delayed, not dropped. Default: no limit.'),
 });
 
 const slackSchema = z.strictObject({
-  type: z.literal('slack'),
+  type: z.literal('slack').describe('Posts messages to a Slack incoming webhook.'),
   ...toPeople,
   ...hook,
-  /** The whole address is the secret of such a hook. */
-  url: secretSchema,
+  url: secretSchema.describe('Where to read the URL of the incoming webhook. The whole URL is a secret.'),
 });
 
 const emailSchema = z.strictObject({
-  type: z.literal('email'),
+  type: z.literal('email').describe('Sends messages by SMTP.'),
   ...toPeople,
-  from: z.string().min(3),
-  to: z.array(z.string().min(3)).min(1),
-  smtp: z.strictObject({
-    host: z.string().min(1),
-    port: z.number().int().min(1).max(65_535),
-    /** `starttls` refuses a server that can't; `none` is for a relay on the same machine. */
-    tls: z.enum(['implicit', 'starttls', 'none']).default('starttls'),
-    user: z.string().optional(),
-    password: secretSchema.optional(),
-  }),
+  from: z.string().min(3).describe("The sender's email address."),
+  to: z.array(z.string().min(3)).min(1).describe("The recipients' email addresses."),
+  smtp: z
+    .strictObject({
+      host: z.string().min(1).describe('Host name or IP address of the mail server.'),
+      port: z.number().int().min(1).max(65_535).describe('TCP port of the mail server.'),
+      tls: z
+        .enum(['implicit', 'starttls', 'none'])
+        .default('starttls')
+        .describe(
+          '`implicit` connects with TLS. `starttls` upgrades the connection and fails ' +
+            'if the server cannot. `none` is for a relay on the same host.',
+        ),
+      user: z.string().optional().describe('User name for SMTP authentication. Omit for a server that needs none.'),
+      password: secretSchema
+        .optional()
+        .describe('Where to read the password of `user`. Omit for a server that needs none.'),
+    })
+    .describe('The mail server that messages are sent through.'),
 });
 
 const channelSchema = z.discriminatedUnion('type', [webhookSchema, slackSchema, emailSchema]);
@@ -70,12 +114,15 @@ export type WebhookConfig = z.infer<typeof webhookSchema>;
 export type SlackConfig = z.infer<typeof slackSchema>;
 export type EmailConfig = z.infer<typeof emailSchema>;
 
-/** The file that `HOODCLOUD_NOTIFICATIONS_FILE` names: who is told what, and how. */
+/** The file that `HOODCLOUD_NOTIFICATIONS_FILE` names: which events are sent where. */
 export const notificationChannelsSchema = z.strictObject({
-  channels: z.array(channelSchema).superRefine((channels, context) => {
-    channels.forEach(({ name }, index) => {
-      if (channels.findIndex((other) => other.name === name) === index) return;
-      context.addIssue({ code: 'custom', path: [index, 'name'], message: 'two channels have this name' });
-    });
-  }),
+  channels: z
+    .array(channelSchema)
+    .superRefine((channels, context) => {
+      channels.forEach(({ name }, index) => {
+        if (channels.findIndex((other) => other.name === name) === index) return;
+        context.addIssue({ code: 'custom', path: [index, 'name'], message: 'two channels have this name' });
+      });
+    })
+    .describe('The destinations of notifications, each with its own filter.'),
 });

@@ -1,7 +1,7 @@
 import { type Document, LineCounter, type ParsedNode, parseAllDocuments, parseDocument } from 'yaml';
 import type { z } from 'zod';
 
-/** A file that people write is wrong; every problem names file, line and column. */
+/** A config file is invalid. Each problem gives the file, line and column. */
 export class FileFormatError extends Error {
   readonly code = 'file_format';
   readonly problems: readonly string[];
@@ -23,7 +23,7 @@ export function parseYamlFile<Schema extends z.ZodType>(file: string, text: stri
   return checked({ file, lines, document: parseDocument(text, { lineCounter: lines, uniqueKeys: true }) }, schema);
 }
 
-/** One document of a file of several. */
+/** One document of a multi-document file. */
 export interface YamlPart<Value> {
   readonly value: Value;
   /** `file:line`. */
@@ -31,7 +31,7 @@ export interface YamlPart<Value> {
 }
 
 /**
- * The same for a file of several documents; empty ones are left out.
+ * Like `parseYamlFile`, for a multi-document file. Empty documents are skipped.
  * @throws FileFormatError with the problems of all documents
  */
 export function parseYamlDocuments<Schema extends z.ZodType>(

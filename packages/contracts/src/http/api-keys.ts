@@ -4,29 +4,46 @@ import { scopeSchema } from './scopes.ts';
 
 export const createApiKeySchema = z
   .strictObject({
-    name: z.string().min(1).max(100),
-    /** What the key may do; a scope includes the ones before it. Looking is all that nobody asked for. */
-    scopes: z.array(scopeSchema).min(1).max(3).default(['read']),
-    reason: whySchema.optional(),
+    name: z.string().min(1).max(100).describe('A name for the key. The audit log shows its actions as `key:<name>`.'),
+    scopes: z
+      .array(scopeSchema)
+      .min(1)
+      .max(3)
+      .default(['read'])
+      .describe(
+        'What the key may do. `admin` includes `operate`, which includes ' +
+          '`read`; `override` includes only `read`. Default: `read`.',
+      ),
+    reason: whySchema.optional().describe('Why you are making this request. Optional; recorded in the audit log.'),
   })
   .meta({ id: 'CreateApiKey', examples: [{ name: 'on-call', scopes: ['operate'], reason: 'the pager of this week' }] });
 export type CreateApiKeyInput = z.input<typeof createApiKeySchema>;
 
 export const apiKeySchema = z
   .object({
-    id: uuidSchema,
-    name: z.string(),
-    scopes: z.array(scopeSchema),
-    created_by: z.string(),
-    created_at: timestampSchema,
-    last_used_at: timestampSchema.nullable(),
-    revoked_at: timestampSchema.nullable(),
+    id: uuidSchema.describe('The ID of the key, used to revoke it.'),
+    name: z.string().describe("The key's name. The audit log shows its actions as `key:<name>`."),
+    scopes: z.array(scopeSchema).describe('The scopes that the key was created with.'),
+    created_by: z.string().describe('The actor who created it, such as `key:ann`.'),
+    created_at: timestampSchema.describe('When the key was created.'),
+    last_used_at: timestampSchema
+      .nullable()
+      .describe('When the key last authenticated a request; null if it never has.'),
+    revoked_at: timestampSchema.nullable().describe('When the key was revoked; null if it is still valid.'),
   })
   .meta({ id: 'ApiKey' });
 export type ApiKeyView = z.infer<typeof apiKeySchema>;
 
-/** The secret is shown this once, since only its hash is stored; empty in a dry run and when an `Idempotency-Key` is sent again. */
-export const createdApiKeySchema = apiKeySchema.extend({ secret: z.string() }).meta({ id: 'CreatedApiKey' });
+export const createdApiKeySchema = apiKeySchema
+  .extend({
+    secret: z
+      .string()
+      .describe(
+        'The credential to send with requests. It is shown only once, because only its hash ' +
+          'is stored. Empty in a dry run and when an `Idempotency-Key` is repeated.',
+      ),
+  })
+  .meta({ id: 'CreatedApiKey' });
 export type CreatedApiKey = z.infer<typeof createdApiKeySchema>;
 
 export const apiKeyPageSchema = pageSchema(apiKeySchema);

@@ -5,85 +5,144 @@ import { platformArtifactSchema } from '../files/upgrade-manifest.ts';
 import { timestampSchema, uuidSchema } from './common.ts';
 import { forkSchema } from './fork.ts';
 
-/** A chain that has a profile in the config folder, or nodes: what it is, and how it stands. */
+/** A chain that has a profile in the config directory, or has nodes: its definition and its current state. */
 export const chainSchema = z
   .object({
-    chain_profile_id: z.string(),
-    /** Why its files can't be read, each as `file:line:column: what`; empty when all is well. */
-    problems: z.array(z.string()),
-    node_types: z.array(z.string()),
-    binaries: z.array(
-      z.object({
-        name: z.string(),
-        artifact_kind: z.enum(['file', 'image']),
-        known_versions: z.array(z.object({ version: z.string(), checksum: z.string() })),
-      }),
-    ),
-    /** null: the chain has no `runtime.yaml`. */
-    runtime_type: z.enum(['systemd', 'docker', 'process']).nullable(),
-    two_person_approval: z.boolean(),
-    /** What a release must be before it is installed; null: the profile can't be read. */
+    chain_profile_id: z.string().describe('The ID of the chain, as in its `profile.yaml`.'),
+    problems: z
+      .array(z.string())
+      .describe("Errors in the chain's files, each as `file:line:column: message`. Empty if there are none."),
+    node_types: z.array(z.string()).describe('The roles that nodes of this chain can have.'),
+    binaries: z
+      .array(
+        z.object({
+          name: z.string().describe('The name that manifests and agents use as `binary_name`.'),
+          artifact_kind: z
+            .enum(['file', 'image'])
+            .describe('Whether the component is released as a file or as a container image.'),
+          known_versions: z
+            .array(
+              z.object({
+                version: z.string().describe('The version recorded for a node that runs this checksum.'),
+                checksum: z.string().describe('Checksum of the binary, or the image digest, as `sha256:<hex>`.'),
+              }),
+            )
+            .describe('Releases with known checksums, used to identify the version of a node when it joins.'),
+        }),
+      )
+      .describe('The components that the chain profile lists.'),
+    runtime_type: z
+      .enum(['systemd', 'docker', 'process'])
+      .nullable()
+      .describe("What manages the chain's nodes; null if the chain has no `runtime.yaml`."),
+    two_person_approval: z
+      .boolean()
+      .describe("Whether someone other than a rollout's creator must approve a breaking migration."),
     trust: z
       .object({
-        /** null: any age. */
-        minimum_release_age_hours: z.number().nullable(),
-        /** null: from anywhere. */
-        allowed_origins: z.array(z.string()).nullable(),
-        /** Who approves a rollout before its first node; null: nobody has to. */
-        approvals: z.enum(['two_persons']).nullable(),
+        minimum_release_age_hours: z
+          .number()
+          .nullable()
+          .describe('The minimum age of a release, in hours; null if any age is allowed.'),
+        allowed_origins: z
+          .array(z.string())
+          .nullable()
+          .describe('Where artifacts may come from; null if any origin is allowed.'),
+        approvals: z
+          .enum(['two_persons'])
+          .nullable()
+          .describe('`two_persons` if a second person must approve each rollout before it starts; otherwise null.'),
       })
-      .nullable(),
-    /** null: the profile can't be read. */
-    health: chainHealthSchema.nullable(),
-    nodes: z.number().int(),
-    nodes_online: z.number().int(),
-    /** The best height of its nodes, and when it last grew; null: nothing was ever measured. */
-    best_height: z.number().int().nullable(),
-    height_grew_at: timestampSchema.nullable(),
-    /** Longer without a new height than the chain's `max_block_interval_seconds`; an unknown height is no halt. */
-    halted: z.boolean(),
-    /** What changes the chain at this moment; one at a time. */
-    active: z.object({ type: z.enum(['rollout', 'rollout_group']), id: uuidSchema }).nullable(),
-    manifests: z.number().int(),
+      .nullable()
+      .describe('Conditions that a release must meet before it is installed; null if the profile cannot be read.'),
+    health: chainHealthSchema
+      .nullable()
+      .describe('The `health` section of the chain profile; null if the profile cannot be read.'),
+    nodes: z.number().int().describe('The number of nodes on the chain.'),
+    nodes_online: z.number().int().describe('The number of those nodes whose agent is online.'),
+    best_height: z
+      .number()
+      .int()
+      .nullable()
+      .describe("The highest block height among the chain's nodes; null if none was ever reported."),
+    height_grew_at: timestampSchema
+      .nullable()
+      .describe('When `best_height` last increased; null if no height was ever reported.'),
+    halted: z
+      .boolean()
+      .describe(
+        'Whether the height has not increased for longer than ' +
+          '`max_block_interval_seconds`. False if the height is unknown.',
+      ),
+    active: z
+      .object({
+        type: z.enum(['rollout', 'rollout_group']).describe('Whether it is a rollout or a rollout group.'),
+        id: uuidSchema.describe('The ID of the rollout or group.'),
+      })
+      .nullable()
+      .describe('The one rollout or group that is active on the chain; null if there is none.'),
+    manifests: z.number().int().describe('The number of upgrade manifests that the chain has.'),
   })
   .meta({ id: 'Chain' });
 export type ChainView = z.infer<typeof chainSchema>;
-export const chainListSchema = z.object({ items: z.array(chainSchema) });
-export const chainParamsSchema = z.object({ id: z.string().min(1).max(100) });
+export const chainListSchema = z.object({
+  items: z.array(chainSchema).describe('Every chain that has a profile or nodes.'),
+});
+export const chainParamsSchema = z.object({
+  id: z.string().min(1).max(100).describe("The chain's `chain_profile_id`."),
+});
 
-/** `verified` and `refused` are said only where `HOODCLOUD_MANIFEST_KEYS` demands signatures. */
+/** `verified` and `refused` occur only if `HOODCLOUD_MANIFEST_KEYS` requires signatures. */
 export const MANIFEST_SIGNATURES = ['not_required', 'verified', 'refused'] as const;
 
-/** An upgrade manifest as it is stored now; one that can't be used says why. */
+/** An upgrade manifest as it is stored now, with any problems that make it unusable. */
 export const manifestSchema = z
   .object({
-    upgrade_id: z.string(),
-    chain_profile_id: z.string(),
-    /** Path below the config folder. */
-    file: z.string(),
-    /** `sha256:<hex>` of the raw bytes. */
-    content_hash: z.string(),
-    signature: z.enum(MANIFEST_SIGNATURES),
-    /** Why no rollout can use it; empty when one can. */
-    problems: z.array(z.string()),
-    /** What it says; null when it can't be read. */
+    upgrade_id: z.string().describe('The ID that rollouts use for this upgrade.'),
+    chain_profile_id: z.string().describe('The ID of the chain, as in its `profile.yaml`.'),
+    file: z.string().describe('Path of the manifest, relative to the config directory.'),
+    content_hash: z.string().describe("Hash of the file's raw bytes, as `sha256:<hex>`."),
+    signature: z
+      .enum(MANIFEST_SIGNATURES)
+      .describe(
+        "The result of verifying the manifest's signature; " +
+          '`not_required` unless `HOODCLOUD_MANIFEST_KEYS` is set.',
+      ),
+    problems: z.array(z.string()).describe('Why no rollout can use the manifest. Empty if it is usable.'),
     upgrade: z
       .object({
-        node_type: z.string(),
-        binary_name: z.string(),
-        target_version: z.string(),
-        migration_type: z.enum(MIGRATION_TYPES),
-        notes: z.string().nullable(),
-        recovery_plan: z.string().nullable(),
-        /** By platform; the one artifact of a manifest without platforms stands under `any`. */
-        artifacts: z.record(z.string(), platformArtifactSchema),
-        config_paths: z.array(z.string()),
-        drift: z.enum(['fail', 'overwrite']),
-        /** Absent unless the upgrade is a fork. */
-        fork: forkSchema.optional(),
+        node_type: z.string().describe("The type of node, one of the chain's `node_types`, such as `validator`."),
+        binary_name: z.string().describe('The component, by its name in the chain profile.'),
+        target_version: z.string().describe('The version that nodes are upgraded to.'),
+        migration_type: z
+          .enum(MIGRATION_TYPES)
+          .describe(
+            'What the upgrade does to node data. `none`: no migration. `compatible`: the old ' +
+              'version can read the migrated data. `breaking`: it may not be able to.',
+          ),
+        notes: z.string().nullable().describe("The manifest's notes about the migration; null if it has none."),
+        recovery_plan: z
+          .string()
+          .nullable()
+          .describe('How to recover a node if a rollback is not enough; null if none was given.'),
+        artifacts: z
+          .record(z.string(), platformArtifactSchema)
+          .describe('The artifact for each platform. A single artifact for all platforms has the key `any`.'),
+        config_paths: z.array(z.string()).describe('Paths of the config files that the upgrade writes on each host.'),
+        drift: z
+          .enum(['fail', 'overwrite'])
+          .describe(
+            "What to do if a config file was edited on the host: fail the node's upgrade, or overwrite the file.",
+          ),
+        fork: forkSchema
+          .optional()
+          .describe('The fork that the manifest declares. Absent if the upgrade is not a fork.'),
       })
-      .nullable(),
+      .nullable()
+      .describe('The content of the manifest; null if it cannot be read.'),
   })
   .meta({ id: 'Manifest' });
 export type ManifestView = z.infer<typeof manifestSchema>;
-export const manifestListSchema = z.object({ items: z.array(manifestSchema) });
+export const manifestListSchema = z.object({
+  items: z.array(manifestSchema).describe("The chain's manifests, including those that cannot be used."),
+});

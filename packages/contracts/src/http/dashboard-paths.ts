@@ -1,4 +1,4 @@
-/** Places of the dashboard: the api role answers each with its page, the page draws what belongs there. */
+/** The dashboard's routes. The api role serves the same page for each, and the browser renders the route. */
 export const DASHBOARD_PATHS = {
   rollouts: '/rollouts',
   rollout: '/rollouts/:id',
@@ -15,11 +15,11 @@ export const DASHBOARD_PATHS = {
   chain: '/chains/:id',
   policies: '/policies',
   audit: '/audit',
-  /** Where an OpenID provider sends people back to. */
+  /** The redirect URI for the OpenID provider. */
   signIn: '/sign-in',
 } as const;
 
-/** Where one thing is shown, e.g. `placeOf('node', id)`. */
+/** The path of one resource's page, e.g. `placeOf('node', id)`. */
 export function placeOf(page: 'rollout' | 'plan' | 'node' | 'group' | 'chain', id: string): string {
   return DASHBOARD_PATHS[page].replace(':id', encodeURIComponent(id));
 }

@@ -1,13 +1,13 @@
-/** What the dashboard's page is told of signing in by OpenID Connect, in its `<meta name="oidc">`; none: by API key only. */
+/** The OpenID Connect settings in the dashboard's `<meta name="oidc">`. Without them, only API keys can sign in. */
 export interface DashboardSignIn {
   readonly issuer: string;
   readonly clientId: string;
-  /** By blanks, e.g. `openid`. */
+  /** Separated by spaces, e.g. `openid`. */
   readonly scopes: string;
-  /** RFC 8707: for whom the access token is made; null: the provider knows. */
+  /** The resource that the access token is for (RFC 8707); null to use the provider's default. */
   readonly resource: string | null;
   readonly authorizationEndpoint: string;
   readonly tokenEndpoint: string;
-  /** null: the provider can't end its own session. */
+  /** Null if the provider has no logout endpoint. */
   readonly endSessionEndpoint: string | null;
 }

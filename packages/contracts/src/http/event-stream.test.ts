@@ -11,13 +11,13 @@ async function read(...chunks: string[]) {
   return events;
 }
 
-it('reads events wherever the chunks are cut, also between carriage return and line feed', async () => {
+it('reads events wherever the chunks are split, even between carriage return and line feed', async () => {
   const expected = [{ id: '7', event: 'message', data: '{"a":1}' }];
   expect(await read('id: 7\ndata: {"a":1}\n\n')).toEqual(expected);
   expect(await read('id', ': 7\r', '\ndata: {"a"', ':1}\r\n\r', '\n')).toEqual(expected);
 });
 
-it('joins data lines, leaves out comments and an event that was cut', async () => {
+it('joins data lines, and drops comments and an incomplete event', async () => {
   expect(await read(': alive\n\nevent: x\ndata: one\ndata: two\n\ndata: cut')).toEqual([
     { id: null, event: 'x', data: 'one\ntwo' },
   ]);

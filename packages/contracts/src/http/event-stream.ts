@@ -5,7 +5,7 @@ export interface ServerSentEvent {
   readonly data: string;
 }
 
-/** Parses a stream of server-sent events; comments (keep-alives) yield nothing, an unfinished event at the end is dropped. */
+/** Parses server-sent events. Comments (keep-alives) and an incomplete event at the end are dropped. */
 export async function* serverSentEvents(body: AsyncIterable<Uint8Array>): AsyncGenerator<ServerSentEvent> {
   const decoder = new TextDecoder();
   let buffer = '';

@@ -1,13 +1,11 @@
 import { z } from 'zod';
 import { scopeSchema } from './scopes.ts';
 
-/** Who the API takes the caller for. */
+/** The authenticated caller. */
 export const identitySchema = z
   .object({
-    /** `key:<name>` or `user:<subject>`: what the history shows. */
-    actor: z.string(),
-    /** Everything the caller may do. */
-    scopes: z.array(scopeSchema),
+    actor: z.string().describe('The caller as the audit log shows it: `key:<name>` or `user:<subject>`.'),
+    scopes: z.array(scopeSchema).describe('Every scope that the caller has.'),
   })
   .meta({ id: 'Identity' });
 export type IdentityView = z.infer<typeof identitySchema>;

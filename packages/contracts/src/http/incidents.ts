@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { pageQuerySchema, pageSchema, severitySchema, timestampSchema, uuidSchema } from './common.ts';
 
-/** Spec "Incident Categories"; `identity_cloned` is B3. */
+/** The categories of the specification ("Incident Categories") and our own. Each has a runbook. */
 export const INCIDENT_CATEGORIES = [
   'upgrade_failed',
   'upgrade_rollback_failed',
@@ -12,7 +12,7 @@ export const INCIDENT_CATEGORIES = [
   'duplicate_instance',
   'version_drift',
 ] as const;
-/** Where the runbooks are when no setting names another place: in the source tree. */
+/** The default location of the runbooks, in the source tree. */
 export const DEFAULT_RUNBOOKS = 'docs/runbooks';
 
 /**
@@ -27,30 +27,31 @@ export const INCIDENT_STATUSES = ['open', 'acknowledged', 'resolved'] as const;
 
 export const incidentSchema = z
   .object({
-    id: uuidSchema,
-    category: z.enum(INCIDENT_CATEGORIES),
-    severity: severitySchema,
-    status: z.enum(INCIDENT_STATUSES),
-    node_id: uuidSchema.nullable(),
-    node_name: z.string().nullable(),
-    rollout_id: uuidSchema.nullable(),
-    summary: z.string(),
-    recovery_plan: z.string().nullable(),
-    /** A URL, or a path in the source tree: what it means and what to do. */
-    runbook: z.string(),
-    details: z.record(z.string(), z.unknown()),
-    created_at: timestampSchema,
-    acknowledged_at: timestampSchema.nullable(),
-    acknowledged_by: z.string().nullable(),
-    resolved_at: timestampSchema.nullable(),
-    resolved_by: z.string().nullable(),
+    id: uuidSchema.describe('The ID of the incident.'),
+    category: z.enum(INCIDENT_CATEGORIES).describe('The kind of problem. Each category has a runbook.'),
+    severity: severitySchema.describe('How urgent the incident is.'),
+    status: z
+      .enum(INCIDENT_STATUSES)
+      .describe('Whether the incident is new, acknowledged by an operator, or resolved.'),
+    node_id: uuidSchema.nullable().describe('The affected node; null if the incident is not about one node.'),
+    node_name: z.string().nullable().describe('The name of the affected node; null if there is none.'),
+    rollout_id: uuidSchema.nullable().describe('The related rollout; null if there is none.'),
+    summary: z.string().describe('A short account of what happened.'),
+    recovery_plan: z.string().nullable().describe('The recovery plan of the upgrade; null if there is none.'),
+    runbook: z.string().describe('The page that explains what to do, as a URL or a path in the source tree.'),
+    details: z.record(z.string(), z.unknown()).describe('Additional data, whose fields depend on `category`.'),
+    created_at: timestampSchema.describe('When the incident was opened.'),
+    acknowledged_at: timestampSchema.nullable().describe('When it was acknowledged; null if it was not.'),
+    acknowledged_by: z.string().nullable().describe('The actor who acknowledged it; null if nobody did.'),
+    resolved_at: timestampSchema.nullable().describe('When it was resolved; null if it is unresolved.'),
+    resolved_by: z.string().nullable().describe('The actor who resolved it; null if it is unresolved.'),
   })
   .meta({ id: 'Incident' });
 export type IncidentView = z.infer<typeof incidentSchema>;
 
 export const incidentListQuerySchema = pageQuerySchema.extend({
-  status: z.enum(INCIDENT_STATUSES).optional(),
-  node_id: uuidSchema.optional(),
-  rollout_id: uuidSchema.optional(),
+  status: z.enum(INCIDENT_STATUSES).optional().describe('Return only incidents with this status.'),
+  node_id: uuidSchema.optional().describe('Return only incidents of this node.'),
+  rollout_id: uuidSchema.optional().describe('Return only incidents of this rollout.'),
 });
 export const incidentPageSchema = pageSchema(incidentSchema);

@@ -17,13 +17,25 @@ import { nodeHoldSchema } from './node-holds.ts';
 
 export const createNodeSchema = z
   .strictObject({
-    name: z.string().regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/, 'letters, digits, ".", "_" and "-", at most 100'),
-    chain_profile_id: z.string().min(1).max(100),
-    node_type: z.string().min(1).max(50),
-    labels: z.record(z.string().max(100), z.string().max(500)).default({}),
-    /** Values of config templates that are this node's own; they win over the chain's. */
-    variables: z.record(z.string().max(100), z.string().max(10_000)).default({}),
-    reason: whySchema.optional(),
+    name: z
+      .string()
+      .regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/, 'letters, digits, ".", "_" and "-", at most 100')
+      .describe('A name that identifies the node to operators.'),
+    chain_profile_id: z.string().min(1).max(100).describe('The ID of the chain, as in its `profile.yaml`.'),
+    node_type: z
+      .string()
+      .min(1)
+      .max(50)
+      .describe("The type of node, one of the chain's `node_types`, such as `validator`."),
+    labels: z
+      .record(z.string().max(100), z.string().max(500))
+      .default({})
+      .describe('Key-value pairs that policies and batches select nodes by, such as `zone`. Default: none.'),
+    variables: z
+      .record(z.string().max(100), z.string().max(10_000))
+      .default({})
+      .describe("Values for config templates, which take precedence over the chain's. Default: none."),
+    reason: whySchema.optional().describe('Why you are making this request. Optional; recorded in the audit log.'),
   })
   .meta({
     id: 'CreateNode',
@@ -35,29 +47,55 @@ export type CreateNodeInput = z.input<typeof createNodeSchema>;
 export type CreateNodeRequest = z.infer<typeof createNodeSchema>;
 
 export const nodeComponentSchema = z.object({
-  binary_name: z.string(),
-  runtime_type: z.enum(['systemd', 'docker', 'process']),
-  artifact_kind: z.enum(['file', 'image']),
-  active: z.boolean(),
-  main_pid: z.number().int().nullable(),
-  restarts: z.number().int(),
-  running_checksum: z.string().nullable(),
-  installed_checksum: z.string().nullable(),
-  reported_version: z.string().nullable(),
-  /** What the control plane knows to run; null until somebody names it. */
-  binary_version: z.string().nullable(),
-  version_source: z.enum(['unknown', 'manifest', 'profile', 'rollout', 'operator']),
-  /** Its config files that rollouts wrote, as the agent last saw them; `edited` and `missing` are drift. */
-  configs: z.array(z.object({ path: z.string(), state: z.enum(['as_written', 'edited', 'missing']) })),
-  crashed: z.boolean().describe('It exited by itself and has not been started since.'),
-  crash_looping: z.boolean().describe('It keeps crashing, though it may be running just now.'),
-  other_instances: z.array(z.string()).describe('Further instances of it that are running.'),
-  health_error: z.string().nullable().describe('Why its health or height is unknown.'),
+  binary_name: z.string().describe('The component, by its name in the chain profile.'),
+  runtime_type: z.enum(['systemd', 'docker', 'process']).describe('What manages the component on its host.'),
+  artifact_kind: z
+    .enum(['file', 'image'])
+    .describe('Whether the component is released as a file or as a container image.'),
+  active: z.boolean().describe('Whether the runtime reports the service as running.'),
+  main_pid: z.number().int().nullable().describe('The ID of its main process; null if it has none.'),
+  restarts: z.number().int().describe('How many restarts the runtime has counted.'),
+  running_checksum: z
+    .string()
+    .nullable()
+    .describe('Checksum of the running binary, or the image digest; null if none was reported.'),
+  installed_checksum: z
+    .string()
+    .nullable()
+    .describe('Checksum of the installed binary, or the image digest; null if none was reported.'),
+  reported_version: z
+    .string()
+    .nullable()
+    .describe('The version that the binary reports, for display only; null if it reports none.'),
+  binary_version: z
+    .string()
+    .nullable()
+    .describe('The version that the control plane has recorded for it; null if unknown.'),
+  version_source: z
+    .enum(['unknown', 'manifest', 'profile', 'rollout', 'operator'])
+    .describe('Where `binary_version` came from.'),
+  configs: z
+    .array(
+      z.object({
+        path: z.string().describe('Absolute path of the file on the host.'),
+        state: z
+          .enum(['as_written', 'edited', 'missing'])
+          .describe('Whether the file still has the content that was written. `edited` and `missing` are drift.'),
+      }),
+    )
+    .describe('The config files that rollouts wrote, as the agent last saw them.'),
+  crashed: z.boolean().describe('Whether it exited unexpectedly and has not been started since.'),
+  crash_looping: z.boolean().describe('Whether it keeps crashing, even if it is running at the moment.'),
+  other_instances: z
+    .array(z.string())
+    .describe('Names of additional running instances of it. Any is a risk of double signing.'),
+  health_error: z.string().nullable().describe('Why its health or height is unknown; null if there is no such error.'),
   drift: z
     .enum(DRIFT_KINDS)
     .nullable()
     .describe(
-      'other_version: not what its last rollout installed. file_differs: the binary on disk is not the running one.',
+      '`other_version`: it does not run what its last rollout installed. `file_differs`: ' +
+        'the binary on disk is not the running one. Null if there is no drift.',
     ),
 });
 
@@ -65,98 +103,157 @@ export type NodeComponentView = z.infer<typeof nodeComponentSchema>;
 
 export const nodeSchema = z
   .object({
-    id: uuidSchema,
-    name: z.string(),
-    chain_profile_id: z.string(),
-    node_type: z.string(),
-    labels: z.record(z.string(), z.string()),
-    state: z.enum(NODE_STATES),
-    /** What people see: `state` wins over `application_health`, which wins over `sync_status`. */
-    display_state: z.string(),
-    application_health: z.enum(APPLICATION_HEALTHS),
-    sync_status: z.enum(SYNC_STATUSES),
-    height: z.number().int().nullable(),
-    online: z.boolean(),
-    last_heartbeat_at: timestampSchema.nullable(),
-    clock_skew_ms: z.number().int().nullable(),
-    joined_at: timestampSchema.nullable(),
-    quarantined_at: timestampSchema.nullable(),
-    /** As its agent reports it, e.g. `linux/amd64`; null before it has joined. */
-    platform: z.string().nullable(),
-    components: z.array(nodeComponentSchema),
-    /** What people keep it from now; what has expired is not here. */
-    holds: z.array(nodeHoldSchema),
-    created_at: timestampSchema,
+    id: uuidSchema.describe('The ID of the node.'),
+    name: z.string().describe('The name that the node was registered with.'),
+    chain_profile_id: z.string().describe('The ID of the chain, as in its `profile.yaml`.'),
+    node_type: z.string().describe("The type of node, one of the chain's `node_types`, such as `validator`."),
+    labels: z
+      .record(z.string(), z.string())
+      .describe('Key-value pairs that policies and batches select nodes by, such as `zone`.'),
+    state: z.enum(NODE_STATES).describe("The node's lifecycle state. It is `maintenance` during an upgrade."),
+    display_state: z
+      .string()
+      .describe(
+        'A one-word summary: `state` unless that is `healthy`, then any ' +
+          'problem in `application_health`, then any in `sync_status`.',
+      ),
+    application_health: z
+      .enum(APPLICATION_HEALTHS)
+      .describe("The node's health according to the chain's `healthy_expression`."),
+    sync_status: z.enum(SYNC_STATUSES).describe('Whether the node is keeping up with its chain.'),
+    height: z.number().int().nullable().describe('The block height that the node last reported; null if unknown.'),
+    online: z.boolean().describe("Whether the node's agent has sent a heartbeat recently."),
+    last_heartbeat_at: timestampSchema
+      .nullable()
+      .describe('When the last heartbeat was received; null if there has been none.'),
+    clock_skew_ms: z
+      .number()
+      .int()
+      .nullable()
+      .describe("How far the agent's clock is ahead of the control plane's, in milliseconds; null if unknown."),
+    joined_at: timestampSchema.nullable().describe("When the node's agent joined; null if it has not."),
+    quarantined_at: timestampSchema
+      .nullable()
+      .describe('When the node was quarantined because several hosts use its identity; null if it is not.'),
+    platform: z
+      .string()
+      .nullable()
+      .describe('The platform that its agent reports, such as `linux/amd64`; null until it joins.'),
+    components: z.array(nodeComponentSchema).describe('The binaries or containers that the node runs.'),
+    holds: z.array(nodeHoldSchema).describe('The holds and pins in effect. Expired ones are not listed.'),
+    created_at: timestampSchema.describe('When the node was registered.'),
   })
   .meta({ id: 'Node' });
 export type NodeView = z.infer<typeof nodeSchema>;
 
-/** One node, with why it waits. */
+/** A node with the reasons for its current state. */
 export const nodeDetailSchema = nodeSchema
   .extend({
-    /** Why it is where it is, in a rollout under way or without one; never empty, the most important first. */
-    why: z.array(reasonSchema),
+    why: z.array(reasonSchema).describe('The reasons for its current state, most important first. Never empty.'),
   })
   .meta({ id: 'NodeDetail' });
 export type NodeDetail = z.infer<typeof nodeDetailSchema>;
 
 export const nodeListQuerySchema = pageQuerySchema.extend({
-  chain_profile_id: z.string().max(100).optional(),
-  node_type: z.string().max(50).optional(),
-  state: z.enum(NODE_STATES).optional(),
-  /** What the control plane knows a component to run. */
-  version: z.string().max(50).optional(),
-  /** Part of the name, in any case. */
-  name: z.string().max(100).optional(),
-  /** Only these, at most 100: what a screen asks for again when something happened to them. */
-  node_id: idListSchema.optional(),
-  /** The label `zone`. */
-  zone: z.string().max(500).optional(),
-  /** `false`: only nodes whose last heartbeat is too old, and those that never sent one. */
-  online: z.enum(['true', 'false']).optional(),
+  chain_profile_id: z.string().max(100).optional().describe('Return only nodes of this chain.'),
+  node_type: z.string().max(50).optional().describe('Return only nodes of this type.'),
+  state: z.enum(NODE_STATES).optional().describe('Return only nodes in this state.'),
+  version: z
+    .string()
+    .max(50)
+    .optional()
+    .describe('Return only nodes with a component that is known to run this version.'),
+  name: z.string().max(100).optional().describe('Return only nodes whose name contains this text, ignoring case.'),
+  node_id: idListSchema.optional().describe('Return only these nodes, given as up to 100 comma-separated IDs.'),
+  zone: z.string().max(500).optional().describe('Return only nodes whose `zone` label has this value.'),
+  online: z
+    .enum(['true', 'false'])
+    .optional()
+    .describe('Return only online nodes (`true`), or only nodes without a recent heartbeat (`false`).'),
 });
 export type NodeListQuery = z.infer<typeof nodeListQuerySchema>;
 export const nodePageSchema = pageSchema(nodeSchema);
 
 const count = z.number().int();
-export const fleetSummaryQuerySchema = z.object({ chain_profile_id: z.string().max(100).optional() });
+export const fleetSummaryQuerySchema = z.object({
+  chain_profile_id: z.string().max(100).optional().describe('Count only nodes of this chain.'),
+});
 
-/** How many nodes there are of each kind; what few have comes last. */
+/** Node counts by chain, state, zone and version. The smallest groups come last. */
 export const fleetSummarySchema = z
   .object({
-    nodes: count,
-    online: count,
-    chains: z.array(z.object({ chain_profile_id: z.string(), nodes: count, online: count })),
-    states: z.array(z.object({ state: z.enum(NODE_STATES), nodes: count })),
-    /** By the label `zone`; null: nodes without one. */
-    zones: z.array(z.object({ zone: z.string().nullable(), nodes: count, online: count })),
-    /** More than one version of a binary on a chain is version drift; null: what runs was never named. */
-    versions: z.array(
-      z.object({ chain_profile_id: z.string(), binary_name: z.string(), version: z.string().nullable(), nodes: count }),
-    ),
+    nodes: count.describe('The total number of nodes.'),
+    online: count.describe('The number of nodes whose agent is online.'),
+    chains: z
+      .array(
+        z.object({
+          chain_profile_id: z.string().describe('The ID of the chain, as in its `profile.yaml`.'),
+          nodes: count.describe('The number of nodes on this chain.'),
+          online: count.describe('How many of them are online.'),
+        }),
+      )
+      .describe('Node counts by chain.'),
+    states: z
+      .array(
+        z.object({
+          state: z.enum(NODE_STATES).describe('The lifecycle state that is counted.'),
+          nodes: count.describe('The number of nodes in this state.'),
+        }),
+      )
+      .describe('Node counts by state.'),
+    zones: z
+      .array(
+        z.object({
+          zone: z.string().nullable().describe('The value of the label; null for nodes without it.'),
+          nodes: count.describe('The number of nodes in this zone.'),
+          online: count.describe('How many of them are online.'),
+        }),
+      )
+      .describe('Node counts by the `zone` label.'),
+    versions: z
+      .array(
+        z.object({
+          chain_profile_id: z.string().describe('The ID of the chain, as in its `profile.yaml`.'),
+          binary_name: z.string().describe('The component, by its name in the chain profile.'),
+          version: z
+            .string()
+            .nullable()
+            .describe('The version that is counted; null for nodes whose version is unknown.'),
+          nodes: count.describe('The number of nodes that run this version.'),
+        }),
+      )
+      .describe('Node counts by chain, component and version.'),
   })
   .meta({ id: 'FleetSummary' });
 export type FleetSummary = z.infer<typeof fleetSummarySchema>;
 
-/** One upgrade or rollback of a node, as its rollout's row tells it. */
+/** One upgrade or rollback of a node, as recorded by its rollout. */
 export const nodeUpgradeSchema = z
   .object({
-    rollout_id: uuidSchema,
-    binary_name: z.string(),
-    from_version: z.string().nullable(),
-    to_version: z.string(),
-    direction: z.enum(ROLLOUT_DIRECTIONS),
-    status: z.enum(NODE_UPGRADE_STATUSES),
-    phase: z.enum(UPGRADE_PHASES).nullable(),
-    reason: reasonSchema.nullable(),
-    error_message: z.string().nullable(),
-    attempts: count,
-    started_at: timestampSchema.nullable(),
-    ended_at: timestampSchema.nullable(),
-    duration_ms: count.nullable(),
-    downtime_ms: count.nullable(),
-    /** Whether the failed version's last lines are kept: `GET /rollouts/{id}/nodes/{nodeId}/logs`. */
-    has_log: z.boolean(),
+    rollout_id: uuidSchema.describe('The rollout that the upgrade belongs to.'),
+    binary_name: z.string().describe('The component, by its name in the chain profile.'),
+    from_version: z.string().nullable().describe('The version that the attempt started from; null if unknown.'),
+    to_version: z
+      .string()
+      .describe('The version that the attempt installs. For a rollback, this is the earlier version.'),
+    direction: z.enum(ROLLOUT_DIRECTIONS).describe('Whether the latest attempt was an upgrade or a rollback.'),
+    status: z.enum(NODE_UPGRADE_STATUSES).describe('The status of the node in that rollout.'),
+    phase: z
+      .enum(UPGRADE_PHASES)
+      .nullable()
+      .describe('The last phase that the attempt reached; null if it reached none.'),
+    reason: reasonSchema.nullable().describe('Why it has this status; null if no reason was recorded.'),
+    error_message: z.string().nullable().describe('What went wrong in the attempt; null if there was no error.'),
+    attempts: count.describe('How many attempts were started on the node in that rollout.'),
+    started_at: timestampSchema.nullable().describe('When it started; null if it has not.'),
+    ended_at: timestampSchema.nullable().describe('When it finished; null if it has not.'),
+    duration_ms: count.nullable().describe('How long the attempt took, in milliseconds; null until it finishes.'),
+    downtime_ms: count
+      .nullable()
+      .describe('How long the node was not running, in milliseconds; null if the agent has not reported it.'),
+    has_log: z
+      .boolean()
+      .describe('Whether `GET /rollouts/{id}/nodes/{nodeId}/logs` has the last log lines of the failed version.'),
   })
   .meta({ id: 'NodeUpgrade' });
 export type NodeUpgradeView = z.infer<typeof nodeUpgradeSchema>;
@@ -164,20 +261,36 @@ export const nodeUpgradePageSchema = pageSchema(nodeUpgradeSchema);
 
 export const joinTokenRequestSchema = z
   .strictObject({
-    expires_in_seconds: z.number().int().min(60).max(604_800).default(3600),
-    reason: whySchema.optional(),
+    expires_in_seconds: z
+      .number()
+      .int()
+      .min(60)
+      .max(604_800)
+      .default(3600)
+      .describe('How long the token is valid, in seconds. Default: 3600.'),
+    reason: whySchema.optional().describe('Why you are making this request. Optional; recorded in the audit log.'),
   })
   .meta({ id: 'CreateJoinToken', examples: [{ expires_in_seconds: 3600 }] });
 
-/** The token is shown this once, since only its hash is stored; empty in a dry run and when an `Idempotency-Key` is sent again. */
 export const joinTokenSchema = z.object({
-  node_id: uuidSchema,
-  join_token: z.string(),
-  expires_at: timestampSchema,
+  node_id: uuidSchema.describe('The node that an agent becomes by joining with this token.'),
+  join_token: z
+    .string()
+    .describe(
+      'The one-time token. It is shown only once, because only its hash is ' +
+        'stored. Empty in a dry run and when an `Idempotency-Key` is repeated.',
+    ),
+  expires_at: timestampSchema.describe('When the token expires.'),
 });
 export type JoinTokenView = z.infer<typeof joinTokenSchema>;
 
 export const nameVersionSchema = z
-  .strictObject({ version: z.string().min(1).max(50), reason: whySchema.optional() })
+  .strictObject({
+    version: z.string().min(1).max(50).describe('The version to record for what the component runs now.'),
+    reason: whySchema.optional().describe('Why you are making this request. Optional; recorded in the audit log.'),
+  })
   .meta({ id: 'NameVersion', examples: [{ version: 'v1.0.0' }] });
-export const nodeComponentParamsSchema = z.object({ id: uuidSchema, binary: z.string().min(1).max(100) });
+export const nodeComponentParamsSchema = z.object({
+  id: uuidSchema.describe('The ID of the node.'),
+  binary: z.string().min(1).max(100).describe('The component, by its name in the chain profile.'),
+});

@@ -8,46 +8,47 @@ import type {
   RolloutPlanView,
 } from './rollout-plan.ts';
 
-/** How many names are written out before the rest is counted. */
+/** How many names are listed before the rest become "and N more". */
 const MOST_NAMES = 5;
 
-/** What the control plane found at an artifact's address, e.g. `92.4 MB, reachable from here`. */
+/** What the control plane found at an artifact's URL, e.g. `92.4 MB, reachable from here`. */
 export function artifactText({ state, size_bytes: size, remark }: PlannedArtifactView): string {
-  if (state !== 'reachable') return remark ?? 'not asked for';
+  if (state !== 'reachable') return remark ?? 'not checked';
   const found = size === null ? 'reachable from here' : `${bytesText(size)}, reachable from here`;
   return remark === null ? found : `${found}. ${remark}`;
 }
 
-/** How long it will take, judged by earlier rollouts. */
+/** The expected duration, based on earlier rollouts. */
 export function estimateText({ estimate }: Pick<RolloutPlanView, 'estimate'>): string {
   const { past_upgrades: past, node_ms, downtime_ms, rollout_ms } = estimate;
   if (node_ms === null || rollout_ms === null) return 'not known: no past rollouts of this binary on this chain';
-  const down = downtime_ms === null ? '' : `, ${renderDowntime(downtime_ms)} of it down`;
-  const from = past === 1 ? 'the one past upgrade' : `the median of ${past} past upgrades`;
-  return `about ${renderDuration(rollout_ms)} in all, ${renderDuration(node_ms)} a node${down} (by ${from})`;
+  const down = downtime_ms === null ? '' : `, including ${renderDowntime(downtime_ms)} of downtime`;
+  const from = past === 1 ? '1 past upgrade' : `the median of ${past} past upgrades`;
+  return `about ${renderDuration(rollout_ms)} in total, ${renderDuration(node_ms)} per node${down} (based on ${from})`;
 }
 
-/** How much is down at once at the most, e.g. `zone eu: 2 of 5 nodes (40 %) in batch 1`. */
+/** The most that is down at once, e.g. `zone eu: 2 of 5 nodes (40 %) in batch 1`. */
 export function shareText({ measure, zone, batch_index, down, total }: PlanShareView): string {
   const share = total === 0 ? 0 : Math.round((100 * down) / total);
   if (measure === 'power') return `voting power: ${down} of ${total} (${share} %) in batch ${batch_index}`;
   return `${zone === null ? 'all' : `zone ${zone}`}: ${down} of ${total} nodes (${share} %) in batch ${batch_index}`;
 }
 
-/** When the first node would start, e.g. `at once`, or the time and what holds it until then. */
+/** When the first node would start, e.g. `immediately`, or the time and what blocks it until then. */
 export function scheduleText({ schedule, fork }: Pick<RolloutPlanView, 'schedule' | 'fork'>): string {
   if (schedule === undefined) return 'not known';
   const { first_start_at: at, holds } = schedule;
   const why = holds.map(({ sentence, nodes }) => `${sentence} (${nodes === 1 ? '1 node' : `${nodes} nodes`})`);
-  const when = at === null ? 'never: its windows are not open together' : at;
-  const unheld = fork === undefined ? 'at once' : `staged at once; swapped when the node halts for ${forkText(fork)}`;
+  const when = at === null ? 'never: its maintenance windows do not overlap' : at;
+  const unheld =
+    fork === undefined ? 'immediately' : `staged immediately; swapped when the node halts for ${forkText(fork)}`;
   if (why.length === 0) return at === null ? 'nothing starts' : unheld;
   return `${when}. Now: ${why.join(' ')}`;
 }
 
-/** What becomes of a config file and where, e.g. `/etc/c.toml changes on val-1, val-2`. */
+/** How a config file changes and on which nodes, e.g. `/etc/c.toml changes on val-1, val-2`. */
 export function configText({ path, change, nodes, edited_on_host: edited }: ConfigDiffView): string {
-  const what = { changed: 'changes', unchanged: 'stays as it is', unseen: 'is written' }[change];
+  const what = { changed: 'changes', unchanged: 'is unchanged', unseen: 'is written' }[change];
   return `${path} ${what} on ${namesText(nodes.map((node) => node.node_name))}${edited ? ' (edited on the host)' : ''}`;
 }
 
@@ -62,7 +63,7 @@ function namesText(names: readonly string[]): string {
   return rest > 0 ? `${names.slice(0, MOST_NAMES).join(', ')} and ${rest} more` : names.join(', ');
 }
 
-/** Downtimes are short: tenths of a second below ten. */
+/** Downtimes are short, so those under 10 s are shown in tenths of a second. */
 function renderDowntime(ms: number): string {
   return ms < 10_000 ? `${(ms / 1000).toFixed(1)} s` : renderDuration(ms);
 }
@@ -74,55 +75,55 @@ function bytesText(bytes: number): string {
   return `${(bytes / 1024 ** power).toFixed(1)} ${units[power - 1]}`;
 }
 
-/** What a start of the plan does, for who is about to order it. */
+/** What starting the plan will do, for the confirmation prompt. */
 export function startConsequence(plan: RolloutPlanView): string {
   const nodes = plan.batches.reduce((sum, batch) => sum + batch.nodes.length, 0);
   const [first] = plan.batches;
   const batches = plan.batches.length === 1 ? 'all in one batch' : `in ${plan.batches.length} batches`;
   const sentences = [
-    `${nodes === 1 ? '1 node' : `${nodes} nodes`} of ${plan.chain_profile_id} get ${plan.binary_name} ${plan.target_version}, ${batches}; each is stopped for a while.`,
+    `${nodes === 1 ? '1 node' : `${nodes} nodes`} of ${plan.chain_profile_id} get ${plan.binary_name} ${plan.target_version}, ${batches}; each is stopped during its upgrade.`,
     first?.canary ? `The canaries go first: ${namesText(first.nodes.map(({ node_name }) => node_name))}.` : '',
     plan.estimate.rollout_ms === null ? '' : `It takes ${estimateText(plan)}.`,
     plan.fork === undefined ? '' : `Each is staged now and swapped when it halts for ${forkText(plan.fork)}.`,
     plan.migration_type === 'breaking' && first?.canary
-      ? "The chain's data may not go back: after the canaries somebody must approve."
+      ? "The migration of the chain's data may be irreversible, so the canaries need approval."
       : '',
     plan.migration_type === 'breaking' && !first?.canary ? "The migration of the chain's data cannot be undone." : '',
-    plan.ineligible.length === 0 ? '' : `${plan.ineligible.length} are left out.`,
+    plan.ineligible.length === 0 ? '' : `Skipped nodes: ${plan.ineligible.length}.`,
     `${beginText(plan)} and can be paused at any time.`,
   ];
   return sentences.filter((sentence) => sentence !== '').join(' ');
 }
 
 function beginText({ schedule }: RolloutPlanView): string {
-  if (schedule === undefined || schedule.holds.length === 0) return 'It begins at once';
+  if (schedule === undefined || schedule.holds.length === 0) return 'It starts immediately';
   return schedule.first_start_at === null
     ? 'It waits'
     : `Its first node starts at ${schedule.first_start_at}; it waits until then`;
 }
 
-const HOOK_PLACES: Readonly<Record<PlanHookView['at'], string>> = {
+const HOOK_POINT_TEXTS: Readonly<Record<PlanHookView['at'], string>> = {
   before_stop: 'before the stop',
   duty: 'right before the stop, until the node is free',
   after_install: 'after the install, before the start',
-  after_health: 'after the proof of health',
-  on_error: 'after a failure, before the undo',
+  after_health: 'after the health check',
+  on_error: 'after a failure, before the rollback',
 };
 
-/** `db-compact after the install, before the start: {binary} db compact (at most 60 s; nothing undoes it)`; null for none. */
+/** Each hook with when it runs, its command, its timeout and its undo command; null if there are no hooks. */
 export function hooksText({ hooks = [] }: Pick<RolloutPlanView, 'hooks'>): string | null {
   if (hooks.length === 0) return null;
   return hooks
     .map(({ name, at, command, timeout_ms, undo, ask_again, accepted_exit_codes = [] }) => {
-      const called = `${name} ${HOOK_PLACES[at]}: ${command.join(' ')}`;
+      const called = `${name} ${HOOK_POINT_TEXTS[at]}: ${command.join(' ')}`;
       if (ask_again) return `${called} (exit status ${askAgainText(ask_again)})`;
-      const back = undo === null ? 'nothing undoes it' : `undone by ${undo.join(' ')}`;
+      const back = undo === null ? 'cannot be undone' : `undone by ${undo.join(' ')}`;
       const accepted = accepted_exit_codes.length > 0 ? `accepts exit status ${accepted_exit_codes.join(', ')}; ` : '';
-      return `${called} (at most ${timeout_ms / 1000} s; ${accepted}${back})`;
+      return `${called} (timeout ${timeout_ms / 1000} s; ${accepted}${back})`;
     })
     .join('; ');
 }
 
 function askAgainText({ exit_codes, longest_wait_ms }: NonNullable<PlanHookView['ask_again']>): string {
-  return `${exit_codes.join(', ')} asks again, for at most ${longest_wait_ms / 1000} s`;
+  return `${exit_codes.join(', ')} is retried for up to ${longest_wait_ms / 1000} s`;
 }

@@ -5,22 +5,28 @@ import { pageQuerySchema, pageSchema, reasonSchema, timestampSchema, uuidSchema,
 const POLICY_KINDS = Object.keys(POLICY_SPECS) as [PolicyKind, ...PolicyKind[]];
 const kindSchema = z.enum(POLICY_KINDS);
 
-export const policyNameParamsSchema = z.object({ name: policyNameSchema });
+export const policyNameParamsSchema = z.object({
+  name: policyNameSchema.describe('The name of the policy, unique among policies of its kind.'),
+});
 export const policyListQuerySchema = pageQuerySchema.extend({
-  kind: kindSchema.optional(),
-  /** Only those that this source applied. */
-  managed_by: z.string().max(100).optional(),
+  kind: kindSchema.optional().describe('Return only policies of this kind.'),
+  managed_by: z.string().max(100).optional().describe('Return only policies that were applied from this source.'),
 });
 
-/** Where a policy is written down, such as the name of a repository; a change by hand names none. */
+/** The source that manages a policy, such as the name of a repository. */
 const managedBySchema = z.string().min(1).max(100);
 
-/** Body of `PUT /policies/{kind}/{name}`: the whole policy as it is to be. */
+/** Body of `PUT /policies/{kind}/{name}`: the complete desired policy. */
 export function putPolicySchema<Kind extends PolicyKind>(kind: Kind) {
   return z.strictObject({
-    spec: POLICY_SPECS[kind],
-    managed_by: managedBySchema.nullable().default(null),
-    reason: whySchema.optional(),
+    spec: POLICY_SPECS[kind].describe('The complete policy. It replaces any existing policy of this kind and name.'),
+    managed_by: managedBySchema
+      .nullable()
+      .default(null)
+      .describe(
+        'The source that manages the policy, such as a repository name. Null, the default, marks a manual change.',
+      ),
+    reason: whySchema.optional().describe('Why you are making this request. Optional; recorded in the audit log.'),
   });
 }
 export interface PutPolicyInput {
@@ -31,66 +37,77 @@ export interface PutPolicyInput {
 
 export const policySchema = z
   .object({
-    id: uuidSchema,
-    kind: kindSchema,
-    name: policyNameSchema,
-    /** As the schema of its kind says: DisruptionBudget, MaintenanceWindow, Freeze. */
-    spec: z.record(z.string(), z.unknown()),
-    /** Grows by one with each change. */
-    revision: z.number().int(),
-    managed_by: z.string().nullable(),
-    created_by: z.string(),
-    created_at: timestampSchema,
-    updated_by: z.string(),
-    updated_at: timestampSchema,
-    /** Nodes of the fleet that its scope covers now. */
-    covered_nodes: z.number().int(),
+    id: uuidSchema.describe('The ID of the policy, which its events use as `subject_id`.'),
+    kind: kindSchema.describe('The type of policy, which determines the fields of `spec`.'),
+    name: policyNameSchema.describe('The name of the policy, unique among policies of its kind.'),
+    spec: z
+      .record(z.string(), z.unknown())
+      .describe('The policy itself: a DisruptionBudget, MaintenanceWindow or Freeze, depending on `kind`.'),
+    revision: z.number().int().describe('Increases by one with each change.'),
+    managed_by: z
+      .string()
+      .nullable()
+      .describe('The source that last applied the policy, such as a repository name; null after a manual change.'),
+    created_by: z.string().describe('The actor who created it, such as `key:ann`.'),
+    created_at: timestampSchema.describe('When the policy was created.'),
+    updated_by: z.string().describe('The actor who last changed it.'),
+    updated_at: timestampSchema.describe('When it was last changed.'),
+    covered_nodes: z.number().int().describe('The number of nodes that its scope currently matches.'),
   })
   .meta({ id: 'Policy' });
 export type PolicyView = z.infer<typeof policySchema>;
 export const policyPageSchema = pageSchema(policySchema);
 
-/** How long an override holds when nobody says, and at the most, in seconds. */
+/** The default and the maximum duration of an override, in seconds. */
 export const OVERRIDE_SECONDS = { usual: 4 * 3600, most: 7 * 86_400 } as const;
 
 export const overrideRequestSchema = z
   .strictObject({
-    /** The rule as the rollout's overrides list it, such as `freeze/payout`. */
-    rule: z.string().min(1).max(200),
-    /** Why; kept in the history with who said it. */
-    reason: z.string().trim().min(1).max(500),
-    expires_in_seconds: z.number().int().min(60).max(OVERRIDE_SECONDS.most).default(OVERRIDE_SECONDS.usual),
+    rule: z
+      .string()
+      .min(1)
+      .max(200)
+      .describe("The rule to override, as listed in the rollout's overrides, such as `freeze/payout`."),
+    reason: z.string().trim().min(1).max(500).describe('Why the rule is overridden. Recorded in the audit log.'),
+    expires_in_seconds: z
+      .number()
+      .int()
+      .min(60)
+      .max(OVERRIDE_SECONDS.most)
+      .default(OVERRIDE_SECONDS.usual)
+      .describe('How long the override lasts, in seconds. Default: 14400 (4 hours).'),
   })
   .meta({ id: 'OverrideRequest', examples: [{ rule: 'freeze/payout', reason: 'CVE fix, agreed with the desk' }] });
 export type OverrideRequest = z.input<typeof overrideRequestSchema>;
 
-/** One person's word that a rule does not hold for a rollout. */
+/** One person's request to exempt a rollout from a rule. */
 const overrideSchema = z
   .object({
-    id: uuidSchema,
-    rule: z.string(),
-    actor: z.string(),
-    reason: z.string(),
-    created_at: timestampSchema,
-    expires_at: timestampSchema,
-    expired: z.boolean(),
+    id: uuidSchema.describe('The ID of the override.'),
+    rule: z.string().describe('The overridden rule, such as `freeze/payout`.'),
+    actor: z.string().describe('Who requested the override.'),
+    reason: z.string().describe('The reason that they gave.'),
+    created_at: timestampSchema.describe('When the override was requested.'),
+    expires_at: timestampSchema.describe('When the override expires.'),
+    expired: z.boolean().describe('Whether `expires_at` has passed.'),
   })
   .meta({ id: 'Override' });
 
-/** What was set aside for a rollout, and which rules hold its nodes back that can be. */
+/** The overrides of a rollout, and the rules that block its nodes and can be overridden. */
 export const rolloutOverridesSchema = z
   .object({
-    items: z.array(overrideSchema),
-    holding: z.array(
-      z.object({
-        rule: z.string(),
-        /** How many different people it takes, and who has said so already. */
-        persons: z.number().int(),
-        agreed: z.array(z.string()),
-        nodes: z.number().int(),
-        reason: reasonSchema,
-      }),
-    ),
+    items: z.array(overrideSchema).describe('The overrides requested for this rollout, including expired ones.'),
+    holding: z
+      .array(
+        z.object({
+          rule: z.string().describe('The name to use in an override request, such as `freeze/payout`.'),
+          persons: z.number().int().describe('How many different people must request the override.'),
+          agreed: z.array(z.string()).describe('The actors who have requested it so far.'),
+          nodes: z.number().int().describe('The number of nodes that the rule blocks.'),
+          reason: reasonSchema.describe('Why the rule blocks them.'),
+        }),
+      )
+      .describe('The rules that currently block nodes of the rollout and can be overridden.'),
   })
   .meta({ id: 'RolloutOverrides' });
 export type RolloutOverrides = z.infer<typeof rolloutOverridesSchema>;

@@ -19,23 +19,23 @@ it.each<[PolicyView['kind'], Record<string, unknown>, string]>([
   [
     'disruption_budget',
     { scope: SCOPE, per: 'zone', max_unavailable: '25%' },
-    'At most 25% (rounded down, never below 1) of validator nodes of gaia or noble with zone eu or us and rack 7 may be unavailable at once, for each zone by itself.',
+    'At most 25% (rounded down, never below 1) of validator nodes of gaia or noble with zone eu or us and rack 7 may be unavailable at once, per zone.',
   ],
   [
     'maintenance_window',
     NIGHTS,
-    'Nodes with customer acme may be started only mon-thu 22:00-04:00 Europe/Berlin, to the last 30 min.',
+    'Nodes with customer acme may start upgrading only mon-thu 22:00-04:00 Europe/Berlin, except the last 30 min.',
   ],
   [
     'freeze',
     freeze('2026-12-20T00:00:00Z', '2026-12-27T00:00:00Z').spec,
-    'Nothing starts on any node from 2026-12-20T00:00:00Z to 2026-12-27T00:00:00Z: pay',
+    'No upgrade starts on any node from 2026-12-20T00:00:00Z to 2026-12-27T00:00:00Z: pay',
   ],
-])('a %s is said in words', (kind, spec, text) => {
+])('describes a %s', (kind, spec, text) => {
   expect(policyText({ kind, spec })).toBe(text);
 });
 
-it('freezes say whether they stand now, which is the next, which come later and which are over', () => {
+it('shows whether a freeze is active, next, later or over', () => {
   const all = [
     freeze('2026-11-01T00:00:00Z', '2026-12-01T12:00:00Z'), // over at the very end
     freeze('2026-12-01T12:00:00Z', '2026-12-01T15:00:00Z'), // stands from its first moment
@@ -53,8 +53,8 @@ it('freezes say whether they stand now, which is the next, which come later and 
   ]);
 });
 
-it('who has agreed is said by name, and how many it takes', () => {
+it('names who has agreed and how many people are required', () => {
   expect(agreedText({ persons: 2, agreed: [] })).toBe('0 of 2 people agreed');
   expect(agreedText({ persons: 2, agreed: ['key:ann'] })).toBe('1 of 2 people agreed (key:ann)');
-  expect(agreedText({ persons: 1, agreed: [] })).toBe('one person may');
+  expect(agreedText({ persons: 1, agreed: [] })).toBe('one person can override it');
 });

@@ -6,26 +6,26 @@ import type { Freeze } from '../policies/freeze.ts';
 import type { MaintenanceWindow } from '../policies/maintenance-window.ts';
 import type { PolicyView, RolloutOverrides } from './policies.ts';
 
-type SaidPolicy = Pick<PolicyView, 'kind' | 'spec'>;
+type PolicyContent = Pick<PolicyView, 'kind' | 'spec'>;
 
-/** What a policy says, e.g. `At most 1 of validator nodes may be unavailable at once, for each zone by itself.` */
-export function policyText({ kind, spec }: SaidPolicy): string {
+/** A policy as a sentence, e.g. `At most 1 of validator nodes may be unavailable at once, per zone.` */
+export function policyText({ kind, spec }: PolicyContent): string {
   if (kind === 'disruption_budget') return budgetText(spec as DisruptionBudget);
   if (kind === 'maintenance_window') {
     const window = spec as MaintenanceWindow;
-    return `${capital(scopeText(window.scope, 'all nodes'))} may be started only ${weeklyWindowText(window)}.`;
+    return `${capital(scopeText(window.scope, 'all nodes'))} may start upgrading only ${weeklyWindowText(window)}.`;
   }
   const { scope, from, to, reason } = spec as Freeze;
-  return `Nothing starts on ${scopeText(scope, 'any node')} from ${from} to ${to}: ${reason}`;
+  return `No upgrade starts on ${scopeText(scope, 'any node')} from ${from} to ${to}: ${reason}`;
 }
 
 function budgetText({ scope, per, max_unavailable: most }: DisruptionBudget): string {
-  const each = per === undefined ? '' : `, for each ${per} by itself`;
+  const each = per === undefined ? '' : `, per ${per}`;
   const rounded = typeof most === 'string' ? ' (rounded down, never below 1)' : '';
   return `At most ${most}${rounded} of ${scopeText(scope, 'all nodes')} may be unavailable at once${each}.`;
 }
 
-/** `validator nodes of gaia or noble with zone eu or us`; a scope that narrows nothing is `whole`. */
+/** `validator nodes of gaia or noble with zone eu or us`; returns `whole` for a scope that matches every node. */
 function scopeText({ chains, node_types: types, labels = {} }: PolicyScope, whole: string): string {
   const pairs = Object.entries(labels).map(([label, values]) => `${label} ${[values].flat().join(' or ')}`);
   if (!chains && !types && pairs.length === 0) return whole;
@@ -35,14 +35,14 @@ function scopeText({ chains, node_types: types, labels = {} }: PolicyScope, whol
 
 const capital = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
 
-/** Whether a freeze holds now, is the next to come, comes later, or has ended. */
+/** Whether a freeze is active (`stands`), is the next to start, starts later, or is over. */
 export type FreezeState = 'stands' | 'next' | 'later' | 'over';
 
 /**
- * How a freeze stands among all policies.
+ * The state of a freeze, relative to the other freezes in `all`.
  * @returns null for a policy of another kind
  */
-export function freezeState(policy: SaidPolicy, all: readonly SaidPolicy[], now: Date): FreezeState | null {
+export function freezeState(policy: PolicyContent, all: readonly PolicyContent[], now: Date): FreezeState | null {
   if (policy.kind !== 'freeze') return null;
   const { from, to } = policy.spec as Freeze;
   if (Date.parse(to) <= now.getTime()) return 'over';
@@ -53,7 +53,7 @@ export function freezeState(policy: SaidPolicy, all: readonly SaidPolicy[], now:
 }
 
 /** `frozen now, 3 h left`, `next freeze, in 2 d`, `begins in 9 d`, `over`; null for a policy of another kind. */
-export function freezeStateText(policy: SaidPolicy, all: readonly SaidPolicy[], now: Date): string | null {
+export function freezeStateText(policy: PolicyContent, all: readonly PolicyContent[], now: Date): string | null {
   const { from, to } = policy.spec as Freeze;
   const until = (at: string) => renderDuration(Date.parse(at) - now.getTime());
   switch (freezeState(policy, all, now)) {
@@ -70,21 +70,23 @@ export function freezeStateText(policy: SaidPolicy, all: readonly SaidPolicy[], 
   }
 }
 
-/** Where a policy is written down. */
+/** The source that manages a policy. */
 export function managedByText({ managed_by: source }: Pick<PolicyView, 'managed_by'>): string {
-  return source ?? 'by hand';
+  return source ?? 'manual';
 }
 
-/** Who must agree before a rule is set aside, e.g. `1 of 2 people agreed (key:ann)`. */
+/** How many people have agreed to override a rule, e.g. `1 of 2 people agreed (key:ann)`. */
 export function agreedText({
   persons,
   agreed,
 }: Pick<RolloutOverrides['holding'][number], 'persons' | 'agreed'>): string {
   const who = agreed.length > 0 ? ` (${agreed.join(', ')})` : '';
-  return persons === 1 && agreed.length === 0 ? 'one person may' : `${agreed.length} of ${persons} people agreed${who}`;
+  return persons === 1 && agreed.length === 0
+    ? 'one person can override it'
+    : `${agreed.length} of ${persons} people agreed${who}`;
 }
 
-/** How long what was set aside stays so. */
+/** How long an override lasts. */
 export function asideText({
   expired,
   expires_at: at,

@@ -11,30 +11,42 @@ import { rolloutSchema } from './rollout-views.ts';
 
 const { shape } = createRolloutSchema;
 
-/** How nodes follow one another; what is left out is the group's, then the default of `POST /rollouts`. */
+/** Removes a rollout option's default, so that an omitted value can be inherited. */
+function withoutDefault<Value extends z.ZodType>(field: z.ZodDefault<Value>) {
+  return field
+    .unwrap()
+    .optional()
+    .describe(field.description ?? '');
+}
+
+/** Rollout options. A component inherits those it omits from the group, then from the defaults of `POST /rollouts`. */
 const settings = {
-  batch_size: shape.batch_size.removeDefault().optional(),
-  canary_size: shape.canary_size.removeDefault().optional(),
-  failure_threshold: shape.failure_threshold.removeDefault().optional(),
+  batch_size: withoutDefault(shape.batch_size),
+  canary_size: withoutDefault(shape.canary_size),
+  failure_threshold: withoutDefault(shape.failure_threshold),
   max_failures: shape.max_failures,
-  min_attempted: shape.min_attempted.removeDefault().optional(),
+  min_attempted: withoutDefault(shape.min_attempted),
   max_in_flight: shape.max_in_flight,
   health_wait_ms: shape.health_wait_ms,
-  force_continue: shape.force_continue.removeDefault().optional(),
-  skip_validation: shape.skip_validation.removeDefault().optional(),
-  offline_policy: shape.offline_policy.removeDefault().optional(),
-  retry_failed: shape.retry_failed.removeDefault().optional(),
-  late_nodes: shape.late_nodes.removeDefault().optional(),
+  force_continue: withoutDefault(shape.force_continue),
+  skip_validation: withoutDefault(shape.skip_validation),
+  offline_policy: withoutDefault(shape.offline_policy),
+  retry_failed: withoutDefault(shape.retry_failed),
+  late_nodes: withoutDefault(shape.late_nodes),
   drift_policy: shape.drift_policy,
-  acknowledge_state_risk: shape.acknowledge_state_risk.removeDefault().optional(),
+  acknowledge_state_risk: withoutDefault(shape.acknowledge_state_risk),
   acknowledge_quorum_share: shape.acknowledge_quorum_share,
 };
 
-/** One entry of `component_order`: with `upgrade_id` the manifest says what the upgrade is, without it the entry does. */
+/** One entry of `component_order`. It defines the upgrade itself unless `upgrade_id` names a manifest. */
 const groupComponentRequestSchema = z.strictObject({
-  binary_name: z.string().min(1).max(100),
-  /** Its place in `component_order`, from 0; the same when left out (rule 8). */
-  component_index: z.number().int().min(0).optional(),
+  binary_name: z.string().min(1).max(100).describe('The component, by its name in the chain profile.'),
+  component_index: z
+    .number()
+    .int()
+    .min(0)
+    .optional()
+    .describe("Must equal the entry's position in `component_order`, starting at 0, which is also the default."),
   upgrade_id: shape.upgrade_id,
   source_version: shape.source_version,
   target_binary_url: shape.target_binary_url,
@@ -46,32 +58,45 @@ const groupComponentRequestSchema = z.strictObject({
   migration_type: shape.migration_type,
   recovery_plan: shape.recovery_plan,
   config_changes: shape.config_changes,
-  /** The group's when left out. */
-  strategy: shape.strategy.optional(),
+  strategy: shape.strategy.optional().describe("The strategy for this component. Default: the group's."),
   ...settings,
 });
 
 /**
- * Body of `POST /api/v1/rollout-groups`. Rules 8 and 9, and each component's rules 1 to 7, are checked after this shape,
- * all at once (422).
+ * Body of `POST /api/v1/rollout-groups`. The creation rules of the group and of each component are checked after this
+ * schema, and all violations are reported together with status 422.
  */
 export const createRolloutGroupSchema = z
   .strictObject({
     chain_profile_id: shape.chain_profile_id,
     node_type: shape.node_type,
-    /** Required; there is no default (rule 9). */
-    failure_policy: z.enum(FAILURE_POLICIES).optional(),
-    /** `binary_name` to the version it is to have. */
-    desired_versions: z.record(z.string().min(1).max(100), z.string().min(1).max(50)),
-    component_order: z.array(groupComponentRequestSchema).max(20),
-    strategy: z.enum(ROLLOUT_STRATEGIES),
-    /** How long the gate after a component waits for healthy nodes before the component counts as failed. */
+    failure_policy: z
+      .enum(FAILURE_POLICIES)
+      .optional()
+      .describe(
+        'Required. When a component fails, `partial_ok` ends the group and keeps what was ' +
+          'upgraded, `rollback_all` rolls back every component, and `manual` pauses the group.',
+      ),
+    desired_versions: z
+      .record(z.string().min(1).max(100), z.string().min(1).max(50))
+      .describe('The target version of each component, keyed by `binary_name`.'),
+    component_order: z
+      .array(groupComponentRequestSchema)
+      .max(20)
+      .describe('The components to upgrade, in order. Each inherits the rollout options that it omits from the group.'),
+    strategy: z
+      .enum(ROLLOUT_STRATEGIES)
+      .describe('The strategy (`rolling`, `canary` or `all_at_once`) for components that do not set their own.'),
     gate_timeout_ms: z
       .number()
       .int()
       .min(0)
       .max(7 * 24 * 3_600_000)
-      .default(1_800_000),
+      .default(1_800_000)
+      .describe(
+        'How long to wait for healthy nodes after each component before it ' +
+          'counts as failed, in milliseconds. Default: 1800000 (30 minutes).',
+      ),
     node_ids: shape.node_ids,
     ...settings,
   })
@@ -79,106 +104,169 @@ export const createRolloutGroupSchema = z
 export type CreateRolloutGroupRequest = z.infer<typeof createRolloutGroupSchema>;
 export type CreateRolloutGroupInput = z.input<typeof createRolloutGroupSchema>;
 
-/** Body of `skip`: the component the group stands at when none is named. */
-export const skipComponentSchema = controlRequestSchema.extend({ component_index: z.number().int().min(0).optional() });
+/** Body of `skip`. */
+export const skipComponentSchema = controlRequestSchema.extend({
+  component_index: z
+    .number()
+    .int()
+    .min(0)
+    .optional()
+    .describe('The position of the component to skip, starting at 0. Default: the current component.'),
+});
 
-/** What a group would do: each component's plan in its order, and every rule that is broken. */
+/** What a group would do: the plan of each component in order, and every rule that it breaks. */
 export const rolloutGroupPlanSchema = z
   .object({
-    chain_profile_id: z.string(),
-    failure_policy: z.enum(FAILURE_POLICIES).nullable(),
-    components: z.array(
-      z.object({ component_index: z.number().int(), binary_name: z.string(), plan: rolloutPlanSchema }),
-    ),
-    violations: z.array(fieldErrorSchema),
+    chain_profile_id: z.string().describe('The ID of the chain, as in its `profile.yaml`.'),
+    failure_policy: z
+      .enum(FAILURE_POLICIES)
+      .nullable()
+      .describe('What happens when a component fails; null if the request did not set it.'),
+    components: z
+      .array(
+        z.object({
+          component_index: z.number().int().describe('The position of the component in its group, starting at 0.'),
+          binary_name: z.string().describe('The component, by its name in the chain profile.'),
+          plan: rolloutPlanSchema.describe('What the rollout of this component would do.'),
+        }),
+      )
+      .describe('The plan of each component, in order.'),
+    violations: z
+      .array(fieldErrorSchema)
+      .describe('The validation rules that the request breaks. It can be created only if this is empty.'),
   })
   .meta({ id: 'RolloutGroupPlan' });
 export type RolloutGroupPlanView = z.infer<typeof rolloutGroupPlanSchema>;
 
-/** What the group does now and why: the last answer of `decideGroup`. */
+/** The latest decision of `decideGroup`. */
 const groupWaitingSchema = z.object({
-  kind: z.enum(['start_component', 'steer', 'wait', 'pause', 'roll_back', 'finish']),
-  until: timestampSchema.nullable(),
-  reasons: z.array(reasonSchema),
+  kind: z
+    .enum(['start_component', 'steer', 'wait', 'pause', 'roll_back', 'finish'])
+    .describe('The next action. `steer` passes a control on to the rollout of a component.'),
+  until: timestampSchema
+    .nullable()
+    .describe('When the group is next evaluated if nothing else happens; null if no time is set.'),
+  reasons: z.array(reasonSchema).describe('Why this action was chosen.'),
 });
 
 const groupComponentSchema = z.object({
-  component_index: z.number().int(),
-  binary_name: z.string(),
-  upgrade_id: z.string().nullable(),
-  source_version: z.string().nullable(),
-  target_version: z.string(),
-  strategy: z.enum(ROLLOUT_STRATEGIES),
+  component_index: z.number().int().describe('The position of the component in its group, starting at 0.'),
+  binary_name: z.string().describe('The component, by its name in the chain profile.'),
+  upgrade_id: z
+    .string()
+    .nullable()
+    .describe('The manifest that defines the upgrade; null if the request defined it (manual mode).'),
+  source_version: z
+    .string()
+    .nullable()
+    .describe('The version that nodes are upgraded from; null if each node starts from its own version.'),
+  target_version: z.string().describe('The version that nodes are upgraded to.'),
+  strategy: z
+    .enum(ROLLOUT_STRATEGIES)
+    .describe(
+      'How nodes are batched: `rolling` in successive batches, `canary` with ' +
+        'an observed first batch, or `all_at_once` in a single batch.',
+    ),
 });
 
 export const rolloutGroupSchema = z
   .object({
-    id: uuidSchema,
-    chain_profile_id: z.string(),
-    node_type: z.string(),
-    status: z.enum(ROLLOUT_GROUP_STATUSES),
-    status_reason: reasonSchema.nullable(),
-    status_changed_at: timestampSchema,
-    direction: z.enum(ROLLOUT_DIRECTIONS),
-    failure_policy: z.enum(FAILURE_POLICIES),
-    component_order: z.array(groupComponentSchema),
-    desired_versions: z.record(z.string(), z.string()),
-    strategy: z.enum(ROLLOUT_STRATEGIES),
-    gate_timeout_ms: z.number().int(),
-    waiting: groupWaitingSchema.nullable(),
-    created_by: z.string(),
-    created_at: timestampSchema,
-    started_at: timestampSchema.nullable(),
-    ended_at: timestampSchema.nullable(),
+    id: uuidSchema.describe('The ID of the group.'),
+    chain_profile_id: z.string().describe('The ID of the chain, as in its `profile.yaml`.'),
+    node_type: z.string().describe("The type of node, one of the chain's `node_types`, such as `validator`."),
+    status: z
+      .enum(ROLLOUT_GROUP_STATUSES)
+      .describe("The group's lifecycle status. `partial` means that only some components were upgraded."),
+    status_reason: reasonSchema.nullable().describe('Why it has this status; null if no reason was recorded.'),
+    status_changed_at: timestampSchema.describe('When the status last changed.'),
+    direction: z.enum(ROLLOUT_DIRECTIONS).describe('Whether nodes are being upgraded or rolled back.'),
+    failure_policy: z
+      .enum(FAILURE_POLICIES)
+      .describe(
+        'What happens when a component fails. `partial_ok` ends the group and keeps what was ' +
+          'upgraded, `rollback_all` rolls back every component, and `manual` pauses the group.',
+      ),
+    component_order: z.array(groupComponentSchema).describe('The components, in the order in which they are upgraded.'),
+    desired_versions: z
+      .record(z.string(), z.string())
+      .describe('The target version of each component, keyed by `binary_name`.'),
+    strategy: z.enum(ROLLOUT_STRATEGIES).describe('The strategy for components that do not set their own.'),
+    gate_timeout_ms: z
+      .number()
+      .int()
+      .describe('How long the group waits for healthy nodes after each component, in milliseconds.'),
+    waiting: groupWaitingSchema
+      .nullable()
+      .describe('The latest decision about what the group does next; null if there is none.'),
+    created_by: z.string().describe('The actor who created it, such as `key:ann`.'),
+    created_at: timestampSchema.describe('When the group was created.'),
+    started_at: timestampSchema.nullable().describe('When it started; null if it has not.'),
+    ended_at: timestampSchema.nullable().describe('When it finished; null if it has not.'),
   })
   .meta({ id: 'RolloutGroup' });
 export type RolloutGroupView = z.infer<typeof rolloutGroupSchema>;
 
-/** One group with the rollouts of the components that have begun, in their order. */
+/** One group with the rollouts of the components that have started, in order. */
 export const rolloutGroupDetailSchema = rolloutGroupSchema
   .extend({
-    /** Why it stands where it stands, from its rows of this moment; never empty, the most important first. */
-    why: z.array(reasonSchema),
-    rollouts: z.array(rolloutSchema),
-    legal_controls: z.array(z.enum(ROLLOUT_GROUP_CONTROLS)),
+    why: z.array(reasonSchema).describe('The reasons for its current state, most important first. Never empty.'),
+    rollouts: z.array(rolloutSchema).describe('The rollouts of the components that have started, in order.'),
+    legal_controls: z
+      .array(z.enum(ROLLOUT_GROUP_CONTROLS))
+      .describe('The controls that are allowed in its current state.'),
   })
   .meta({ id: 'RolloutGroupDetail' });
 export type RolloutGroupDetail = z.infer<typeof rolloutGroupDetailSchema>;
 
 const componentProgressSchema = groupComponentSchema.extend({
-  /** Null until its turn comes. */
-  rollout_id: uuidSchema.nullable(),
-  status: z.enum(ROLLOUT_STATUSES).nullable(),
-  status_reason: reasonSchema.nullable(),
-  direction: z.enum(ROLLOUT_DIRECTIONS),
-  /** A person left it out. */
-  skipped: z.boolean(),
-  total_nodes: z.number().int(),
-  succeeded_nodes: z.number().int(),
-  failed_nodes: z.number().int(),
-  pending_nodes: z.number().int(),
-  skipped_nodes: z.number().int(),
+  rollout_id: uuidSchema.nullable().describe("The component's rollout; null until its turn comes."),
+  status: z.enum(ROLLOUT_STATUSES).nullable().describe('The status of that rollout; null until its turn comes.'),
+  status_reason: reasonSchema.nullable().describe('Why it has this status; null if no reason was recorded.'),
+  direction: z.enum(ROLLOUT_DIRECTIONS).describe('Whether nodes are being upgraded or rolled back.'),
+  skipped: z.boolean().describe('Whether an operator skipped the component.'),
+  total_nodes: z
+    .number()
+    .int()
+    .describe('The number of nodes in the rollout, including skipped ones. 0 until it starts.'),
+  succeeded_nodes: z.number().int().describe('The number of nodes whose status is `succeeded`.'),
+  failed_nodes: z
+    .number()
+    .int()
+    .describe('The number of nodes that failed, including those rolled back after a failed upgrade.'),
+  pending_nodes: z
+    .number()
+    .int()
+    .describe('The number of nodes that are waiting, in progress or in their health check.'),
+  skipped_nodes: z.number().int().describe('The number of nodes that the rollout skipped.'),
 });
 export type ComponentProgress = z.infer<typeof componentProgressSchema>;
 
 /** Group status and per-component progress (spec "Rollout Group Endpoints"). */
 export const rolloutGroupStatusSchema = z
   .object({
-    id: uuidSchema,
-    status: z.enum(ROLLOUT_GROUP_STATUSES),
-    status_reason: reasonSchema.nullable(),
-    direction: z.enum(ROLLOUT_DIRECTIONS),
-    failure_policy: z.enum(FAILURE_POLICIES),
-    waiting: groupWaitingSchema.nullable(),
-    /** As of `RolloutGroupDetail`. */
-    why: z.array(reasonSchema),
-    components: z.array(componentProgressSchema),
+    id: uuidSchema.describe('The ID of the group.'),
+    status: z
+      .enum(ROLLOUT_GROUP_STATUSES)
+      .describe("The group's lifecycle status. `partial` means that only some components were upgraded."),
+    status_reason: reasonSchema.nullable().describe('Why it has this status; null if no reason was recorded.'),
+    direction: z.enum(ROLLOUT_DIRECTIONS).describe('Whether nodes are being upgraded or rolled back.'),
+    failure_policy: z
+      .enum(FAILURE_POLICIES)
+      .describe(
+        'What happens when a component fails. `partial_ok` ends the group and keeps what was ' +
+          'upgraded, `rollback_all` rolls back every component, and `manual` pauses the group.',
+      ),
+    waiting: groupWaitingSchema
+      .nullable()
+      .describe('The latest decision about what the group does next; null if there is none.'),
+    why: z.array(reasonSchema).describe('The reasons for its current state, most important first. Never empty.'),
+    components: z.array(componentProgressSchema).describe('The progress of each component, in order.'),
   })
   .meta({ id: 'RolloutGroupStatus' });
 export type RolloutGroupStatusView = z.infer<typeof rolloutGroupStatusSchema>;
 
 export const rolloutGroupListQuerySchema = pageQuerySchema.extend({
-  chain_profile_id: z.string().optional(),
-  status: z.enum(ROLLOUT_GROUP_STATUSES).optional(),
+  chain_profile_id: z.string().optional().describe('Return only groups of this chain.'),
+  status: z.enum(ROLLOUT_GROUP_STATUSES).optional().describe('Return only groups with this status.'),
 });
 export const rolloutGroupPageSchema = pageSchema(rolloutGroupSchema);

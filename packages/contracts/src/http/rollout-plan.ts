@@ -6,145 +6,270 @@ import { forkSchema } from './fork.ts';
 import { fieldErrorSchema } from './problem.ts';
 
 const plannedNodeSchema = z.object({
-  node_id: uuidSchema,
-  node_name: z.string(),
-  /** null: unknown; name it by `POST /nodes/{id}/components/{binary}/version`. */
-  source_version: z.string().nullable(),
-  online: z.boolean(),
+  node_id: uuidSchema.describe('The ID of the node.'),
+  node_name: z.string().describe('The name that the node was registered with.'),
+  source_version: z
+    .string()
+    .nullable()
+    .describe(
+      'The version that the node runs now; null if unknown. Set it ' +
+        'with `POST /nodes/{id}/components/{binary}/version`.',
+    ),
+  online: z.boolean().describe("Whether the node's agent has sent a heartbeat recently."),
 });
 
-/**
- * What becomes of one config file, once for all nodes where it is the same. `changed`: another content than the agent saw
- * there; `unchanged`: the same; `unseen`: no agent has told what stands there.
- */
+/** The change to one config file, listed once for all nodes on which it is the same. */
 const configDiffSchema = z
   .object({
-    path: z.string(),
-    change: z.enum(['changed', 'unchanged', 'unseen']),
-    nodes: z.array(z.object({ node_id: uuidSchema, node_name: z.string() })),
-    /** `sha256:<hex>` of what the agent last saw there; null: never told, or withheld beside a diff with secrets. */
-    current_checksum: z.string().nullable(),
-    planned_checksum: z.string().nullable(),
-    /** The file on the host is not what a rollout wrote there last: somebody edited it. */
-    edited_on_host: z.boolean(),
-    /** Unified diff, secrets masked; null where it can't be made, `remark` says why. */
-    diff: z.string().nullable(),
-    remark: z.string().nullable(),
+    path: z.string().describe('Absolute path of the config file on the host.'),
+    change: z
+      .enum(['changed', 'unchanged', 'unseen'])
+      .describe(
+        'Whether the new content differs from what the agent last saw. `unseen`: no agent has reported the file.',
+      ),
+    nodes: z
+      .array(
+        z.object({
+          node_id: uuidSchema.describe('The ID of the node.'),
+          node_name: z.string().describe('The name that the node was registered with.'),
+        }),
+      )
+      .describe('The nodes on which the file changes in this way.'),
+    current_checksum: z
+      .string()
+      .nullable()
+      .describe(
+        'Checksum of the file as the agent last saw it; null if it was never ' +
+          'reported, or is withheld because the diff has secrets.',
+      ),
+    planned_checksum: z.string().nullable().describe('Checksum of the new content; null if it is unknown or withheld.'),
+    edited_on_host: z.boolean().describe('Whether the file on the host differs from what a rollout last wrote.'),
+    diff: z
+      .string()
+      .nullable()
+      .describe('A unified diff with secrets masked; null if none can be made, in which case see `remark`.'),
+    remark: z.string().nullable().describe('A note about the diff, such as why there is none; otherwise null.'),
   })
   .meta({ id: 'ConfigDiff' });
 export type ConfigDiffView = z.infer<typeof configDiffSchema>;
 
-/** What the control plane itself found at an artifact's address; the hosts may see something else. */
+/** What the control plane found at an artifact's URL. Hosts may get a different result. */
 const plannedArtifactSchema = z
   .object({
-    /** null: for every platform. */
-    platform: z.string().nullable(),
-    url: z.string(),
-    checksum: z.string(),
-    /** `reachable`; `refused`: an answer that is no success; `unreachable`: none in time; `not_asked`: see `remark`. */
-    state: z.enum(['reachable', 'refused', 'unreachable', 'not_asked']),
-    size_bytes: z.number().int().nullable(),
-    remark: z.string().nullable(),
+    platform: z.string().nullable().describe('The platform that the artifact is for; null if it is for all platforms.'),
+    url: z.string().describe('Download URL of the artifact, or the image reference.'),
+    checksum: z.string().describe('The expected checksum or image digest, as `sha256:<hex>`.'),
+    state: z
+      .enum(['reachable', 'refused', 'unreachable', 'not_asked'])
+      .describe(
+        "The result of the control plane's request for the URL. `refused`: an error response. " +
+          '`unreachable`: no response in time. `not_asked`: not checked, see `remark`.',
+      ),
+    size_bytes: z.number().int().nullable().describe('The size that the server reported, in bytes; null if unknown.'),
+    remark: z.string().nullable().describe('Details about `state`; null if there are none.'),
   })
   .meta({ id: 'PlannedArtifact' });
 export type PlannedArtifactView = z.infer<typeof plannedArtifactSchema>;
 
-/** From succeeded upgrades of the same binary on the same chain: medians, no promise. */
+/** Estimates from the medians of successful upgrades of the same binary on the same chain. */
 const planEstimateSchema = z
   .object({
-    /** How many upgrades it is from; 0: there were none, and everything below is null. */
-    past_upgrades: z.number().int(),
-    node_ms: z.number().int().nullable(),
-    downtime_ms: z.number().int().nullable(),
-    /** All batches one after the other, while nobody pauses and nothing fails; approvals by people are not in it. */
-    rollout_ms: z.number().int().nullable(),
+    past_upgrades: z
+      .number()
+      .int()
+      .describe('The number of past upgrades that the estimate is based on. If 0, the other fields are null.'),
+    node_ms: z
+      .number()
+      .int()
+      .nullable()
+      .describe('The expected time per node, in milliseconds; null without past upgrades.'),
+    downtime_ms: z
+      .number()
+      .int()
+      .nullable()
+      .describe('The median downtime per node, in milliseconds; null if unknown.'),
+    rollout_ms: z
+      .number()
+      .int()
+      .nullable()
+      .describe(
+        'The expected time for all batches, in milliseconds, without ' +
+          'pauses, failures or approvals; null without past upgrades.',
+      ),
   })
   .meta({ id: 'PlanEstimate' });
 
-/** The most nodes of the fleet (`zone` null) or of one zone (label `zone`), or the voting power, that a batch takes down at once. */
+/** The most that a batch takes down at once: nodes of the fleet, nodes of one zone, or voting power. */
 const planShareSchema = z
   .object({
-    /** What is counted. */
-    measure: z.enum(['nodes', 'power']),
-    zone: z.string().nullable(),
-    batch_index: z.number().int(),
-    down: z.number().int(),
-    /** Nodes of the chain and the node type, or the voting power of the whole chain. */
-    total: z.number().int(),
+    measure: z.enum(['nodes', 'power']).describe('Whether `down` and `total` count nodes or voting power.'),
+    zone: z.string().nullable().describe('The value of the `zone` label that is counted; null for all nodes.'),
+    batch_index: z.number().int().describe('The batch in which the most is down at once.'),
+    down: z.number().int().describe('The most nodes or voting power that is down at once.'),
+    total: z
+      .number()
+      .int()
+      .describe(
+        'The number of nodes of this chain and type (in the zone, if one ' +
+          'is given), or the voting power of the whole chain.',
+      ),
   })
   .meta({ id: 'PlanShare' });
 export type PlanShareView = z.infer<typeof planShareSchema>;
 
-/** When the first node would start, were the rollout started now, and what holds nodes at this moment. */
+/** When the first node would start if the rollout were started now, and what currently blocks nodes. */
 const planScheduleSchema = z
   .object({
-    /** null: never, since no node is planned, or its windows are not open together. */
-    first_start_at: timestampSchema.nullable(),
-    /** Windows, freezes and the rollout's own time that hold nodes now, each with how many. */
-    holds: z.array(z.object({ sentence: z.string(), nodes: z.number().int() })),
+    first_start_at: timestampSchema
+      .nullable()
+      .describe(
+        'When the first node would start if the rollout were started now; ' +
+          'null if no node is planned or its windows never overlap.',
+      ),
+    holds: z
+      .array(
+        z.object({
+          sentence: z.string().describe('A message that says what blocks the nodes.'),
+          nodes: z.number().int().describe('The number of nodes that it blocks.'),
+        }),
+      )
+      .describe('The maintenance windows, freezes and start time that currently block nodes.'),
   })
   .meta({ id: 'PlanSchedule' });
 export type PlanScheduleView = z.infer<typeof planScheduleSchema>;
 
-/** A step of the vendor: code that the upgrade runs on each host. */
+/** A hook: a command that the upgrade runs on each host. */
 const planHookSchema = z
   .object({
-    name: z.string(),
-    at: z.enum(HOOK_POINTS),
-    command: z.array(z.string()),
-    timeout_ms: z.number().int(),
-    /** null: nothing undoes it. */
-    undo: z.array(z.string()).nullable(),
-    /** Exit statuses that count as success besides 0. */
-    accepted_exit_codes: z.array(z.number().int()).optional(),
-    /** Of a question about a duty: which exit statuses ask again later, and for how long at most. */
-    ask_again: z.object({ exit_codes: z.array(z.number().int()), longest_wait_ms: z.number().int() }).optional(),
+    name: z.string().describe('The name of the hook or duty.'),
+    at: z
+      .enum(HOOK_POINTS)
+      .describe('The point in the upgrade at which it runs. `duty` is a check just before the node stops.'),
+    command: z.array(z.string()).describe('The binary and arguments that run on the host.'),
+    timeout_ms: z.number().int().describe('Timeout of the command, in milliseconds.'),
+    undo: z
+      .array(z.string())
+      .nullable()
+      .describe('The command that reverts it during a rollback; null if there is none.'),
+    accepted_exit_codes: z
+      .array(z.number().int())
+      .optional()
+      .describe('Exit codes that count as success in addition to 0. Absent if there are none.'),
+    ask_again: z
+      .object({
+        exit_codes: z.array(z.number().int()).describe('Exit codes that mean the node is still busy.'),
+        longest_wait_ms: z.number().int().describe('How long the check is retried, in milliseconds.'),
+      })
+      .optional()
+      .describe('How a duty check is retried. Absent for other hooks.'),
   })
   .meta({ id: 'PlanHook' });
 export type PlanHookView = z.infer<typeof planHookSchema>;
 
-/** What a rollout would do: who, in which order, who is left out and why, and every rule it breaks. */
+/** What a rollout would do: which nodes in which order, which are skipped and why, and every rule it breaks. */
 export const rolloutPlanSchema = z
   .object({
-    chain_profile_id: z.string(),
-    binary_name: z.string().nullable(),
-    target_version: z.string().nullable(),
-    target_binary_url: z.string().nullable(),
-    target_binary_checksum: z.string().nullable(),
-    /** By platform, when there is more than one; the two fields above then name the first. null: one for all. */
-    artifacts: platformArtifactsSchema.nullable(),
-    /** Absent unless the manifest declares a fork. */
-    fork: forkSchema.optional(),
-    migration_type: z.string(),
-    rollback_tier: z.number().int().nullable(),
-    manifest_content_hash: z.string().nullable(),
-    config_paths: z.array(z.string()),
-    /** In their order; left out in plans that were saved before there were any. */
-    hooks: z.array(planHookSchema).optional(),
-    /** Of the nodes that would be upgraded; those of the first 100 with a diff. */
-    config_diffs: z.array(configDiffSchema),
-    /** What would be downloaded, each as it was found from here. */
-    artifact_checks: z.array(plannedArtifactSchema),
-    estimate: planEstimateSchema,
-    shares: z.array(planShareSchema),
-    /** Left out in plans that were saved before there were windows. */
-    schedule: planScheduleSchema.optional(),
-    batches: z.array(
-      z.object({
-        index: z.number().int(),
-        canary: z.boolean(),
-        /** Which nodes those are, where the request named batches; null: it did not. */
-        of: z.string().nullable(),
-        nodes: z.array(plannedNodeSchema),
-      }),
+    chain_profile_id: z.string().describe('The ID of the chain, as in its `profile.yaml`.'),
+    binary_name: z.string().nullable().describe('The component to upgrade; null if the request does not specify one.'),
+    target_version: z
+      .string()
+      .nullable()
+      .describe('The version that nodes would be upgraded to; null if the request does not specify one.'),
+    target_binary_url: z
+      .string()
+      .nullable()
+      .describe('Download URL of the artifact, or the image reference; null if the request does not specify one.'),
+    target_binary_checksum: z
+      .string()
+      .nullable()
+      .describe('Checksum of the artifact, or the image digest; null if the request does not specify one.'),
+    artifacts: platformArtifactsSchema
+      .nullable()
+      .describe(
+        'The artifact for each platform, of which `target_binary_url` and ' +
+          '`target_binary_checksum` show the first. Null if one artifact serves all platforms.',
+      ),
+    fork: forkSchema.optional().describe('The fork that the manifest declares. Absent if the upgrade is not a fork.'),
+    migration_type: z
+      .string()
+      .describe(
+        'What the upgrade does to node data. `none`: no migration. `compatible`: the old ' +
+          'version can read the migrated data. `breaking`: it may not be able to.',
+      ),
+    rollback_tier: z
+      .number()
+      .int()
+      .nullable()
+      .describe(
+        'What a rollback guarantees: 1 for `migration_type` none, 2 for compatible, and 3 ' +
+          'for breaking, where the old binary may not read the data. Null if unknown.',
+      ),
+    manifest_content_hash: z
+      .string()
+      .nullable()
+      .describe('Hash of the manifest, as `sha256:<hex>`; null if the request does not specify one.'),
+    config_paths: z.array(z.string()).describe('Paths of the config files that the upgrade writes on each host.'),
+    hooks: z
+      .array(planHookSchema)
+      .optional()
+      .describe('The hooks that would run on each host, in order. Absent in plans saved by older releases.'),
+    config_diffs: z
+      .array(configDiffSchema)
+      .describe('The config changes on the nodes that would be upgraded. Diffs cover the first 100 nodes.'),
+    artifact_checks: z
+      .array(plannedArtifactSchema)
+      .describe('Whether the control plane can reach each artifact. Hosts may get a different result.'),
+    estimate: planEstimateSchema.describe(
+      'Expected durations, from the medians of successful upgrades of this component on this chain.',
     ),
-    ineligible: z.array(z.object({ node_id: uuidSchema, node_name: z.string(), reason: reasonSchema })),
-    /** Versions the nodes have now, and how many have each (E5: mixed sources are shown). */
-    sources: z.array(z.object({ version: z.string().nullable(), nodes: z.number().int() })),
-    /** How many failures are borne before the rollout pauses itself; null: no limit (forced). */
-    failures_allowed: z.number().int().nullable(),
-    warnings: z.array(z.string()),
-    violations: z.array(fieldErrorSchema),
+    shares: z
+      .array(planShareSchema)
+      .describe('The most that would be down at once: of all nodes, of each zone and of the voting power.'),
+    schedule: planScheduleSchema
+      .optional()
+      .describe('When the first node would start. Absent in plans saved by older releases.'),
+    batches: z
+      .array(
+        z.object({
+          index: z.number().int().describe('The position of the batch, starting at 0.'),
+          canary: z.boolean().describe('Whether this is the canary batch.'),
+          of: z
+            .string()
+            .nullable()
+            .describe("A summary of the batch's selector; null if the request defined no batches."),
+          nodes: z.array(plannedNodeSchema).describe('The nodes that the batch upgrades.'),
+        }),
+      )
+      .describe('The batches, in the order in which they would run.'),
+    ineligible: z
+      .array(
+        z.object({
+          node_id: uuidSchema.describe('The ID of the node.'),
+          node_name: z.string().describe('The name that the node was registered with.'),
+          reason: reasonSchema.describe('Why the node would be skipped.'),
+        }),
+      )
+      .describe('The nodes that would be skipped.'),
+    sources: z
+      .array(
+        z.object({
+          version: z.string().nullable().describe('A current version; null for nodes whose version is unknown.'),
+          nodes: z.number().int().describe('The number of nodes that run it.'),
+        }),
+      )
+      .describe('The versions that the nodes run now.'),
+    failures_allowed: z
+      .number()
+      .int()
+      .nullable()
+      .describe(
+        'How many failures are allowed once all nodes have been ' +
+          'attempted; null if `force_continue` removes the limit.',
+      ),
+    warnings: z.array(z.string()).describe('Messages about risks that do not prevent the rollout.'),
+    violations: z
+      .array(fieldErrorSchema)
+      .describe('The validation rules that the request breaks. It can be created only if this is empty.'),
   })
   .meta({ id: 'RolloutPlan' });
 export type RolloutPlanView = z.infer<typeof rolloutPlanSchema>;

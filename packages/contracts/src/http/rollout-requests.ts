@@ -15,75 +15,249 @@ import { timestampSchema, uuidSchema, whySchema } from './common.ts';
 import { failureClassesSchema } from './failure-classes.ts';
 
 /**
- * Body of `POST /api/v1/rollouts` and `POST /api/v1/rollouts/plan`. With `upgrade_id` the manifest gives what the upgrade
- * is (auto mode); without it the request does (manual mode). Rules 1-9 are checked after this shape, all at once (422).
+ * Body of `POST /api/v1/rollouts` and `POST /api/v1/rollouts/plan`. With `upgrade_id` the manifest defines the
+ * upgrade (auto mode); without it the request does (manual mode). The creation rules are checked after this schema,
+ * and all violations are reported together with status 422.
  */
 export const createRolloutSchema = z
   .strictObject({
-    /** A name that no other rollout ever had, so that what is written down is created once; none when left out. */
-    name: policyNameSchema.optional(),
-    chain_profile_id: z.string().min(1).max(100),
-    node_type: z.string().min(1).max(50),
-    upgrade_id: z.string().min(1).max(100).optional(),
-    binary_name: z.string().min(1).max(100).optional(),
-    /** In auto mode it may be left out: then it is each node's own version. */
-    source_version: z.string().min(1).max(50).optional(),
-    target_version: z.string().min(1).max(50).optional(),
-    target_binary_url: z.string().max(2000).optional(),
-    target_binary_checksum: z.string().max(200).optional(),
-    /** Member of an archive to install. */
-    target_artifact_member: archiveMemberSchema.optional(),
-    target_artifact_signature: artifactSignatureSchema.optional(),
-    /** Instead of the `target_binary_…` and `target_artifact_…` fields: an artifact for each platform. */
-    artifacts: platformArtifactsSchema.optional(),
-    manifest_content_hash: z.string().max(100).optional(),
-    migration_type: z.enum(MIGRATION_TYPES).optional(),
-    recovery_plan: z.string().max(10_000).optional(),
-    acknowledge_state_risk: z.boolean().default(false),
-    /** For `all_at_once` over the chain's quorum limit: the share of voting power that the refusal names, such as `0.75`. */
-    acknowledge_quorum_share: z.string().max(20).optional(),
-    config_changes: z.array(configChangeSchema).max(50).optional(),
-    /** Required, unless the manifest has `fork`, which implies `all_at_once`. */
-    strategy: z.enum(ROLLOUT_STRATEGIES).optional(),
-    batch_size: z.number().int().min(1).max(100_000).default(1),
-    canary_size: z.number().int().min(1).max(100_000).default(1),
+    name: policyNameSchema
+      .optional()
+      .describe(
+        'An optional name that no other rollout has ever had, so that a declared rollout is created only once.',
+      ),
+    chain_profile_id: z.string().min(1).max(100).describe('The ID of the chain, as in its `profile.yaml`.'),
+    node_type: z
+      .string()
+      .min(1)
+      .max(50)
+      .describe("The type of node, one of the chain's `node_types`, such as `validator`."),
+    upgrade_id: z
+      .string()
+      .min(1)
+      .max(100)
+      .optional()
+      .describe('The manifest that defines the upgrade. If omitted, the request must define it (manual mode).'),
+    binary_name: z
+      .string()
+      .min(1)
+      .max(100)
+      .optional()
+      .describe('The component to upgrade. Required without `upgrade_id`.'),
+    source_version: z
+      .string()
+      .min(1)
+      .max(50)
+      .optional()
+      .describe(
+        "The version to upgrade from. Required without `upgrade_id`; otherwise it defaults to each node's own.",
+      ),
+    target_version: z
+      .string()
+      .min(1)
+      .max(50)
+      .optional()
+      .describe('The version to upgrade to. Required without `upgrade_id`.'),
+    target_binary_url: z
+      .string()
+      .max(2000)
+      .optional()
+      .describe(
+        'Download URL of the file or archive, or the image ' +
+          'reference. Required without `upgrade_id` or `artifacts`.',
+      ),
+    target_binary_checksum: z
+      .string()
+      .max(200)
+      .optional()
+      .describe(
+        'Checksum of the download, or the image digest, as ' +
+          '`sha256:<hex>`. Required without `upgrade_id` or `artifacts`.',
+      ),
+    target_artifact_member: archiveMemberSchema
+      .optional()
+      .describe('Path of the binary inside the archive. Omit if the download is the binary itself.'),
+    target_artifact_signature: artifactSignatureSchema
+      .optional()
+      .describe('A detached signature of the download. Omit if it is not signed.'),
+    artifacts: platformArtifactsSchema
+      .optional()
+      .describe(
+        'One artifact per platform, keyed by names such as `linux/amd64`. ' +
+          'Replaces the `target_binary_*` and `target_artifact_*` fields.',
+      ),
+    manifest_content_hash: z
+      .string()
+      .max(100)
+      .optional()
+      .describe(
+        'Hash of the manifest, as `sha256:<hex>`. Required without `upgrade_id`; ' +
+          'with it, the request is rejected if the manifest has another hash.',
+      ),
+    migration_type: z
+      .enum(MIGRATION_TYPES)
+      .optional()
+      .describe(
+        '`none`: node data is not migrated. `compatible`: the old version can read the migrated ' +
+          "data. `breaking`: it may not be able to. Default: the manifest's, or `none`.",
+      ),
+    recovery_plan: z
+      .string()
+      .max(10_000)
+      .optional()
+      .describe(
+        'How to recover a node if a rollback is not enough. Required for a breaking ' +
+          'migration unless the manifest has one, which takes precedence.',
+      ),
+    acknowledge_state_risk: z
+      .boolean()
+      .default(false)
+      .describe(
+        'Accepts that a rollback may not restore node data. Required for a breaking ' +
+          'migration and for hooks without an undo command. Default: false.',
+      ),
+    acknowledge_quorum_share: z
+      .string()
+      .max(20)
+      .optional()
+      .describe(
+        "Allows an `all_at_once` rollout to exceed the chain's quorum limit. Give the " +
+          'share of voting power that the validation error names, such as `0.75`.',
+      ),
+    config_changes: z
+      .array(configChangeSchema)
+      .max(50)
+      .optional()
+      .describe('Config files to render from templates and write to each host, in manual mode. Default: none.'),
+    strategy: z
+      .enum(ROLLOUT_STRATEGIES)
+      .optional()
+      .describe(
+        '`rolling` (successive batches), `canary` (an observed first batch) or ' +
+          '`all_at_once`. Required unless the manifest has `fork`, which implies `all_at_once`.',
+      ),
+    batch_size: z
+      .number()
+      .int()
+      .min(1)
+      .max(100_000)
+      .default(1)
+      .describe('The number of nodes in each batch. Default: 1.'),
+    canary_size: z
+      .number()
+      .int()
+      .min(1)
+      .max(100_000)
+      .default(1)
+      .describe('The number of nodes in the first batch of a `canary` rollout. Default: 1.'),
     ...batchOrderFields,
-    /** Share of attempted nodes that may fail, 0..1. */
-    failure_threshold: z.number().min(0).max(1).default(0),
-    max_failures: z.number().int().min(0).optional(),
-    min_attempted: z.number().int().min(1).default(1),
-    /** Failures told apart by what they tell; left out: all count alike. */
-    failure_classes: failureClassesSchema.optional(),
-    max_in_flight: z.number().int().min(1).optional(),
-    /** The page's `health_wait_duration`, in milliseconds; the chain's `health_wait_seconds` when left out. */
+    failure_threshold: z
+      .number()
+      .min(0)
+      .max(1)
+      .default(0)
+      .describe('The share of attempted nodes, from 0 to 1, that may fail before the rollout pauses. Default: 0.'),
+    max_failures: z
+      .number()
+      .int()
+      .min(0)
+      .optional()
+      .describe('How many nodes may fail before the rollout pauses. If omitted, there is no absolute limit.'),
+    min_attempted: z
+      .number()
+      .int()
+      .min(1)
+      .default(1)
+      .describe('How many nodes must have been attempted before `failure_threshold` applies. Default: 1.'),
+    failure_classes: failureClassesSchema
+      .optional()
+      .describe('Separate limits for each class of failure. If omitted, all failures count the same.'),
+    max_in_flight: z
+      .number()
+      .int()
+      .min(1)
+      .optional()
+      .describe('The maximum number of nodes upgrading at once. If omitted, the rollout sets no limit within a batch.'),
     health_wait_ms: z
       .number()
       .int()
       .min(0)
       .max(24 * 3_600_000)
-      .optional(),
-    force_continue: z.boolean().default(false),
-    skip_validation: z.boolean().default(false),
-    /** What to do with a node that is offline at its turn. */
-    offline_policy: z.enum(['skip', 'wait']).default('skip'),
-    /** Nodes that failed this version in an earlier rollout are offered it again; they are left out otherwise. */
-    retry_failed: z.boolean().default(false),
-    /** Whether nodes that join, or are heard of again, while the rollout runs are taken after all others. */
-    late_nodes: z.enum(LATE_NODE_POLICIES).default('ignore'),
-    /** No node starts before it has reached this height. For a fork, give the height as announced. */
-    start_at_height: z.number().int().min(1).max(Number.MAX_SAFE_INTEGER).optional(),
-    /** No node starts before this time. */
-    start_at: timestampSchema.optional(),
-    /** Windows for this rollout alone: one of them must be open, beside those that cover its nodes. */
-    windows: z.array(weeklyWindowSchema).min(1).max(20).optional(),
-    /** Every node makes ready ahead what needs no stop, at once and without regard to batches. */
-    stage: z.boolean().default(false),
-    /** Who swaps at `start_at_height`: the rollout, or each agent by itself. A manifest's `fork` replaces the default, and that of `stage`. */
-    activation: z.enum(ACTIVATION_MODES).default('rollout'),
-    /** Local edits of a config file; the manifest's when left out. */
-    drift_policy: z.enum(['fail', 'overwrite']).optional(),
-    /** Only these nodes; every node of the chain and type when left out. */
-    node_ids: z.array(uuidSchema).min(1).max(100_000).optional(),
+      .optional()
+      .describe(
+        'How long the health check observes each node, in ' +
+          "milliseconds. Default: the chain's `health_wait_seconds`.",
+      ),
+    force_continue: z
+      .boolean()
+      .default(false)
+      .describe('If true, the rollout continues however many nodes fail. Default: false.'),
+    skip_validation: z
+      .boolean()
+      .default(false)
+      .describe('If true, a node succeeds without the health check that follows its upgrade. Default: false.'),
+    offline_policy: z
+      .enum(['skip', 'wait'])
+      .default('skip')
+      .describe('What to do with a node that is offline when its turn comes: skip it or wait for it. Default: `skip`.'),
+    retry_failed: z
+      .boolean()
+      .default(false)
+      .describe(
+        'If true, nodes that failed this version in an earlier rollout are ' +
+          'tried again. Otherwise they are skipped. Default: false.',
+      ),
+    late_nodes: z
+      .enum(LATE_NODE_POLICIES)
+      .default('ignore')
+      .describe(
+        'With `include`, nodes that join or reconnect during the ' +
+          'rollout are upgraded after all others. Default: `ignore`.',
+      ),
+    start_at_height: z
+      .number()
+      .int()
+      .min(1)
+      .max(Number.MAX_SAFE_INTEGER)
+      .optional()
+      .describe('No node starts before it reaches this block height. For a fork, give the height as announced.'),
+    start_at: timestampSchema
+      .optional()
+      .describe('No node starts before this time, in UTC. If omitted, nodes may start immediately.'),
+    windows: z
+      .array(weeklyWindowSchema)
+      .min(1)
+      .max(20)
+      .optional()
+      .describe(
+        'Maintenance windows for this rollout only. One of them must be ' +
+          'open, in addition to the windows that cover each node.',
+      ),
+    stage: z
+      .boolean()
+      .default(false)
+      .describe(
+        'If true, every node downloads and verifies the artifact in advance, ' +
+          'regardless of batches. Default: false, unless the manifest has `fork`.',
+      ),
+    activation: z
+      .enum(ACTIVATION_MODES)
+      .default('rollout')
+      .describe(
+        'What triggers the swap at `start_at_height`: the `rollout`, or each ' +
+          'agent when its node reaches the `height` or writes its `plan` file. ' +
+          'Default: `rollout`, unless the manifest has `fork`.',
+      ),
+    drift_policy: z
+      .enum(['fail', 'overwrite'])
+      .optional()
+      .describe("What to do if a config file was edited on the host. Default: the manifest's `drift`, or `fail`."),
+    node_ids: z
+      .array(uuidSchema)
+      .min(1)
+      .max(100_000)
+      .optional()
+      .describe('Upgrade only these nodes. Default: every node of the chain and type.'),
   })
   .meta({
     id: 'CreateRollout',
@@ -106,11 +280,13 @@ export const createRolloutSchema = z
 export type CreateRolloutBody = z.infer<typeof createRolloutSchema>;
 /** The body after the manifest's `fork`, if any, has filled in what it implies. */
 export type CreateRolloutRequest = CreateRolloutBody & { strategy: RolloutStrategyName };
-/** What a caller may send: everything that has a default may be left out. */
+/** What a caller may send: fields with a default are optional. */
 export type CreateRolloutInput = z.input<typeof createRolloutSchema>;
 
-/** Body of every control: who orders it is known from the credentials, why is said here. */
+/** Body of every control: the credentials identify the actor, so it carries only the reason. */
 export const controlRequestSchema = z
-  .strictObject({ reason: whySchema.optional() })
+  .strictObject({
+    reason: whySchema.optional().describe('Why you are making this request. Optional; recorded in the audit log.'),
+  })
   .meta({ id: 'Control', examples: [{ reason: 'the exchange asked us to wait' }] });
 export type ControlRequest = z.infer<typeof controlRequestSchema>;

@@ -6,9 +6,13 @@ import { maintenanceWindowSchema } from './maintenance-window.ts';
 import { policyNameSchema } from './policy-document.ts';
 
 const document = <Kind extends string, Spec extends z.ZodType>(kind: Kind, spec: Spec) =>
-  z.strictObject({ kind: z.literal(kind), name: policyNameSchema, spec });
+  z.strictObject({
+    kind: z.literal(kind).describe('What the document defines, which determines the fields of `spec`.'),
+    name: policyNameSchema.describe('Identifies the object among those of its kind.'),
+    spec: spec.describe('The desired state of the object.'),
+  });
 
-/** One document of `hoodctl apply -f`: a policy, a rollout to be created once, or what a chain is expected to be. */
+/** One document of `hoodctl apply -f`: a policy, a rollout to be created once, or the expected settings of a chain. */
 export const appliedDocumentSchema = z.discriminatedUnion('kind', [
   document('disruption_budget', disruptionBudgetSchema),
   document('maintenance_window', maintenanceWindowSchema),

@@ -2,15 +2,17 @@ import { z } from 'zod';
 import { timestampSchema } from '../http/common.ts';
 import { policyScopeSchema } from './policy-scope.ts';
 
-/** A time in which no node of a scope is started. */
 export const freezeSchema = z
   .strictObject({
-    scope: policyScopeSchema.default({}),
-    from: timestampSchema,
-    to: timestampSchema,
-    /** Why, as those who wait read it. */
-    reason: z.string().min(1).max(500),
+    scope: policyScopeSchema.default({}).describe('The nodes that the freeze covers. Default: all nodes.'),
+    from: timestampSchema.describe('When the freeze starts, in UTC.'),
+    to: timestampSchema.describe('When the freeze ends, in UTC. Must be after `from`.'),
+    reason: z
+      .string()
+      .min(1)
+      .max(500)
+      .describe('Why upgrades are frozen. Shown on every rollout that waits for the freeze.'),
   })
   .refine(({ from, to }) => Date.parse(from) < Date.parse(to), { path: ['to'], error: 'must be after from' })
-  .meta({ id: 'Freeze' });
+  .meta({ id: 'Freeze', description: 'A period in which no node of a scope starts upgrading.' });
 export type Freeze = z.infer<typeof freezeSchema>;

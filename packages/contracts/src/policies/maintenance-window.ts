@@ -4,37 +4,51 @@ import { policyScopeSchema } from './policy-scope.ts';
 
 const clock = z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, 'must be a time of day such as 22:00');
 
-/** IANA name, such as Europe/Berlin; an offset is none, since it knows no daylight saving. */
+/** An IANA name, such as Europe/Berlin. Offsets are rejected because they do not follow daylight saving time. */
 export const timeZoneSchema = z
   .string()
   .max(64)
   .refine(isTimeZone, 'must be the IANA name of a time zone, such as Europe/Berlin')
-  // a format of our own: no pattern says which names there are
+  // A custom format, because no pattern can express the set of valid names.
   .meta({ format: 'time-zone' });
 
 const weeklyWindow = {
-  /** IANA name, such as Europe/Berlin. */
-  time_zone: timeZoneSchema,
+  time_zone: timeZoneSchema.describe('IANA name of the time zone that `weekly` uses, such as `Europe/Berlin`.'),
   weekly: z
     .array(
       z.strictObject({
-        days: z.array(z.enum(['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'])).min(1),
-        from: clock,
-        /** Not after `from`: on the next day. */
-        to: clock,
+        days: z
+          .array(z.enum(['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun']))
+          .min(1)
+          .describe('The days on which the period opens.'),
+        from: clock.describe('The time of day at which the period opens, as HH:MM.'),
+        to: clock.describe(
+          'The time of day at which it closes, as HH:MM. If not later than `from`, it is on the next day.',
+        ),
       }),
     )
     .min(1)
-    .max(50),
-  /** Nothing starts when less than so much is left of the window. */
-  min_left_minutes: z.number().int().min(0).max(1440).default(0),
+    .max(50)
+    .describe('The periods of the week in which a node may start upgrading.'),
+  min_left_minutes: z
+    .number()
+    .int()
+    .min(0)
+    .max(1440)
+    .default(0)
+    .describe('No node starts upgrading when fewer than this many minutes of the window remain. Default: 0.'),
 };
 
-/** Times of the week, by the clock of a time zone (`WeeklyWindow` of domain/weekly-window.ts). */
+/** Weekly periods in the local time of a time zone (`WeeklyWindow` of domain/weekly-window.ts). */
 export const weeklyWindowSchema = z.strictObject(weeklyWindow).meta({ id: 'WeeklyWindow' });
 
-/** When nodes of a scope may be started: in one of these times of the week. */
 export const maintenanceWindowSchema = z
-  .strictObject({ scope: policyScopeSchema.default({}), ...weeklyWindow })
-  .meta({ id: 'MaintenanceWindow' });
+  .strictObject({
+    scope: policyScopeSchema.default({}).describe('The nodes that the window covers. Default: all nodes.'),
+    ...weeklyWindow,
+  })
+  .meta({
+    id: 'MaintenanceWindow',
+    description: 'The weekly periods in which the nodes of a scope may start upgrading.',
+  });
 export type MaintenanceWindow = z.infer<typeof maintenanceWindowSchema>;

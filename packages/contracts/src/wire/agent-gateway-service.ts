@@ -2,7 +2,7 @@ import type { DescMethod, MessageShape } from '@bufbuild/protobuf';
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 import { AgentGatewayService } from './agent-v1.ts';
 
-/** What grpc-js wants to know of a method; shaped like its `MethodDefinition` without importing it. */
+/** A method in the shape of `MethodDefinition` in grpc-js, declared here to avoid importing it. */
 interface GrpcMethod<M extends DescMethod> {
   path: string;
   requestStream: boolean;

@@ -6,7 +6,7 @@ export function encodeUpgradePayload(payload: UpgradePayload): Buffer {
   return Buffer.from(toBinary(UpgradePayloadSchema, payload));
 }
 
-/** @throws when the bytes are no `UpgradePayload` */
+/** @throws when the bytes are not an `UpgradePayload` */
 export function decodeUpgradePayload(bytes: Uint8Array): UpgradePayload {
   return fromBinary(UpgradePayloadSchema, bytes);
 }

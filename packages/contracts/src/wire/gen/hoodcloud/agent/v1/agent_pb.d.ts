@@ -75,14 +75,14 @@ export declare const JoinResponseSchema: GenMessage<JoinResponse>;
  */
 export declare type Platform = Message<"hoodcloud.agent.v1.Platform"> & {
   /**
-   * As Go names them: linux, darwin.
+   * The Go name, such as linux or darwin.
    *
    * @generated from field: string os = 1;
    */
   os: string;
 
   /**
-   * As Go names them: amd64, arm64.
+   * The Go name, such as amd64 or arm64.
    *
    * @generated from field: string arch = 2;
    */
@@ -174,7 +174,7 @@ export declare type ConnectResponse = Message<"hoodcloud.agent.v1.ConnectRespons
     case: "resultAck";
   } | {
     /**
-     * The stream is about to end; come back as the window says.
+     * The stream is about to close. The agent reconnects within the given window.
      *
      * @generated from field: hoodcloud.agent.v1.GoAway go_away = 4;
      */
@@ -196,7 +196,7 @@ export declare const ConnectResponseSchema: GenMessage<ConnectResponse>;
  */
 export declare type Hello = Message<"hoodcloud.agent.v1.Hello"> & {
   /**
-   * Made anew at each start of the agent process; two that alternate betray a cloned machine (B3).
+   * Generated at each start of the agent process. Two values that alternate indicate a cloned machine.
    *
    * @generated from field: string instance_nonce = 1;
    */
@@ -228,7 +228,7 @@ export declare type Hello = Message<"hoodcloud.agent.v1.Hello"> & {
   components: ComponentReport[];
 
   /**
-   * Attempts whose operation is under way or whose result was not acknowledged yet.
+   * Attempts whose operation is in progress or whose result has not been acknowledged.
    *
    * @generated from field: repeated string open_attempt_ids = 7;
    */
@@ -242,7 +242,7 @@ export declare type Hello = Message<"hoodcloud.agent.v1.Hello"> & {
 export declare const HelloSchema: GenMessage<Hello>;
 
 /**
- * What the session asks of the agent.
+ * The settings of the session.
  *
  * @generated from message hoodcloud.agent.v1.Welcome
  */
@@ -258,14 +258,14 @@ export declare type Welcome = Message<"hoodcloud.agent.v1.Welcome"> & {
   heartbeatIntervalMs: number;
 
   /**
-   * Per component: the metrics whose values heartbeats carry (D0a).
+   * Per component: the metrics whose values heartbeats carry.
    *
    * @generated from field: repeated hoodcloud.agent.v1.MetricsWanted metrics_wanted = 3;
    */
   metricsWanted: MetricsWanted[];
 
   /**
-   * Reconnect after a loss at a random moment within this window (B6).
+   * After losing the connection, the agent reconnects at a random time within this window.
    *
    * @generated from field: uint32 reconnect_window_ms = 4;
    */
@@ -386,7 +386,7 @@ export declare const GoAway_ReasonSchema: GenEnum<GoAway_Reason>;
  */
 export declare type Heartbeat = Message<"hoodcloud.agent.v1.Heartbeat"> & {
   /**
-   * The agent's own clock: shown as skew, never trusted (B6).
+   * The agent's own clock: shown as skew, never trusted.
    *
    * @generated from field: google.protobuf.Timestamp sent_at = 1;
    */
@@ -405,7 +405,7 @@ export declare type Heartbeat = Message<"hoodcloud.agent.v1.Heartbeat"> & {
 export declare const HeartbeatSchema: GenMessage<Heartbeat>;
 
 /**
- * One component of the node as the host shows it.
+ * One component of the node as observed on the host.
  *
  * @generated from message hoodcloud.agent.v1.ComponentReport
  */
@@ -464,14 +464,14 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
   installedChecksum: string;
 
   /**
-   * What the binary says of itself; shown, never relied on (D4b).
+   * The version that the binary reports. For display only.
    *
    * @generated from field: string reported_version = 10;
    */
   reportedVersion: string;
 
   /**
-   * Values of the metrics the session asked for; a metric that is not there is absent.
+   * Values of the metrics the session asked for; metrics that the node does not expose are omitted.
    *
    * @generated from field: repeated hoodcloud.agent.v1.MetricSample metrics = 11;
    */
@@ -492,7 +492,7 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
   configChecksums: { [key: string]: string };
 
   /**
-   * The service exited by itself and nobody has stopped or started it since.
+   * The service exited unexpectedly and has not been stopped or started since.
    *
    * @generated from field: bool crashed = 14;
    */
@@ -527,7 +527,7 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
   haltNotice?: HaltNotice | undefined;
 
   /**
-   * The service's start is at work and has not reported readiness yet (systemd's `activating`).
+   * The service is starting and has not reported readiness yet (systemd's `activating`).
    *
    * @generated from field: bool activating = 19;
    */
@@ -541,8 +541,8 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
 export declare const ComponentReportSchema: GenMessage<ComponentReport>;
 
 /**
- * What a node wrote in its plan file or its log about stopping for a fork. A plan file may be written ahead of its height,
- * so the reader compares the height with the node's own.
+ * What a node wrote in its plan file or its log about stopping for a fork. A plan file may be written ahead of its
+ * height, so the reader compares the height with the node's own.
  *
  * @generated from message hoodcloud.agent.v1.HaltNotice
  */
@@ -599,7 +599,7 @@ export declare const MetricSampleSchema: GenMessage<MetricSample>;
  */
 export declare type Command = Message<"hoodcloud.agent.v1.Command"> & {
   /**
-   * Also the id of the workflow's waiting activity; the agent dedupes by it (B1).
+   * Also the id of the workflow's waiting activity; the agent dedupes by it.
    *
    * @generated from field: string command_id = 1;
    */
@@ -611,7 +611,8 @@ export declare type Command = Message<"hoodcloud.agent.v1.Command"> & {
   type: CommandType;
 
   /**
-   * After this moment the agent neither begins nor resumes it (A4). Judged with the age at delivery, not by the host's clock.
+   * After this time the agent neither starts nor resumes the command. It is relative to delivery, so the host's clock
+   * does not matter.
    *
    * @generated from field: uint32 expires_in_ms = 3;
    */
@@ -630,13 +631,13 @@ export declare type Command = Message<"hoodcloud.agent.v1.Command"> & {
 export declare const CommandSchema: GenMessage<Command>;
 
 /**
- * References and rendered content only, no instructions (B1).
+ * References and rendered content only, no instructions.
  *
  * @generated from message hoodcloud.agent.v1.UpgradePayload
  */
 export declare type UpgradePayload = Message<"hoodcloud.agent.v1.UpgradePayload"> & {
   /**
-   * Unique per rollout, node and attempt; safe as a folder name (A5).
+   * Unique per rollout, node and attempt; safe as a directory name.
    *
    * @generated from field: string attempt_id = 1;
    */
@@ -648,7 +649,7 @@ export declare type UpgradePayload = Message<"hoodcloud.agent.v1.UpgradePayload"
   operation: Operation;
 
   /**
-   * The manifest's name; for people.
+   * The manifest's name, for display.
    *
    * @generated from field: string upgrade_id = 3;
    */
@@ -695,7 +696,7 @@ export declare type UpgradePayload = Message<"hoodcloud.agent.v1.UpgradePayload"
   linkPolicy: LinkPolicy;
 
   /**
-   * Absent: signatures are not asked for.
+   * Absent: no signature is required.
    *
    * @generated from field: hoodcloud.agent.v1.SignaturePolicy signature_policy = 12;
    */
@@ -709,22 +710,22 @@ export declare type UpgradePayload = Message<"hoodcloud.agent.v1.UpgradePayload"
   dryStart?: DryStart | undefined;
 
   /**
-   * With link policy REPLACE: the name of the new version's place. Empty: the place that holds the artifact already, else
-   * target_version (A8).
+   * With link policy REPLACE, the name that the new version is installed under. Empty: the release that already holds
+   * the artifact, or else target_version.
    *
    * @generated from field: string release_name = 14;
    */
   releaseName: string;
 
   /**
-   * What was edited in a config on the host may travel, not only which lines (C12).
+   * Allows the agent to report the diff of a config that was edited on the host, not only the line numbers.
    *
    * @generated from field: bool show_drift = 15;
    */
   showDrift: boolean;
 
   /**
-   * Of a STAGE: the agent carries the UPGRADE out by itself when this comes, with or without its control plane. Absent: it
+   * For a STAGE: the agent runs the UPGRADE when this condition is met, even without the control plane. Absent: it
    * waits for the command.
    *
    * @generated from field: hoodcloud.agent.v1.Activation activation = 16;
@@ -732,15 +733,15 @@ export declare type UpgradePayload = Message<"hoodcloud.agent.v1.UpgradePayload"
   activation?: Activation | undefined;
 
   /**
-   * Steps of the vendor in their order.
+   * The hooks, in the order in which they run.
    *
    * @generated from field: repeated hoodcloud.agent.v1.Hook hooks = 17;
    */
   hooks: Hook[];
 
   /**
-   * The fork that this upgrade is for, with every operation. It triggers nothing. Under Cosmovisor the plan's name decides
-   * the release's directory. Absent: not a fork, or only `activation` names it.
+   * The fork that this upgrade is for, sent with every operation. It triggers nothing. Under Cosmovisor the plan's name
+   * determines the release's directory. Absent: not a fork, or only `activation` names it.
    *
    * @generated from field: hoodcloud.agent.v1.Fork fork = 18;
    */
@@ -792,8 +793,8 @@ export declare type Activation = Message<"hoodcloud.agent.v1.Activation"> & {
   height: bigint;
 
   /**
-   * The upgrade's name in the plan file that the node writes when it stops (`upgrade-info.json`). Empty: the node stops by
-   * itself after this height.
+   * The upgrade's name in the plan file that the node writes when it stops (`upgrade-info.json`). Empty: the node
+   * halts after this height.
    *
    * @generated from field: string plan_name = 2;
    */
@@ -807,7 +808,7 @@ export declare type Activation = Message<"hoodcloud.agent.v1.Activation"> & {
   heightMetric: string;
 
   /**
-   * The order lapses so long after the agent staged it, by the host's clock. Zero: it stands until it is taken back.
+   * The activation expires this long after the agent staged it, by the host's clock. 0: it lasts until it is canceled.
    *
    * @generated from field: uint32 lapse_after_seconds = 4;
    */
@@ -821,7 +822,7 @@ export declare type Activation = Message<"hoodcloud.agent.v1.Activation"> & {
 export declare const ActivationSchema: GenMessage<Activation>;
 
 /**
- * A step of the vendor (`geth db compact`): a program that runs once beside the upgrade's own steps.
+ * A command, such as `geth db compact`, that runs once in addition to the upgrade's own steps.
  *
  * @generated from message hoodcloud.agent.v1.Hook
  */
@@ -839,8 +840,8 @@ export declare type Hook = Message<"hoodcloud.agent.v1.Hook"> & {
   point: HookPoint;
 
   /**
-   * Program and arguments, never a shell's line. `{binary}` is the installed binary, `{data_dir}` the node's data folder:
-   * only the host knows where they are (A17).
+   * Binary and arguments, run without a shell. The agent expands `{binary}` to the installed binary and `{data_dir}` to
+   * the node's data directory, because only the host knows these paths.
    *
    * @generated from field: repeated string command = 3;
    */
@@ -852,21 +853,21 @@ export declare type Hook = Message<"hoodcloud.agent.v1.Hook"> & {
   timeoutMs: number;
 
   /**
-   * Runs on the way back. Empty: there is nothing to undo, which was acknowledged.
+   * Runs during a rollback. Empty: the hook has no undo command, which the operator acknowledged.
    *
    * @generated from field: repeated string undo = 5;
    */
   undo: string[];
 
   /**
-   * May run again when an agent that died leaves it in doubt.
+   * May run again if an agent crash leaves its outcome unknown.
    *
    * @generated from field: bool repeatable = 6;
    */
   repeatable: boolean;
 
   /**
-   * Of a question about a duty alone.
+   * Set only for a duty check.
    *
    * @generated from field: hoodcloud.agent.v1.AskAgain ask_again = 7;
    */
@@ -887,20 +888,20 @@ export declare type Hook = Message<"hoodcloud.agent.v1.Hook"> & {
 export declare const HookSchema: GenMessage<Hook>;
 
 /**
- * When a question about a duty that was answered by "not yet" is asked again.
+ * How a duty check is retried while the node is busy.
  *
  * @generated from message hoodcloud.agent.v1.AskAgain
  */
 export declare type AskAgain = Message<"hoodcloud.agent.v1.AskAgain"> & {
   /**
-   * Exit statuses that mean "ask again later".
+   * Exit statuses that mean the node is still busy.
    *
    * @generated from field: repeated uint32 exit_codes = 1;
    */
   exitCodes: number[];
 
   /**
-   * After so long the step has failed, and the node is untouched.
+   * After this long the step fails, and the node is left unchanged.
    *
    * @generated from field: uint32 longest_wait_ms = 2;
    */
@@ -935,21 +936,21 @@ export declare type Artifact = Message<"hoodcloud.agent.v1.Artifact"> & {
   checksum: string;
 
   /**
-   * For an archive: the member to install; empty for a plain file (A11).
+   * For an archive: the member to install; empty for a plain file.
    *
    * @generated from field: string member = 4;
    */
   member: string;
 
   /**
-   * `sha256:<hex>` of what gets installed, when it is known: a member differs from its archive (A6). Empty: unknown.
+   * `sha256:<hex>` of what gets installed, when it is known: a member differs from its archive. Empty: unknown.
    *
    * @generated from field: string installed_checksum = 5;
    */
   installedChecksum: string;
 
   /**
-   * Absent: nobody signed it.
+   * Absent: the artifact is not signed.
    *
    * @generated from field: hoodcloud.agent.v1.ArtifactSignature signature = 6;
    */
@@ -986,7 +987,7 @@ export declare type ArtifactSignature = Message<"hoodcloud.agent.v1.ArtifactSign
 export declare const ArtifactSignatureSchema: GenMessage<ArtifactSignature>;
 
 /**
- * The artifact must be signed by one of these keys. Keys in the agent's own file win over them.
+ * The artifact must be signed by one of these keys. Keys in the agent's own config take precedence.
  *
  * @generated from message hoodcloud.agent.v1.SignaturePolicy
  */
@@ -1011,7 +1012,7 @@ export declare type SignaturePolicy = Message<"hoodcloud.agent.v1.SignaturePolic
 export declare const SignaturePolicySchema: GenMessage<SignaturePolicy>;
 
 /**
- * How the new binary is tried before the node is stopped: it must answer these arguments with exit status 0.
+ * How the new binary is test-run before the node is stopped: with these arguments it must exit with status 0.
  *
  * @generated from message hoodcloud.agent.v1.DryStart
  */
@@ -1050,15 +1051,15 @@ export declare type ConfigFile = Message<"hoodcloud.agent.v1.ConfigFile"> & {
   content: Uint8Array;
 
   /**
-   * `sha256:<hex>` of the file that was last written by us; empty when none was (E4).
+   * `sha256:<hex>` of the file as an upgrade last wrote it; empty if none did.
    *
    * @generated from field: string last_written_checksum = 3;
    */
   lastWrittenChecksum: string;
 
   /**
-   * Instead of content: the file is put back as this attempt found it, from its backup on the host (C3); one that was
-   * not there is removed. The control plane doesn't know what people had written there.
+   * Replaces content: the file is restored from this attempt's backup on the host, or removed if it did not exist then.
+   * The control plane cannot send the content, because it does not know about local edits.
    *
    * @generated from field: string restore_attempt_id = 4;
    */
@@ -1072,7 +1073,7 @@ export declare type ConfigFile = Message<"hoodcloud.agent.v1.ConfigFile"> & {
 export declare const ConfigFileSchema: GenMessage<ConfigFile>;
 
 /**
- * Budgets of the actions, times in milliseconds; 0 means the action's default.
+ * Timeouts of the actions, in milliseconds; 0 means the action's default.
  *
  * @generated from message hoodcloud.agent.v1.Budgets
  */
@@ -1118,15 +1119,15 @@ export declare type Budgets = Message<"hoodcloud.agent.v1.Budgets"> & {
   startMs: number;
 
   /**
-   * How long the main process must stay the same before a start counts (A15).
+   * How long the main process must stay the same for a start to succeed.
    *
    * @generated from field: uint32 stable_ms = 9;
    */
   stableMs: number;
 
   /**
-   * So many restarts a start may use up before it counts as failed: some nodes refuse to run until a condition of their
-   * chain holds, and are restarted until it does.
+   * Restarts allowed before a start counts as failed. Some nodes exit until a condition on their chain is met, and are
+   * restarted until then.
    *
    * @generated from field: uint32 tolerated_restarts = 10;
    */
@@ -1170,7 +1171,7 @@ export declare type CommandProgress = Message<"hoodcloud.agent.v1.CommandProgres
   attemptId: string;
 
   /**
-   * 0-based position of the action, its name, and how far it is.
+   * 0-based position of the action, its name, and its progress.
    *
    * @generated from field: uint32 action_index = 3;
    */
@@ -1232,7 +1233,7 @@ export declare type CommandResult = Message<"hoodcloud.agent.v1.CommandResult"> 
   outcome: Outcome;
 
   /**
-   * Stable code and sentence of what went wrong; empty when nothing did.
+   * Stable code and message for what went wrong; empty when nothing did.
    *
    * @generated from field: string error_code = 5;
    */
@@ -1251,7 +1252,7 @@ export declare type CommandResult = Message<"hoodcloud.agent.v1.CommandResult"> 
   failedAction: string;
 
   /**
-   * What the host shows after the operation.
+   * The checksums on the host after the operation.
    *
    * @generated from field: string installed_checksum = 8;
    */
@@ -1263,7 +1264,7 @@ export declare type CommandResult = Message<"hoodcloud.agent.v1.CommandResult"> 
   runningChecksum: string;
 
   /**
-   * The node was stopped before and was left so (A3).
+   * The node was already stopped and was left stopped.
    *
    * @generated from field: bool left_stopped = 10;
    */
@@ -1275,7 +1276,7 @@ export declare type CommandResult = Message<"hoodcloud.agent.v1.CommandResult"> 
   steps: StepRecord[];
 
   /**
-   * Last lines of the failed version's log, at most 20 (A18).
+   * Last lines of the failed version's log, at most 20.
    *
    * @generated from field: repeated string log_tail = 12;
    */
@@ -1296,15 +1297,15 @@ export declare type CommandResult = Message<"hoodcloud.agent.v1.CommandResult"> 
   downtimeMs: number;
 
   /**
-   * The runtime's count of restarts when the operation ended; absent when it couldn't be read. Later ones count against
-   * the new version, those that the start tolerated don't (D3).
+   * The runtime's count of restarts when the operation finished; absent if it could not be read. Later restarts count
+   * against the new version, but those that the start tolerated do not.
    *
    * @generated from field: optional uint32 restarts = 15;
    */
   restarts?: number | undefined;
 
   /**
-   * Configs that were found edited on the host (E4).
+   * Configs that were found edited on the host.
    *
    * @generated from field: repeated hoodcloud.agent.v1.ConfigDrift config_drifts = 17;
    */
@@ -1327,7 +1328,7 @@ export declare type ConfigDrift = Message<"hoodcloud.agent.v1.ConfigDrift"> & {
   path: string;
 
   /**
-   * Lines of the host's file that differ from what was last written, e.g. `3-4, 10`; empty when it can't be told.
+   * Lines of the host's file that differ from what was last written, e.g. `3-4, 10`; empty if unknown.
    *
    * @generated from field: string places = 2;
    */
@@ -1341,7 +1342,7 @@ export declare type ConfigDrift = Message<"hoodcloud.agent.v1.ConfigDrift"> & {
   diff: string[];
 
   /**
-   * The upgrade went on over it (policy OVERWRITE); the edited file is in the attempt's backup.
+   * The upgrade overwrote the file (policy OVERWRITE); the edited file is in the attempt's backup.
    *
    * @generated from field: bool overwritten = 4;
    */
@@ -1505,7 +1506,7 @@ export enum CommandType {
   UPGRADE = 9,
 
   /**
-   * An upgrade with steps of the vendor. A type of its own, so that an agent that would leave them out refuses it.
+   * An upgrade with hooks. It is a separate type so that an agent without hook support rejects it.
    *
    * @generated from enum value: COMMAND_TYPE_UPGRADE_WITH_HOOKS = 10;
    */
@@ -1532,30 +1533,30 @@ export enum Operation {
   UPGRADE = 1,
 
   /**
-   * Undo the attempt's steps from its record (B2).
+   * Undo the attempt's steps from its record.
    *
    * @generated from enum value: OPERATION_COMPENSATE = 2;
    */
   COMPENSATE = 2,
 
   /**
-   * The attempt is proved: its result becomes "last good" (B2).
+   * The attempt passed its health check, so its result becomes the last known good version.
    *
    * @generated from enum value: OPERATION_CONFIRM = 3;
    */
   CONFIRM = 3,
 
   /**
-   * Do what the UPGRADE of this attempt will need and the node need not be stopped for: look at configs, disk and service,
-   * download, verify, try. It stays for the UPGRADE to find. Again for another attempt, or with another activation: that one
-   * counts.
+   * Prepare the UPGRADE of this attempt without stopping the node: check configs, disk and service, then download,
+   * verify and test-run the artifact. The UPGRADE reuses the result. A later STAGE for another attempt, or with another
+   * activation, replaces this one.
    *
    * @generated from enum value: OPERATION_STAGE = 4;
    */
   STAGE = 4,
 
   /**
-   * Forget what was staged for the attempt and remove it; nothing of the node was changed.
+   * Remove what was staged for the attempt. Staging did not change the node.
    *
    * @generated from enum value: OPERATION_UNSTAGE = 5;
    */
@@ -1591,21 +1592,21 @@ export enum HookPoint {
   AFTER_INSTALL = 2,
 
   /**
-   * Right before the node is stopped: asked until its exit status is 0. A node that does not run is not asked.
+   * Right before the node is stopped: retried until its exit status is 0. Skipped if the node is not running.
    *
    * @generated from enum value: HOOK_POINT_DUTY = 3;
    */
   DUTY = 3,
 
   /**
-   * Of a CONFIRM: after the proof of health, beside the running node. A failure undoes the attempt.
+   * During a CONFIRM: after the health check, while the node runs. A failure rolls the attempt back.
    *
    * @generated from enum value: HOOK_POINT_AFTER_HEALTH = 4;
    */
   AFTER_HEALTH = 4,
 
   /**
-   * After a failure, before the undo; whatever becomes of it, the undo goes on.
+   * After a failure, before the rollback. The rollback continues even if the hook fails.
    *
    * @generated from enum value: HOOK_POINT_ON_ERROR = 5;
    */
@@ -1672,13 +1673,13 @@ export enum DriftPolicy {
 export declare const DriftPolicySchema: GenEnum<DriftPolicy>;
 
 /**
- * What becomes of a link at the install path.
+ * What to do with a symlink at the install path.
  *
  * @generated from enum hoodcloud.agent.v1.LinkPolicy
  */
 export enum LinkPolicy {
   /**
-   * Same as FOLLOW (A8).
+   * Same as FOLLOW.
    *
    * @generated from enum value: LINK_POLICY_UNSPECIFIED = 0;
    */
@@ -1736,13 +1737,13 @@ export enum Outcome {
 export declare const OutcomeSchema: GenEnum<Outcome>;
 
 /**
- * What an agent and the gateway say to each other (B1). The agent dials; the stream is its only connection.
+ * The protocol between an agent and the gateway. The agent opens the stream, which is its only connection.
  *
  * @generated from service hoodcloud.agent.v1.AgentGatewayService
  */
 export declare const AgentGatewayService: GenService<{
   /**
-   * Exchanges a one-time join token for the node's own credential (B3).
+   * Exchanges a one-time join token for the node's own credential.
    *
    * @generated from rpc hoodcloud.agent.v1.AgentGatewayService.Join
    */

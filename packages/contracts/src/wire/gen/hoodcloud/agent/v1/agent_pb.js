@@ -343,7 +343,7 @@ export const LinkPolicySchema = /*@__PURE__*/
   enumDesc(file_hoodcloud_agent_v1_agent, 8);
 
 /**
- * What becomes of a link at the install path.
+ * What to do with a symlink at the install path.
  *
  * @generated from enum hoodcloud.agent.v1.LinkPolicy
  */
@@ -363,7 +363,7 @@ export const Outcome = /*@__PURE__*/
   tsEnum(OutcomeSchema);
 
 /**
- * What an agent and the gateway say to each other (B1). The agent dials; the stream is its only connection.
+ * The protocol between an agent and the gateway. The agent opens the stream, which is its only connection.
  *
  * @generated from service hoodcloud.agent.v1.AgentGatewayService
  */

@@ -1,0 +1,92 @@
+import { z } from 'zod';
+import { vendorHooksSchema } from './vendor-hook.ts';
+
+const timeout = z.number().int().positive().optional();
+
+/** How a new binary is test-run before its node is stopped. */
+const dryStartSchema = z.strictObject({
+  args: z.array(z.string().max(200)).max(16).describe('Arguments for the new binary, which must exit with code 0.'),
+  timeout_seconds: z.number().positive().max(60).default(10).describe('Timeout of the dry start, in seconds.'),
+});
+
+/** Who must have signed an artifact before it is installed. */
+const signaturesSchema = z.strictObject({
+  policy: z
+    .enum(['required', 'off'])
+    .describe('With `required`, an artifact is installed only if one of `public_keys` signed it.'),
+  public_keys: z
+    .array(
+      z
+        .string()
+        .max(2000)
+        .regex(
+          /^(RW[A-Za-z0-9+/]{54}|-----BEGIN PUBLIC KEY-----[\s\S]+)\s*$/,
+          'must be a minisign key (RW…, 56 characters) or a PEM public key',
+        ),
+    )
+    .max(16)
+    .default([])
+    .describe('Trusted keys, each a minisign key in base64 or a PEM public key.'),
+});
+
+/** `{ConfigDir}/{chain_profile_id}/runtime.yaml`: how a chain's nodes are run and how long each step may take. */
+export const chainRuntimeSchema = z.strictObject({
+  runtime: z
+    .strictObject({
+      type: z
+        .enum(['systemd', 'docker', 'process'])
+        .describe("What manages a node: a systemd unit, a Docker container or the agent's process supervisor."),
+    })
+    .describe("How the chain's nodes are run."),
+  budgets: z
+    .strictObject({
+      backup_seconds: timeout.describe(
+        'Timeout for backing up the current version and configs, in seconds. Default: 60.',
+      ),
+      acquire_seconds: timeout.describe('Timeout for downloading the artifact, in seconds. Default: 300.'),
+      verify_seconds: timeout.describe('Timeout for verifying the artifact, in seconds. Default: 30.'),
+      stop_seconds: timeout.describe('Timeout for stopping the node, in seconds. Default: 60.'),
+      install_seconds: timeout.describe('Timeout for installing the artifact, in seconds. Default: 30.'),
+      configs_seconds: timeout.describe('Timeout for writing the config files, in seconds. Default: 30.'),
+      reload_seconds: timeout.describe('Timeout for reloading the service manager, in seconds. Default: 10.'),
+      start_seconds: timeout.describe('Timeout for starting the node, in seconds. Default: 30.'),
+      tolerated_restarts: z
+        .number()
+        .int()
+        .min(0)
+        .max(1000)
+        .optional()
+        .describe(
+          'Restarts allowed within `start_seconds`, for nodes that exit until it is safe ' +
+            "to sign, as with CometBFT's `double_sign_check_height`. Default: 0.",
+        ),
+    })
+    .default({})
+    .describe('Timeouts of the steps of an upgrade, and the number of restarts that a start tolerates.'),
+  show_config_drift: z
+    .enum(['lines', 'diff'])
+    .default('lines')
+    .describe(
+      'What agents report about a config file that was edited on the host: ' +
+        'the line numbers, or the diff, which may contain secrets.',
+    ),
+  dry_start: dryStartSchema
+    .optional()
+    .describe('How a new binary is test-run before the node is stopped. By default it is run with `--version`.'),
+  signatures: signaturesSchema
+    .optional()
+    .describe('Signature requirements for artifacts. If omitted, the chain requires no signature.'),
+  hooks: vendorHooksSchema.describe('Commands that run on the host during every upgrade of this chain.'),
+  binaries: z
+    .record(
+      z.string().min(1),
+      z.strictObject({
+        dry_start: dryStartSchema.optional().describe("Replaces the chain's `dry_start` for this component."),
+        signatures: signaturesSchema.optional().describe("Replaces the chain's `signatures` for this component."),
+        hooks: vendorHooksSchema.describe("Hooks for this component. They run after the chain's hooks."),
+      }),
+    )
+    .default({})
+    .describe('Settings for individual components, keyed by binary name.'),
+});
+export type ChainRuntime = z.infer<typeof chainRuntimeSchema>;
