@@ -8,15 +8,15 @@ import {
   shortId,
 } from './container-inspect.ts';
 
-/** Set by the engine or by the clone itself; never carried. */
+/** Set by Docker or by the clone itself, and never copied. */
 const LEFT_OUT = new Set(['Image', 'Hostname', 'Domainname', 'ArgsEscaped']);
-/** Merged from the image whole, when the operator set none. */
+/** Inherited from the image as a whole, unless the operator set them. */
 const WHOLE = ['User', 'WorkingDir', 'StopSignal', 'Shell', 'OnBuild'];
 
 /**
- * The part of a container's configuration that is the operator's: what the old image's own defaults don't explain.
- * The engine merges the image's into it when a container is made; here that is undone, so that the defaults of the next
- * image take effect. Fields that no image sets are carried as they are, those unknown to us too.
+ * The settings of a container that the operator chose: those that differ from the old image's defaults. Docker merges
+ * the defaults in when it creates a container. This undoes the merge, so that the new image's defaults take effect.
+ * Fields that no image sets, including unknown ones, are copied unchanged.
  */
 export function operatorsConfig(container: ContainerInspect, oldImage: ImageInspect): Json {
   const config = container.Config;
@@ -41,13 +41,13 @@ export function operatorsConfig(container: ContainerInspect, oldImage: ImageInsp
 }
 
 /**
- * Entrypoint and command. The engine takes the image's command only when the operator gave neither, so a command that is
- * empty although the image has one tells of an entrypoint of the operator's own, even one equal to the image's.
+ * The operator's entrypoint and command. Docker uses the image's command only when the operator set neither. So an
+ * empty command, where the image has one, means that the operator set an entrypoint, even if it equals the image's.
  */
 function operatorsCommand(config: ContainerConfig, image: ContainerConfig): Json {
   const ownEntrypoint = !same(config.Entrypoint, image.Entrypoint) || (isUnset(config.Cmd) && !isUnset(image.Cmd));
   if (ownEntrypoint) {
-    // `--entrypoint ""` is sent as one empty word and kept as none at all
+    // `--entrypoint ""` is sent as [''] and stored as null.
     const Entrypoint = config.Entrypoint ?? [''];
     return isUnset(config.Cmd) ? { Entrypoint } : { Entrypoint, Cmd: config.Cmd };
   }
@@ -55,8 +55,8 @@ function operatorsCommand(config: ContainerConfig, image: ContainerConfig): Json
 }
 
 /**
- * Variables that the image doesn't have with the same value; of a name given more than once, all. Podman adds the host
- * name, which is the container's id when nobody chose one.
+ * The variables that differ from the image's, and all entries of a repeated name. Podman adds HOSTNAME, which defaults
+ * to the container's id.
  */
 function operatorsEnv({ Id, Config }: ContainerInspect, image: ContainerConfig): readonly string[] {
   const defaults = new Set([...(image.Env ?? []), `HOSTNAME=${shortId(Id)}`]);

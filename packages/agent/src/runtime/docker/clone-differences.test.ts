@@ -21,7 +21,7 @@ const container = containerInspect({
 const between = (clone: ContainerInspect, newImage = image) =>
   cloneDifferences({ container, image }, { container: clone, image: newImage });
 
-/** Every value below `Config`, `HostConfig`, `Mounts` and the networks that says something. */
+/** Every non-empty value under `Config`, `HostConfig`, `Mounts` and the networks. */
 const LEAVES = leaves([], container).filter(([top, second]) => {
   if (top === 'NetworkSettings') return second === 'Networks';
   return top === 'Config' || top === 'HostConfig' || top === 'Mounts';
@@ -35,7 +35,7 @@ const FREE = new Set([
 ]);
 
 describe('what differs between a container and its clone', () => {
-  it('is nothing where only id, times, image and handed out addresses do', () => {
+  it('is nothing when only the id, times, image and assigned addresses differ', () => {
     const other = 'e'.repeat(64);
     const clone = containerInspect({
       ...{ ...container, Id: other, Created: '2026-02-02T00:00:00Z', State: { Status: 'created' }, Image: 'sha256:2' },
@@ -45,13 +45,13 @@ describe('what differs between a container and its clone', () => {
     expect(between(clone)).toEqual([]);
   });
 
-  it('is told for every single value that is lost, of fields unknown to us too', () => {
+  it('includes every lost value, even of unknown fields', () => {
     const kept = LEAVES.filter((path) => ![...FREE].some((free) => path.join('.').startsWith(free)));
     expect(kept.length).toBeGreaterThan(20);
     expect(kept.filter((path) => between(without(container, path)).length === 0)).toEqual([]);
   });
 
-  it('is nothing where only the images’ own defaults changed, and everything else', () => {
+  it('excludes changed image defaults and includes everything else', () => {
     const next = imageInspect({ Env: ['PATH=/opt'], Labels: { maker: 'others' }, Cmd: ['run'] });
     const Config = { ...container.Config, Env: ['OWN=1', 'PATH=/opt'], Labels: { maker: 'others', own: 'me' } };
     expect(between(containerInspect({ ...container, Config }), next)).toEqual([]);

@@ -9,7 +9,7 @@ import {
   shortId,
 } from './container-inspect.ts';
 
-/** A container and the image that it was made from. */
+/** A container and its image. */
 export interface Inspected {
   readonly container: ContainerInspect;
   readonly image: ImageInspect;
@@ -21,35 +21,35 @@ interface Allowed {
   readonly why: string;
 }
 
-/** All that may differ between a container and its clone; whatever else does is a fault of the clone. */
+/** Everything that may differ between a container and its clone. Any other difference is a bug in the clone. */
 export const MAY_DIFFER: readonly Allowed[] = [
-  { paths: ['Image', 'Config.Image', 'ImageManifestDescriptor'], why: 'the image: the purpose of it all' },
-  { paths: ['Id', 'Created', 'State', 'RestartCount', 'ExecIDs'], why: 'another container at another time' },
-  { paths: ['Path', 'Args'], why: 'repeat entrypoint and command, which are compared' },
+  { paths: ['Image', 'Config.Image', 'ImageManifestDescriptor'], why: 'the upgrade changes the image' },
+  { paths: ['Id', 'Created', 'State', 'RestartCount', 'ExecIDs'], why: 'the clone is a new container' },
+  { paths: ['Path', 'Args'], why: 'derived from the entrypoint and command, which are compared' },
   {
     paths: ['ResolvConfPath', 'HostnamePath', 'HostsPath', 'LogPath', 'GraphDriver.Data', 'SizeRw', 'SizeRootFs'],
-    why: 'the engine’s own files, named after the container’s id',
+    why: 'Docker’s own files, named after the container’s id',
   },
-  { paths: ['MountLabel', 'ProcessLabel'], why: 'SELinux categories, drawn for each container' },
-  { paths: ['HostConfig.RestartPolicy'], why: 'set aside until the clone may run for good; put back then' },
+  { paths: ['MountLabel', 'ProcessLabel'], why: 'SELinux categories, assigned to each container' },
+  { paths: ['HostConfig.RestartPolicy'], why: 'disabled until the clone is allowed to run, then restored' },
   { paths: ['HostConfig.ContainerIDFile'], why: 'the file that `docker run --cidfile` wrote once' },
   {
     paths: ['NetworkSettings.*', 'NetworkSettings.Networks.*.*'],
-    why: 'addresses, MACs and ids that the engine hands out; what was asked for (addresses, aliases, ports, MAC) is compared',
+    why: 'addresses, MACs and ids that Docker assigns; requested addresses, aliases, ports and MACs are compared',
   },
 ];
 
-/** Of `NetworkSettings.Networks.*.*`: what somebody asked for. */
+/** The fields of `NetworkSettings.Networks.*.*` that an operator requests. */
 const ASKED_OF_NETWORK = ['IPAMConfig', 'Aliases', 'Links', 'DriverOpts', 'GwPriority'];
 /** Merged from the image entry by entry, or whole. */
 const MERGED_BY_ENTRY = ['Env', 'Labels', 'Volumes', 'ExposedPorts', 'Healthcheck'];
 const MERGED_WHOLE = ['Cmd', 'Entrypoint', 'User', 'WorkingDir', 'StopSignal', 'Shell', 'OnBuild', 'ArgsEscaped'];
 
 /**
- * Compares two raw inspects field by field. What is in both images' defaults may change with the image; besides that only
- * `MAY_DIFFER`. Not derived from how the clone is made, and unknown fields are compared too: it catches what the clone forgets.
- * @param ownLabelPrefix labels that begin so are the agent's own
- * @returns one line a difference, such as `HostConfig.Memory: 1024 became 0`; none for a faithful clone
+ * Compares two raw inspect results field by field. Only image defaults and `MAY_DIFFER` may change. The comparison is
+ * independent of the cloning code and includes unknown fields, so it catches whatever the clone omits.
+ * @param ownLabelPrefix prefix of the agent's own labels
+ * @returns one line per difference, such as `HostConfig.Memory: 1024 became 0`; none for a faithful clone
  */
 export function cloneDifferences(old: Inspected, clone: Inspected, ownLabelPrefix?: string): string[] {
   return [
@@ -60,7 +60,7 @@ export function cloneDifferences(old: Inspected, clone: Inspected, ownLabelPrefi
   ];
 }
 
-/** An inspect without what may differ and without what is compared by a rule of its own. */
+/** An inspect result without the fields that may differ or that have their own comparison. */
 function comparable(container: ContainerInspect): Json {
   const { Config, HostConfig, Mounts, NetworkSettings, GraphDriver, ...top } = container;
   return {
@@ -87,8 +87,8 @@ function mayDiffer(path: string): boolean {
 }
 
 /**
- * `RW` is compared by itself, and whether `Mode` repeats it depends on how the mount was asked for. For a volume the
- * engine notes `z` or nothing there, by whether it was named.
+ * Normalizes `Mode`. Whether it repeats `RW`, which is compared separately, depends on how the mount was requested. For
+ * a volume, Docker records `z` only if it was named.
  */
 function comparableMount(mount: MountPoint): Json {
   const noted = new Set(['', 'ro', 'rw', ...(mount.Type === 'volume' ? ['z'] : [])]);
@@ -98,7 +98,7 @@ function comparableMount(mount: MountPoint): Json {
 function asked(container: ContainerInspect, endpoint: Endpoint): Json {
   const kept = leaveOut(endpoint, (field) => !ASKED_OF_NETWORK.includes(field));
   const aliases = (endpoint.Aliases ?? []).filter((alias) => alias !== shortId(container.Id));
-  return { ...kept, Aliases: aliases.sort() }; // their order says nothing
+  return { ...kept, Aliases: aliases.sort() }; // their order is irrelevant
 }
 
 /** Binds and `--mount`s that the clone doesn't repeat; it may add some and name a volume that had no name. */
@@ -117,7 +117,7 @@ function missingRequests(old: ContainerInspect, clone: ContainerInspect): string
   ];
 }
 
-/** An entry that only the old one has must be gone from the image too, one that only the clone has must be the new image's. */
+/** A lost entry must have been dropped from the image too. A new entry must come from the new image. */
 function entryDifferences(field: string, old: Inspected, clone: Inspected, ownLabelPrefix?: string): string[] {
   const ours = (entry: string) =>
     field === 'Labels' && ownLabelPrefix !== undefined && entry.startsWith(`["${ownLabelPrefix}`);
@@ -150,7 +150,7 @@ function entriesOf(value: unknown): string[] {
   return entries.map((entry) => JSON.stringify(entry));
 }
 
-/** As sets with repetition: each entry of the second takes away one of the first. */
+/** Multiset difference: each entry of `other` removes one entry of `one`. */
 function minus(one: readonly string[], other: readonly string[]): string[] {
   const left = [...other];
   return one.filter((entry) => {

@@ -8,9 +8,9 @@ export interface CloneMounts {
 }
 
 /**
- * Everything that is mounted now, by name. What the operator asked for is repeated as it was asked for; what the engine
- * made up (anonymous volumes of the image, of `-v /path`, of `--mount` without a source) and what came by `--volumes-from`
- * is named, or the clone would start on empty volumes.
+ * The clone's mounts. Those that the operator requested are repeated as they are. Anonymous volumes (from the image,
+ * `-v /path` or `--mount` without a source) and those from `--volumes-from` are mounted by name, or the clone would
+ * start on empty volumes.
  */
 export function cloneMounts(container: ContainerInspect): CloneMounts {
   const { HostConfig, Mounts } = container;
@@ -37,7 +37,7 @@ export function bindDestination(bind: string): string {
 function asBind(mount: MountPoint): string[] {
   const source = mount.Type === 'volume' ? mount.Name : mount.Type === 'bind' ? mount.Source : undefined;
   if (source === undefined) return [];
-  // `z` is what the engine notes for a named volume without options
+  // Docker records `z` for a named volume without options.
   const options = new Set(mount.Mode.split(',').filter((option) => option !== '' && option !== 'z'));
   if (!mount.RW) options.add('ro');
   if (mount.Type === 'bind' && mount.Propagation !== '' && mount.Propagation !== 'rprivate') {

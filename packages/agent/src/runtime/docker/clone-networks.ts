@@ -1,27 +1,26 @@
 import { type ContainerInspect, type Endpoint, isUnset, type Json, shortId } from './container-inspect.ts';
 
-/** What the network of mode `default` or `bridge` is called: by Docker, by Podman. */
+/** The name of the network for mode `default` or `bridge`, in Docker and in Podman. */
 const DEFAULT_NETWORKS = ['bridge', 'podman'];
 
-/** How the clone gets onto its networks: the main one comes with `create`, the others after it, before the start. */
+/** How the clone joins its networks: the main one with `create`, the others between `create` and the start. */
 export interface CloneNetworks {
   /** Into the body of `create`. */
   readonly create: { readonly MacAddress?: string; readonly NetworkingConfig?: Json };
   readonly connect: readonly NetworkConnect[];
-  /** Networks that `create` joins although the container had been taken off them. */
+  /** Networks that `create` joins, but that the container had been disconnected from. */
   readonly disconnect: readonly string[];
 }
 
 export interface NetworkConnect {
-  /** Its id; its name where the engine gave none. */
+  /** Its id, or its name if Docker reported no id. */
   readonly network: string;
   readonly endpoint: Json;
 }
 
 /**
- * Networks with the aliases and fixed addresses that the operator chose (A14, field-cases 69 to 71). Addresses and MAC
- * that the engine handed out are left to it. A MAC is the operator's only where the engine keeps it in the configuration;
- * the one of an endpoint is what happens to be in use.
+ * The container's networks, with the aliases and fixed addresses that the operator chose. Addresses and MACs that
+ * Docker assigned are not copied. Only a MAC in `Config` is the operator's; an endpoint shows whichever is in use.
  */
 export function cloneNetworks(container: ContainerInspect): CloneNetworks {
   const mode = container.HostConfig.NetworkMode;
@@ -47,7 +46,7 @@ export function cloneNetworks(container: ContainerInspect): CloneNetworks {
   };
 }
 
-/** On no network of its own: the host's, none, or another container's. Nothing can be said about its endpoints. */
+/** Whether the container uses the host's network, another container's or none, and so has no endpoints to copy. */
 export function isSolitary(networkMode: string): boolean {
   return networkMode === 'host' || networkMode === 'none' || networkMode.startsWith('container:');
 }
@@ -57,14 +56,14 @@ function isMain(mode: string, isDefault: boolean, name: string, endpoint: Endpoi
   return name === mode || (!isUnset(endpoint.NetworkID) && endpoint.NetworkID === mode);
 }
 
-/** Of what an endpoint shows: what somebody chose. The engine adds the short id to the aliases by itself. */
+/** The endpoint settings that the operator chose. Docker itself adds the short id to the aliases. */
 function chosen(container: ContainerInspect, endpoint: Endpoint): Json {
   const aliases = (endpoint.Aliases ?? []).filter((alias) => alias !== shortId(container.Id));
   const { IPAMConfig, Links, DriverOpts, GwPriority } = endpoint;
   return setOnly({ IPAMConfig, Links, DriverOpts, GwPriority, Aliases: aliases });
 }
 
-/** The default bridge knows neither aliases nor fixed addresses and refuses both. */
+/** The default bridge rejects aliases and fixed addresses. */
 function onDefaultBridge({ DriverOpts, GwPriority }: Endpoint): Json {
   return setOnly({ DriverOpts, GwPriority });
 }

@@ -10,15 +10,15 @@ const ask = (parts: Partial<RefusalInput> = {}) =>
 const codes = (parts: Partial<RefusalInput>) => ask(parts).map(({ code }) => code);
 
 describe('a container is replaced unless something would be lost', () => {
-  it('an ordinary one is, with others beside it', () => {
+  it('accepts an ordinary container among others', () => {
     const others = [other({ NetworkMode: 'chain', VolumesFrom: ['nodes'], Links: ['/db:/other/node'] })];
     expect(ask({ others })).toEqual([]);
   });
 
-  it('not one that was started with --rm', () => {
+  it('refuses one that was started with --rm', () => {
     const [refusal] = ask({ container: containerInspect({ HostConfig: { AutoRemove: true } }) });
     expect(refusal?.code).toBe('auto_remove');
-    expect(refusal?.reason).toMatch(/^Container node was started with --rm: .* Make it anew without --rm\.$/);
+    expect(refusal?.reason).toMatch(/^Container node was started with --rm: .* Recreate it without --rm\.$/);
   });
 
   it.each<[string, Partial<HostConfig>]>([
@@ -29,13 +29,13 @@ describe('a container is replaced unless something would be lost', () => {
     ['its volumes', { VolumesFrom: ['node:ro'] }],
     ['its volumes', { VolumesFrom: [containerInspect().Id.slice(0, 12)] }],
     ['a link to it', { Links: ['/node:/other/peer'] }],
-  ])('not one of which another uses %s: %o', (what, HostConfig) => {
+  ])('refuses one when another container uses %s: %o', (what, HostConfig) => {
     const [refusal] = ask({ others: [other(HostConfig)] });
     expect(refusal?.code).toBe('depended_upon');
     expect(refusal?.reason).toContain(`Container other uses ${what}`);
   });
 
-  it('not one that keeps more than 1 MB in its own layer, unless the policy allows it', () => {
+  it('refuses one with more than 1 MB in its writable layer, unless the policy allows it', () => {
     const written = [
       { path: '/keys/one', bytes: 600_000 },
       { path: '/keys/two', bytes: 600_000 },
@@ -48,33 +48,33 @@ describe('a container is replaced unless something would be lost', () => {
     expect(ask({ written: written.slice(1) })).toEqual([]);
   });
 
-  it('temporary files and logs in its layer are no reason', () => {
+  it('ignores temporary files and logs in the writable layer', () => {
     const at = (path: string) => [{ path, bytes: 5_000_000 }];
     for (const path of ['/tmp/x', '/var/log/node.log', '/run/x']) expect(codes({ written: at(path) })).toEqual([]);
     for (const path of ['/tmpx', '/data/tmp/x', '/logs/x'])
       expect(codes({ written: at(path) })).toEqual(['writable_layer']);
   });
 
-  it('not one whose removal is under way', () => {
+  it('refuses one that is being removed', () => {
     expect(codes({ container: containerInspect({ State: { Status: 'removing' } }) })).toEqual(['being_removed']);
   });
 
-  it('not one whose image is gone: its defaults can’t be told from the operator’s settings', () => {
+  it('refuses one whose image was removed, since its defaults are unknown', () => {
     expect(codes({ oldImage: null })).toEqual(['image_gone']);
   });
 
-  it('not one that an orchestrator would start a second time', () => {
+  it('refuses one that an orchestrator would start a second time', () => {
     const Labels = { 'com.docker.swarm.service.id': 'x' };
     expect(codes({ container: containerInspect({ Config: { Labels } }) })).toEqual(['managed_elsewhere']);
   });
 
-  it('not one that was made with the volumes of a container that is gone', () => {
+  it('refuses one that uses the volumes of a removed container', () => {
     const container = containerInspect({ HostConfig: { VolumesFrom: ['other:ro'] } });
     expect(codes({ container })).toEqual(['volumes_from_gone']);
     expect(codes({ container, others: [other({})] })).toEqual([]);
   });
 
-  it('not one whose restart policy the engine can’t set aside: the old one could come back', () => {
+  it('refuses one whose restart policy cannot be disabled', () => {
     const [refusal] = ask({ changesRestartPolicy: false });
     expect(refusal?.code).toBe('restart_policy_fixed');
     expect(refusal?.reason).toContain('restart policy always');
@@ -83,7 +83,7 @@ describe('a container is replaced unless something would be lost', () => {
     expect(ask({ changesRestartPolicy: true })).toEqual([]);
   });
 
-  it('every reason is told at once', () => {
+  it('reports every reason at once', () => {
     const container = containerInspect({ HostConfig: { AutoRemove: true } });
     expect(codes({ container, oldImage: null, others: [other({ NetworkMode: 'container:node' })] })).toEqual([
       'auto_remove',

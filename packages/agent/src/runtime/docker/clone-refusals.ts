@@ -16,11 +16,11 @@ export interface CloneRefusal {
 
 export interface RefusalInput {
   readonly container: ContainerInspect;
-  /** null when the engine doesn't have it any more. */
+  /** Null when Docker no longer has it. */
   readonly oldImage: ImageInspect | null;
-  /** Inspects of all other containers of the engine, stopped ones too. */
+  /** All other containers on the host, including stopped ones. */
   readonly others: readonly ContainerInspect[];
-  /** Whether the engine can change a container's restart policy; Podman (4.3) can't. */
+  /** Whether the runtime can change a container's restart policy. Podman 4.3 cannot. */
   readonly changesRestartPolicy?: boolean;
   /** What the container wrote outside its mounts. */
   readonly written: readonly WrittenFile[];
@@ -43,9 +43,8 @@ const ORCHESTRATORS = [
 ] as const;
 
 /**
- * Everything that speaks against replacing this container, to be asked before the stop. Pure. Beyond A14's list:
- * legacy links of others, which keep pointing to the old container; orchestrators, which would start a second instance
- * as soon as this one stops; a container that the engine is removing.
+ * Every reason not to replace this container, checked before the stop. Pure. They include legacy links from other
+ * containers, which would keep pointing to the old one, and orchestrators, which would start a second instance.
  */
 export function cloneRefusals(input: RefusalInput): CloneRefusal[] {
   const { container, oldImage, others } = input;
@@ -56,21 +55,21 @@ export function cloneRefusals(input: RefusalInput): CloneRefusal[] {
   if (container.HostConfig.AutoRemove === true) {
     refuse(
       'auto_remove',
-      `Container ${name} was started with --rm: the engine deletes it, with its anonymous volumes, as soon as it stops, so nothing could be put back. Make it anew without --rm.`,
+      `Container ${name} was started with --rm: Docker deletes it and its anonymous volumes as soon as it stops, so a rollback would be impossible. Recreate it without --rm.`,
     );
   }
   const policy = container.HostConfig.RestartPolicy?.Name ?? '';
   if (input.changesRestartPolicy === false && policy !== '' && policy !== 'no') {
     refuse(
       'restart_policy_fixed',
-      `Container ${name} has the restart policy ${policy}, and this engine (Podman) can't set it aside, so it could bring the old version back beside the new one. Make it anew with --restart=no and let a systemd unit restart it.`,
+      `Container ${name} has the restart policy ${policy}, which Podman cannot disable, so the old version could restart alongside the new one. Recreate it with --restart=no and let a systemd unit restart it.`,
     );
   }
   const state = (container.State as { Status?: string } | undefined)?.Status;
   if (state === 'removing' || state === 'dead') {
     refuse(
       'being_removed',
-      `Container ${name} is being removed by the engine (state ${state}). Wait until it is gone or find out what blocks the removal, then make it anew.`,
+      `Container ${name} is being removed by Docker (state ${state}). Wait until it is gone or find out what blocks the removal, then recreate it.`,
     );
   }
   for (const [label, orchestrator] of ORCHESTRATORS) {
@@ -84,7 +83,7 @@ export function cloneRefusals(input: RefusalInput): CloneRefusal[] {
   if (oldImage === null) {
     refuse(
       'image_gone',
-      `The image of container ${name} is no longer on this host, so its own defaults can't be told from your settings. Pull it again by its digest.`,
+      `The image of container ${name} is no longer on this host, so its defaults cannot be distinguished from your settings. Pull it again by its digest.`,
     );
   }
   refusals.push(...goneSources(container, others), ...dependants(container, others), ...lostFiles(input));
@@ -106,7 +105,7 @@ function dependants(container: ContainerInspect, others: readonly ContainerInspe
       ...((Links ?? []).some((link) => isThis((link.split(':')[0] ?? '').replace(/^\//, ''))) ? ['a link to it'] : []),
     ];
     if (uses.length === 0) return [];
-    const reason = `Container ${nameOf(other)} uses ${uses.join(' and ')} and would be left with the old container ${name}. Upgrade them together by hand, or give ${nameOf(other)} a network and volumes by name.`;
+    const reason = `Container ${nameOf(other)} uses ${uses.join(' and ')} and would be left with the old container ${name}. Upgrade them together manually, or give ${nameOf(other)} a named network and named volumes.`;
     return [{ code: 'depended_upon' as const, reason }];
   });
 }
@@ -119,7 +118,7 @@ function goneSources(container: ContainerInspect, others: readonly ContainerInsp
     .filter((source) => !known(source))
     .map((source) => ({
       code: 'volumes_from_gone' as const,
-      reason: `Container ${nameOf(container)} was made with the volumes of container ${source}, which no longer exists, so the engine would refuse a new one. Make it anew with these volumes by name.`,
+      reason: `Container ${nameOf(container)} was created with the volumes of container ${source}, which no longer exists, so Docker would refuse to create its replacement. Recreate it with these volumes mounted by name.`,
     }));
 }
 
@@ -129,7 +128,7 @@ function lostFiles({ container, written, writableLayerLimit = WRITABLE_LAYER_LIM
   const bytes = lost.reduce((sum, file) => sum + file.bytes, 0);
   if (bytes <= writableLayerLimit) return [];
   const biggest = lost.slice(0, 3).map(({ path }) => path);
-  const reason = `Container ${nameOf(container)} keeps ${bytes} bytes in its own layer, which end with it (biggest: ${biggest.join(', ')}). Put that data on a volume, or allow the loss in the chain’s policy.`;
+  const reason = `Container ${nameOf(container)} keeps ${bytes} bytes in its writable layer, which an upgrade would lose (largest: ${biggest.join(', ')}). Put that data on a volume, or allow the loss in the chain’s policy.`;
   return [{ code: 'writable_layer', reason }];
 }
 

@@ -8,7 +8,7 @@ const clone = (container: ContainerInspect, image: ContainerConfig = {}) =>
 const created = (container: ContainerInspect, image: ContainerConfig = {}) =>
   clone(container, image).create as unknown as Record<string, unknown> & { HostConfig: Record<string, unknown> };
 
-describe('what is the image’s own', () => {
+describe('an image default', () => {
   const image: ContainerConfig = {
     Env: ['PATH=/bin', 'LEVEL=info'],
     Labels: { maker: 'them' },
@@ -28,7 +28,7 @@ describe('what is the image’s own', () => {
     for (const field of Object.keys(image)) if (field !== 'Labels') expect(sent).not.toHaveProperty(field);
   });
 
-  it('is told from the operator’s by its value, entry by entry', () => {
+  it('is distinguished from the operator’s setting by its value, entry by entry', () => {
     const Config: ContainerConfig = {
       ...image,
       Env: ['LEVEL=debug', 'OWN=1', 'PATH=/bin'],
@@ -126,7 +126,7 @@ describe('networks', () => {
     });
   });
 
-  it('carries no address and no MAC that the engine made up', () => {
+  it('copies no address or MAC that Docker assigned', () => {
     const container = containerInspect({
       HostConfig: { NetworkMode: 'chain' },
       NetworkSettings: { Networks: { chain: net(), second: net({ NetworkID: 'd'.repeat(64) }) } },
@@ -146,7 +146,7 @@ describe('networks', () => {
     expect(both.connect).toEqual([{ network: 'c'.repeat(64), endpoint: {} }]);
   });
 
-  it('takes the clone off a network that the container had been taken off', () => {
+  it('disconnects the clone from a network that the container was disconnected from', () => {
     const HostConfig = { NetworkMode: 'chain' };
     const made = clone(containerInspect({ HostConfig, NetworkSettings: { Networks: { second: net() } } }));
     expect(made.disconnect).toEqual(['chain']);
@@ -164,14 +164,14 @@ describe('networks', () => {
 });
 
 describe('the rest', () => {
-  it('sends no host name with the host’s UTS namespace, where the engine refuses one', () => {
+  it('sends no host name with the host’s UTS namespace, where Docker refuses one', () => {
     const made = clone(
       containerInspect({ Config: { Hostname: 'machine' }, HostConfig: { UTSMode: 'host', NetworkMode: 'host' } }),
     );
     expect(made.create).not.toHaveProperty('Hostname');
   });
 
-  it('sets the restart policy aside: the engine must not start the clone by itself', () => {
+  it('disables the restart policy, so that Docker does not start the clone', () => {
     const made = clone(containerInspect());
     expect(made.create.HostConfig?.RestartPolicy).toEqual({ Name: 'no', MaximumRetryCount: 0 });
     expect(made.restartPolicy).toEqual({ Name: 'always', MaximumRetryCount: 0 });
@@ -185,12 +185,12 @@ describe('the rest', () => {
     );
   });
 
-  it('carries fields that this agent has never heard of', () => {
+  it('copies unknown fields', () => {
     const sent = created(containerInspect({ Config: { FutureField: [1] }, HostConfig: { FutureLimit: { a: 2 } } }));
     expect(sent).toMatchObject({ FutureField: [1], HostConfig: { FutureLimit: { a: 2 } } });
   });
 
-  it('takes what Podman shows in its own words: limits by their long names, the id as HOSTNAME, its default network', () => {
+  it('accepts Podman’s forms: long limit names, the id as HOSTNAME and its default network', () => {
     const container = containerInspect({
       Config: { Env: ['HOSTNAME=5299dbf62c13', 'OWN=1'] },
       HostConfig: { NetworkMode: 'bridge', Ulimits: [{ Name: 'RLIMIT_NOFILE', Soft: 1, Hard: 2 }] },
@@ -204,7 +204,7 @@ describe('the rest', () => {
     });
   });
 
-  it('gives legacy links the form that the engine takes, also after the old one was renamed', () => {
+  it('converts legacy links to the form that Docker accepts, even after a rename', () => {
     expect(created(containerInspect({ HostConfig: { Links: ['/db:/node.bak/store'] } })).HostConfig.Links).toEqual([
       'db:store',
     ]);

@@ -5,30 +5,30 @@ import { cloneNetworks, type NetworkConnect } from './clone-networks.ts';
 import { type ContainerInspect, type ImageInspect, isUnset, type RestartPolicy, shortId } from './container-inspect.ts';
 
 export interface CloneRequest {
-  /** The old container's inspect, taken before anything of it was changed (name, restart policy). */
+  /** The old container, inspected before its name or restart policy was changed. */
   readonly container: ContainerInspect;
-  /** Inspect of the image that it was made from. */
+  /** The old container's image. */
   readonly oldImage: ImageInspect;
   /** The clone's image: reference or id. */
   readonly image: string;
   /** The agent's own labels for the clone. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** Labels that begin so are the agent's own of an earlier upgrade and stay behind. */
+  /** Prefix of the agent's labels from an earlier upgrade, which are not copied. */
   readonly ownLabelPrefix?: string;
 }
 
-/** All that makes the clone, in this order: `create`, `disconnect`, `connect`; then, once it may run for good, `restartPolicy`. */
+/** The steps that create the clone: `create`, `disconnect`, `connect`, and `restartPolicy` once it may run. */
 export interface ContainerClone {
   readonly create: Docker.ContainerCreateOptions;
   readonly disconnect: readonly string[];
   readonly connect: readonly NetworkConnect[];
-  /** The operator's; the clone is made with `no`, lest the engine start it by itself before its time. */
+  /** The operator's policy. The clone is created with `no`, so that Docker does not start it early. */
   readonly restartPolicy: RestartPolicy;
 }
 
 /**
- * How to make a container that differs from another in nothing but its image: same name, mounts with their data
- * (anonymous volumes too), networks, limits, rights, environment, labels. Pure; carries what it doesn't know as it is.
+ * Describes a container that differs from another only in its image. It keeps the name, mounts and their data
+ * (including anonymous volumes), networks, limits, privileges, environment and labels. Pure. Unknown fields are copied.
  */
 export function cloneOf(request: CloneRequest): ContainerClone {
   const { container, oldImage, image, labels = {}, ownLabelPrefix } = request;
@@ -54,7 +54,7 @@ export function cloneOf(request: CloneRequest): ContainerClone {
     },
   };
   return {
-    // the client's type leaves out fields that the engine knows
+    // dockerode's type omits fields that Docker supports.
     create: create as unknown as Docker.ContainerCreateOptions,
     disconnect: networks.disconnect,
     connect: networks.connect,
@@ -63,9 +63,9 @@ export function cloneOf(request: CloneRequest): ContainerClone {
 }
 
 /**
- * Makes the clone, not started. When it can't be brought onto its networks it is removed again, so that a container of
- * this name is either whole or not there (a crash in between leaves one that was never started: remove it and call again).
- * @throws the engine's error
+ * Creates the clone without starting it. If connecting its networks fails, it is removed, so the container is either
+ * complete or absent. A crash in between leaves one that never started: remove it and call again.
+ * @throws Docker's error
  */
 export async function createClone(engine: Docker, clone: ContainerClone): Promise<Docker.Container> {
   const container = await engine.createContainer(clone.create);
@@ -82,8 +82,8 @@ export async function createClone(engine: Docker, clone: ContainerClone): Promis
 }
 
 /**
- * The engine uses the short id as host name when nobody chose one. In the host's or another container's namespace nobody
- * can: what is shown there is theirs, and the engine refuses to be told it.
+ * The host name defaults to the short id. In the host's or another container's namespace it belongs to that namespace,
+ * and Docker refuses to set it.
  */
 function hostName({ Id, Config, HostConfig }: ContainerInspect): { Hostname?: string; Domainname?: string } {
   if (HostConfig.NetworkMode.startsWith('container:') || HostConfig.UTSMode === 'host') return {};

@@ -1,10 +1,10 @@
 import { text } from 'node:stream/consumers';
 import type { ContainerView, Engine } from './engine.ts';
 
-/** Something that the engine did to a container, or saw it do. */
+/** A Docker event of a container. */
 export interface ContainerEvent {
   readonly action: 'kill' | 'stop' | 'die';
-  /** Number of the signal of a `kill`; null when the engine does not name it. */
+  /** The signal number of a `kill`; null when Docker does not report it. */
   readonly signal: number | null;
 }
 
@@ -15,8 +15,8 @@ interface EngineEvent {
 }
 
 /**
- * The signals and the exit of a container's latest run, as far as the engine remembers them: it keeps a few hundred events,
- * in memory. Asked for whole seconds, it also returns the end of the run before, when that was a moment ago.
+ * The signals and the exit of a container's latest run, if Docker still has them: it keeps a few hundred events in
+ * memory. The query has a resolution of seconds, so events of the previous run are filtered out.
  */
 export function eventsOfRun(engine: Engine, { Id, Name, State }: ContainerView): Promise<ContainerEvent[]> {
   const startedAtMs = Date.parse(State.StartedAt);

@@ -13,8 +13,8 @@ const STOP_SIGNALS: readonly (number | null)[] = [SIGINT, SIGQUIT, SIGKILL, SIGT
 const exitCodeOf = (signal: number): number => 128 + signal;
 
 /**
- * Whether a container that is not running exited by itself with an error. The engine's API does not say who ended it, so
- * this goes by the events, and without them by the restart policy and the exit code. Pure.
+ * Whether a stopped container exited by itself with an error. Docker's API does not say who stopped it, so this uses
+ * the events, and without them the restart policy and the exit code. Pure.
  */
 export function hasCrashed(view: ContainerView, events: readonly ContainerEvent[]): boolean {
   const { ExitCode, OOMKilled, Error: startError } = view.State;
@@ -23,7 +23,7 @@ export function hasCrashed(view: ContainerView, events: readonly ContainerEvent[
   if (events.some(isStopRequest) || wouldRestart(view)) return false;
   if (OOMKilled) return true;
   if (ExitCode === exitCodeOf(SIGTERM) || ExitCode === exitCodeOf(SIGINT)) return false;
-  // also the end of a `docker stop` that timed out, which is ruled out only while the engine remembers the exit
+  // A `docker stop` that timed out also gives this code. That can be ruled out only while Docker has the events.
   if (ExitCode === exitCodeOf(SIGKILL)) return events.some(({ action }) => action === 'die');
   return true;
 }
@@ -32,7 +32,7 @@ function isStopRequest({ action, signal }: ContainerEvent): boolean {
   return action === 'stop' || (action === 'kill' && STOP_SIGNALS.includes(signal));
 }
 
-/** After a crash the engine would have restarted it, so one that stays down was stopped. */
+/** Docker would have restarted it after a crash, so one that stays down was stopped. */
 function wouldRestart(view: ContainerView): boolean {
   const { Name, MaximumRetryCount = 0 } = policyOf(view);
   if (Name === 'on-failure') return MaximumRetryCount === 0 || view.RestartCount < MaximumRetryCount;
@@ -44,7 +44,7 @@ interface LastExit {
   readonly crashed: boolean;
 }
 
-/** Classifies each exit once and keeps the result in a file, because the engine soon forgets the events behind it. */
+/** Classifies each exit once and stores the result in a file, because Docker soon discards the events. */
 export class ExitRecord {
   readonly #engine: Engine;
   readonly #path: string;
@@ -55,7 +55,7 @@ export class ExitRecord {
   }
 
   /**
-   * Neither an engine without events nor a full disk may hide the status: the next call classifies the exit again then.
+   * Failing to read the events or to write the file does not fail the status. The next call tries again.
    * @param view a container that is not running
    */
   async crashed(view: ContainerView): Promise<boolean> {

@@ -5,7 +5,7 @@ import type { ContainerView, Engine } from './engine.ts';
 import { hasStatus } from './engine-error.ts';
 
 const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
-/** Go's `os.ModeDir`, as the engine's stat of a path uses it. */
+/** Go's `os.ModeDir`, as used in Docker's stat of a path. */
 export const IS_FOLDER = 2 ** 31;
 const TAR_BLOCK = 512;
 
@@ -18,7 +18,7 @@ export interface LayerChange {
 interface PathStat {
   readonly size: number;
   readonly mode: number;
-  /** Of a symbolic link: the absolute path that it leads to in the end. */
+  /** For a symbolic link, the absolute path that it resolves to. */
   readonly linkTarget?: string;
 }
 
@@ -52,7 +52,7 @@ export class ContainerFiles {
     return resolved;
   }
 
-  /** The file that a word of a command names, looked up as the engine looks up a program; null when there is none. */
+  /** Resolves a word of a command to a file, as Docker resolves an executable; null when there is none. */
   async find(word: string): Promise<string | null> {
     const { Env, WorkingDir } = this.#view.Config;
     const searchPath = Env?.findLast((entry) => entry.startsWith('PATH='))?.slice('PATH='.length) ?? DEFAULT_PATH;
@@ -100,7 +100,7 @@ export class ContainerFiles {
   }
 }
 
-/** `HEAD /containers/{id}/archive` answers in a header. */
+/** `HEAD /containers/{id}/archive` returns its result in a header. */
 export async function pathStat(container: Docker.Container, path: string): Promise<PathStat> {
   const answer = (await container.infoArchive({ path })) as { headers?: Record<string, string>; resume?: () => void };
   answer.resume?.(); // an unread response keeps its socket open

@@ -5,7 +5,7 @@ import { hasStatus } from './engine-error.ts';
 import { isNo, NO_RESTART, policyOf, setRestartPolicy } from './restart-policy.ts';
 import type { ServiceRecord, ServiceRecordFile } from './service-record.ts';
 
-/** Keeps the engine from starting the container by itself: its restart policy is `no`, and the operator's is in the record. */
+/** Keeps Docker from restarting the container, by setting its restart policy to `no` and recording the operator's. */
 export class ContainerHold {
   readonly #name: string;
   readonly #engine: Engine;
@@ -17,7 +17,7 @@ export class ContainerHold {
     this.#record = record;
   }
 
-  /** The operator's policy is written down before it is taken away: a crash in between loses nothing. */
+  /** Records the operator's policy before changing it, so that a crash in between loses nothing. */
   async take(view: ContainerView | null, processes: ServiceRecord['processes']): Promise<void> {
     const { heldPolicy } = await this.#record.read();
     await this.#record.change({
@@ -29,17 +29,17 @@ export class ContainerHold {
   }
 
   /**
-   * Gives the policy back to a container that does not react to its stop signal. It may run on like that for days, with its
-   * files unchanged, and should come back after a reboot even if the agent does not. The engine does not restart it when it
-   * exits at last, since it was asked to stop.
+   * Restores the policy of a container that ignores its stop signal. It may keep running for days with its files
+   * unchanged, and should come back after a reboot even if the agent does not. Docker does not restart it when it
+   * finally exits, since it was asked to stop.
    */
   async suspend(view: ContainerView): Promise<void> {
     const { heldPolicy } = await this.#record.read();
-    // the overrun is what the caller must hear of, and a container that stays held is safe too
+    // The caller must see the stop timeout, not this error. A container that stays held is safe too.
     if (heldPolicy !== null) await setRestartPolicy(this.#engine, view, heldPolicy).catch(() => undefined);
   }
 
-  /** The policy comes back before the mark goes, for the same reason as in `take`. */
+  /** Restores the policy before clearing the record, for the same reason as in `take`. */
   async release(view: ContainerView | null): Promise<void> {
     const policy = (await this.#record.read()).heldPolicy;
     if (policy === null) return;
@@ -51,7 +51,7 @@ export class ContainerHold {
     await this.#record.change({ heldPolicy: null });
   }
 
-  /** Gives a container that was left stopped the policy that it is owed, once its operator has started it. */
+  /** Applies the deferred restart policy of a container that was left stopped, once its operator has started it. */
   async payOwedPolicy(): Promise<void> {
     const { owedPolicy } = await this.#record.read();
     if (owedPolicy === null) return;
@@ -61,7 +61,7 @@ export class ContainerHold {
     await this.#record.change({ owedPolicy: null });
   }
 
-  /** The restart policy that the operator has given the container, whatever the agent has made of it for now. */
+  /** The restart policy that the operator set, even while the agent overrides it. */
   async operatorsPolicy(view: ContainerView): Promise<RestartPolicy> {
     const { heldPolicy, owedPolicy } = await this.#record.read();
     if (owedPolicy?.containerId === view.Id) return owedPolicy.policy;

@@ -38,7 +38,7 @@ beforeEach(async () => {
 const shell = (line: string, timeoutMs = 60_000) => ({ name: 'step', command: ['{binary}', '-c', line], timeoutMs });
 const names = async (of: string) => (await containersOf(of)).flatMap(({ Names }) => Names).toSorted();
 
-describe('a container that an operator made', () => {
+describe('a container that an operator created', () => {
   const name = 'hooked';
   let hooks: ContainerHooks;
 
@@ -68,7 +68,7 @@ describe('a container that an operator made', () => {
     for (const { Id } of await containersOf(name)) await docker.getContainer(Id).remove({ force: true, v: true });
   });
 
-  it('runs a step beside the running node: its user, environment, mounts and network, and leaves no container', async () => {
+  it('runs a hook with the running node’s user, environment, mounts and network, and leaves no container', async () => {
     const { State } = await docker.getContainer(name).inspect();
     const line = 'id -u; echo "$SAID-$BEHAVIOUR"; readlink /proc/self/ns/net; touch {data_dir}/mine; exit 7';
     const { output, code, timedOut } = await hooks.run(shell(line), never);
@@ -80,7 +80,7 @@ describe('a container that an operator made', () => {
     expect((await docker.getContainer(name).inspect()).State.Pid).toBe(State.Pid);
   });
 
-  it('runs a step while the node is stopped, which stays so', async () => {
+  it('runs a hook while the node is stopped, without starting it', async () => {
     await docker.getContainer(name).stop({ t: 0 });
     const { output, code } = await hooks.run(shell('id -u; cat /proc/net/dev; touch {data_dir}/mine'), never);
     expect({ code, user: output.split('\n')[0] }).toEqual({ code: 0, user: `${USER}` });
@@ -90,7 +90,7 @@ describe('a container that an operator made', () => {
     expect(await names(name)).toEqual([`/${name}`]);
   });
 
-  it('ends a step whose time is up, keeps what it said, and leaves the node as it is', async () => {
+  it('kills a hook at its timeout, keeps its output, and leaves the node alone', async () => {
     const { State } = await docker.getContainer(name).inspect();
     const { timedOut, output } = await hooks.run(shell('echo begun; sleep 4242', 5_000), never);
     expect({ timedOut, output }).toEqual({ timedOut: true, output: 'begun\n' });
@@ -98,7 +98,7 @@ describe('a container that an operator made', () => {
     expect((await docker.getContainer(name).inspect()).State.Pid).toBe(State.Pid);
   });
 
-  it('says so when the image has no such program, and refuses what nobody allowed', async () => {
+  it('reports a binary that the image lacks, and refuses one that is not allowed', async () => {
     const { code, output } = await hooks.run({ name: 'step', command: ['/no/such'], timeoutMs: 60_000 }, never);
     expect(code).toBe(127);
     expect(output).toContain('/no/such');
@@ -106,7 +106,7 @@ describe('a container that an operator made', () => {
     expect(() => hooks.check(['/bin/sh', '-c', 'true'])).toThrow(expect.objectContaining({ code: 'hook_not_allowed' }));
   });
 
-  it('removes what an agent that died left of a step, and nobody else’s container', async () => {
+  it('removes the hook container of a crashed agent, and no other', async () => {
     const left = hooks.run(shell('sleep 4242'), never);
     await expect.poll(() => names(name), { timeout: 60_000 }).toContain(`/${name}.hook-step`);
     await hooks.end('step');
@@ -123,7 +123,7 @@ describe('a container that an operator made', () => {
 });
 
 describe('an upgrade of a container', () => {
-  it('runs its steps in the old image before the stop and in the new one after the install, kept beside the backup', async () => {
+  it('runs hooks in the old image before the stop and in the new one after the install, and saves their output', async () => {
     const node = await makeContainer(registry);
     const adapter = node.adapter();
     await adapter.start({ signal: AbortSignal.timeout(60_000), stableMs: 100 });

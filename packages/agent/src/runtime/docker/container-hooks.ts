@@ -11,16 +11,16 @@ import { stepContainer } from './step-container.ts';
 export interface ContainerHookSettings {
   /** Name of the node's container. */
   readonly container: string;
-  /** The node's data folder on the host; null: unknown. */
+  /** The node's data directory on the host; null if unknown. */
   readonly dataDir: string | null;
-  /** Programs inside the image, beside the container's own, that the host's operator lets steps of the vendor run. */
+  /** Binaries in the image, besides the container's own, that the operator allows hooks to run. */
   readonly hookPrograms: readonly string[];
 }
 
 /**
- * Runs steps of the vendor in a container of their own that is made like the node's: its image (before the stop the old
- * one, after the install the new one), user, environment, mounts, rights and limits, and its network. It is removed
- * whatever becomes of it; one that a dead agent left is found again by its name and label.
+ * Runs each hook in its own container, with the node's image (the old one before the stop, the new one after the
+ * install), user, environment, mounts, privileges, limits and network. The container is always removed. One left by a
+ * crashed agent is found by its name and label.
  */
 export class ContainerHooks implements HookRunner {
   readonly #settings: ContainerHookSettings;
@@ -39,7 +39,7 @@ export class ContainerHooks implements HookRunner {
     await this.end(name);
     const id = await this.#make(name, command);
     try {
-      return await runContainer(this.#engine, { id, what: 'a step of the vendor', timeoutMs }, signal);
+      return await runContainer(this.#engine, { id, what: 'a hook', timeoutMs }, signal);
     } finally {
       await this.end(name);
     }
@@ -54,7 +54,7 @@ export class ContainerHooks implements HookRunner {
         docker.getContainer(left.Id).remove({ force: true, v: true }),
       );
     } catch (error) {
-      if (!hasStatus(error, 404)) throw error; // it has gone meanwhile
+      if (!hasStatus(error, 404)) throw error; // already removed
     }
   }
 
@@ -64,16 +64,13 @@ export class ContainerHooks implements HookRunner {
     const node = await this.#engine.container(container);
     const image = node === null ? null : await this.#engine.image(node.Image);
     if (node === null || image === null) {
-      throw new RuntimeError(
-        'container_not_found',
-        `there is no container ${container} whose step ${name} could be run`,
-      );
+      throw new RuntimeError('container_not_found', `there is no container ${container} to run the hook ${name} for`);
     }
     const inside = command.some((word) => word.includes('{data_dir}')) ? insideOf(node, dataDir) : '';
     const places = { installPath: String(node.Path ?? ''), dataDir: inside, hookPrograms };
     const stepName = this.#stepName(name);
     const create = stepContainer({ node, image, name: stepName, command: withPlaces(command, places) });
-    const made = await this.#engine.call(`make the container ${stepName}`, null, (docker) =>
+    const made = await this.#engine.call(`create the container ${stepName}`, null, (docker) =>
       docker.createContainer(create),
     );
     return made.id;
@@ -84,7 +81,7 @@ export class ContainerHooks implements HookRunner {
   }
 }
 
-/** Where the node's data folder is inside its container. */
+/** The path of the node's data directory inside its container. */
 function insideOf(node: ContainerView, dataDir: string | null): string {
   const found = node.Mounts.find(
     ({ Source }) => dataDir !== null && (dataDir === Source || dataDir.startsWith(`${Source}/`)),
@@ -92,6 +89,6 @@ function insideOf(node: ContainerView, dataDir: string | null): string {
   if (dataDir !== null && found !== undefined) return `${found.Destination}${dataDir.slice(found.Source.length)}`;
   throw new RuntimeError(
     'hook_not_allowed',
-    `the vendor's step names {data_dir}, and no mount of the container leads to data_dir of the agent's configuration (${dataDir}): correct it, or name the folder as the container sees it`,
+    `the hook uses {data_dir}, but no mount of the container contains data_dir from the agent's configuration (${dataDir}): correct data_dir, or use the path inside the container`,
   );
 }

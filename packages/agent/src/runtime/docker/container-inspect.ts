@@ -1,7 +1,7 @@
 /**
- * What `GET /containers/{id}/json` and `GET /images/{id}/json` answer, as far as the clone looks at it. Everything else
- * is carried as it is: the index signatures stand for fields that this agent has never heard of. (The client's own types
- * leave out a good part of the API.) Absent, null and empty mean the same to the engine throughout.
+ * The fields of `GET /containers/{id}/json` and `GET /images/{id}/json` that the clone reads. The index signatures
+ * cover all other fields, which are copied unchanged; dockerode's types omit much of the API. Docker treats absent,
+ * null and empty values alike.
  */
 export interface ContainerInspect extends Json {
   readonly Id: string;
@@ -9,7 +9,7 @@ export interface ContainerInspect extends Json {
   readonly Name: string;
   readonly Config: ContainerConfig;
   readonly HostConfig: HostConfig;
-  /** What is really mounted, however it came about; tmpfs given by `--tmpfs` is not among them. */
+  /** The actual mounts, from any source except `--tmpfs`. */
   readonly Mounts: readonly MountPoint[];
   readonly NetworkSettings: { readonly Networks: Readonly<Record<string, Endpoint>> | null } & Json;
 }
@@ -80,12 +80,12 @@ export interface Json {
   readonly [field: string]: unknown;
 }
 
-/** The first 12 digits of a container's id: its host name and an alias when nobody chose others. */
+/** The first 12 digits of a container's id, which are its default host name and alias. */
 export function shortId(id: string): string {
   return id.slice(0, 12);
 }
 
-/** Absent, null, zero, the empty string, list or object: what the engine takes for "not set". */
+/** Whether Docker treats the value as not set: absent, null, false, zero, or an empty string, list or object. */
 export function isUnset(value: unknown): boolean {
   if (value === undefined || value === null || value === '' || value === 0 || value === false) return true;
   return typeof value === 'object' && Object.keys(value).length === 0;

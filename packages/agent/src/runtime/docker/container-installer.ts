@@ -7,7 +7,7 @@ import type { ImageHistory } from './image-history.ts';
 import { isNo, policyOf } from './restart-policy.ts';
 import type { ServiceRecordFile } from './service-record.ts';
 
-/** For the calls of the adapter that have no signal; the timeout of their action ends the waiting sooner. */
+/** Timeout for adapter calls that take no signal. The timeout of their action expires sooner. */
 const UNSIGNALLED_MS = 600_000;
 
 export interface InstallerParts {
@@ -18,7 +18,7 @@ export interface InstallerParts {
   readonly history: ImageHistory;
 }
 
-/** Installs and restores the held container, whatever Docker and Compose commands do to it between the stop and the start. */
+/** Installs and restores the held container, whatever Docker or Compose commands run between the stop and the start. */
 export class ContainerInstaller {
   readonly #parts: InstallerParts;
 
@@ -32,7 +32,7 @@ export class ContainerInstaller {
     await this.#parts.record.change({ source: { backupDir: dir, image: null } });
   }
 
-  /** The new container is made without a restart policy; the record has the one to give it. */
+  /** The new container is created without a restart policy. The record holds the one to apply later. */
   async install(kept: KeptBackup, image: string, signal: AbortSignal): Promise<void> {
     const { record, service, swap } = this.#parts;
     await service.stopIfStarted(signal);
@@ -54,7 +54,7 @@ export class ContainerInstaller {
     });
   }
 
-  /** After a config was changed: a container that somebody started during the hold has read the file as it was before. */
+  /** Called after a config change, because a container that someone started during the hold read the old file. */
   stopIfStartedEarly(): Promise<void> {
     return this.#parts.service.stopIfStarted(AbortSignal.timeout(UNSIGNALLED_MS));
   }
@@ -70,7 +70,7 @@ export class ContainerInstaller {
     if (backup === null) return;
     const kept = { dir: source.backupDir, backup };
     if (view !== null) await swap.discard(view, kept);
-    // a hold that was taken when the container was gone already has not seen its policy
+    // A hold taken after the container was removed could not record its policy.
     if (isNo(heldPolicy)) await record.change({ heldPolicy: policyOf(backup.container) });
     await (source.image === null ? this.restore(kept, signal) : swap.install(kept, source.image, signal));
   }

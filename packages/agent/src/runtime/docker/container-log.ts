@@ -20,7 +20,7 @@ export async function containerLog(
   return text.split(/\r?\n/).filter((line, index, lines) => line !== '' || index < lines.length - 1);
 }
 
-/** Without a terminal the engine puts a header before each piece: which stream, three zeros, length. */
+/** Without a TTY, Docker prefixes each chunk with a header: the stream, three zeros and the length. */
 function withoutHeaders(bytes: Buffer): Buffer {
   const pieces: Buffer[] = [];
   for (let at = 0; at + HEADER_BYTES <= bytes.length; ) {

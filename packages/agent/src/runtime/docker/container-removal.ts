@@ -8,8 +8,8 @@ const REMOVAL_MS = 10_000;
 const POLL_MS = 100;
 
 /**
- * Removes a container and waits until its name is free. Without `force` the engine refuses one that runs.
- * @param options.volumes anonymous volumes that were made with the container itself go too; those it was given stay
+ * Removes a container and waits until its name is free. Without `force`, Docker refuses to remove a running one.
+ * @param options.volumes also remove the anonymous volumes created with it; volumes mounted by name stay
  */
 export async function removeContainer(
   engine: Engine,
@@ -27,7 +27,7 @@ export async function removeContainer(
   await untilRemoved(engine, view);
 }
 
-/** The container of a name, once no removal is under way any more. */
+/** Inspects a container by name, after waiting for any removal in progress. */
 export async function settledContainer(engine: Engine, name: string): Promise<ContainerView | null> {
   const view = await engine.container(name);
   return view?.State.Status === 'removing' || view?.State.Dead ? untilRemoved(engine, view) : view;

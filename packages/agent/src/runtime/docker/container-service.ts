@@ -21,14 +21,14 @@ const POLL_MS = 50;
 const LOG_LINES = 200;
 
 interface Look {
-  /** Null in the middle of a swap: the name stands for nothing then. */
+  /** Null during a swap, when no container has the name. */
   readonly view: ContainerView | null;
   readonly record: ServiceRecord;
   readonly main: ProcessIdentity | null;
   readonly state: RuntimeStatus['state'];
 }
 
-/** Starts, stops, holds and watches the container of one name: the half of the adapter that has nothing to do with images. */
+/** Starts, stops, holds and watches the container with a given name. The adapter handles the images. */
 export class ContainerService {
   readonly name: string;
   readonly #engine: Engine;
@@ -36,7 +36,7 @@ export class ContainerService {
   readonly #record: ServiceRecordFile;
   readonly #hold: ContainerHold;
   readonly #exits: ExitRecord;
-  /** Our own call is still waiting for the container to end. */
+  /** Our pending stop request, until the container exits. */
   #stopping: Promise<void> | null = null;
 
   constructor(parts: {
@@ -55,7 +55,7 @@ export class ContainerService {
     this.#exits = parts.exits;
   }
 
-  /** @param checksumOf digest of the image that a container was made from */
+  /** @param checksumOf returns the digest of a container's image */
   async status(checksumOf: (view: ContainerView) => Promise<string | null>): Promise<RuntimeStatus> {
     const { view, record, main, state } = await this.#look();
     const installedChecksum = view === null ? null : await checksumOf(view);
@@ -79,7 +79,7 @@ export class ContainerService {
     };
   }
 
-  /** Also of a container that is gone, as after `compose down`: a rollback creates it again. */
+  /** Also holds a container that was removed, as by `compose down`, because a rollback recreates it. */
   async hold(): Promise<void> {
     const [view, record] = await Promise.all([this.#engine.container(this.name), this.#record.read()]);
     await this.#hold.take(view, await this.#with(record, await mainOf(view)));
@@ -107,10 +107,10 @@ export class ContainerService {
   }
 
   async stop(signal: AbortSignal): Promise<void> {
-    // again when somebody restarts it meanwhile
+    // Repeat if someone restarts it meanwhile.
     for (let look = await this.#look(); look.view !== null && look.state !== 'stopped'; look = await this.#look()) {
       const { view, main, record } = look;
-      // written before it is asked: whoever comes after us must not take a container that is ending for one that runs
+      // Recorded before the request, so that a restarted agent does not mistake a stopping container for a running one.
       await this.#record.change({ askedToStop: runOf(view), processes: await this.#with(record, main) });
       this.#ask(view);
       try {
@@ -124,10 +124,10 @@ export class ContainerService {
     }
   }
 
-  /** Also ends when the container was restarted: the run that was asked to stop is gone then. */
+  /** Also returns when the container was restarted, since the run that was asked to stop has then exited. */
   async waitUntilGone(signal: AbortSignal): Promise<void> {
     const { view, state } = await this.#look();
-    // an agent that died between its note and its order must not wait for a container that was never told
+    // The agent may have died between recording the stop and requesting it.
     if (view !== null && state === 'stopping' && this.#stopping === null && !(await this.#wasTold(view)))
       this.#ask(view);
     await this.#untilGone(signal);
@@ -158,25 +158,25 @@ export class ContainerService {
         docker.getContainer(view.Id).start({ ...options }),
       );
     } catch (error) {
-      if (signal.aborted) throw startFailed(this.name, 'it was not up within its time budget');
+      if (signal.aborted) throw startFailed(this.name, 'it was not running within the start timeout');
       if (error instanceof EngineError && error.status !== null) throw startFailed(this.name, error.message);
       throw error;
     }
     await clearStaleNeighbours(this.#engine, await this.#require());
   }
 
-  /** No start beside an instance that lives, or that may come back: two of one validator sign twice. */
+  /** Refuses to start while another instance runs or may restart: two instances of a validator would double-sign. */
   async #requireFence({ state, record, view }: Look): Promise<void> {
     const left = await this.#living(record);
     if (state === 'stopping' || left.length > 0) {
       const pids = left.map(({ pid }) => pid).join(', ');
-      throw fenceViolated(this.name, `an earlier instance still lives (pid ${pids || view?.State.Pid})`);
+      throw fenceViolated(this.name, `an earlier instance is still running (pid ${pids || view?.State.Pid})`);
     }
     const [duplicate] = await this.#instances.duplicates(view);
-    if (duplicate !== undefined) throw fenceViolated(this.name, `the container ${duplicate} still runs`);
+    if (duplicate !== undefined) throw fenceViolated(this.name, `the container ${duplicate} is still running`);
   }
 
-  /** Without a limit: the engine never kills. The order isn't taken back when the budget ends. */
+  /** Requests a stop with no timeout, so that Docker never kills. The request outlives the agent's stop timeout. */
   #ask({ Id }: ContainerView): void {
     const asked = this.#engine
       .call(`stop ${this.name}`, null, (docker) => docker.getContainer(Id).stop({ t: -1 }), null)
@@ -186,11 +186,11 @@ export class ContainerService {
       .finally(() => {
         this.#stopping = null;
       });
-    asked.catch(() => undefined); // whoever waits for it is told; after an overrun nobody does
+    asked.catch(() => undefined); // after a stop timeout nothing awaits it
     this.#stopping = asked;
   }
 
-  /** Whether the engine has given the container its stop signal since it last started. */
+  /** Whether Docker has sent the container its stop signal since it last started. */
   async #wasTold(view: ContainerView): Promise<boolean> {
     return (await eventsOfRun(this.#engine, view)).some(({ action }) => action === 'kill');
   }
@@ -237,7 +237,7 @@ export class ContainerService {
   }
 }
 
-/** Held is what stays down: the mark alone, with the policy still there, is a hold that a crash cut in two. */
+/** The record alone is not enough: after a crash during `take`, the restart policy may still be active. */
 function isHeld(record: ServiceRecord, view: ContainerView | null): boolean {
   return record.heldPolicy !== null && (view === null || isNo(policyOf(view)));
 }
@@ -257,11 +257,11 @@ async function mainOf(view: ContainerView | null): Promise<ProcessIdentity | nul
 function fenceViolated(name: string, why: string): RuntimeError {
   return new RuntimeError(
     'fence_violated',
-    `${name} is not started: ${why}; wait until it has ended or end it by hand`,
+    `${name} was not started: ${why}; wait until it has exited, or stop it manually`,
   );
 }
 
-/** Settles as the work does, or rejects when the signal aborts first; the work goes on then. */
+/** Settles like `work`, or rejects when the signal aborts first. The work then continues. */
 function endedOrAborted(work: Promise<void>, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     work.then(resolve, reject);

@@ -4,8 +4,8 @@ import type { ContainerView } from './engine.ts';
 type Ended = Pick<ContainerView['State'], 'ExitCode' | 'OOMKilled' | 'Error'>;
 
 /**
- * The state of a container in the words of the adapter's contract. The engine calls a container that is stopping
- * `running`; only who asked it to stop knows better.
+ * Maps a container's state to the adapter's. Docker reports a stopping container as `running`, so the caller says
+ * whether a stop was requested.
  */
 export function containerState({ State }: ContainerView, askedToStop: boolean): RuntimeStatus['state'] {
   if (State.Restarting) return 'waiting_restart';
@@ -13,7 +13,7 @@ export function containerState({ State }: ContainerView, askedToStop: boolean): 
   return 'stopped';
 }
 
-/** Made, and never started. */
+/** Whether the container was created but never started. */
 export function neverRan({ State }: ContainerView): boolean {
   return State.Status === 'created' || State.StartedAt.startsWith('0001-');
 }
@@ -26,10 +26,10 @@ export function healthCheckOf({ State, Config }: ContainerView): RuntimeStatus['
   return { status, startPeriodMs: Math.ceil(startPeriodNs / 1e6) };
 }
 
-/** How the last main process ended, as an operator would say it. */
+/** Describes how the last main process exited, for the operator. */
 export function describeEnd({ ExitCode, OOMKilled, Error: why }: Ended): string {
   if (why !== '') return `it could not be started: ${why}`;
   if (OOMKilled) return 'it was killed because its memory limit was reached';
   const signal = ExitCode - 128;
-  return ExitCode > 128 && signal <= 64 ? `it was ended by signal ${signal}` : `it exited with code ${ExitCode}`;
+  return ExitCode > 128 && signal <= 64 ? `it was killed by signal ${signal}` : `it exited with code ${ExitCode}`;
 }

@@ -23,7 +23,7 @@ import {
 import { isNo, policyOf } from './restart-policy.ts';
 import { isSameComposeService } from './same-node.ts';
 
-/** The networks that a container must be on to be complete; only on one that is connected to some after its creation. */
+/** Lists the networks that a complete container is on. Set only if some are connected after its creation. */
 const NETWORKS_LABEL = `${LABEL_PREFIX}networks`;
 /** No image has this program, so a placeholder cannot be started. */
 const NO_PROGRAM = '/hoodcloud-placeholder-cannot-run';
@@ -53,7 +53,10 @@ export class ContainerSwap {
     if (isOurs && here.Config.Image === image && isComplete(here)) return this.removePlaceholder();
     if (here !== null && !isOurs && here.Id !== backup.container.Id) throw changedByOthers(nameOf(here));
     if (here?.State.Running) {
-      throw new RuntimeError('fence_violated', `${nameOf(here)} still runs, so it is not replaced: stop it first`);
+      throw new RuntimeError(
+        'fence_violated',
+        `${nameOf(here)} is still running, so it was not replaced: stop it first`,
+      );
     }
     const original = here?.Id === backup.container.Id ? here : await this.#engine.container(backup.container.Id);
     if (original !== null) await this.#saveFinalState(kept, original, signal);
@@ -82,7 +85,7 @@ export class ContainerSwap {
         docker.getContainer(setAside.Id).rename({ name }),
       );
     } else {
-      // what is to come back is known to be there before anything goes
+      // Make sure that the old image and networks exist before removing anything.
       const image = await this.#oldImage(kept, signal);
       const container = await restoreNetworks(this.#engine, withNamespaceOf(here, backup.container), dir);
       await stop();
@@ -99,7 +102,7 @@ export class ContainerSwap {
   }
 
   /**
-   * That the name which a swap needs is free, and that the engine would start no `.bak` beside the node.
+   * Checks that the name needed for a swap is free, and that Docker would not start a `.bak` alongside the node.
    * @throws RuntimeError `name_taken`
    */
   async requireNames(kept: readonly KeptBackup[]): Promise<void> {
@@ -108,7 +111,7 @@ export class ContainerSwap {
     if (placeholder !== null && !madeFor(placeholder, name)) {
       throw new RuntimeError(
         'name_taken',
-        `there is a container ${placeholderName} that this agent didn't make, and an upgrade of ${name} needs that name: rename or remove it`,
+        `there is a container ${placeholderName} that this agent did not create, and an upgrade of ${name} needs that name: rename or remove it`,
       );
     }
     const ours = new Set(kept.map(({ backup }) => backup.container.Id));
@@ -117,13 +120,13 @@ export class ContainerSwap {
       if (ours.has(other.Id) || madeFor(other, name) || liesStill) continue;
       throw new RuntimeError(
         'name_taken',
-        `the container ${nameOf(other)}, which this agent didn't make, runs or is started by the engine, and beside ${name} it would be a second instance: stop it and set its restart policy to "no", or rename it when it is something else`,
+        `the container ${nameOf(other)}, which this agent did not create, is running or has a restart policy, and would be a second instance of ${name}: stop it and set its restart policy to "no", or rename it if it is unrelated`,
       );
     }
   }
 
   /**
-   * Creates the clone as a placeholder, so that what the engine refuses is known before anything is stopped.
+   * Creates the clone as a placeholder, to learn before the stop whether Docker accepts it.
    * @param examine gets the placeholder, which is removed afterwards
    */
   async rehearse<T>(
@@ -135,7 +138,7 @@ export class ContainerSwap {
     try {
       const made = await this.#createPlaceholder(this.#clone(backup, image, 'placeholder'));
       const result = await examine(made);
-      // the files of a container that is gone look like files that the image lacks
+      // If the placeholder was removed meanwhile, its files would seem to be missing from the image.
       return (await this.#engine.container(this.#instances.placeholderName)) === null ? fail(nameOf(made)) : result;
     } finally {
       await this.removePlaceholder();
@@ -151,7 +154,7 @@ export class ContainerSwap {
     await removeContainer(this.#engine, placeholder, { volumes: true });
   }
 
-  /** The node may have written to its files until it stopped. Nearly all have none, and lose no time here. */
+  /** Saves the writable layer again after the stop. Most containers have no files there and skip this. */
   async #saveFinalState(kept: KeptBackup, original: ContainerView, signal: AbortSignal): Promise<void> {
     const hasFiles = await savedLayerHasFiles(kept.dir);
     if (hasFiles === null) await completeBackup(this.#engine, kept, signal);
@@ -164,14 +167,16 @@ export class ContainerSwap {
     await this.#keepVolumes(clone);
     for (const view of old) if (view !== null) await this.#remove(view, clone);
     try {
-      const made = await this.#engine.call(`make the container ${name}`, null, (docker) => createClone(docker, clone));
+      const made = await this.#engine.call(`create the container ${name}`, null, (docker) =>
+        createClone(docker, clone),
+      );
       return made.id;
     } catch (error) {
       throw hasStatus(error, 409) ? changedByOthers(name) : error;
     }
   }
 
-  /** Between the removal and the creation, `docker volume prune` would take the node's data for unused. */
+  /** Between the removal and the creation, `docker volume prune` would delete the node's data as unused. */
   async #keepVolumes(clone: ContainerClone): Promise<void> {
     const found = await this.#engine.container(this.#instances.placeholderName);
     if (found !== null && isPlaceholder(found)) return;
@@ -179,30 +184,30 @@ export class ContainerSwap {
     if (namesVolumes(clone)) await this.#createPlaceholder({ ...clone, connect: [], disconnect: [] });
   }
 
-  /** Only a container that this very attempt installed takes its own anonymous volumes with it. */
+  /** Anonymous volumes are removed only with a container that the attempt being undone installed. */
   #remove(view: ContainerView, successor?: ContainerClone): Promise<void> {
     const attempt = successor?.create.Labels?.[ATTEMPT_LABEL];
     return removeContainer(this.#engine, view, { volumes: attempt === `${attemptOf(view)}.undo` });
   }
 
-  /** The clone without its program and without the labels by which Compose would take it for the node. */
+  /** Creates the clone without its executable and without the labels that identify it to Compose as the node. */
   async #createPlaceholder(clone: ContainerClone): Promise<ContainerView> {
     const { name, placeholderName } = this.#instances;
     const Labels = { [SERVICE_LABEL]: name, [PLACEHOLDER_LABEL]: 'true' };
     const create = { ...clone.create, name: placeholderName, Labels, Entrypoint: [NO_PROGRAM], Cmd: [] };
-    const made = await this.#engine.call(`make the container ${placeholderName}`, null, (docker) =>
+    const made = await this.#engine.call(`create the container ${placeholderName}`, null, (docker) =>
       createClone(docker, { ...clone, create }),
     );
     return (await this.#engine.container(made.id)) ?? fail(placeholderName);
   }
 
-  /** By the name that the operator gave it while that still means the same image. */
+  /** Refers to the old image by the operator's name for it, if that still resolves to the same image. */
   async #oldImage(kept: KeptBackup, signal: AbortSignal): Promise<string> {
     const { container, imageChecksum } = kept.backup;
     if (!(await loadImage(this.#engine, kept, signal))) {
       throw new RuntimeError(
         'image_gone',
-        `the old container of ${this.#instances.name} and its image ${imageChecksum} were both removed, so it can't be made again: pull the image, then try again`,
+        `the old container of ${this.#instances.name} and its image ${imageChecksum} were both removed, so it cannot be recreated: pull the image, then try again`,
       );
     }
     const named = String(container.Config.Image ?? '');
@@ -242,7 +247,7 @@ function isRestored(here: ContainerView, { dir, backup }: KeptBackup): boolean {
   return here.Image === backup.container.Image && attemptOf(here) !== basename(dir);
 }
 
-/** Ours, or Compose's, whose definition stays in its file. One that somebody created by hand would be lost. */
+/** True for our containers and for Compose's, which its file defines. A manually created one would be lost. */
 function isReplaceable(here: ContainerView, { dir, backup }: KeptBackup): boolean {
   const isOurs = attemptOf(here) === basename(dir) || attemptOf(here) === undoOf(dir);
   return isOurs || isSameComposeService(here.Config.Labels, backup.container.Config.Labels);
@@ -271,6 +276,6 @@ function fail(name: string): never {
 function changedByOthers(name: string): RuntimeError {
   return new RuntimeError(
     'container_changed',
-    `${name} was replaced by somebody else in the middle of the upgrade: nothing is changed; see which container is right`,
+    `${name} was replaced by someone else during the upgrade, so the agent left it unchanged: check which container should run`,
   );
 }

@@ -22,19 +22,19 @@ describe.skipIf(!dockerAvailable())('the Docker adapter inside a host', () => {
   });
   afterAll(() => lab.clean());
 
-  /** Each file has an engine of its own, which it may prune or kill. */
+  /** Each file has its own Docker daemon, which it may prune or kill. */
   async function unusedHost(name: string): Promise<Host> {
     const host = first;
     first = null;
     return host ?? (await lab.up(name, { binds })).host;
   }
 
-  // side by side, for most of the time is waiting
+  // In parallel, since they mostly wait.
   it.concurrent.each([
     ['keeps the contract of runtime adapters', 'contract', './docker-conformance.inside.ts'],
-    ['copes with what hosts, engines and registries do to it', 'trouble', './docker-adapter.inside.ts'],
+    ['handles failures of hosts, Docker and registries', 'trouble', './docker-adapter.inside.ts'],
     ['leaves no old container behind, and removes nobody else’s', 'backups', './docker-backups.inside.ts'],
-    ['runs steps of the vendor as the container runs', 'steps', './container-hooks.inside.ts'],
+    ['runs hooks with the container’s settings', 'steps', './container-hooks.inside.ts'],
     ['keeps one instance and the rollback under Compose and prune', 'compose', './docker-compose.inside.ts'],
     ['reports crashes, duplicates, health and a stop that is ignored', 'status', './docker-status.inside.ts'],
     ['refuses an unfit image before the stop', 'preflight', './preflight/preflight.inside.ts'],

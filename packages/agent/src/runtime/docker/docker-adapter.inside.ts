@@ -67,7 +67,7 @@ async function shown(): Promise<Record<string, { id: string; running: boolean; p
   return Object.fromEntries(entries);
 }
 
-/** An engine whose agent is killed before its n-th order that changes something, or after it was carried out. */
+/** Simulates an agent that is killed before or after its n-th mutating request to Docker. */
 class DeadlyEngine extends Engine {
   orders = 0;
   readonly #fatal: number;
@@ -109,9 +109,9 @@ describe('a swap of containers', () => {
     expect(await shown()).toMatchObject({ [node.name]: { running: true, policy: 'always' } });
   });
 
-  const steps = [1, 2, 3, 4]; // placeholder made, old one removed, new one made, placeholder removed
+  const steps = [1, 2, 3, 4]; // placeholder created, old one removed, new one created, placeholder removed
   it.each(['before', 'after'] as const)(
-    'goes on, or goes back, from wherever an agent was killed %s one of its orders',
+    'resumes or rolls back after an agent was killed %s any of its requests',
     async (when) => {
       await node.dispose();
       node = await makeContainer(registry, { Mounts: [{ Type: 'volume', Source: '', Target: '/data' }] });
@@ -155,10 +155,11 @@ describe('a swap of containers', () => {
     },
   );
 
-  it('goes back after the engine itself was killed in the middle of it', async () => {
+  it('rolls back after Docker itself was killed during the swap', async () => {
     const artifact = await node.offer('runs');
     await upToStop(artifact);
-    await swapTo(artifact, node.adapter(new DeadlyEngine(1, 'after'))).catch(() => undefined); // the name stands for nothing
+    // no container has the name
+    await swapTo(artifact, node.adapter(new DeadlyEngine(1, 'after'))).catch(() => undefined);
     await promisify(execFile)('systemctl', ['kill', '--signal', 'KILL', 'docker.service']);
     await vi.waitFor(() => docker.ping(), { timeout: 60_000 });
 
@@ -212,7 +213,7 @@ describe('a swap of containers', () => {
 });
 
 describe('a container', () => {
-  it('that its operator stopped stays stopped, through an upgrade and the engine’s restart', async () => {
+  it('that its operator stopped stays stopped through an upgrade and a Docker restart', async () => {
     const stopped = await makeContainer(registry, { RestartPolicy: { Name: 'unless-stopped' } });
     const kept = node;
     node = stopped;
@@ -231,7 +232,7 @@ describe('a container', () => {
       await vi.waitFor(() => docker.ping(), { timeout: 60_000 });
       expect(await own.status()).toMatchObject({ state: 'stopped', wantedRunning: false });
 
-      await container.start(); // the operator does it by hand, and has the policy of old again
+      await container.start(); // a manual start restores the original policy
       expect(await own.status()).toMatchObject({ state: 'running' });
       expect(await shown()).toMatchObject({ [stopped.name]: { policy: 'unless-stopped' } });
     } finally {
@@ -249,7 +250,7 @@ describe('a container', () => {
     await old.start();
     await expect(adapter.start(START())).rejects.toMatchObject({
       code: 'fence_violated',
-      message: expect.stringContaining('.bak still runs'),
+      message: expect.stringContaining('.bak is still running'),
     });
     expect(await node.livePids()).toHaveLength(1);
     await old.stop();
@@ -257,11 +258,11 @@ describe('a container', () => {
     expect(await node.livePids()).toHaveLength(1);
   });
 
-  it('that ends while it is held and let go takes each order all the same, whatever the engine says to it', async () => {
+  it('that exits during a hold and a release still accepts each policy update', async () => {
     for (let ends = 0; ends < 5; ends++) {
       await adapter.start(START());
       const run = (await docker.getContainer(node.name).inspect()).State;
-      setTimeout(() => process.kill(run.Pid, 'SIGKILL'), 20); // somewhere in the middle of the orders that follow
+      setTimeout(() => process.kill(run.Pid, 'SIGKILL'), 20); // during the requests that follow
       const seen = new Set<string>();
       for (let ended = false; !ended; ) {
         await adapter.hold();
@@ -278,7 +279,7 @@ describe('a container', () => {
     }
   });
 
-  it('that is stopping is waited for, though the agent that asked it died before it could ask', async () => {
+  it('is stopped even if the agent died between recording the stop and requesting it', async () => {
     const artifact = await node.offer('slow_to_stop');
     await upToStop(artifact);
     await swapTo(artifact);
@@ -292,7 +293,7 @@ describe('a container', () => {
     expect(await node.livePids()).toEqual([]);
   });
 
-  it('that only its run before was told to stop, in the same second, is told before it is waited for', async () => {
+  it('is signalled even if its previous run was signalled in the same second', async () => {
     await adapter.start(START());
     const seconds = async () => {
       const { StartedAt, FinishedAt } = (await docker.getContainer(node.name).inspect()).State;
@@ -309,7 +310,7 @@ describe('a container', () => {
     expect(await node.livePids()).toEqual([]);
   });
 
-  it('says why it could not be started, in the engine’s words', async () => {
+  it('reports Docker’s reason for a failed start', async () => {
     const broken = { ...serviceImage({ version: 'broken' }), config: { Cmd: ['/bin/nothing-there'] } };
     const url = await registry.push('node:latest', broken);
     const artifact = { name: 'node', url, checksum: parsePinned(url)?.digest ?? '', member: null };
@@ -321,7 +322,7 @@ describe('a container', () => {
     });
   });
 
-  it('that is not there is named, with where to look', async () => {
+  it('that does not exist is reported, with the setting to check', async () => {
     const other = new DockerAdapter(
       { binaryName: 'x', container: 'no-such-node', configRoots: [], stateDir: join(node.folder, 'x') },
       { engine: new Engine(SOCKET), hashes: new FileHashes() },
@@ -416,7 +417,7 @@ describe('a registry', () => {
     );
   };
 
-  it('that wants credentials gets the host’s own, and without them says so at once', async () => {
+  it('that requires credentials gets the host’s, and fails immediately without them', async () => {
     const artifact = await release(closed, 'runs');
     const none = await withConfig({});
     await expect(none.acquireArtifact(artifact, acquiring)).rejects.toMatchObject({ code: 'registry_refused' });
@@ -444,7 +445,7 @@ describe('a registry', () => {
     }
   });
 
-  it('that is overrun is left in peace before it is asked again, for no more than before', async () => {
+  it('that rate-limits is retried after a pause, without extra requests', async () => {
     const artifact = await node.offer('runs');
     const asked: { path: string; at: number }[] = [];
     const proxy = await overrun(registry.address, asked);
@@ -464,7 +465,7 @@ describe('a registry', () => {
   });
 });
 
-/** Stands before a registry and answers the first requests for a manifest with 429. */
+/** A registry proxy that responds to the first manifest requests with 429. */
 async function overrun(registryAddress: string, asked: { path: string; at: number }[]): Promise<Server> {
   let refusals = 0;
   const proxy = createServer((incoming, answer) => {

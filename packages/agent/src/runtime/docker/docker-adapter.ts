@@ -39,23 +39,25 @@ import { Preflight } from './preflight/preflight.ts';
 import { defaultDockerConfig } from './registry-credentials.ts';
 import { ServiceRecordFile } from './service-record.ts';
 
-/** So long the agent's start waits for the backups of release 0.1.0 to be converted; large images go on beside it. */
+/**
+ * How long startup waits for the backups of release 0.1.0 to be converted. Longer conversions run in the background.
+ */
 const CONVERSION_WAIT_MS = 10_000;
 
-/** One component in a container, from the agent's own file. */
+/** A component that runs in a container, from the agent's configuration. */
 export interface DockerComponent {
   readonly binaryName: string;
-  /** Name of the container, without the engine's slash. */
+  /** Name of the container, without Docker's leading slash. */
   readonly container: string;
   readonly configRoots: readonly string[];
   readonly stateDir: string;
-  /** On the host; null or left out: steps of the vendor can't name it. */
+  /** Path on the host. Without it, hooks cannot use `{data_dir}`. */
   readonly dataDir?: string | null;
-  /** Programs inside the image, beside the container's own, that steps of the vendor may run. */
+  /** Binaries in the image, besides the container's own, that hooks may run. */
   readonly hookPrograms?: readonly string[];
 }
 
-/** A container, the image that it is made from and its configs (spec "Docker Adapter", A14). The contract is the interface's. */
+/** Manages a container, its image and its configs (spec "Docker Adapter"). See `RuntimeAdapter`. */
 export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
   readonly runtimeType = 'docker';
   readonly artifactKind = 'image';
@@ -118,10 +120,10 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
     return this.#service.name;
   }
 
-  /** Nothing is laid in advance: the hold is the restart policy. Removes what a killed agent, or release 0.1.0, left. */
+  /** The hold needs no setup, as it uses the restart policy. Cleans up after a killed agent or release 0.1.0. */
   async prepare(): Promise<void> {
     await this.#hold.payOwedPolicy();
-    // the engine may start after the agent; the next upgrade removes them then
+    // Docker may start after the agent. In that case the next upgrade cleans up.
     await this.#preflight.cleanUp().catch(() => undefined);
     if (this.#backupRoot === null) return;
     await Promise.race([this.#legacy.convert(this.#backupRoot), sleep(CONVERSION_WAIT_MS, undefined, { ref: false })]);
@@ -246,12 +248,12 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
     await this.#installer.restore({ dir, backup: await requireContainerBackup(dir) }, signal);
   }
 
-  /** There are no definitions to read again: the container's are in the engine. */
+  /** Nothing to reload: Docker stores the container's definition. */
   async reloadDaemon(): Promise<void> {
     return;
   }
 
-  /** The images that no kept backup needs may go now. */
+  /** Removes the images that no remaining backup needs. */
   async confirm(backupDir: string): Promise<void> {
     await this.#legacy.convert(dirname(backupDir));
     await this.#preflight.cleanUp();

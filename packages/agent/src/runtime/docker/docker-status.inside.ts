@@ -36,7 +36,7 @@ describe('a container that is down', () => {
     expect(await status()).toMatchObject({ state: 'running', crashed: false, runningChecksum: v2.checksum });
   });
 
-  it('stays stopped when somebody stopped it, though it exited with an error and the engine has forgotten why', async () => {
+  it('stays stopped after a manual stop, even with an error code and after Docker lost the events', async () => {
     await node.run(v1.url, '--env TERM_STATUS=1');
     await untilStarted();
     await sh(`docker stop ${NODE}`);
@@ -79,7 +79,7 @@ describe('a container that runs', () => {
     expect(await status()).toMatchObject({ otherInstances: [], runningChecksum: v1.checksum });
   });
 
-  it('keeps its restart policy while it ignores the stop signal, and is back once the operator ends it', async () => {
+  it('keeps its restart policy while it ignores the stop signal, and returns once the operator stops it', async () => {
     await node.run(v1.url, '--restart unless-stopped --entrypoint sh', `-c 'noded; true'`);
     await untilStarted();
     let overran = false;

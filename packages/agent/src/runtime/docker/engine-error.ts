@@ -1,10 +1,10 @@
 import type { AgentErrorCode } from '@hoodcloud/domain/failure-class';
 import { RuntimeError } from '../runtime-adapter.ts';
 
-/** The Docker engine could not be asked, or said no. `status` is its HTTP status, null when it gave no answer. */
+/** Docker was unreachable or refused a request. `status` is the HTTP status, or null without a response. */
 export class EngineError extends RuntimeError {
   readonly status: number | null;
-  /** The engine's own words, or those of the system call. */
+  /** The message from Docker or from the system call. */
   readonly said: string;
 
   constructor(code: AgentErrorCode, message: string, status: number | null, cause: unknown) {
@@ -14,7 +14,7 @@ export class EngineError extends RuntimeError {
   }
 }
 
-/** A failed call of dockerode's: a system call's error, or an answer that isn't a success. */
+/** A failed dockerode call: a system call error or an error response. */
 interface ModemFailure {
   readonly code?: unknown;
   readonly statusCode?: unknown;
@@ -24,18 +24,18 @@ interface ModemFailure {
 
 const SOCKET_TROUBLE: Readonly<Record<string, string>> = {
   ENOENT: 'there is no such socket',
-  ECONNREFUSED: 'nobody listens there',
-  ECONNRESET: 'it broke the connection off',
-  EPIPE: 'it broke the connection off',
+  ECONNREFUSED: 'connection refused',
+  ECONNRESET: 'the connection was closed',
+  EPIPE: 'the connection was closed',
 };
 
-/** The sentence for an operator from whatever dockerode threw while `what` was tried. */
+/** Turns a dockerode error into a message for the operator. `what` completes "could not …". */
 export function engineError(error: unknown, what: string, socketPath: string): EngineError {
   const { code, statusCode } = (error ?? {}) as ModemFailure;
   if (typeof statusCode === 'number') {
     return new EngineError(
       'engine_refused',
-      `could not ${what}: the Docker engine says "${saidBy(error)}"`,
+      `could not ${what}: Docker responded "${saidBy(error)}"`,
       statusCode,
       error,
     );
@@ -47,18 +47,18 @@ export function engineError(error: unknown, what: string, socketPath: string): E
   const trouble = SOCKET_TROUBLE[String(code)] ?? saidBy(error);
   return new EngineError(
     'engine_unreachable',
-    `could not ${what}: the Docker engine at ${socketPath} can't be reached (${trouble}): start it, or correct runtime.socket of the agent's configuration`,
+    `could not ${what}: Docker at ${socketPath} is unreachable (${trouble}): start it, or correct runtime.socket of the agent's configuration`,
     null,
     error,
   );
 }
 
-/** Whether the engine answered with this HTTP status. */
+/** Whether Docker responded with this HTTP status. */
 export function hasStatus(error: unknown, status: number): error is EngineError {
   return error instanceof EngineError && error.status === status;
 }
 
-/** What the engine itself said, without dockerode's words around it. */
+/** Docker's own message, without dockerode's prefix. */
 export function saidBy(error: unknown): string {
   if (error instanceof EngineError) return error.said;
   const { json, message } = (error ?? {}) as ModemFailure;

@@ -4,10 +4,10 @@ import { type EngineError, engineError, hasStatus } from './engine-error.ts';
 
 export const DEFAULT_SOCKET = '/var/run/docker.sock';
 
-/** Milliseconds within which an engine answers anything but a stop or a pull, however busy its host is. */
+/** Timeout for every request except a stop or a pull, generous enough for a busy host. */
 const ANSWER_MS = 60_000;
 
-/** What the engine shows of a container, as far as the agent looks at it; all else is carried. */
+/** The fields of a container's inspect result that the agent reads. The others are copied unchanged. */
 export interface ContainerView extends ContainerInspect {
   /** Id of its image. */
   readonly Image: string;
@@ -24,14 +24,14 @@ export interface ImageView extends ImageInspect {
   readonly Architecture: string;
 }
 
-/** What a call is given to break off by. */
+/** Lets a call be aborted. */
 export interface CallOptions {
   readonly abortSignal: AbortSignal;
 }
 
 /**
- * One Docker engine (or Podman, which speaks the same API) behind its unix socket. Every failure is an `EngineError` that
- * says what was tried and what to do; nothing waits for ever unless it is told to.
+ * A client for Docker, or Podman's compatible API, on a Unix socket. Every failure is an `EngineError` that says what
+ * was attempted and what to do. Calls time out by default.
  */
 export class Engine {
   readonly socketPath: string;
@@ -44,8 +44,8 @@ export class Engine {
   /**
    * Runs one call.
    * @param what completes "could not …"
-   * @param signal ends the call; what the engine has begun by then it may finish
-   * @param limitMs null for a call that nobody may cut short
+   * @param signal aborts the call; Docker may still finish what it started
+   * @param limitMs timeout; null for none
    * @throws EngineError, or the signal's reason
    */
   async call<T>(
@@ -66,36 +66,36 @@ export class Engine {
     }
   }
 
-  /** The container as the engine shows it now; null when there is none of that name or id. */
+  /** Inspects a container; null when there is none with that name or id. */
   container(nameOrId: string): Promise<ContainerView | null> {
     return orNull(
       this.call(
-        `look at the container ${nameOrId}`,
+        `inspect the container ${nameOrId}`,
         null,
         async (docker) => (await docker.getContainer(nameOrId).inspect()) as unknown as ContainerView,
       ),
     );
   }
 
-  /** The image as the engine shows it now; null when it isn't here. */
+  /** Inspects an image; null when it is not on this host. */
   image(reference: string): Promise<ImageView | null> {
     return orNull(
       this.call(
-        `look at the image ${reference}`,
+        `inspect the image ${reference}`,
         null,
         async (docker) => (await docker.getImage(reference).inspect()) as unknown as ImageView,
       ),
     );
   }
 
-  /** The network as the engine shows it now; null when there is none of that name. */
+  /** Inspects a network; null when there is none with that name. */
   network(name: string): Promise<Docker.NetworkInspectInfo | null> {
-    return orNull(this.call(`look at the network ${name}`, null, (docker) => docker.getNetwork(name).inspect()));
+    return orNull(this.call(`inspect the network ${name}`, null, (docker) => docker.getNetwork(name).inspect()));
   }
 
-  /** Loaded when a node needs it: agents without Docker don't pay for it. */
+  /** dockerode is loaded on first use, so that agents without Docker do not pay for it. */
   #docker(): Promise<Docker> {
-    // an empty host keeps DOCKER_HOST of the agent's environment from leading elsewhere
+    // An empty host overrides DOCKER_HOST in the agent's environment.
     this.#client ??= import('dockerode').then(
       (module) => new module.default({ socketPath: this.socketPath, host: '' }),
     );
@@ -103,7 +103,7 @@ export class Engine {
   }
 
   #silent(what: string, cause: unknown): EngineError {
-    const silence = new Error(`it gave no answer within ${ANSWER_MS / 1000} s`, { cause });
+    const silence = new Error(`no response within ${ANSWER_MS / 1000} s`, { cause });
     return engineError(silence, what, this.socketPath);
   }
 }

@@ -6,14 +6,14 @@ import { readTextIfThere } from '../../host/read-if-there.ts';
 const KEPT_ENTRIES = 100;
 
 interface PastImage {
-  /** The engine's id. */
+  /** Docker's image id. */
   readonly id: string;
   readonly checksum: string;
 }
 
 /**
- * The images that the node has had before an upgrade. Installing one of them is a rollback. The engine forgets the registry
- * digest of an image that is loaded from a backup, so that is kept here too.
+ * The images that the node ran before earlier upgrades. Installing one of them is a rollback. The registry digest is
+ * stored too, because Docker loses it when an image is loaded from a backup.
  */
 export class ImageHistory {
   readonly #path: string;

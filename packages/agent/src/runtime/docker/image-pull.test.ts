@@ -7,7 +7,7 @@ import { type PullBackoff, pullImage } from './image-pull.ts';
 const IMAGE = { repository: 'registry.example/node', digest: `sha256:${'a'.repeat(64)}` };
 const BACKOFF: PullBackoff = { firstMs: 1, capMs: 2, tooManyMs: 300, tries: 4 };
 
-/** An engine that answers pulls one after the other as told: lines of its report, or what it refuses with. */
+/** A fake Docker that responds to successive pulls with the given progress lines or errors. */
 class ToldEngine extends Engine {
   readonly pullsAt: number[] = [];
   readonly #answers: (readonly object[] | Error)[];
@@ -43,7 +43,7 @@ function pull(engine: ToldEngine, signal = AbortSignal.timeout(30_000)) {
   return { seen, done: pullImage({ engine, image: IMAGE, credentials: null, backoff: BACKOFF, options }) };
 }
 
-it('adds the bytes of all layers up, and tells a total only once every layer has told its size', async () => {
+it('sums the bytes of all layers, and reports a total only once every layer’s size is known', async () => {
   const { seen, done } = pull(
     new ToldEngine([
       { status: 'Pulling fs layer', id: 'a' },
@@ -63,7 +63,7 @@ it('adds the bytes of all layers up, and tells a total only once every layer has
   ]);
 });
 
-describe('what no repetition cures fails at once', () => {
+describe('a permanent error fails immediately', () => {
   it.each([
     ['manifest for x not found: manifest unknown: manifest unknown', 'image_unknown'],
     ['pull access denied for x, repository does not exist', 'registry_refused'],
@@ -78,31 +78,31 @@ describe('what no repetition cures fails at once', () => {
   });
 });
 
-it('trouble of the network is tried again, also when it comes after the answer has begun', async () => {
+it('retries a network error, even after the response has started', async () => {
   const broken = [{ status: 'Pulling fs layer', id: 'a' }, { error: 'unexpected EOF' }];
   const engine = new ToldEngine(refused('dial tcp: connection refused'), broken, []);
   await pull(engine).done;
   expect(engine.pullsAt).toHaveLength(3);
 });
 
-it('is given up after its tries, with the last trouble', async () => {
+it('gives up after the last attempt, with the last error', async () => {
   const engine = new ToldEngine(...Array.from({ length: 9 }, () => refused('i/o timeout')));
   await expect(pull(engine).done).rejects.toMatchObject({
     code: 'download_failed',
-    message: expect.stringMatching(/4 tries failed; the last trouble: i\/o timeout$/),
+    message: expect.stringMatching(/4 attempts failed; last error: i\/o timeout$/),
   });
 });
 
-it('a registry that is overrun is asked again only after its pause', async () => {
+it('retries a rate-limiting registry only after the pause', async () => {
   const engine = new ToldEngine(refused('toomanyrequests: You have reached your pull rate limit'), []);
   await pull(engine).done;
   expect((engine.pullsAt[1] ?? 0) - (engine.pullsAt[0] ?? 0)).toBeGreaterThanOrEqual(299);
 });
 
-it('ends when its time is up, with the trouble it had', async () => {
+it('fails at the timeout, with the last error', async () => {
   const engine = new ToldEngine(...Array.from({ length: 9 }, () => refused('toomanyrequests: slow down')));
   await expect(pull(engine, AbortSignal.timeout(50)).done).rejects.toMatchObject({
     code: 'download_failed',
-    message: expect.stringContaining('its time was up; the last trouble: toomanyrequests: slow down'),
+    message: expect.stringContaining('the timeout expired; last error: toomanyrequests: slow down'),
   });
 });

@@ -11,7 +11,7 @@ import type { RegistryCredentials } from './registry-credentials.ts';
 export interface PullBackoff {
   readonly firstMs: number;
   readonly capMs: number;
-  /** The least that is waited after "too many requests": the engine keeps the registry's Retry-After to itself. */
+  /** The minimum wait after "too many requests". Docker does not pass on the registry's Retry-After. */
   readonly tooManyMs: number;
   readonly tries: number;
 }
@@ -26,7 +26,7 @@ interface Pull {
   readonly options: Pick<AcquireOptions, 'signal' | 'onProgress'>;
 }
 
-/** One line of the engine's report on a pull. */
+/** One line of Docker's progress output for a pull. */
 interface PullLine {
   readonly id?: string;
   readonly status?: string;
@@ -34,16 +34,16 @@ interface PullLine {
   readonly error?: string;
 }
 
-/** What the registry said for good, and what it means to the operator. */
+/** Permanent errors, with the message for the operator. */
 const FOR_GOOD: readonly (readonly [RegExp, code: AgentErrorCode, sentence: string])[] = [
   [/no matching manifest/i, 'wrong_platform', "the image isn't built for this host's platform"],
   [/manifest unknown|not found|name unknown/i, 'image_unknown', 'the registry has no such image: correct the digest'],
   [
     /unauthorized|denied|no basic auth|forbidden|authentication required/i,
     'registry_refused',
-    'the registry wants credentials: log in with docker login on this host, as the user of the agent',
+    'the registry requires credentials: log in with docker login on this host, as the user of the agent',
   ],
-  [/no space left/i, 'disk_full', "the engine's disk is full: free some space and try again"],
+  [/no space left/i, 'disk_full', "Docker's disk is full: free some space and try again"],
   [
     /invalid reference|x509|certificate/i,
     'registry_refused',
@@ -53,8 +53,8 @@ const FOR_GOOD: readonly (readonly [RegExp, code: AgentErrorCode, sentence: stri
 const TOO_MANY = /toomanyrequests|too many requests|rate limit|\b429\b/i;
 
 /**
- * Pulls an image by its digest; the layers that are here already are not fetched again. Trouble of the network or of the
- * registry is tried again with capped back-off, what no repetition cures fails at once.
+ * Pulls an image by its digest, skipping layers that are already present. Network and registry errors are retried with
+ * capped backoff. Permanent errors fail immediately.
  * @throws RuntimeError `image_unknown` | `registry_refused` | `wrong_platform` | `disk_full` | `download_failed`
  */
 export async function pullImage(pull: Pull): Promise<void> {
@@ -64,14 +64,14 @@ export async function pullImage(pull: Pull): Promise<void> {
     try {
       return await pullOnce(pull);
     } catch (error) {
-      if (options.signal.aborted) throw failed(name, 'its time was up', error);
-      if (error instanceof EngineError && error.status === null) throw error; // the engine itself is away
+      if (options.signal.aborted) throw failed(name, 'the timeout expired', error);
+      if (error instanceof EngineError && error.status === null) throw error; // Docker itself is unreachable
       if (error instanceof AgentError && !(error instanceof EngineError)) throw error;
       const said = saidBy(error);
       const final = FOR_GOOD.find(([pattern]) => pattern.test(said) && !TOO_MANY.test(said));
       if (final !== undefined)
         throw new RuntimeError(final[1], `${name} can't be pulled: ${final[2]} (${said})`, { cause: error });
-      if (tried >= backoff.tries) throw failed(name, `${tried} tries failed`, error);
+      if (tried >= backoff.tries) throw failed(name, `${tried} attempts failed`, error);
       await pause(waitBeforeTry(tried, said, backoff), name, options.signal, error);
     }
   }
@@ -85,9 +85,9 @@ async function pullOnce({ engine, image, credentials, options }: Pull): Promise<
     async (docker, { abortSignal }) => {
       const wanted = { fromImage: image.repository, tag: image.digest, abortSignal };
       const answer = await docker.createImage(credentials ?? {}, wanted);
-      answer.once('error', () => undefined); // an abort ends the reading below with its own error
+      answer.once('error', () => undefined); // an abort also fails the loop below
       for await (const line of linesOf(answer)) {
-        // the answer is 200 by then: a failure in the middle stands in a line of its own
+        // The status is already 200, so a later failure arrives as a line of the body.
         if (line.error !== undefined) throw Object.assign(new Error(line.error), { statusCode: 500 });
         progress.take(line);
       }
@@ -106,7 +106,7 @@ async function* linesOf(stream: AsyncIterable<string | Buffer>): AsyncGenerator<
   if (rest.trim() !== '') yield JSON.parse(rest) as PullLine;
 }
 
-/** Adds the layers up: each tells its own bytes, and its size only once it has begun. */
+/** Sums the progress of all layers. A layer reports its size only once its download has started. */
 class PullProgress {
   readonly #layers = new Map<string, { current: number; total: number | null }>();
   readonly #tell: AcquireOptions['onProgress'];
@@ -145,7 +145,7 @@ class PullProgress {
   }
 }
 
-/** Capped and doubled, with jitter above the half; never sooner than a registry that is overrun may ask for. */
+/** Capped exponential backoff with equal jitter, and at least `tooManyMs` after rate limiting. */
 function waitBeforeTry(tried: number, said: string, { firstMs, capMs, tooManyMs }: PullBackoff): number {
   const ceiling = Math.min(capMs, firstMs * 2 ** (tried - 1));
   const own = ceiling / 2 + Math.random() * (ceiling / 2);
@@ -156,11 +156,11 @@ async function pause(ms: number, name: string, signal: AbortSignal, last: unknow
   try {
     await sleep(ms, undefined, { signal });
   } catch {
-    throw failed(name, 'its time was up', last); // the only way a timer fails is the signal
+    throw failed(name, 'the timeout expired', last); // the only way a timer fails is the signal
   }
 }
 
 function failed(name: string, why: string, last: unknown): RuntimeError {
-  const sentence = `${name} could not be pulled, ${why}; the last trouble: ${saidBy(last)}`;
+  const sentence = `${name} could not be pulled, ${why}; last error: ${saidBy(last)}`;
   return new RuntimeError('download_failed', sentence, { cause: last });
 }

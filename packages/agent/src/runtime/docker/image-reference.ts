@@ -1,8 +1,8 @@
 import { RuntimeError } from '../runtime-adapter.ts';
 
-/** `registry/repository@sha256:…`, taken apart. */
+/** A parsed `registry/repository@sha256:…`. */
 export interface PinnedImage {
-  /** `registry/repository`, as the engine's client would write it: without a tag. */
+  /** `registry/repository`, without a tag. */
   readonly repository: string;
   readonly digest: string;
 }
@@ -12,7 +12,7 @@ const DIGEST = /^sha256:[0-9a-f]{64}$/;
 /** Host of images that name none (`lighthouse` is `docker.io/library/lighthouse`). */
 const DOCKER_HUB = 'docker.io';
 
-/** Takes `name[:tag]@sha256:…` apart; null when it isn't pinned by a digest. A tag beside the digest says nothing. */
+/** Parses `name[:tag]@sha256:…`, ignoring the tag; null when there is no digest. */
 export function parsePinned(reference: string): PinnedImage | null {
   const at = reference.lastIndexOf('@');
   const digest = reference.slice(at + 1);
@@ -30,7 +30,7 @@ export function requirePinned(reference: string): PinnedImage {
   );
 }
 
-/** `registry/name:tag` → `registry/name`; a port is no tag. */
+/** `registry/name:tag` → `registry/name`. A port is not a tag. */
 export function withoutTag(name: string): string {
   const colon = name.lastIndexOf(':');
   return colon > name.lastIndexOf('/') ? name.slice(0, colon) : name;

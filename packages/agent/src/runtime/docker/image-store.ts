@@ -22,7 +22,7 @@ export interface ImageStoreSettings {
   readonly backoff?: PullBackoff;
 }
 
-/** The images of one engine: the artifacts of a container runtime. The contract of the methods is the adapter's. */
+/** Manages images, the artifacts of a container runtime. `RuntimeAdapter` defines the methods' contracts. */
 export class ImageStore {
   readonly #settings: ImageStoreSettings;
 
@@ -30,7 +30,7 @@ export class ImageStore {
     this.#settings = settings;
   }
 
-  /** An image that is here is not pulled, whoever brought it and under whatever name, nor one that a backup holds. */
+  /** Pulls the image unless it is already on this host, under any name, or in a backup. */
   async acquire(artifact: WantedArtifact, options: AcquireOptions): Promise<ArtifactHandle> {
     if (artifact.url !== '') requireSameDigest(artifact);
     if (artifact.signedBy !== undefined && artifact.signedBy.length > 0) throw unsigned(artifact);
@@ -39,18 +39,21 @@ export class ImageStore {
     if (artifact.url === '') {
       throw new RuntimeError(
         'artifact_unavailable',
-        `no image here is ${artifact.checksum} and no name is known for it: give the image of that version`,
+        `no local image has the digest ${artifact.checksum} and its name is unknown: specify the image of that version`,
       );
     }
     const image = requirePinned(artifact.url);
     const { engine, dockerConfig, backoff = DEFAULT_PULL_BACKOFF } = this.#settings;
     const credentials = await credentialsFor(registryOf(image.repository), dockerConfig);
     const reference = `${image.repository}@${image.digest}`;
-    await this.#note(reference); // before the pull: what a killed agent has begun is its own
+    await this.#note(reference); // recorded first, so that an interrupted pull is cleaned up too
     await pullImage({ engine, image, credentials, backoff, options });
     const pulled = await this.find(artifact);
     if (pulled !== null) return pulled;
-    throw new RuntimeError('artifact_missing', `${reference} was pulled but isn't here: look at the engine's log`);
+    throw new RuntimeError(
+      'artifact_missing',
+      `${reference} was pulled but is not on this host: check the Docker daemon's log`,
+    );
   }
 
   async find(artifact: WantedArtifact): Promise<ArtifactHandle | null> {
@@ -70,15 +73,15 @@ export class ImageStore {
     if (image === null) {
       throw new RuntimeError('artifact_missing', `the image ${location} is gone: somebody removed it; try again`);
     }
-    const host = await engine.call("ask for the engine's platform", signal, (docker) => docker.version());
+    const host = await engine.call("query Docker's platform", signal, (docker) => docker.version());
     if (image.Os === host.Os && image.Architecture === host.Arch) return image;
     throw new RuntimeError(
       'wrong_platform',
-      `${location} is built for ${image.Os}/${image.Architecture}, this host is ${host.Os}/${host.Arch}: give the image for this platform`,
+      `${location} is built for ${image.Os}/${image.Architecture}, this host is ${host.Os}/${host.Arch}: specify the image for this platform`,
     );
   }
 
-  /** Removes an image that the agent has pulled, unless a container is made from it. */
+  /** Removes an image that the agent pulled, unless a container uses it. */
   async discard(artifact: WantedArtifact): Promise<void> {
     const found = await this.find(artifact);
     const pulled = await this.#pulled();
@@ -97,8 +100,8 @@ export class ImageStore {
   }
 
   /**
-   * The digest by which a container's image is known: the one it was named by, else one that a registry knows it
-   * by or knew it by, else the engine's own id.
+   * The digest of a container's image: the one in its image reference, else a current or recorded registry digest, else
+   * Docker's image id.
    */
   async checksumOf({ Config, Image }: ContainerView): Promise<string> {
     const named = String(Config.Image ?? '');
@@ -110,13 +113,13 @@ export class ImageStore {
     return known?.digest ?? (await this.#settings.history.checksumOf(Image)) ?? Image;
   }
 
-  /** The image that a container was made from. @throws RuntimeError when it is gone */
+  /** The image of a container. @throws RuntimeError when it was removed */
   async imageOf({ Image, Name }: ContainerView): Promise<ImageView> {
     const image = await this.#settings.engine.image(Image);
     if (image !== null) return image;
     throw new RuntimeError(
       'image_gone',
-      `the image of ${Name.slice(1)} was removed from the engine, so the container could not be made again: pull it, then try again`,
+      `the image of ${Name.slice(1)} was removed from this host, so the container could not be recreated: pull it, then try again`,
     );
   }
 
@@ -148,7 +151,7 @@ export class ImageStore {
     return null;
   }
 
-  /** Never by force: the engine refuses where a container needs it, and then it stays, and stays noted. */
+  /** Never forced. If a container uses the image, Docker refuses, and the image stays on the host and in the record. */
   async #remove(reference: string): Promise<void> {
     try {
       await this.#settings.engine.call(`remove the image ${reference}`, null, (docker) =>
@@ -182,20 +185,20 @@ function handleOf(artifact: WantedArtifact, location: string): ArtifactHandle {
   return { artifact, location, installedChecksum: artifact.checksum };
 }
 
-/** A name that is pinned to something else than the checksum would bring what nobody asked for. */
+/** A reference pinned to a digest other than the checksum would pull the wrong image. */
 function requireSameDigest({ url, checksum }: WantedArtifact): void {
   const pinned = parsePinned(url);
   if (pinned === null || pinned.digest === checksum) return;
   throw new RuntimeError(
     'checksum_mismatch',
-    `the image is named ${url}, but ${checksum} is wanted: correct the manifest, both must be the same`,
+    `the image is named ${url}, but the expected digest is ${checksum}: correct the manifest so that they match`,
   );
 }
 
-/** What nobody can check here must not pass as checked. */
+/** Image signatures cannot be verified here, so requiring one must fail. */
 function unsigned({ url }: WantedArtifact): RuntimeError {
   return new RuntimeError(
     'signature_unsupported',
-    `the policy asks for a signature of ${url}, and this agent checks those of files only: pin the image by its digest, and ask for none`,
+    `the policy requires a signature for ${url}, but this agent verifies signatures of files only: pin the image by its digest and do not require a signature`,
   );
 }

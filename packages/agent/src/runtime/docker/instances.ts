@@ -4,22 +4,22 @@ import { commandOf } from './command-line.ts';
 import type { ContainerView, Engine } from './engine.ts';
 import { isSameComposeService, runsSameNode, sharesData, type Workload } from './same-node.ts';
 
-/** Every label of ours begins so. */
+/** The prefix of all the agent's labels. */
 export const LABEL_PREFIX = 'io.hoodcloud.';
-/** The attempt that made the container. */
+/** The attempt that created the container. */
 export const ATTEMPT_LABEL = `${LABEL_PREFIX}attempt`;
-/** Name under which the container serves, whatever it is called in the middle of a swap. */
+/** The service name, whatever the container is called during a swap. */
 export const SERVICE_LABEL = `${LABEL_PREFIX}service`;
-/** Service whose hook runs in the container, which is no instance of the node. */
+/** The service whose hook runs in the container. Such a container is not an instance of the node. */
 export const HOOK_LABEL = `${LABEL_PREFIX}hook`;
-/** Service whose new image is tried in the container, which is no instance of the node. */
+/** The service whose new image is tested in the container. Such a container is not an instance of the node. */
 export const TRIAL_LABEL = `${LABEL_PREFIX}trial`;
 /** Marks a clone of the node that has no program to run. */
 export const PLACEHOLDER_LABEL = `${LABEL_PREFIX}placeholder`;
 
 /**
- * The containers of one service beside the one that has its name: `{name}.new`, the placeholder of a swap; `{name}.bak`,
- * the old container that release 0.1.0 kept; and whatever else runs the same node.
+ * Finds a service's other containers: `{name}.new`, the placeholder of a swap; `{name}.bak`, the old container that
+ * release 0.1.0 kept; and any other that runs the same node.
  */
 export class Instances {
   readonly name: string;
@@ -42,7 +42,7 @@ export class Instances {
     return name.startsWith(`${this.name}.bak`) && /^(-\d+)?$/.test(name.slice(`${this.name}.bak`.length));
   }
 
-  /** The containers that have a name which a swap gives, running or not; some of them may be somebody else's. */
+  /** The containers, running or not, with a name that a swap uses. Some may belong to someone else. */
   async besides(id: string | null): Promise<ContainerView[]> {
     const others = (await this.#others(id, true)).filter((other) => this.#hasSwapName(other));
     const views = await Promise.all(others.map(({ Id }) => this.#engine.container(Id)));
@@ -50,7 +50,7 @@ export class Instances {
   }
 
   /**
-   * Names of the other running containers that are this node, however they came about. One request, and one more for each
+   * Names of the other running containers that are instances of this node. Costs one request, plus one for each
    * container that can write to the node's data.
    * @param node null when no container has the node's name
    */
@@ -92,22 +92,22 @@ function listedName({ Names }: Docker.ContainerInfo): string {
 }
 
 async function workloadOf({ Config, Mounts, State }: ContainerView): Promise<Workload> {
-  // the process may have exited, or be hidden from the agent: the configured command is left then
+  // If the process has exited or is hidden from the agent, only the configured command is compared.
   const actual = await readFile(`/proc/${State.Pid}/cmdline`, 'utf8').catch(() => '');
   return { mounts: Mounts, commands: [commandOf(Config), actual.split('\0').filter((word) => word !== '')] };
 }
 
-/** The name that people see, without the engine's slash. */
+/** The container's name without Docker's leading slash. */
 export function nameOf({ Name }: ContainerView): string {
   return Name.replace(/^\//, '');
 }
 
-/** Whether an attempt of this service's agent made the container. */
+/** Whether the agent created the container for this service. */
 export function madeFor({ Config }: ContainerView, service: string): boolean {
   return Config.Labels?.[SERVICE_LABEL] === service;
 }
 
-/** The attempt that made the container; null when an operator did. */
+/** The attempt that created the container; null when an operator did. */
 export function attemptOf({ Config }: ContainerView): string | null {
   return Config.Labels?.[ATTEMPT_LABEL] ?? null;
 }

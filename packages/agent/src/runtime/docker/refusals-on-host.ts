@@ -17,9 +17,8 @@ export interface RefusalQuestion {
 }
 
 /**
- * `cloneRefusals` with what the engine shows: every other container, and what this one wrote outside its mounts.
- * Changes nothing.
- * @throws the engine's error
+ * Calls `cloneRefusals` with the host's other containers and this one's writable layer. Changes nothing.
+ * @throws Docker's error
  */
 export async function refusalsOnHost(engine: Docker, question: RefusalQuestion): Promise<CloneRefusal[]> {
   const { container, writableLayerLimit = WRITABLE_LAYER_LIMIT } = question;
@@ -51,8 +50,8 @@ async function otherContainers(engine: Docker, id: string): Promise<ContainerIns
 }
 
 /**
- * Files that a container wrote outside its mounts, temporary ones and logs left out; none when its whole layer is within
- * the limit, and no more than it takes to pass the limit.
+ * The files in a container's writable layer, except temporary files and logs. Empty when the whole layer is within the
+ * limit. Stops listing once the limit is exceeded.
  */
 export async function writtenFiles(engine: Docker, id: string, limit: number): Promise<WrittenFile[]> {
   const container = engine.getContainer(id);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { readTextIfThere } from '../../host/read-if-there.ts';
 import { RuntimeError } from '../runtime-adapter.ts';
 
-/** What the engine hands to a registry. */
+/** The credentials that Docker sends to a registry. */
 export type RegistryCredentials =
   | { readonly username: string; readonly password: string; readonly serveraddress: string }
   | { readonly identitytoken: string; readonly serveraddress: string };
@@ -16,21 +16,21 @@ interface DockerConfig {
   readonly credsStore?: string;
 }
 
-/** Under which names `docker login` writes the credentials of Docker Hub. */
+/** The keys under which `docker login` stores the credentials for Docker Hub. */
 const HUB_KEYS = ['https://index.docker.io/v1/', 'index.docker.io', 'docker.io'];
 const HELPER_MS = 30_000;
-/** What a helper answers as user name when the secret is an identity token. */
+/** The user name that a helper returns when the secret is an identity token. */
 const TOKEN_USER = '<token>';
 const NOT_FOUND = /credentials not found/i;
 
-/** Where `docker login` on this host has written, for the agent's own user. */
+/** The file that `docker login` writes for the agent's user. */
 export function defaultDockerConfig(): string {
   return join(process.env.DOCKER_CONFIG ?? join(homedir(), '.docker'), 'config.json');
 }
 
 /**
- * The host's own credentials for a registry, as the `docker` command finds them: `credHelpers`, then `credsStore`, then
- * `auths`. Null when it has none, and then the registry is asked without.
+ * The host's credentials for a registry, in the `docker` command's order: `credHelpers`, `credsStore`, `auths`. Null
+ * when there are none, which makes the pull anonymous.
  * @throws RuntimeError `registry_credentials` when they are there but can't be read
  */
 export async function credentialsFor(registry: string, configFile: string): Promise<RegistryCredentials | null> {
@@ -57,7 +57,7 @@ async function readConfig(file: string): Promise<DockerConfig> {
   try {
     return JSON.parse(text) as DockerConfig;
   } catch (error) {
-    throw unreadable(`${file} is no JSON: repair it, or log in again with docker login`, error);
+    throw unreadable(`${file} is not valid JSON: repair it, or log in again with docker login`, error);
   }
 }
 
@@ -75,7 +75,7 @@ async function askHelper(helper: string, registry: string): Promise<RegistryCred
   const { failed, stdout, said } = await runHelper(program, registry);
   if (failed !== null) {
     if (NOT_FOUND.test(said)) return null;
-    throw unreadable(`${program} gave no credentials for ${registry}: ${said || failed.message}`, failed);
+    throw unreadable(`${program} returned no credentials for ${registry}: ${said || failed.message}`, failed);
   }
   const { Username, Secret } = JSON.parse(stdout) as { readonly Username: string; readonly Secret: string };
   if (Username === TOKEN_USER) return { identitytoken: Secret, serveraddress: registry };
@@ -90,7 +90,7 @@ function runHelper(
     const child = execFile(program, ['get'], { timeout: HELPER_MS }, (failed, stdout, stderr) => {
       resolve({ failed, stdout, said: `${stderr}${stdout}`.trim() });
     });
-    child.stdin?.on('error', () => undefined); // a helper that ends before it has read is judged by how it ended
+    child.stdin?.on('error', () => undefined); // if the helper exits without reading, its exit status decides
     child.stdin?.end(registry);
   });
 }

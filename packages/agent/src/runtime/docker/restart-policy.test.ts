@@ -9,14 +9,14 @@ import { type ContainerView, Engine } from './engine.ts';
 import { NO_RESTART, setRestartPolicy } from './restart-policy.ts';
 import { containerInspect } from './test-inspect.ts';
 
-/** Sentences that engines have said of a container that ended in that moment; a later one will have another. */
+/** Errors that Docker has returned for a container that was exiting. A later version may use other text. */
 const SENTENCES = [
   'Cannot update container 5299: cannot update a deleted process: unknown',
   'Cannot update container 5299: unable to set unit properties: Unit docker-5299.scope not found.',
   'Cannot update container 5299: words of a later engine',
 ];
 
-it('gives the policy to a container that ends in that very moment, whatever the engine says of it', async () => {
+it('sets the policy of an exiting container, whatever Docker’s error text', async () => {
   const ended = spawn('true');
   await once(ended, 'exit');
   const { engine, updates } = await engineThatRefuses(SENTENCES, ended.pid);
@@ -24,10 +24,10 @@ it('gives the policy to a container that ends in that very moment, whatever the 
   expect(updates()).toBe(SENTENCES.length + 1);
 });
 
-it('tells what the engine says of a container that lives on', async () => {
+it('reports Docker’s error for a container that keeps running', async () => {
   const { engine, updates } = await engineThatRefuses(['no space left on device'], process.pid);
   const set = setRestartPolicy(engine, await shown(engine), NO_RESTART);
-  await expect(set).rejects.toThrow('could not set the restart policy of node: the Docker engine says "no space left');
+  await expect(set).rejects.toThrow('could not set the restart policy of node: Docker responded "no space left');
   expect(updates()).toBe(1);
 });
 
@@ -37,7 +37,7 @@ async function shown(engine: Engine): Promise<ContainerView> {
   return view;
 }
 
-/** Speaks the engine's API as far as it is needed here: which words it says, and when, no real engine lets us choose. */
+/** A minimal fake of Docker's API, because a real daemon does not let us choose its errors and their timing. */
 async function engineThatRefuses(refusals: readonly string[], pid: number | undefined) {
   const folder = await mkdtemp(join(tmpdir(), 'hoodcloud-engine-'));
   const State = { Status: 'running', Running: true, Pid: pid, StartedAt: '2026-01-01T00:00:00Z' };

@@ -7,25 +7,25 @@ import { hasStatus } from './engine-error.ts';
 export const NO_RESTART: RestartPolicy = { Name: 'no', MaximumRetryCount: 0 };
 
 const POLL_MS = 50;
-/** How long the engine may take to see that a container has ended. */
+/** How long Docker may take to notice that a container has exited. */
 const ENDING_MS = 30_000;
 
-/** What the engine does by itself when the container ends. */
+/** The container's restart policy. */
 export function policyOf({ HostConfig }: ContainerInspect): RestartPolicy {
   return HostConfig.RestartPolicy ?? NO_RESTART;
 }
 
-/** The engine leaves a container alone that has it. */
+/** Whether the policy never restarts the container. */
 export function isNo({ Name }: RestartPolicy): boolean {
   return Name === 'no' || Name === '';
 }
 
 /**
- * Gives a container a restart policy, unless it has it. The engine refuses that while a container ends, as one in a crash
- * loop does again and again, and takes it a moment later. It has as many sentences for it as there are layers below it
- * (`cannot update a stopped container`, `container not running`, `cannot update a deleted process`, `unable to set unit
- * properties`), so the container's process is asked instead.
- * @throws EngineError when the engine refuses it of a container that lives on
+ * Sets a container's restart policy if it differs. Docker refuses the update while the container is exiting, which is
+ * frequent in a crash loop, and accepts it a moment later. The error text varies (`cannot update a stopped container`,
+ * `container not running`, `cannot update a deleted process`, `unable to set unit properties`), so the container's
+ * process decides whether to retry.
+ * @throws EngineError when Docker refuses the update of a container that keeps running
  */
 export async function setRestartPolicy(engine: Engine, view: ContainerView, policy: RestartPolicy): Promise<void> {
   const now = policyOf(view);
@@ -46,7 +46,7 @@ export async function setRestartPolicy(engine: Engine, view: ContainerView, poli
   }
 }
 
-/** The container has run all the while, and does. */
+/** Whether the container is still running and has not restarted. */
 async function isSameLivingRun(before: ContainerView, { State }: ContainerView): Promise<boolean> {
   if (!State.Running || State.StartedAt !== before.State.StartedAt) return false;
   const main = await readProcess(State.Pid);

@@ -5,14 +5,14 @@ import type { Engine } from './engine.ts';
 import { EngineError, hasStatus } from './engine-error.ts';
 
 const POLL_MS = 250;
-/** What is kept of the output, the end of it; as of a process. */
+/** How much of the end of the output is kept, the same as for a process. */
 const KEPT_LINES = 5_000;
 const KEPT_CHARACTERS = 64 * 1024;
-/** Exit status of a program that could not be run, as shells have it. */
+/** The exit status that shells use for a command that could not be run. */
 export const NOT_RUN = 127;
 
 /**
- * Starts a short-lived container of ours and waits for its exit; kills it when its time is up.
+ * Starts one of our short-lived containers and waits for it to exit. Kills it at the timeout.
  * @param run.what names it in errors
  */
 export async function runContainer(
@@ -37,7 +37,7 @@ export async function runContainer(
   if (timedOut) await kill(engine, id, what);
   const lines = await containerLog(engine, { id, tty: false }, KEPT_LINES, null);
   const said = lines.map((line) => `${line}\n`).join('');
-  const output = (view?.State.OOMKilled ? `${said}it had no memory left\n` : said).slice(-KEPT_CHARACTERS);
+  const output = (view?.State.OOMKilled ? `${said}it ran out of memory\n` : said).slice(-KEPT_CHARACTERS);
   return {
     code: timedOut ? null : (view?.State.ExitCode ?? null),
     killedBy: timedOut ? 'SIGKILL' : null,
@@ -48,8 +48,8 @@ export async function runContainer(
 
 async function kill(engine: Engine, id: string, what: string): Promise<void> {
   try {
-    await engine.call(`end ${what}`, null, (docker) => docker.getContainer(id).kill());
+    await engine.call(`kill ${what}`, null, (docker) => docker.getContainer(id).kill());
   } catch (error) {
-    if (!hasStatus(error, 409)) throw error; // it has ended meanwhile
+    if (!hasStatus(error, 409)) throw error; // it has already exited
   }
 }

@@ -5,10 +5,10 @@ import type { MountPoint } from './container-inspect.ts';
 type Labels = Readonly<Record<string, string>> | null | undefined;
 type Mount = Pick<MountPoint, 'Source' | 'Destination' | 'RW'> & { readonly Name?: string | undefined };
 
-/** What a running container does, as far as it tells one node from another. */
+/** The facts about a running container that distinguish one node from another. */
 export interface Workload {
   readonly mounts: readonly Mount[];
-  /** The configured command, and the one that its main process runs now: a wrapper script has replaced itself by then. */
+  /** The configured command, and the main process's current one, which differs after a wrapper script's `exec`. */
   readonly commands: readonly (readonly string[])[];
 }
 
@@ -27,8 +27,8 @@ function composeServiceOf(labels: Labels): string | null {
 }
 
 /**
- * Whether another container can write to the node's data: to the mount that holds `dataDir`, or, when no mount does, to all
- * that the node writes to. Two nodes may well share a log or socket directory.
+ * Whether another container can write to the node's data: the mount that contains `dataDir` or, if there is none, all
+ * of the node's writable mounts. Two nodes may legitimately share a log or socket directory.
  */
 export function sharesData(node: readonly Mount[], other: readonly Mount[], dataDir: string | null): boolean {
   const writable = node.filter(isStorage);
@@ -39,8 +39,8 @@ export function sharesData(node: readonly Mount[], other: readonly Mount[], data
 }
 
 /**
- * Whether a container that shares the node's data is a copy of the node and no sidecar: it runs the same program with the
- * same subcommand (`lighthouse bn` is not `lighthouse vc`), and not in another directory of the shared mount. Pure.
+ * Whether a container that shares the node's data is a copy of the node rather than a sidecar. A copy runs the same
+ * binary and subcommand (`lighthouse bn` is not `lighthouse vc`) in the same directory of the shared mount. Pure.
  */
 export function runsSameNode(node: Workload, other: Workload): boolean {
   const roles = new Set(node.commands.filter((command) => command.length > 0).map(roleOf));
@@ -74,7 +74,7 @@ function isStorage(mount: Mount): boolean {
   return mount.RW && sourceOf(mount) !== '';
 }
 
-/** A list of containers leaves out the path of a volume. */
+/** Docker's container list omits the path of a volume. */
 function sourceOf({ Name, Source }: Mount): string {
   return Name || Source;
 }

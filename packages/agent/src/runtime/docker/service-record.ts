@@ -5,18 +5,18 @@ import { bootId, type ProcessIdentity } from '../../host/process-table.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
 import type { RestartPolicy } from './container-inspect.ts';
 
-/** What the engine can't be asked for about one container: what the agent has done to it, and for whom. */
+/** What the agent has done to a container, which Docker does not record. */
 export interface ServiceRecord {
   /** The operator's restart policy while the container is held; null when it isn't. */
   readonly heldPolicy: RestartPolicy | null;
   /**
-   * A policy that a container which was left stopped gets once it runs: the engine would start one that never ran by
-   * itself, whereas it leaves one alone that was stopped.
+   * A policy deferred until a container that was left stopped is started. With the policy, Docker would start a
+   * container that never ran, although it leaves a stopped one alone.
    */
   readonly owedPolicy: { readonly containerId: string; readonly policy: RestartPolicy } | null;
   /** Main processes of this boot that must be gone before any start. */
   readonly processes: readonly ProcessIdentity[];
-  /** The run of a container that was asked to stop; named by the engine's own start time. */
+  /** The run of a container that was asked to stop, identified by Docker's start time. */
   readonly askedToStop: { readonly containerId: string; readonly startedAt: string } | null;
   /** Time of the latest deliberate start in milliseconds since 1970; null when there was none. */
   readonly startedAtMs: number | null;
@@ -43,7 +43,7 @@ export class ServiceRecordFile {
     this.#path = path;
   }
 
-  /** As it was written last; processes of an earlier boot are gone, whoever has their pids now. */
+  /** Drops the processes of an earlier boot, whose pids may have been reused. */
   async read(): Promise<ServiceRecord> {
     const text = await readTextIfThere(this.#path);
     if (text === null) return EMPTY;

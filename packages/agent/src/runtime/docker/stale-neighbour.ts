@@ -9,10 +9,9 @@ interface BridgeAddress {
 }
 
 /**
- * Forgets what the host thought of the container's addresses. Requests that came while the old container died leave an
- * incomplete neighbour entry on the engine's bridge, and the kernel asks again only after a second: the published port
- * would stay dark for that long although the new container is up. Without `ip`, or without the right to use it, that
- * second is lost and nothing else.
+ * Flushes the host's ARP entries for the container's addresses. Requests that arrive while the old container exits
+ * leave an incomplete entry on Docker's bridge, and the kernel retries only after a second. The published port would be
+ * unreachable for that long. Without `ip` or permission to use it, only that second is lost.
  */
 export async function clearStaleNeighbours(engine: Engine, { NetworkSettings }: ContainerView): Promise<void> {
   const endpoints = Object.values(NetworkSettings.Networks ?? {});
@@ -27,7 +26,7 @@ export async function clearStaleNeighbours(engine: Engine, { NetworkSettings }: 
 }
 
 async function bridgeOf(engine: Engine, networkId: string): Promise<string | null> {
-  const network = await engine.call(`look at the network ${networkId}`, null, (docker) =>
+  const network = await engine.call(`inspect the network ${networkId}`, null, (docker) =>
     docker.getNetwork(networkId).inspect(),
   );
   if (network.Driver !== 'bridge') return null;

@@ -16,15 +16,15 @@ const RUNNING = {
 };
 
 describe('the start of a container', () => {
-  it('fails with the code of the one that ended while the engine is about to restart it', () => {
+  it('fails with the exit code while Docker is about to restart it', () => {
     const look = { State: { ...RUNNING, Restarting: true, ExitCode: 2 }, RestartCount: 0 };
-    const cause = 'it exited with code 2, and the engine restarted it';
+    const cause = 'it exited with code 2, and Docker restarted it';
     expect(new StartJudge(1000).judge(look, 0)).toEqual({ kind: 'failed', cause });
   });
 
-  it('fails without a code once it runs again: the engine shows 0 then, which nothing ended with', () => {
+  it('fails without a code once it runs again, because Docker then shows 0', () => {
     const verdict = new StartJudge(1000).judge({ State: RUNNING, RestartCount: 1 }, 0);
-    expect(verdict).toEqual({ kind: 'failed', cause: 'it ended, and the engine restarted it' });
+    expect(verdict).toEqual({ kind: 'failed', cause: 'it exited, and Docker restarted it' });
   });
 
   it('is stable once it has run since the same moment for long enough', () => {

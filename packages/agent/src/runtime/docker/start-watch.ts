@@ -5,7 +5,7 @@ import type { ContainerView } from './engine.ts';
 
 const POLL_MS = 200;
 
-/** What the looks so far amount to. */
+/** The verdict from the polls so far. */
 export type StartVerdict =
   | { readonly kind: 'stable' }
   | { readonly kind: 'wait' }
@@ -14,13 +14,13 @@ export type StartVerdict =
 type Look = Pick<ContainerView, 'State' | 'RestartCount'>;
 
 /**
- * Judges a start by a series of looks: that the engine started a container says nothing, it is up when it has run
- * since the same moment for the whole time and was not restarted. Time is an argument, in milliseconds of any clock.
+ * Evaluates a start from a series of polls, because a successful `docker start` proves nothing. A container is up when
+ * it has run for the stable time without a restart. Times are milliseconds of any clock.
  */
 export class StartJudge {
   readonly #stableMs: number;
   readonly #toleratedRestarts: number;
-  /** Restarts before this start: of a container that ran already, or 0, from which the engine counts after each start. */
+  /** The restart count of a container that was already running, else 0: Docker resets it at each start. */
   readonly #restartsBefore: number;
   #startedAt: string | undefined;
   #sinceMs = 0;
@@ -34,8 +34,8 @@ export class StartJudge {
   judge({ State, RestartCount }: Look, nowMs: number): StartVerdict {
     const restarts = RestartCount - this.#restartsBefore + Number(State.Restarting);
     if (restarts > this.#toleratedRestarts) {
-      // of one that runs again the engine shows code 0, whatever the last one ended with
-      const ended = State.Running && !State.Restarting ? 'it ended' : describeEnd(State);
+      // Once it runs again, Docker shows exit code 0, whatever the last run exited with.
+      const ended = State.Running && !State.Restarting ? 'it exited' : describeEnd(State);
       return { kind: 'failed', cause: `${ended}, and ${this.#restarted(restarts)}` };
     }
     if (State.Restarting) return { kind: 'wait' };
@@ -48,15 +48,15 @@ export class StartJudge {
   }
 
   #restarted(restarts: number): string {
-    if (this.#toleratedRestarts === 0) return 'the engine restarted it';
-    return `the engine restarted it for the ${restarts}. time, ${this.#toleratedRestarts} are tolerated`;
+    if (this.#toleratedRestarts === 0) return 'Docker restarted it';
+    return `Docker restarted it ${restarts} times (the limit is ${this.#toleratedRestarts})`;
   }
 }
 
 /**
- * Looks until the start is stable.
- * @param tellingLine by which the program said why it ended; the operator reads the cause there first
- * @throws RuntimeError `start_failed` with the cause, also when the signal ends first
+ * Polls until the start is stable.
+ * @param tellingLine returns the log line that best explains why the node exited
+ * @throws RuntimeError `start_failed` with the cause, also when the signal aborts first
  */
 export async function watchStart(
   service: string,
@@ -69,12 +69,12 @@ export async function watchStart(
     const verdict = judge.judge(await look(), performance.now());
     if (verdict.kind === 'stable') return;
     if (verdict.kind === 'failed') throw startFailed(service, verdict.cause, await tellingLine());
-    if (signal.aborted) throw startFailed(service, 'it was not up and unchanged within its time budget');
+    if (signal.aborted) throw startFailed(service, 'it did not become stable within the start timeout');
     await sleep(Math.min(POLL_MS, stableMs || POLL_MS));
   }
 }
 
 export function startFailed(service: string, cause: string, said?: string): RuntimeError {
-  const words = said === undefined ? '' : `; it said: ${said}`;
+  const words = said === undefined ? '' : `; its output: ${said}`;
   return new RuntimeError('start_failed', `${service} did not stay up: ${cause}${words}`);
 }

@@ -3,13 +3,13 @@ import { cloneOf } from './container-clone.ts';
 import type { ContainerView, ImageView } from './engine.ts';
 import { HOOK_LABEL } from './instances.ts';
 
-/** What nobody may say of a container that shares another one's network: it is the other's. */
+/** Settings that Docker rejects for a container that shares another's network namespace. */
 const OF_THE_NETWORK = { Dns: [], DnsOptions: [], DnsSearch: [], ExtraHosts: [], Links: [] };
 
 /**
- * The container that one step of the vendor runs in: the node's clone with another command. Beside a node that runs it is
- * in the node's own network; otherwise on the same one, without the node's names and addresses, which nobody may find it
- * by. It publishes nothing, is not restarted and has no labels of the node's, so that no tool takes it for the node. Pure.
+ * The container for one hook: a clone of the node with another command. It shares the network namespace of a running
+ * node. Otherwise it joins the same network, without the node's names and addresses. It has no published ports, no
+ * restart policy and none of the node's labels, so that no tool mistakes it for the node. Pure.
  * @param step.command program and arguments, as the container sees them
  */
 export function stepContainer(step: {

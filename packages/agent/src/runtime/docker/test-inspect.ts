@@ -2,7 +2,7 @@ import type { ContainerConfig, ContainerInspect, HostConfig, ImageInspect } from
 
 const ID = '5299dbf62c1347f1a7ce4f8a7e8df4eb53b2d0a3a1c6d1b60eb6f2d0c9a1b2c3';
 
-/** An inspect as the engine answers it for a container on the default bridge, with what a test lays over it. */
+/** The inspect result of a container on the default bridge, with a test's overrides. */
 export function containerInspect(
   parts: Partial<Omit<ContainerInspect, 'Config' | 'HostConfig'>> & {
     readonly Config?: ContainerConfig;

@@ -10,7 +10,7 @@ import { supervisorCommand } from './supervisor-command.ts';
 
 const LOG_MAX_BYTES = 64 * 1024 * 1024;
 
-/** One component that runs as a plain process, from the agent's own file. */
+/** A component that runs as a plain process, from the agent's configuration. */
 export interface ProcessComponent {
   readonly binaryName: string;
   readonly installPath: string;
@@ -24,13 +24,13 @@ export interface ProcessComponent {
   readonly hookPrograms?: readonly string[];
 }
 
-/** A binary, its configs and our own supervisor that runs it. The contract is the interface's. */
+/** Manages a binary, its configs and the built-in supervisor that runs it. See `RuntimeAdapter`. */
 export class ProcessAdapter extends FileAdapter implements RuntimeAdapter {
   readonly runtimeType = 'process';
   readonly hooks: HookRunner;
   readonly #service: ProcessService;
 
-  /** @param parts `supervisorCommand` is that of this program unless it is given */
+  /** @param parts `supervisorCommand` defaults to the agent's own */
   constructor(
     component: ProcessComponent,
     parts: {
@@ -104,12 +104,12 @@ export class ProcessAdapter extends FileAdapter implements RuntimeAdapter {
     return this.#service.release();
   }
 
-  /** There are no definitions to read again: the supervisor reads its own before each start. */
+  /** Nothing to reload: the supervisor reads its spec before each start. */
   async reloadDaemon(): Promise<void> {
     return;
   }
 
-  /** Nothing is kept for an undo besides the backup, whose pruning is the attempt store's. */
+  /** Nothing to clean up: a rollback needs only the backup, which the attempt store prunes. */
   async confirm(): Promise<void> {
     return;
   }
@@ -118,7 +118,7 @@ export class ProcessAdapter extends FileAdapter implements RuntimeAdapter {
     return this.#service.logTail(maxLines);
   }
 
-  /** Stops the node and ends its supervisor; for the end of a demonstration or a test. */
+  /** Stops the node and its supervisor, at the end of a demo or a test. */
   shutDown(signal: AbortSignal): Promise<void> {
     return this.#service.shutDown(signal);
   }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { ProcessHooks } from './process-hooks.ts';
 
-/** Steps of the vendor as real processes; as root, as an agent is that gives its nodes users of their own. */
+/** Runs hooks as real processes. It needs root, like an agent that runs its nodes as other users. */
 vi.setConfig({ testTimeout: 120_000 });
 
 const NOBODY = 65534;
@@ -26,7 +26,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(dataDir, { recursive: true, force: true }));
 
-/** A life of the agent. */
+/** A newly started agent. */
 function agent(binaryName = 'node'): ProcessHooks {
   const env = { SAID: 'two words' };
   return new ProcessHooks({ binaryName, installPath, dataDir, hookPrograms: [], cwd: null, env, user: 'nobody' });
@@ -34,13 +34,13 @@ function agent(binaryName = 'node'): ProcessHooks {
 
 const shell = (line: string, timeoutMs = 60_000) => ({ name: 'step', command: ['{binary}', '-c', line], timeoutMs });
 
-/** Lines of `ps` with the token in them: what is left of a step. */
+/** The lines of `ps` that contain the token: a hook's remaining processes. */
 function left(): string[] {
   const lines = execFileSync('ps', ['-eo', 'args'], { encoding: 'utf8' }).split('\n');
   return lines.filter((line) => line.includes(`sleep ${token}`));
 }
 
-it('runs a step as the node: its user and no group of the agent, its folder, its environment', async () => {
+it('runs a hook with the node’s user, directory and environment, and none of the agent’s groups', async () => {
   const line = 'id -u; id -G; pwd; echo "$SAID"; touch {data_dir}/mine; touch /etc/not-mine';
   const { output, code } = await agent().run(shell(line), never);
   expect(output.split('\n').slice(0, 4)).toEqual([`${NOBODY}`, `${NOBODY}`, dataDir, 'two words']);
@@ -49,7 +49,7 @@ it('runs a step as the node: its user and no group of the agent, its folder, its
   expect((await stat(join(dataDir, 'mine'))).uid).toBe(NOBODY);
 });
 
-it('ends a step whose time is up with all that it started, what left its group too', async () => {
+it('kills a hook and all its descendants at the timeout, even outside its process group', async () => {
   const { timedOut } = await agent().run(
     shell(`setsid sleep ${token} & sleep ${token} & sleep ${token}`, 1_000),
     never,
@@ -58,7 +58,7 @@ it('ends a step whose time is up with all that it started, what left its group t
   expect(left()).toEqual([]);
 });
 
-it('leaves nothing of a step that has ended, and does not wait for what it left', async () => {
+it('kills what a finished hook left running, without waiting for it', async () => {
   const { code, output, timedOut } = await agent().run(
     shell(`setsid sleep ${token} & sleep ${token} & echo done`),
     never,
@@ -67,7 +67,7 @@ it('leaves nothing of a step that has ended, and does not wait for what it left'
   expect(left()).toEqual([]);
 });
 
-it('ends a step when its signal aborts', async () => {
+it('kills a hook when its signal aborts', async () => {
   const ending = new AbortController();
   const end = agent().run(shell(`sleep ${token}`), ending.signal);
   await expect.poll(left, { timeout: 60_000 }).not.toEqual([]);
@@ -76,7 +76,7 @@ it('ends a step when its signal aborts', async () => {
   expect(left()).toEqual([]);
 });
 
-it('tells how a step ended: its exit status, its signal, or that it could not be run', async () => {
+it('reports a hook’s exit status, its signal, or that it could not be run', async () => {
   expect(await agent().run(shell('exit 0'), never)).toMatchObject({ code: 0, killedBy: null, timedOut: false });
   expect(await agent().run(shell('exit 31'), never)).toMatchObject({ code: 31, killedBy: null, timedOut: false });
   expect(await agent().run(shell('kill -SEGV $$'), never)).toMatchObject({ code: null, killedBy: 'SIGSEGV' });
@@ -86,14 +86,14 @@ it('tells how a step ended: its exit status, its signal, or that it could not be
   expect(output).toContain('ENOENT');
 });
 
-it('keeps the end of what a step said, stdout and stderr in their order', async () => {
+it('keeps the end of a hook’s output, with stdout and stderr in order', async () => {
   const line = 'i=0; while [ $i -lt 20000 ]; do echo "line $i"; i=$((i+1)); done; echo the end >&2';
   const { output } = await agent().run(shell(line), never);
   expect(output).toHaveLength(64 * 1024);
   expect(output.endsWith('line 19999\nthe end\n')).toBe(true);
 });
 
-it("ends what an agent that died left of a step, and no other component's", async () => {
+it('kills the hook processes that a crashed agent left, and no other component’s', async () => {
   const ended = agent().run(shell(`setsid sleep ${token}; sleep ${token}`), never);
   await expect.poll(left, { timeout: 60_000 }).not.toEqual([]);
   await agent('other').end('step');

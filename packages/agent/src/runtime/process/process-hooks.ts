@@ -8,7 +8,7 @@ import { type HookPlaces, requireAllowed, withPlaces } from '../hook-runner.ts';
 import { RuntimeError } from '../runtime-adapter.ts';
 import { systemUser } from '../system-user.ts';
 
-/** In the environment of a step and of all that it starts: by it they are found again. */
+/** An environment variable that identifies a hook's process and all its descendants. */
 const MARK = 'HOODCLOUD_HOOK';
 const END_MS = 5_000;
 const POLL_MS = 20;
@@ -20,7 +20,7 @@ export interface ProcessHookSettings extends HookPlaces {
   readonly user: string | null;
 }
 
-/** Runs steps of the vendor as the supervisor runs the node: its user, folder and environment. There is no sandbox to share. */
+/** Runs hooks with the node's user, working directory and environment. This runtime has no sandbox. */
 export class ProcessHooks implements HookRunner {
   readonly #settings: ProcessHookSettings;
 
@@ -47,7 +47,7 @@ export class ProcessHooks implements HookRunner {
       },
       signal,
     );
-    await this.end(name); // what left its process group, in time or not
+    await this.end(name); // kill descendants that left the hook's process group
     return end;
   }
 
@@ -57,7 +57,8 @@ export class ProcessHooks implements HookRunner {
       const left = processesMarked(`${MARK}=${this.#mark(name)}`);
       if (left.length === 0) return;
       for (const pid of left) kill(pid);
-      if (patience.aborted) throw new RuntimeError('hook_still_running', `process ${left.join(', ')} can't be ended`);
+      if (patience.aborted)
+        throw new RuntimeError('hook_still_running', `process ${left.join(', ')} could not be killed`);
       await sleep(POLL_MS);
     }
   }
@@ -67,7 +68,7 @@ export class ProcessHooks implements HookRunner {
   }
 }
 
-/** A process that has ended shows no environment any more. */
+/** A process that has exited has no environment, so it is not listed. */
 function processesMarked(mark: string): number[] {
   const pids = readdirSync('/proc').filter((entry) => /^\d+$/.test(entry));
   return pids.filter((pid) => environmentOf(pid).split('\0').includes(mark)).map(Number);
@@ -86,6 +87,6 @@ function kill(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL');
   } catch (error) {
-    if (errnoOf(error) !== 'ESRCH') throw error; // it has ended meanwhile
+    if (errnoOf(error) !== 'ESRCH') throw error; // it has already exited
   }
 }

@@ -16,27 +16,27 @@ import { tailOfLog } from './service-log.ts';
 import { processesOfService } from './service-processes.ts';
 import { executableAge, stateOf } from './service-state.ts';
 
-/** What is waited for is looked at again after a hundredth of the time waited so far: looking makes no wait much longer. */
+/** The poll interval is 1% of the time waited so far, so polling adds little to any wait. */
 const SHARE_OF_WAIT = 0.01;
 const LEAST_POLL_MS = 1;
 const MOST_POLL_MS = 50;
-/** Milliseconds within which a new supervisor must show itself. */
+/** How long a new supervisor may take to write its state. */
 const SUPERVISOR_START_MS = 20_000;
 
 export interface ProcessServiceSettings {
-  /** Folder of this component in the agent's state. */
+  /** This component's directory in the agent's state. */
   readonly folder: string;
   readonly name: string;
-  /** Whoever runs this program and writes in this folder beside the supervisor is another instance. */
+  /** An unsupervised process that runs this binary and writes to this data directory is another instance. */
   readonly nodeFiles: NodeFiles;
   readonly spec: Omit<ServiceSpec, 'user'> & { readonly user: string | null };
   readonly autostart: boolean;
-  /** Program and arguments that start a supervisor; its folder is added. */
+  /** The command that starts a supervisor. The service directory is appended. */
   readonly supervisorCommand: readonly [program: string, ...args: string[]];
   readonly hashes: FileHashes;
 }
 
-/** The agent's side of a supervised node: gives orders by file and watches what /proc shows. */
+/** The agent's side of a supervised node. It writes the desired state to a file and observes /proc. */
 export class ProcessService {
   readonly #settings: ProcessServiceSettings;
   readonly #files: ServiceFiles;
@@ -104,8 +104,8 @@ export class ProcessService {
   }
 
   /**
-   * The order is on the disk while the hold still keeps the node down. What starts it is the removal of the hold, which
-   * the disk may learn of beside the start: after a power cut the node is held again, and its attempt still open.
+   * Writes the desired state while the hold still keeps the node down, then starts it by removing the hold. The removal
+   * is fsynced after the start. That is safe: after a power loss the node is held again and its attempt is still open.
    */
   async #launch(): Promise<void> {
     this.#node.reset();
@@ -127,22 +127,22 @@ export class ProcessService {
       () =>
         new RuntimeError(
           'stop_overrun',
-          `${this.name} is still stopping after its budget; nothing kills it: it ends by itself, or give it a larger stop budget`,
+          `${this.name} is still stopping after its timeout and is not killed: wait until it exits, or raise budgets.stop_seconds`,
         ),
     );
   }
 
-  /** Nothing lives, and the supervisor, if there is one, knows that nothing should. */
+  /** True when no process is running and the supervisor, if there is one, has seen the stop request. */
   async #isStopped(): Promise<boolean> {
     if ((await this.#currentState()) !== null) return this.#isKnownStopped();
     if ((await processesOfService(this.#files.folder)).length === 0) return true;
-    await this.#ensureSupervisor(); // somebody killed it: a new one goes on
+    await this.#ensureSupervisor(); // someone killed it; a new one finishes the stop
     return false;
   }
 
   /**
-   * A living supervisor has seen every process of the service gone after the last order, and starts none without looking
-   * again: who relies on it spares the node's downtime a search of /proc.
+   * True when a running supervisor has seen all processes exit since the last request. It checks again before it starts
+   * any, so callers can skip a scan of /proc while the node is down.
    */
   async #isKnownStopped(): Promise<boolean> {
     const state = await this.#currentState();
@@ -170,7 +170,7 @@ export class ProcessService {
     return tailOfLog(this.#files.logPath, maxLines);
   }
 
-  /** Ends the supervisor too, its node first; for the end of a demonstration or a test. */
+  /** Stops the node, then the supervisor, at the end of a demo or a test. */
   async shutDown(signal: AbortSignal): Promise<void> {
     const state = await this.#currentState();
     if (state === null) return;
@@ -178,29 +178,32 @@ export class ProcessService {
     await this.#until(
       signal,
       async () => !(await isAlive(state.supervisor)),
-      () => new RuntimeError('stop_overrun', `the supervisor of ${this.name} still waits for its node to stop`),
+      () => new RuntimeError('stop_overrun', `the supervisor of ${this.name} is still waiting for its node to stop`),
     );
   }
 
-  /** What would refuse the start, asked before the stop. */
+  /** Checks before the stop for anything that would block the start. */
   async requireReady(): Promise<void> {
-    if (this.#files.readDesired()?.run !== true) return; // of a node that stays stopped nothing is started
+    // a node that stays stopped cannot conflict with another instance
+    if (this.#files.readDesired()?.run !== true) return;
     await this.#requireNoneOutside();
   }
 
-  /** Only when there is one at all it matters whose it is: what is wanted may come up at any moment, as the service's own. */
+  /**
+   * Lists the service's own processes only after finding an instance, since the supervisor may have just started it.
+   */
   async #requireNoneOutside(): Promise<void> {
     const { nodeFiles } = this.#settings;
     if ((await instancesOutside(nodeFiles, [])).length === 0) return;
     await requireNoInstanceOutside(this.name, nodeFiles, await processesOfService(this.#files.folder));
   }
 
-  /** No process of an earlier instance lives, and nobody will bring one back. */
+  /** Requires that no process of an earlier instance is running and that none will be restarted. */
   async #requireFence([earlier]: readonly ProcessIdentity[]): Promise<void> {
     if (earlier === undefined) return this.#requireNoneOutside();
     throw new RuntimeError(
       'fence_violated',
-      `${this.name} can't be started: process ${earlier.pid} of its earlier instance still lives, and two would sign twice; wait until it has ended`,
+      `${this.name} can't be started: process ${earlier.pid} of its earlier instance is still running, and two instances would double-sign; wait until it has exited`,
     );
   }
 
@@ -218,24 +221,24 @@ export class ProcessService {
         const state = await this.#currentState();
         if (state === null || state.generation !== generation) return false;
         last = state;
-        if (state.restarts > mostRestarts) throw await this.#startFailed(`it ended with ${state.lastExit}`);
+        if (state.restarts > mostRestarts) throw await this.#startFailed(`it exited with ${state.lastExit}`);
         if (state.child === null || state.phase !== 'running' || !(await isAlive(state.child))) return false;
         return (await ageMs(state.child)) >= stableMs;
       },
       () => this.#startFailedNow(last),
-      MOST_POLL_MS, // nothing hurries any more, and a node that comes up needs the processor
+      MOST_POLL_MS, // poll slowly, because the starting node needs the CPU
     );
   }
 
   #startFailedNow(last: SupervisorState | null): RuntimeError {
     const seen =
-      last === null ? 'its supervisor did not answer' : `it is ${last.phase}, last exit: ${last.lastExit ?? 'none'}`;
+      last === null ? 'its supervisor did not respond' : `it is ${last.phase}, last exit: ${last.lastExit ?? 'none'}`;
     return new RuntimeError('start_failed', `${this.name} did not become stable in time: ${seen}`);
   }
 
   async #startFailed(why: string): Promise<RuntimeError> {
-    const line = tellingLine(await this.logTail(200)); // a panic of Go is followed by a page of stack trace
-    const said = line === undefined ? '' : `; it said: ${line}`;
+    const line = tellingLine(await this.logTail(200)); // a Go panic is followed by a long stack trace
+    const said = line === undefined ? '' : `; its output: ${line}`;
     return new RuntimeError('start_failed', `${this.name} did not stay up: ${why}${said}`);
   }
 
@@ -257,7 +260,7 @@ export class ProcessService {
     if (!isDeepStrictEqual(wanted, this.#files.readSpec())) await this.#files.writeSpec(wanted);
   }
 
-  /** Null when no supervisor lives; what a dead one wrote is history. */
+  /** Null when no supervisor is running. The state that a dead one wrote is stale. */
   async #currentState(): Promise<SupervisorState | null> {
     const state = this.#files.readState();
     if (state === null || state.bootId !== (await bootId())) return null;

@@ -2,8 +2,8 @@ import { lockProcess } from '../../host/process-lock.ts';
 import { Supervisor } from './supervisor.ts';
 
 /**
- * Body of a supervisor's process.
- * @param folder the service's folder; one supervisor at a time lives there, another one ends at once
+ * The main function of a supervisor process.
+ * @param folder the service directory; a second supervisor for the same directory exits immediately
  */
 export async function runSupervisor(folder: string): Promise<void> {
   if ((await lockProcess(`supervisor ${folder}`)) === null) return;

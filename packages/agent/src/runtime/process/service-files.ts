@@ -16,13 +16,13 @@ export interface ServiceSpec {
   readonly logMaxBytes: number;
 }
 
-/** What the agent, or its operator, wants; the generation tells orders apart. */
+/** The state that the agent or the operator wants. The generation increases with each request. */
 export interface DesiredState {
   readonly run: boolean;
   readonly generation: number;
 }
 
-/** What the supervisor did last. Of no worth after a reboot: the boot id tells. */
+/** The supervisor's latest state. The boot id shows when a reboot has made it stale. */
 export interface SupervisorState {
   readonly bootId: string;
   readonly supervisor: ProcessIdentity;
@@ -30,15 +30,15 @@ export interface SupervisorState {
   readonly phase: 'running' | 'stopping' | 'waiting_restart' | 'held' | 'stopped';
   /** Since the last deliberate start. */
   readonly restarts: number;
-  /** The last order that it has taken note of. */
+  /** The generation of the last request that it has seen. */
   readonly generation: number;
-  /** How the node ended last, for people. */
+  /** How the node last exited, for display. */
   readonly lastExit: string | null;
 }
 
 /**
- * The files by which an agent and the supervisor of one component speak; they outlive both. Small ones, read and noted at
- * once: a node that is down waits for every turn through the thread pool.
+ * The files through which the agent and a component's supervisor communicate. They outlive both. They are small and are
+ * accessed synchronously, because each trip through the thread pool adds to the node's downtime.
  */
 export class ServiceFiles {
   readonly folder: string;
@@ -66,17 +66,17 @@ export class ServiceFiles {
     return this.#read<ServiceSpec>('spec.json');
   }
 
-  /** Null before the first order. */
+  /** Null before the first request. */
   readDesired(): DesiredState | null {
     return this.#read<DesiredState>('desired.json');
   }
 
-  /** On the disk when it resolves: what an operator stopped stays stopped through a reboot. */
+  /** Written durably, so that a node that an operator stopped stays stopped after a reboot. */
   async writeDesired(desired: DesiredState): Promise<void> {
     await this.#replaceDurably('desired.json', desired);
   }
 
-  /** Null before the first supervisor, and when a power cut left nothing readable: then no supervisor lives either. */
+  /** Null before the first supervisor, or if a power loss corrupted the file. In both cases none is running. */
   readState(): SupervisorState | null {
     try {
       return this.#read<SupervisorState>('state.json');
@@ -86,7 +86,7 @@ export class ServiceFiles {
     }
   }
 
-  /** Whole for every reader, but not fsynced: a reboot makes it worthless anyway, and the node waits for it. */
+  /** Atomic but not fsynced: the state is stale after a reboot anyway, and an fsync would delay the node. */
   writeState(state: SupervisorState): void {
     const temp = join(this.folder, '.state.json.tmp');
     writeFileSync(temp, `${JSON.stringify(state)}\n`, { mode: 0o600 });

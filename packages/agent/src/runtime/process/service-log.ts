@@ -11,8 +11,8 @@ export function markDeliberateStart(path: string): void {
 }
 
 /**
- * Keeps the log from filling the disk: one older copy, then from the beginning. The node goes on writing to the same
- * file (it outlives its supervisor, so no pipe stands between); lines of the instant of the copy may be lost.
+ * Keeps the log from filling the disk by copying and truncating it. The node writes directly to the file rather than to
+ * a pipe, because it outlives its supervisor. Lines written during the copy may be lost.
  */
 export async function rotateLog(path: string, maxBytes: number): Promise<void> {
   if ((await sizeOf(path)) <= maxBytes) return;

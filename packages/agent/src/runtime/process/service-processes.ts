@@ -6,19 +6,19 @@ import { type ProcessIdentity, readProcess } from '../../host/process-table.ts';
 
 const VARIABLE = 'HOODCLOUD_SERVICE';
 const read = promisify(readWithCallback);
-/** Of an environment read at once: nearly every one whole. */
+/** Large enough to read almost any environment in one call. */
 const CHUNK_BYTES = 16 * 1024;
-/** Environments that are read side by side: as many as the thread pool has threads. */
+/** Concurrent reads, one for each thread of the thread pool. */
 const READERS = 4;
 
-/** Set in the node's environment and inherited by all that it starts: who belongs to the service. */
+/** An environment variable that the node and its descendants inherit. It identifies the service's processes. */
 export function serviceMark(folder: string): { readonly [VARIABLE]: string } {
   return { [VARIABLE]: createHash('sha256').update(folder).digest('hex').slice(0, 32) };
 }
 
 /**
- * Every living process of the service, found in /proc: also one whose supervisor died before it could note its pid, and
- * one that left its process group.
+ * Every running process of the service, found in /proc. This includes one whose supervisor died before recording its
+ * pid, and one that left its process group.
  */
 export async function processesOfService(folder: string): Promise<ProcessIdentity[]> {
   const mark = `${VARIABLE}=${serviceMark(folder)[VARIABLE]}`;
@@ -35,7 +35,7 @@ export async function processesOfService(folder: string): Promise<ProcessIdentit
   return found.sort((a, b) => a.pid - b.pid);
 }
 
-/** One turn through the thread pool each: the read waits where a process is stuck in the kernel, and must not hold us up. */
+/** Reads asynchronously, because the read blocks while the process is stuck in the kernel. */
 async function isMarked(pid: number, mark: string, chunk: Buffer): Promise<boolean> {
   let fd: number | null = null;
   try {
@@ -47,7 +47,7 @@ async function isMarked(pid: number, mark: string, chunk: Buffer): Promise<boole
     }
     return environment.split('\0').includes(mark);
   } catch (error) {
-    // it ended meanwhile, or belongs to a user whose processes are none of ours
+    // It has exited, or belongs to a user who does not run our service.
     if (['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes(errnoOf(error) ?? '')) return false;
     throw error;
   } finally {

@@ -2,9 +2,9 @@ import { ageMs, executableOf, type ProcessIdentity } from '../../host/process-ta
 import type { RuntimeStatus } from '../runtime-adapter.ts';
 
 /**
- * The state of a supervised service in the words of the adapter's contract.
- * @param main its main process while that lives
- * @param processes every living process of it
+ * Maps the state of a supervised service to the adapter's.
+ * @param main its main process, if running
+ * @param processes all its running processes
  */
 export function stateOf(
   wantedRunning: boolean,
@@ -16,7 +16,7 @@ export function stateOf(
   return wantedRunning ? 'waiting_restart' : 'stopped';
 }
 
-/** Measures how long a process has run its present executable: a script that ends in `exec` keeps its pid and its age. */
+/** Measures how long a process has run its current executable. An `exec` resets neither its pid nor its age. */
 export function executableAge(): (process: ProcessIdentity) => Promise<number> {
   let seen: { pid: number; path: string | null; sinceMs: number } | undefined;
   return async (process) => {

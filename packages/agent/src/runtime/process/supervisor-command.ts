@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url';
 export const SUPERVISE = 'supervise';
 
 /**
- * Program and arguments that start a supervisor, to which its folder is added: this very program when it carries its
- * own runtime, this very file when the agent is one bundle, the source by tsx otherwise.
+ * The command that starts a supervisor, without the directory argument: the current executable for a single executable
+ * application, the current file for a bundle, and otherwise the source through tsx.
  */
 export function supervisorCommand(): [program: string, ...args: string[]] {
   if (isSea()) return [process.execPath, SUPERVISE];

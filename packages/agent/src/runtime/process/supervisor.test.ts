@@ -106,7 +106,7 @@ it('finds a node whose supervisor died before it could note its pid, and starts 
   expect(lines.filter((line) => line === 'node starts')).toHaveLength(1);
 });
 
-it('is not started beside an instance that somebody runs by hand on its data', async () => {
+it('is not started while a manually started instance uses its data', async () => {
   await service().prepare();
   await start();
   await mkdir(join(folder, 'data'));
@@ -123,7 +123,7 @@ it('is not started beside an instance that somebody runs by hand on its data', a
   await start();
 });
 
-it('starts nothing after a power cut in the middle of a change: the hold file stands', async () => {
+it('starts nothing after a power loss during an upgrade, because the hold file remains', async () => {
   await service().prepare();
   await start();
   await service().hold();
@@ -167,7 +167,7 @@ it('keeps the log within its limit', async () => {
   await expect.poll(() => tailOfLog(files.logPath, 10), { timeout: 20_000 }).toEqual([]); // emptied after the copy
 });
 
-it('tells of its node as soon as the disk takes again what it had refused', async () => {
+it('writes its state as soon as the disk accepts writes again', async () => {
   await service().prepare();
   await start();
   const { mainPid } = await status();

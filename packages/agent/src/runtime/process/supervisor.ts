@@ -5,26 +5,26 @@ import { type DesiredState, ServiceFiles, type ServiceSpec, type SupervisorState
 import { markDeliberateStart, rotateLog } from './service-log.ts';
 import { processesOfService, serviceMark } from './service-processes.ts';
 
-/** How often desired state, an adopted node and the size of the log are looked at without being told to. */
+/** Poll interval for the desired state, an adopted node and the log size. */
 const TICK_MS = 500;
-/** Only a parent learns how its child ended. */
-const UNSEEN_EXIT = 'an exit that its supervisor did not see';
+/** Only the parent of a process learns its exit status. */
+const UNSEEN_EXIT = 'an unknown status (its supervisor was not its parent)';
 
 /**
- * Keeps one node running as `Restart=always` would, in a process of its own that outlives the agent. It takes its
- * orders from `desired.json` (SIGHUP says that there is a new one), obeys the hold file, never kills, and never
- * starts a second instance: first every process of the earlier one must be gone.
+ * Keeps one node running, like `Restart=always`, from a separate process that outlives the agent. It follows
+ * `desired.json`, rereads it on SIGHUP and respects the hold file. It never kills, and it starts the node only after
+ * every process of the earlier instance has exited.
  */
 export class Supervisor {
   readonly #files: ServiceFiles;
   #state: SupervisorState;
   #restartAtMs = 0;
-  /** What the last stop signal was for: given once, since what a node starts while it closes must not be hit. */
+  /** What the last stop signal was sent for. It is sent once, to spare processes that a node spawns during shutdown. */
   #signalledFor = '';
   #ending = false;
-  /** What the state's file holds: a write that the disk refused is made up for at the next look. */
+  /** The content of the state file. A failed write is retried at the next poll. */
   #written = '';
-  /** The node is our own child: its end comes as an event. */
+  /** Whether the node is our own child, so that its exit arrives as an event. */
   #isParent = false;
   #turn: Promise<void> = Promise.resolve();
   readonly #ended: () => void;
@@ -42,7 +42,7 @@ export class Supervisor {
     this.#onError = onError;
   }
 
-  /** Takes over from an earlier supervisor, its living node included. Resolves when it has been told to end. */
+  /** Takes over from an earlier supervisor and adopts its running node. Resolves on shutdown. */
   static async run(folder: string, onError: (error: unknown) => void): Promise<void> {
     const files = new ServiceFiles(folder);
     const own = await readProcess(process.pid);
@@ -74,7 +74,7 @@ export class Supervisor {
     });
   }
 
-  /** The machine goes down, or a test ends: stop the node, then end; the wish that it runs stays. */
+  /** Stops the node, then exits, at host shutdown or the end of a test. The desired state is unchanged. */
   #endSoon(): void {
     this.#ending = true;
     this.#lookSoon();
@@ -84,10 +84,10 @@ export class Supervisor {
     this.#turn = this.#turn.then(() => this.#reconcile()).catch(this.#onError);
   }
 
-  /** Compares what is wanted with what is there, and takes one step towards it. */
+  /** Takes one step from the actual state towards the desired state. */
   async #reconcile(): Promise<void> {
     const spec = this.#files.readSpec();
-    if (spec === null) throw new Error(`${this.#files.folder} holds no spec.json`);
+    if (spec === null) throw new Error(`${this.#files.folder} contains no spec.json`);
     const desired = this.#files.readDesired() ?? { run: false, generation: 0 };
     const processes = await this.#processes();
     if (desired.run && !this.#ending) await this.#keepRunning(spec, desired, processes);
@@ -95,7 +95,7 @@ export class Supervisor {
     await rotateLog(this.#files.logPath, spec.logMaxBytes);
   }
 
-  /** The main process while it lives is enough to know; only its end makes us search. */
+  /** Scans /proc only after the main process has exited. */
   async #processes(): Promise<ProcessIdentity[]> {
     const { child } = this.#state;
     return child !== null && (await isAlive(child)) ? [child] : processesOfService(this.#files.folder);
@@ -128,7 +128,7 @@ export class Supervisor {
     }
   }
 
-  /** Without a child of its own they are what a predecessor started and could not note: the oldest one is the node. */
+  /** If there is no known child, an earlier supervisor died before recording these. The oldest is the node. */
   #adoptOrSweep(spec: ServiceSpec, processes: readonly ProcessIdentity[]): void {
     const [oldest] = processes.toSorted((a, b) => a.startedAt - b.startedAt);
     if (this.#state.child === null && oldest !== undefined && !this.#isParent) {
@@ -153,7 +153,7 @@ export class Supervisor {
     if (this.#ending) this.#ended();
   }
 
-  /** Processes that their main one left behind: nobody else will ask them to end. */
+  /** Signals the processes that the main process left behind, which nothing else would stop. */
   #sweep(spec: ServiceSpec, leftovers: readonly ProcessIdentity[]): void {
     this.#signalOnce(`leftovers ${leftovers.map(({ pid }) => pid).join()}`, spec, leftovers);
   }
@@ -165,7 +165,7 @@ export class Supervisor {
       try {
         process.kill(pid, spec.stopSignal);
       } catch (error) {
-        if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error; // it has just ended
+        if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error; // it has just exited
       }
     }
   }
@@ -178,7 +178,7 @@ export class Supervisor {
         cwd: spec.cwd ?? this.#files.folder,
         env: { ...inherited(), ...spec.env, ...serviceMark(this.#files.folder) },
         stdio: ['ignore', log, log],
-        detached: true, // signals of a terminal are not for it, and it outlives us
+        detached: true, // it must not get terminal signals, and it outlives the supervisor
         ...(spec.user ?? {}),
       });
       await this.#watch(child, spec);
@@ -199,10 +199,10 @@ export class Supervisor {
     if (entry !== null) this.#note({ child: { pid: entry.pid, startedAt: entry.startedAt }, phase: 'running' });
   }
 
-  /** The node has ended; unless somebody asked for it, it comes back after the delay. */
+  /** Records the node's exit. Unless a stop was requested, the node restarts after the delay. */
   #noteExit(spec: ServiceSpec, lastExit: string): void {
     const desired = this.#files.readDesired();
-    this.#isParent = true; // of the next one; the one that was taken over is history
+    this.#isParent = true; // the adopted process is gone, and the next one will be our child
     this.#restartAtMs = Date.now() + spec.restartDelayMs;
     if (desired?.run !== true || this.#ending) {
       this.#note({ lastExit });
@@ -221,7 +221,7 @@ export class Supervisor {
   }
 }
 
-/** A clean environment, as a service manager gives it, not that of whoever started the agent. */
+/** A clean environment, like a service manager's. The agent's own is not passed on. */
 function inherited(): Record<string, string> {
   const names = ['PATH', 'HOME', 'LANG', 'TZ'];
   return Object.fromEntries(

@@ -27,7 +27,7 @@ afterAll(async () => {
   await rm(root, { recursive: true });
 });
 
-/** A started service whose main process is a shell; `$NODE` in its script runs the installed binary, `$COPY` a copy of it. */
+/** A started service whose main process is a shell. `$NODE` runs the installed binary, and `$COPY` a copy of it. */
 async function wrappedBy(wrapper: string) {
   const folder = await mkdtemp(join(root, 'service-'));
   const { installPath, script, offer, installedChecksum } = await layFileReleases(folder, server);

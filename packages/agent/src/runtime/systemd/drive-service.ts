@@ -4,14 +4,14 @@ import { Systemctl } from './systemctl.ts';
 import { SystemdService } from './systemd-service.ts';
 
 /**
- * For host tests: one call of the service from a process of its own inside a lab host, as an agent that was started
- * anew would make it. Argument: JSON of `DriveOrder`; prints JSON of `DriveAnswer`.
+ * For host tests: calls one method of the service from a new process on a lab host, as a restarted agent would. Takes a
+ * `DriveOrder` as a JSON argument and prints a `DriveAnswer` as JSON.
  */
 export interface DriveOrder {
   readonly unit: string;
   readonly installPath: string;
   readonly dataDir: string;
-  /** Whose systemd; null: the machine's. */
+  /** The user whose systemd instance runs the unit; null for the system instance. */
   readonly user: string | null;
   readonly method:
     | 'prepare'
@@ -25,7 +25,7 @@ export interface DriveOrder {
     | 'stop'
     | 'waitUntilGone'
     | 'logTail';
-  /** Budget of the call, milliseconds. */
+  /** Timeout of the call, in milliseconds. */
   readonly budgetMs: number;
   readonly stableMs: number;
 }
@@ -38,7 +38,7 @@ export interface DriveAnswer {
 const order: DriveOrder = JSON.parse(process.argv[2] ?? '');
 const service = new SystemdService(order, { systemctl: new Systemctl().forUser(order.user), hashes: new FileHashes() });
 console.log(JSON.stringify(await drive()));
-process.exit(); // a stop that overran goes on by itself, and what still waits for it must not hold the answer back
+process.exit(); // a stop that timed out is still pending and would keep this process alive
 
 async function drive(): Promise<DriveAnswer> {
   try {

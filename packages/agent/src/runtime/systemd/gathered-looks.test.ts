@@ -14,7 +14,7 @@ function systemd(refused: readonly string[] = []) {
   return { calls, looks };
 }
 
-it('asks once about all units that are looked at in the same moment, and gives each its own answer', async () => {
+it('queries all concurrently polled units in one call, and gives each its own result', async () => {
   const { calls, looks } = systemd();
   const units = ['a.service', 'b.service', 'a.service', 'c.service'];
   const answers = await Promise.all(units.map((unit) => looks.of(unit)));
@@ -22,7 +22,7 @@ it('asks once about all units that are looked at in the same moment, and gives e
   expect(answers.map(({ stdout }) => /Id=(.*)/.exec(stdout)?.[1])).toEqual(units);
 });
 
-it('never answers from a call that had begun before the question', async () => {
+it('never uses a call that started before the query', async () => {
   const { calls, looks } = systemd();
   const first = looks.of('a.service');
   await Promise.resolve(); // the call is under way now
@@ -33,20 +33,20 @@ it('never answers from a call that had begun before the question', async () => {
   expect(calls).toHaveLength(3);
 });
 
-it('lets a unit that systemd refuses spoil nobody else’s look', async () => {
+it('does not fail other queries when systemd refuses one unit', async () => {
   const { looks } = systemd(['bad@.service']);
   const [good, bad] = await Promise.all([looks.of('a.service'), looks.of('bad@.service')]);
   expect(good).toMatchObject({ code: 0, stdout: expect.stringContaining('Id=a.service') });
   expect(bad).toEqual({ code: 1, stdout: '', stderr: 'bad@.service is not valid' });
 });
 
-it('asks alone when the answers are not one for each unit', async () => {
+it('queries units separately when the results are not one per unit', async () => {
   const { looks } = systemd();
   const [, own] = await Promise.all([looks.of('*.service'), looks.of('c.service')]);
   expect(own.stdout).toMatch(/^Id=c.service\nCall=\d\n$/);
 });
 
-it('fails every look of a call that got no answer, and none after it', async () => {
+it('fails every query of a call that got no response, and no later one', async () => {
   const answers = [
     Promise.reject(new Error('systemd does not answer')),
     Promise.resolve({ code: 0, stdout: 'Id=a', stderr: '' }),

@@ -1,6 +1,6 @@
 import type { Called } from '../../host/program-call.ts';
 
-/** Asks about units, and answers their descriptions in the order of the names, an empty line between two. */
+/** Queries units and returns their descriptions in the order of the names, separated by empty lines. */
 type AskAbout = (units: readonly string[]) => Promise<Called>;
 
 interface Round {
@@ -9,9 +9,9 @@ interface Round {
 }
 
 /**
- * Makes one call of what is asked about several units in the same turn of the event loop, as a heartbeat does: the start
- * of a program is most of what a look costs. Nothing is kept: the call starts after every question that it answers was
- * asked, so each answer is as fresh as a call of its own.
+ * Batches the queries made in one turn of the event loop, such as those of a heartbeat, into one call, because spawning
+ * `systemctl` is most of the cost. Nothing is cached: the call starts after all of its queries were made, so each
+ * result is as fresh as that of a separate call.
  */
 export class GatheredLooks {
   readonly #ask: AskAbout;
@@ -21,7 +21,7 @@ export class GatheredLooks {
     this.#ask = ask;
   }
 
-  /** What a call for this unit alone would have given; rejects as that one. */
+  /** Resolves or rejects as a call for this unit alone would. */
   async of(unit: string): Promise<Called> {
     this.#round ??= this.#open();
     const { units, answers } = this.#round;
@@ -32,19 +32,19 @@ export class GatheredLooks {
   #open(): Round {
     const units = new Set<string>();
     const answers = Promise.resolve().then(() => {
-      this.#round = null; // whoever comes from here on is answered by a later call
+      this.#round = null; // later queries go into the next call
       return this.#together([...units]);
     });
     return { units, answers };
   }
 
-  /** Without the units that have to be asked about alone. */
+  /** The result omits units that must be queried separately. */
   async #together(units: readonly string[]): Promise<ReadonlyMap<string, Called>> {
     const [first = '', ...others] = units;
     const called = await this.#ask(units);
     if (others.length === 0) return new Map([[first, called]]);
     const parts = called.stdout.split('\n\n').filter((part) => part.trim() !== '');
-    // a name that systemd refuses is nobody else's trouble, and one that stands for several units would shift the rest
+    // An invalid name must not fail the other queries, and a name that matches several units would shift the results.
     if (called.code !== 0 || parts.length !== units.length) return new Map();
     return new Map(parts.map((stdout, index) => [units[index] ?? '', { ...called, stdout }]));
   }

@@ -10,26 +10,26 @@ import type { Systemctl } from './systemctl.ts';
 const LOOK_TIMEOUT_MS = 10_000;
 const DROP_IN = '50-hoodcloud-hold.conf';
 
-/** What a hold file says: the processes that must be gone before the unit starts again, and the boot they belong to. */
+/** The content of a hold file: the processes that must exit before the unit starts again, and their boot id. */
 interface HoldRecord {
   readonly bootId: string;
   readonly processes: readonly ProcessIdentity[];
 }
 
 /**
- * Keeps one unit down while it is being changed. A drop-in gives the unit the condition that a hold file must not
- * exist; so the unit comes up neither at boot after a power loss, nor by its `Restart=`, nor through `systemctl start`.
+ * Keeps a unit stopped while it is being upgraded. A drop-in adds the condition that a hold file must not exist. While
+ * the file exists, the unit does not start at boot, through `Restart=` or through `systemctl start`.
  */
 export class Hold {
-  /** The mark itself. */
+  /** The hold file. */
   readonly path: string;
-  /** The drop-in that makes systemd look at it. */
+  /** The drop-in that makes systemd check for the hold file. */
   readonly dropIn: string;
   readonly #dropInContent: string;
-  /** Folders above that of the mark that are there for marks only. */
+  /** Further ancestor directories of the hold file that exist only for hold files. */
   readonly #ownFolders: readonly string[];
 
-  /** @param holdDir where the mark lies, by default where the scope says */
+  /** @param holdDir directory of the hold file; defaults to that of the scope */
   constructor(unit: string, scope: ManagerScope, holdDir?: string) {
     this.path = join(holdDir ?? scope.holdDir, unit);
     this.#ownFolders = scope.user === null ? [] : [dirname(dirname(this.path))];
@@ -39,7 +39,7 @@ export class Hold {
     this.#dropInContent = `# Written by hoodcloud-agent: a unit that is being upgraded stays down.\n[Unit]\nConditionPathExists=!${mark}\n`;
   }
 
-  /** Lays the drop-in; whether systemd must reload for it. */
+  /** Writes the drop-in. Returns whether systemd needs a reload. */
   async lay(): Promise<boolean> {
     await mkdir(dirname(this.path), { recursive: true, mode: 0o755 });
     if ((await readTextIfThere(this.dropIn)) === this.#dropInContent) return false;
@@ -49,7 +49,7 @@ export class Hold {
     return true;
   }
 
-  /** Removes mark and drop-in, and their folders when nothing else is in them; whether systemd must reload for it. */
+  /** Removes the hold file, the drop-in and their directories if empty. Returns whether systemd needs a reload. */
   async takeAway(): Promise<boolean> {
     await this.release();
     const wasThere = (await readTextIfThere(this.dropIn)) !== null;
@@ -59,7 +59,7 @@ export class Hold {
     return wasThere;
   }
 
-  /** Writes the mark, on disk when this resolves. Processes of an earlier mark of this boot stay named. */
+  /** Writes the hold file durably. Running processes listed by an earlier hold file of this boot stay listed. */
   async set(processes: readonly ProcessIdentity[]): Promise<void> {
     const known = await this.livingProcesses();
     const more = processes.filter((process) => !known.some((other) => isSameProcess(process, other)));
@@ -67,15 +67,14 @@ export class Hold {
     await replaceFile(this.path, `${JSON.stringify(record)}\n`);
   }
 
-  /** Removes the mark, on disk when this resolves. */
+  /** Removes the hold file durably. */
   async release(): Promise<void> {
     if (await this.isSet()) await removeDurably(this.path);
   }
 
   /**
-   * Removes the mark for the start that `start` orders; both are done when this resolves, the removal on the disk too.
-   * The disk may learn of it beside the start, which is downtime: after a power cut the unit is held again, and its
-   * attempt still open.
+   * Removes the hold file and calls `start`. The removal is fsynced in parallel with the start, to save downtime. That
+   * is safe: after a power loss the unit is held again and its attempt is still open.
    */
   async releaseFor(start: () => Promise<void>): Promise<void> {
     await rm(this.path, { force: true });
@@ -87,7 +86,7 @@ export class Hold {
   }
 
   /**
-   * A user's systemd looks at the mark with the user's eyes: what it can't see doesn't hold.
+   * A user instance of systemd checks the hold file with that user's permissions, and ignores a file it cannot see.
    * @throws RuntimeError `hold_not_visible`
    */
   async requireVisible(systemctl: Systemctl): Promise<void> {
@@ -95,11 +94,11 @@ export class Hold {
     if (user === null) return;
     const seen = await systemctl.call('test', ['-e', this.path], AbortSignal.timeout(LOOK_TIMEOUT_MS));
     if (seen.code === 0) return;
-    const sentence = `${user.name} cannot see ${this.path}, so the unit would not be held: make its folders readable for everybody`;
+    const sentence = `${user.name} cannot see ${this.path}, so the unit would not be held: make its parent directories world-readable`;
     throw new RuntimeError('hold_not_visible', sentence);
   }
 
-  /** Those of the processes named by the mark that still live. */
+  /** The processes listed in the hold file that are still running. */
   async livingProcesses(): Promise<ProcessIdentity[]> {
     const record = parseRecord((await readTextIfThere(this.path)) ?? '');
     if (record === null || record.bootId !== (await bootId())) return [];
@@ -113,7 +112,7 @@ function escaped(text: string): string {
   return text.replaceAll('%', '%%');
 }
 
-/** A mark that cannot be read still holds; it only names no process (an operator may have made it with `touch`). */
+/** An unparsable hold file still holds the unit, but lists no process. An operator may have used `touch`. */
 function parseRecord(text: string): HoldRecord | null {
   try {
     const record = JSON.parse(text);

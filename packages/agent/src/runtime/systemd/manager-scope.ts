@@ -3,27 +3,27 @@ import { join } from 'node:path';
 import { RuntimeError } from '../runtime-adapter.ts';
 import type { SystemUser } from '../system-user.ts';
 
-/** Which systemd runs a unit, the machine's or that of one user, and where that one looks. */
+/** The systemd instance that runs a unit (system or user), and its directories. */
 export interface ManagerScope {
-  /** Null: the machine's own. */
+  /** Null for the system instance. */
   readonly user: SystemUser | null;
-  /** Where drop-ins that stay lie; of the machine's administrator for user units too, never in a user's home. */
+  /** Directory for persistent drop-ins. It is root-owned for user units too, and never in a user's home. */
   readonly permanentFolder: string;
-  /** Where drop-ins that are gone after a reboot lie. */
+  /** Directory for drop-ins that last until the next reboot. */
   readonly runtimeFolder: string;
-  /** Everywhere that units and drop-ins are read from (systemd.unit(5)), but for what generators write anew at each reload. */
+  /** The unit search path (systemd.unit(5)), without generator output, which is rewritten at each reload. */
   readonly unitFolders: readonly string[];
-  /** Where hold files lie unless the agent is told otherwise. */
+  /** Default directory for hold files. */
   readonly holdDir: string;
-  /** The same as a unit file must say it: one drop-in speaks for the unit of this name of every user. */
+  /** `holdDir` as written in a unit file. It uses a specifier, since one drop-in applies to every user. */
   readonly holdDirInUnits: string;
-  /** Where marks of this boot lie. */
+  /** Directory for marker files that last until the next reboot. */
   readonly bootDir: string;
 }
 
 const ADMINISTRATORS = ['/etc/systemd', '/run/systemd', '/usr/local/lib/systemd', '/usr/lib/systemd'];
 const HOLD_DIR = '/var/lib/hoodcloud/hold';
-/** Apart from the agent's state, which only root may look into: the user's systemd must see the file. */
+/** Outside the agent's root-only state directory, because the user's systemd must see the hold file. */
 const USERS_HOLD_DIR = '/var/lib/hoodcloud-hold';
 const BOOT_DIR = '/run/hoodcloud';
 
@@ -63,17 +63,17 @@ export function userScope(user: SystemUser): ManagerScope {
   };
 }
 
-/** `$XDG_RUNTIME_DIR`: through it a user's systemd is reached. */
+/** `$XDG_RUNTIME_DIR`, which `systemctl --user` needs to reach the user's systemd. */
 export function runtimeDirOf({ uid }: SystemUser): string {
   return `/run/user/${uid}`;
 }
 
 /**
- * Without it a user's systemd starts at a login and ends with the last one, its units too.
+ * Without lingering, a user's systemd and its units start at login and stop at the last logout.
  * @throws RuntimeError `no_linger`
  */
 export function requireLinger({ user }: ManagerScope): void {
   if (user === null || existsSync(join('/var/lib/systemd/linger', user.name))) return;
-  const sentence = `units of ${user.name} end with the last login of that user and don't start at boot: run \`loginctl enable-linger ${user.name}\``;
+  const sentence = `units of ${user.name} stop when that user logs out and do not start at boot: run \`loginctl enable-linger ${user.name}\``;
   throw new RuntimeError('no_linger', sentence);
 }

@@ -26,7 +26,7 @@ async function runningUnit(): Promise<UnitUnderTest> {
   return unit;
 }
 
-it('looks at all units of a heartbeat by one call, and sees in it which has stopped and which was started anew', async () => {
+it('polls all units of a heartbeat in one call, and sees which stopped and which restarted', async () => {
   const all = [await runningUnit(), await runningUnit(), await runningUnit()];
   const watched = new WatchedSystemctl();
   const adapters = all.map(({ name: unit, program: installPath, dataDir }) => {

@@ -27,8 +27,8 @@ import { Systemctl } from './systemctl.ts';
 import { SystemdAdapter } from './systemd-adapter.ts';
 
 /**
- * Versioned folders behind `current`, a service that runs as nobody and may bind low ports by its file's capabilities: one
- * upgrade, one that fails, one way back, each by the whole executor under a real systemd.
+ * Versioned directories behind `current`, and a service that runs as nobody and binds low ports through file
+ * capabilities. The full executor runs an upgrade, a failed upgrade and a rollback under a real systemd.
  */
 const run = promisify(execFile);
 const UNIT = 'released.service';
@@ -131,7 +131,7 @@ it('the link leads to the new release, which runs as nobody with the capabilitie
   expect(await configLooks()).toEqual(before);
 });
 
-it('a release that crashes is undone: the exact link is back, its folder is gone, the earlier one runs', async () => {
+it('a release that crashes is rolled back: the link is restored, its directory is removed, the old one runs', async () => {
   const link = await lstat(join(APP, 'current'));
   const ends = Buffer.concat([await readFile('/usr/bin/true'), Buffer.from('v3')]);
   const result = await upgrade({ artifact: offer(ends), releaseName: 'v3' });
@@ -146,7 +146,7 @@ it('a release that crashes is undone: the exact link is back, its folder is gone
   await expect(stat(join(APP, 'releases/v3'))).rejects.toMatchObject({ code: 'ENOENT' });
 });
 
-it('the way back needs no address: the link leads to the release that is still there', async () => {
+it('a rollback needs no URL: the link points to the release that is still there', async () => {
   const artifact = { kind: ArtifactKind.FILE, url: '', checksum: checksumOf(first) };
   expect(await upgrade({ artifact })).toMatchObject({ outcome: Outcome.COMPLETED, errorMessage: '' });
   expect(await process()).toEqual({ exe: `${APP}/releases/v1/bin/node`, capabilities: '400' });

@@ -45,7 +45,7 @@ describe('a start', () => {
     expect(verdict).toEqual({ kind: 'failed', cause: 'it exited with code 2, and systemd restarted it' });
   });
 
-  it('failed when the crash and the restart were over before the first look', () => {
+  it('failed when the crash and the restart happened before the first poll', () => {
     expect(new StartJudge(1000).judge(look({ NRestarts: '1' }), 0).kind).toBe('failed');
   });
 
@@ -79,7 +79,7 @@ describe('restarts that a chain tolerates', () => {
   const restarts = (count: number, more: Record<string, string> = {}) =>
     look({ NRestarts: String(count), ExecMainCode: '1', ExecMainStatus: '1', Restart: 'always', ...more });
 
-  it('are waited for, and the stable time begins anew after each', () => {
+  it('are waited for, and the stable time restarts after each', () => {
     const judge = new StartJudge(1000, 2);
     expect(judge.judge(restarts(0), 0).kind).toBe('wait');
     expect(judge.judge(restarts(1, { ActiveState: 'activating', SubState: 'auto-restart' }), 900).kind).toBe('wait');
@@ -96,12 +96,12 @@ describe('restarts that a chain tolerates', () => {
     expect(judge.judge(restarts(1, waits), 400).kind).toBe('failed');
   });
 
-  it('are no more than it says', () => {
+  it('fail the start beyond the limit', () => {
     const verdict = new StartJudge(1000, 2).judge(restarts(3), 0);
-    expect(verdict).toMatchObject({ kind: 'failed', cause: expect.stringContaining('2 are tolerated') });
+    expect(verdict).toMatchObject({ kind: 'failed', cause: expect.stringContaining('(the limit is 2)') });
   });
 
-  it('go on after systemd has given up, counted on from there', () => {
+  it('continue after systemd has given up, and keep being counted', () => {
     const judge = new StartJudge(0, 3);
     expect(judge.judge(restarts(1, { ActiveState: 'failed' }), 0).kind).toBe('start_again');
     expect(judge.judge(restarts(1), 100).kind).toBe('stable');

@@ -5,20 +5,20 @@ import { describeEnd, type UnitView } from './unit-properties.ts';
 
 const POLL_MS = 200;
 
-/** One look at a unit that was started. */
+/** One poll of a unit that was started. */
 export interface StartLook {
   readonly view: UnitView;
   readonly main: ProcessIdentity | null;
-  /** The process that runs the artifact, when that is another one than the main process. */
+  /** The process that runs the artifact, if it is not the main process. */
   readonly worker: ProcessIdentity | null;
-  /** What the node runs; null before it does. A script that ends in `exec` changes this and no process. */
+  /** Checksum of what the node runs; null until it runs. An `exec` in a script changes this but not the pid. */
   readonly checksum?: string | null;
   /** How often a wrapper has started the worker again. */
   readonly respawns?: number;
   readonly activating?: boolean;
 }
 
-/** What the looks so far amount to. */
+/** The verdict from the polls so far. */
 export type StartVerdict =
   | { readonly kind: 'stable' }
   | { readonly kind: 'wait' }
@@ -27,19 +27,19 @@ export type StartVerdict =
   | { readonly kind: 'failed'; readonly cause: string };
 
 /**
- * Judges a start by a series of looks: `systemctl start` says nothing, a service is up when it is active with the
- * same processes for the whole time and was not restarted. Time is an argument, in milliseconds of any clock.
+ * Evaluates a start from a series of polls, because a successful `systemctl start` proves nothing. A service is up when
+ * it stays active with the same processes for the stable time, without a restart. Times are milliseconds of any clock.
  */
 export class StartJudge {
   readonly #stableMs: number;
   readonly #toleratedRestarts: number;
   readonly #conditionsCheckedBefore: number;
-  /** Restarts that `reset-failed` has taken off systemd's count. */
+  /** Restarts that `reset-failed` removed from systemd's counter. */
   #restartsBefore = 0;
   #processes: string | undefined;
   #sinceMs = 0;
 
-  /** @param conditionsCheckedBefore `conditionCheckedAt` of the unit before it was started; -1 when that doesn't matter */
+  /** @param conditionsCheckedBefore the unit's `conditionCheckedAt` before the start; -1 to ignore it */
   constructor(stableMs: number, toleratedRestarts = 0, conditionsCheckedBefore = -1) {
     this.#stableMs = stableMs;
     this.#toleratedRestarts = toleratedRestarts;
@@ -69,19 +69,19 @@ export class StartJudge {
   }
 
   #failure(view: UnitView, restarts: number): string | undefined {
-    // reset-failed has zeroed the counter before: a first crash may be over before the first look
+    // reset-failed zeroed the counter, so a crash that happened before the first poll is counted too.
     if (restarts > this.#toleratedRestarts) return `${describeEnd(view)}, and ${this.#restarted(restarts)}`;
     if (view.activeState === 'failed') return describeEnd(view);
     if (view.activeState !== 'inactive' || view.jobQueued) return undefined;
     if (view.conditionCheckedAt === this.#conditionsCheckedBefore) {
       return 'a unit that it requires did not start, so systemd dropped the job';
     }
-    return view.conditionMet ? describeEnd(view) : 'a condition of the unit keeps it down';
+    return view.conditionMet ? describeEnd(view) : 'a condition of the unit was not met';
   }
 
   #restarted(restarts: number): string {
     if (this.#toleratedRestarts === 0) return 'systemd restarted it';
-    return `systemd restarted it for the ${restarts}. time, ${this.#toleratedRestarts} are tolerated`;
+    return `systemd restarted it ${restarts} times (the limit is ${this.#toleratedRestarts})`;
   }
 
   #startOver(): StartVerdict {
@@ -96,16 +96,16 @@ interface StartWatchOptions {
   /** `conditionCheckedAt` of the unit before it was started. */
   readonly conditionsCheckedBefore: number;
   readonly signal: AbortSignal;
-  /** When the signal ends, a unit that is activating is left at work, and an active one still gets its stable time. */
+  /** When the signal aborts, let an activating unit continue, and give an active one its stable time. */
   readonly leaveActivating: boolean;
   readonly startAgain: () => Promise<void>;
-  /** By which line the program said why it ended; the operator reads the cause there first. */
+  /** The log line that best explains why the node exited. It goes into the error message. */
   readonly tellingLine: () => Promise<string | undefined>;
 }
 
 /**
- * Looks until the start is stable.
- * @throws RuntimeError `start_failed` with the cause, also when the signal ends first
+ * Polls until the start is stable.
+ * @throws RuntimeError `start_failed` with the cause, also when the signal aborts first
  */
 export async function watchStart(
   unit: string,
@@ -132,11 +132,11 @@ export async function watchStart(
 }
 
 function lateCause({ view }: StartLook): string {
-  if (view.activeState !== 'activating') return 'it was not up and unchanged within its time budget';
-  return `it was still starting (${view.subState}) at the end of its time budget: a larger start_seconds in the chain's runtime.yaml gives it more`;
+  if (view.activeState !== 'activating') return 'it did not become stable within the start timeout';
+  return `it was still starting (${view.subState}) when the start timeout expired: raise start_seconds in the chain's runtime.yaml`;
 }
 
 export function startFailed(unit: string, cause: string, said?: string): RuntimeError {
-  const words = said === undefined ? '' : `; it said: ${said}`;
+  const words = said === undefined ? '' : `; its output: ${said}`;
   return new RuntimeError('start_failed', `${unit} did not stay up: ${cause}${words}`);
 }

@@ -7,10 +7,10 @@ import type { Systemctl } from './systemctl.ts';
 import type { UnitView } from './unit-properties.ts';
 import type { UnitSettings } from './unit-settings.ts';
 
-/** Sorts after every drop-in that an operator may have, whose settings would win otherwise. */
+/** Sorts after the operator's drop-ins, so that its settings win. */
 const DROP_IN = 'zzzz-hoodcloud-stop.conf';
-const CONTENT = `# Written by hoodcloud-agent from a stop to the next good start: nothing kills a node that still flushes or migrates, and a
-# release that fails, or a stop that succeeds, acts on this unit alone.
+const CONTENT = `# Written by hoodcloud-agent before a stop; removed after the next successful start. It keeps systemd from
+# killing a node that is flushing or migrating data, and from running actions such as a reboot when the unit exits.
 [Unit]
 JobTimeoutSec=infinity
 JobRunningTimeoutSec=infinity
@@ -25,10 +25,10 @@ SendSIGKILL=no
 `;
 
 /**
- * A runtime drop-in without which systemd would end a stop by force: SIGKILL after `TimeoutStopSec=` and, under
- * `KillMode=mixed`, to every process that outlives the main one; a time-out of the job; an action that reboots the host.
- * `WatchdogSec=` and `RuntimeMaxSec=` are let be: systemd applies neither while a unit stops.
- * It also lifts `TimeoutStartSec=`, which would kill the new version in the middle of a migration.
+ * A runtime drop-in that keeps systemd from forcing a stop. It disables SIGKILL after `TimeoutStopSec=`, SIGKILL of the
+ * remaining processes under `KillMode=mixed`, job timeouts, and actions that reboot the host. It also lifts
+ * `TimeoutStartSec=`, which would kill the new version during a migration. `WatchdogSec=` and `RuntimeMaxSec=` are left
+ * alone, because neither applies while a unit stops.
  */
 export class StopGuard {
   readonly #unit: string;
@@ -42,9 +42,9 @@ export class StopGuard {
   }
 
   /**
-   * Makes sure that nothing ends the coming stop by force; costs nothing when nothing would.
+   * Ensures that the next stop is not forced. Does nothing if the unit's settings are already safe.
    * @param settings of the unit as it is now
-   * @throws RuntimeError `stop_not_safe` when systemd would do it all the same
+   * @throws RuntimeError `stop_not_safe` when systemd would still force the stop
    */
   async raise(settings: UnitSettings): Promise<void> {
     if (forcedBy(settings).length === 0 && !startCanTimeOut(settings)) return;
@@ -56,13 +56,13 @@ export class StopGuard {
     if (left.length === 0) return;
     throw new RuntimeError(
       'stop_not_safe',
-      `systemd would end a stop of ${this.#unit} by force (${left.join(', ')}), whatever ${this.#path} says: look for another drop-in with these settings`,
+      `systemd could kill ${this.#unit} while it stops (${left.join(', ')}), despite ${this.#path}: look for another drop-in with these settings`,
     );
   }
 
   /**
-   * Gives the unit its own settings back.
-   * @param seen the unit as it is, when that is known: systemd still has what it read last
+   * Restores the unit's own settings.
+   * @param seen the unit's current state, if known; it lists the drop-ins that systemd has loaded
    */
   async lower(seen?: UnitView): Promise<void> {
     await rm(this.#path, { force: true });
@@ -72,17 +72,17 @@ export class StopGuard {
   }
 }
 
-/** Where the drop-in of a unit's guard lies while it is up. */
+/** Path of a unit's stop guard drop-in. */
 export function stopGuardPath(unit: string, { runtimeFolder }: ManagerScope): string {
   return join(runtimeFolder, `${unit}.d`, DROP_IN);
 }
 
-/** A start of `Type=simple` or `exec` is over at once, unless a command runs before it. */
+/** A start of `Type=simple` or `exec` completes immediately, unless a command runs before it. */
 function startCanTimeOut({ startTimeout, type, startPre }: UnitSettings): boolean {
   return startTimeout !== 'infinity' && (startPre !== '' || !['simple', 'exec', 'idle'].includes(type));
 }
 
-/** The settings by which a stop of the unit could end by force. */
+/** The settings that could force a stop of the unit. */
 function forcedBy({ stopTimeout, killMode, sendsSigkill, drastic }: UnitSettings): string[] {
   return [
     ...(stopTimeout === 'infinity' ? [] : [`TimeoutStopSec=${stopTimeout}`]),

@@ -11,21 +11,21 @@ import { readProperties } from './unit-values.ts';
 
 const SHOW_TIMEOUT_MS = 30_000;
 const RELOAD_TIMEOUT_MS = 60_000;
-/** An order that only has to be queued; a systemd that is reading its files answers late. */
+/** Timeout for queuing a job. systemd responds late during a reload. */
 const ORDER_TIMEOUT_MS = 5_000;
 const ORDER_AGAIN_MS = 200;
 
 /**
- * One systemd, the machine's or a user's, by `systemctl` with argument arrays. One instance serves every unit of it in an
- * agent, because orders and daemon-reloads are made one at a time: systemd has hung a start that met a reload, and has
- * lost the answer to its client. So no start waits for its client: it is queued, and then looked for.
+ * Controls the system instance or a user instance of systemd through `systemctl`. All units of that instance share one
+ * object, which serializes starts and daemon-reloads: systemd has been seen to hang a start that overlaps a reload, and
+ * to lose the reply to its client. For the same reason a start is only queued, and its result is polled.
  */
 export class Systemctl {
   readonly scope: ManagerScope;
   readonly #users = new Map<string, Systemctl>();
   readonly #looks = new GatheredLooks((units) => this.#callShow(units, UNIT_PROPERTIES));
   #turn: Promise<unknown> = Promise.resolve();
-  /** The unit files as they were when we last made systemd read them. */
+  /** Fingerprint of the unit files at our last daemon-reload. */
   #read: string | null = null;
 
   constructor(scope: ManagerScope = MACHINE_SCOPE) {
@@ -33,7 +33,7 @@ export class Systemctl {
   }
 
   /**
-   * The systemd of a user, given by name or number; the same instance each time. Null: this one.
+   * The cached instance for a user, given by name or uid. Returns this instance for null.
    * @throws AgentError `unknown_user`
    */
   forUser(user: string | null): Systemctl {
@@ -45,36 +45,35 @@ export class Systemctl {
   }
 
   /**
-   * One look at a unit, together with those that others ask for in the same moment; a unit that isn't there has
-   * `loadState` `not-found`.
+   * Reads a unit's state, batched with concurrent queries. A missing unit has the `loadState` `not-found`.
    * @throws RuntimeError `systemd_unreachable`
    */
   async show(unit: string): Promise<UnitView> {
     return parseUnit(this.#answerOf(await this.#looks.of(unit)));
   }
 
-  /** A look at a unit together with how it is set up: one call of `systemctl` less than both. */
+  /** Reads a unit's state and settings with one `systemctl` call. */
   async showWhole(unit: string): Promise<{ view: UnitView; settings: UnitSettings }> {
     const answer = await this.#ask([unit], [...new Set([...UNIT_PROPERTIES, ...UNIT_SETTINGS])]);
     return { view: parseUnit(answer), settings: parseSettings(readProperties(answer)) };
   }
 
-  /** How units are set up and what they are tied to, in the order of their names here. */
+  /** The settings and dependencies of units, in the order of the names. */
   async settings(units: readonly string[]): Promise<UnitSettings[]> {
     if (units.length === 0) return [];
     const answers = (await this.#ask(units, UNIT_SETTINGS)).split('\n\n');
     return answers.filter((answer) => answer.trim() !== '').map((answer) => parseSettings(readProperties(answer)));
   }
 
-  /** Starts, stops or resets a unit and waits for its job. An abort ends the waiting, the job goes on. */
+  /** Starts, stops or resets a unit and waits for its job. An abort stops the wait, but not the job. */
   run(verb: 'start' | 'stop' | 'reset-failed', unit: string, signal: AbortSignal): Promise<Called> {
     return this.call('systemctl', [verb, '--no-pager', '--no-ask-password', '--', unit], signal);
   }
 
   /**
-   * Queues the start of a unit. A client that gets no answer is given up on and the unit itself is asked: when neither a
-   * job nor a process is there, the order is given again.
-   * @returns what systemd said against it; '' when the job is queued
+   * Queues the start of a unit. If `systemctl` gets no reply, checks the unit instead, and repeats the request when
+   * there is neither a job nor a process.
+   * @returns systemd's error message; '' when the job is queued
    */
   async orderStart(unit: string, signal: AbortSignal, ...options: readonly string[]): Promise<string> {
     for (;;) {
@@ -96,15 +95,17 @@ export class Systemctl {
   }
 
   /**
-   * As `daemonReload`, but saves the time of it, which is downtime of a node, when no unit file on this host has changed
-   * since this process last made systemd read them.
+   * Like `daemonReload`, but skipped when no unit file has changed since this process last reloaded. A reload adds to
+   * the node's downtime.
    */
   async daemonReloadIfChanged(): Promise<void> {
     await this.#turn;
     if (this.#read === null || this.#read !== unitFilesNow(this.scope.unitFolders)) await this.daemonReload();
   }
 
-  /** Runs a program to its end as whoever this systemd belongs to; its exit code is a value. */
+  /**
+   * Runs a program to completion as the user of this systemd instance. A non-zero exit code is returned, not thrown.
+   */
   call(program: string, args: readonly string[], signal: AbortSignal): Promise<Called> {
     const { user } = this.scope;
     if (user === null) return call(program, args, signal);
@@ -132,11 +133,11 @@ export class Systemctl {
     try {
       return await this.call('systemctl', args, patience);
     } catch (error) {
-      throw patience.aborted ? this.#unreachable('it did not answer in time.', error) : error;
+      throw patience.aborted ? this.#unreachable('the request timed out.', error) : error;
     }
   }
 
-  /** Null when the client got no answer. */
+  /** Null when `systemctl` got no reply. */
   async #queueStart(unit: string, options: readonly string[]): Promise<Called | null> {
     const patience = AbortSignal.timeout(ORDER_TIMEOUT_MS);
     const args = ['start', '--no-block', '--no-pager', '--no-ask-password', ...options, '--', unit];
@@ -149,7 +150,7 @@ export class Systemctl {
   }
 
   async #reload(): Promise<void> {
-    const files = unitFilesNow(this.scope.unitFolders); // before: a file that changes meanwhile counts as not read
+    const files = unitFilesNow(this.scope.unitFolders); // taken first, so that a concurrent change counts as unread
     const called = await this.call('systemctl', ['daemon-reload'], AbortSignal.timeout(RELOAD_TIMEOUT_MS));
     if (called.code !== 0) {
       throw new RuntimeError('reload_failed', `systemctl daemon-reload failed: ${called.stderr.trim()}`);
@@ -159,7 +160,7 @@ export class Systemctl {
 
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
     const mine = this.#turn.then(work);
-    this.#turn = mine.catch(() => undefined); // whoever waits its turn doesn't care how the one before ended
+    this.#turn = mine.catch(() => undefined); // a failure must not affect the next caller
     return mine;
   }
 
@@ -168,12 +169,12 @@ export class Systemctl {
     const check =
       user === null
         ? 'Check that the agent runs as root on a host with systemd.'
-        : `Check that the systemd of ${user.name} runs: systemctl status user@${user.uid}.service; \`loginctl enable-linger ${user.name}\` starts it at boot.`;
+        : `Check that the systemd user instance of ${user.name} is running: systemctl status user@${user.uid}.service; \`loginctl enable-linger ${user.name}\` starts it at boot.`;
     return unreachable(`${said.trim()} ${check}`, cause);
   }
 }
 
-/** Runs one of systemd's programs to its end; its exit code is a value. Rejects with the signal's reason too. */
+/** Runs a systemd tool to completion and returns its exit code. Rejects with the signal's reason on abort. */
 export async function call(
   program: string,
   args: readonly string[],
@@ -189,5 +190,5 @@ export async function call(
 }
 
 function unreachable(said: string, cause?: unknown): RuntimeError {
-  return new RuntimeError('systemd_unreachable', `systemd does not answer: ${said}`, { cause });
+  return new RuntimeError('systemd_unreachable', `systemd is unreachable: ${said}`, { cause });
 }

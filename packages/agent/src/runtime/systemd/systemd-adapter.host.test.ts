@@ -19,13 +19,13 @@ describe.skipIf(!hostsAvailable())('the systemd adapter inside a host', () => {
   it.each([
     ['keeps the contract of runtime adapters', './systemd-conformance.inside.ts'],
     ['undoes a changed unit file', './systemd-adapter.inside.ts'],
-    ['replaces and puts back a link to versioned folders', './release-link.inside.ts'],
+    ['replaces and restores a link to versioned directories', './release-link.inside.ts'],
     ['knows the kinds of units that fleets have', './unit-kinds.inside.ts'],
     ['stops units without force, and brings back what stopped with them', './unit-stops.inside.ts'],
-    ['starts units patiently', './unit-starts.inside.ts'],
-    ['tells crashes from stops, and leaves a migration at work', './unit-crashes.inside.ts'],
-    ['looks at many units at once', './many-units.inside.ts'],
-    ['runs steps of the vendor as the unit runs', './unit-hooks.inside.ts'],
+    ['waits for slow and restarting units', './unit-starts.inside.ts'],
+    ['distinguishes crashes from stops, and lets a migration continue', './unit-crashes.inside.ts'],
+    ['polls many units at once', './many-units.inside.ts'],
+    ['runs hooks with the unit’s settings', './unit-hooks.inside.ts'],
   ])('%s', { timeout: 600_000 }, async (_, file) => {
     const tests = await vitestInside(host, inside(file));
     for (const { name, passed, durationMs } of tests) console.log(`${passed ? '✓' : '✗'} ${name} ${durationMs} ms`);

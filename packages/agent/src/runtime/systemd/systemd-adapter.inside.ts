@@ -22,7 +22,7 @@ beforeEach(async () => {
   await copyFile('/usr/bin/sleep', program);
   const service = `ExecStart=${program} 1001\nRestart=always\nRestartSec=1`;
   await writeFile(UNIT_FILE, `[Service]\n${service}\n[Install]\nWantedBy=multi-user.target\n`);
-  await run('systemctl', ['enable', UNIT]); // systemd forgets a stopped unit that nothing wants, and would read it anew
+  await run('systemctl', ['enable', UNIT]); // otherwise systemd unloads the stopped unit and rereads its file
   const files = { installPath: program, dataDir: folder, configRoots: ['/etc/systemd/system'], allowHttpHosts: [] };
   adapter = new SystemdAdapter({ unit: UNIT, ...files }, { systemctl: new Systemctl(), hashes: new FileHashes() });
   await adapter.reloadDaemon();

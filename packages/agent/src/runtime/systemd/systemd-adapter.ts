@@ -5,7 +5,7 @@ import type { RuntimeAdapter, RuntimeStatus, StartOptions } from '../runtime-ada
 import { type SystemdParts, SystemdService } from './systemd-service.ts';
 import { UnitHooks } from './unit-hooks.ts';
 
-/** One component under systemd, from the agent's own file. */
+/** A component that runs under systemd, from the agent's configuration. */
 export interface SystemdComponent {
   /** Full name of the unit, e.g. `cometbft.service`. */
   readonly unit: string;
@@ -21,7 +21,7 @@ export interface SystemdComponent {
   readonly childrenStay?: boolean;
 }
 
-/** A binary, its configs and the systemd unit that runs it (spec "Systemd Adapter"). The contract is the interface's. */
+/** Manages a binary, its configs and the systemd unit that runs it (spec "Systemd Adapter"). See `RuntimeAdapter`. */
 export class SystemdAdapter extends FileAdapter implements RuntimeAdapter {
   readonly runtimeType = 'systemd';
   readonly hooks: HookRunner;
@@ -31,7 +31,7 @@ export class SystemdAdapter extends FileAdapter implements RuntimeAdapter {
     super({ ...component, hashes: parts.hashes });
     const { unit, hookPrograms = [] } = component;
     this.hooks = component.childrenStay
-      ? noHooks('steps of the vendor are not run for the agent itself: leave hooks out')
+      ? noHooks('hooks are not supported when upgrading the agent itself: remove them')
       : new UnitHooks(unit, { ...component, hookPrograms }, parts.systemctl);
     this.#service = new SystemdService(component, parts);
   }

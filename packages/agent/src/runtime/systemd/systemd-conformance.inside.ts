@@ -31,7 +31,7 @@ async function makeService(): Promise<ConformanceService> {
   const { configRoot, ...configs } = await layServiceConfigs(folder);
   const { installPath, script, ...releases } = await layFileReleases(folder, server);
   const start = `ExecStart=${installPath} ${script}\nRestart=always\nRestartSec=1`;
-  // how a start limit is dealt with is unit-starts' matter; here it would end the wait for a next start on a busy machine
+  // unit-starts tests start limits. Here a limit would end the wait for the next start on a busy machine.
   const unlimited = '[Unit]\nStartLimitIntervalSec=0';
   await writeFile(unitFile, `${unlimited}\n[Service]\n${start}\n[Install]\nWantedBy=multi-user.target\n`);
   await systemctl('enable', '--quiet', unit);

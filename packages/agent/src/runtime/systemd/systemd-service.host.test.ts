@@ -96,7 +96,7 @@ describe.skipIf(!hostsAvailable())('a systemd unit', () => {
     expect(await show('TimeoutStopUSec')).not.toBe('infinity');
   });
 
-  it('never kills a unit that takes longer to stop than its TimeoutStopSec and its budget', async () => {
+  it('never kills a unit that takes longer to stop than its TimeoutStopSec and the stop timeout', async () => {
     const slow = `ExecStart=/bin/bash -c 'trap "until [ -e /run/flushed ]; do sleep 0.1; done; echo flushed; exit 0" TERM; while :; do sleep 0.1; done'`;
     await install(unitFile(slow, 'TimeoutStopSec=1'));
     await host.writeFile(`/etc/systemd/system/${UNIT}.d/override.conf`, '[Service]\nTimeoutStopSec=1\n');
@@ -248,7 +248,7 @@ describe.skipIf(!hostsAvailable())('a systemd unit', () => {
   );
 
   it('starts again after systemd has refused starts, and gives the log since the latest start', async () => {
-    const limit = '[Unit]\nStartLimitIntervalSec=1h'; // however slow the machine, the start by hand is within it
+    const limit = '[Unit]\nStartLimitIntervalSec=1h'; // long enough to cover the manual start on a slow machine
     await install(unitFile(`ExecStart=${PROGRAM} infinity\nRestart=always\nRestartSec=100ms`, limit));
     await must('hold');
     await must('stop');

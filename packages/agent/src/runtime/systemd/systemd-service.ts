@@ -17,12 +17,12 @@ import { UnitNeighbours } from './unit-neighbours.ts';
 import { isActivating, type UnitView, wantedRunning } from './unit-properties.ts';
 import type { UnitSettings } from './unit-settings.ts';
 
-/** One unit and where its parts lie. */
+/** A unit and its paths. */
 export interface SystemdUnit {
   /** Full name, e.g. `cometbft.service`. */
   readonly unit: string;
   readonly installPath: string;
-  /** Whoever writes in here beside the unit is another instance of the node. */
+  /** A process outside the unit that writes here is another instance of the node. */
   readonly dataDir: string;
   readonly holdDir?: string;
   /** Only the main process is the component; the unit's others outlive it by design (`KillMode=process`). */
@@ -31,12 +31,12 @@ export interface SystemdUnit {
 
 /** What is shared by the units of one agent. */
 export interface SystemdParts {
-  /** The systemd that runs the unit: the machine's or a user's. */
+  /** The systemd instance that runs the unit: system or user. */
   readonly systemctl: Systemctl;
   readonly hashes: FileHashes;
 }
 
-/** Starts, stops, holds and watches one systemd unit: the half of the adapter that has nothing to do with files. */
+/** Starts, stops, holds and watches one systemd unit. The adapter handles the files. */
 export class SystemdService {
   readonly unit: string;
   readonly #where: SystemdUnit;
@@ -67,7 +67,7 @@ export class SystemdService {
   }
 
   /**
-   * Lays the hold's drop-in and takes back what a stop that was broken off left.
+   * Writes the hold's drop-in and cleans up after an interrupted stop.
    * @throws RuntimeError `unit_not_supported` | `unit_not_loaded` | `no_linger`
    */
   async prepare(): Promise<void> {
@@ -84,12 +84,12 @@ export class SystemdService {
     await this.#guard.lower();
   }
 
-  /** What would stand in the way after the stop, asked before it. @throws RuntimeError with the reason */
+  /** Checks before the stop for anything that would block the start. @throws RuntimeError with the reason */
   async requireReady(): Promise<void> {
     const { found, settings } = await this.#looks.lookAtSettings();
     const { view, state, processes } = found;
     requireSupported(this.unit, settings);
-    // of a node that stays stopped nothing is started
+    // A node that stays stopped cannot conflict with another instance.
     const willStart = wantedRunning(view, state) || (await this.#hasCrashed(found));
     if (willStart && !this.#where.childrenStay) await requireNoInstanceOutside(this.unit, this.#where, processes);
   }
@@ -132,7 +132,7 @@ export class SystemdService {
 
   async start(options: StartOptions): Promise<void> {
     const { signal, stableMs, toleratedRestarts = 0, leaveActivating = false } = options;
-    // side by side: this is downtime. Resetting first would change nothing that the look is for.
+    // These run in parallel to save downtime. The reset changes nothing that is read from the poll.
     const reset = this.#systemctl.run('reset-failed', this.unit, signal);
     const [found] = await Promise.all([this.#looks.look(), reset]);
     this.#node.reset();
@@ -192,20 +192,20 @@ export class SystemdService {
     await this.#hold.releaseFor(() => this.#order(signal));
   }
 
-  /** A unit that ran into its start limit inside what the chain tolerates. */
+  /** Restarts a unit that hit its start limit while the chain still tolerates more restarts. */
   async #startAgain(signal: AbortSignal): Promise<void> {
     await this.#systemctl.run('reset-failed', this.unit, signal);
     await this.#requireFence(await this.#looks.look());
     await this.#order(signal);
   }
 
-  /** Only queued: what becomes of it the unit shows, whatever the client hears. */
+  /** Only queues the start. The result is read from the unit's state. */
   async #order(signal: AbortSignal): Promise<void> {
     const refused = await this.#systemctl.orderStart(this.unit, signal);
     if (refused !== '') throw startFailed(this.unit, `systemd refused the start: ${refused}`);
   }
 
-  /** No start beside an instance that lives: two of one validator sign twice. */
+  /** Refuses to start while another instance is running: two instances of a validator would double-sign. */
   async #requireFence({ state, processes }: Look): Promise<void> {
     const outside = this.#where.childrenStay ? [] : await instancesOutside(this.#where, processes);
     const left = (await this.#hold.livingProcesses()).concat(processes, outside);
@@ -213,7 +213,7 @@ export class SystemdService {
     const pids = [...new Set(left.map(({ pid }) => pid))].join(', ');
     throw new RuntimeError(
       'fence_violated',
-      `${this.unit} is not started: an earlier instance still lives (${pids === '' ? state : `pid ${pids}`}); wait until it has ended or end it by hand`,
+      `${this.unit} was not started: an earlier instance is still running (${pids === '' ? state : `pid ${pids}`}); wait until it has exited, or stop it manually`,
     );
   }
 
@@ -233,7 +233,7 @@ export class SystemdService {
     return { main, node, installedChecksum };
   }
 
-  /** Whether the unit ended by itself and has not been started since. */
+  /** Whether the unit exited by itself and has not been started since. */
   async #hasCrashed({ view, state }: Look): Promise<boolean> {
     if (state === 'running' || state === 'starting') return false;
     if (state === 'waiting_restart') return true;

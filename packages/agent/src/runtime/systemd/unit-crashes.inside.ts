@@ -44,7 +44,7 @@ const ENDS: readonly [name: string, service: string, end: () => Promise<unknown>
 
 // systemd keeps the properties of an enabled unit; those of a disabled one go when it becomes inactive.
 it.each(['enable', 'disable'].flatMap((verb) => ENDS.map((end) => [verb, ...end] as const)))(
-  'tells a crash from a stop: a unit that is %sd and %s',
+  'distinguishes a crash from a stop: a unit that is %sd and %s',
   async (verb, _, service, end, crashed) => {
     unit = await UnitUnderTest.write({ service, unit: 'StartLimitBurst=2\nStartLimitIntervalSec=1h' });
     if (verb === 'enable') await systemctl('add-wants', '--runtime', '-q', 'multi-user.target', unit.name);
@@ -66,7 +66,7 @@ it('does not take a unit that never ran, or that a hold kept down, for crashed',
   expect((await adapter.status()).crashed).toBe(false);
 });
 
-it('leaves a unit at work that is still activating at the timeout, past its own TimeoutStartSec=', async () => {
+it('lets a unit continue that is still activating at the timeout, past its own TimeoutStartSec=', async () => {
   const migrates = 'while [ -e %FOLDER%/migrating ]; do sleep 0.05; done; systemd-notify --ready';
   unit = await UnitUnderTest.write({
     service: `Type=notify\nNotifyAccess=all\nTimeoutStartSec=1min\nExecStart=/bin/bash -c "${migrates}; exec %PROGRAM% infinity"`,

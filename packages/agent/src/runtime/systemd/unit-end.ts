@@ -6,12 +6,12 @@ import type { Look, UnitLooks } from './unit-look.ts';
 import type { UnitView } from './unit-properties.ts';
 
 const POLL_MS = 50;
-/** How often the unit is asked while a client waits for the end of the stop: it may never hear of it. */
+/** Poll interval while `systemctl stop` is waiting, since it may never get a reply. */
 const BESIDE_CLIENT_MS = 1_000;
-/** Milliseconds within which systemd hears an order, however busy the host is. */
+/** How long systemd may take to receive a stop request on a busy host. */
 const ORDER_HEARD_MS = 30_000;
 
-/** Asks one unit to stop and waits until nothing of it lives. Kills nothing. */
+/** Stops one unit and waits until all its processes have exited. Never kills. */
 export class UnitEnd {
   readonly #looks: UnitLooks;
   readonly #systemctl: Systemctl;
@@ -21,9 +21,9 @@ export class UnitEnd {
     this.#systemctl = systemctl;
   }
 
-  /** @throws RuntimeError `stop_overrun` when the signal ends first; the stop then goes on by itself */
+  /** @throws RuntimeError `stop_overrun` when the signal aborts first; the stop then continues */
   async stop({ view, processes }: Look, signal: AbortSignal): Promise<void> {
-    // Asked for in any case, and not taken back when the budget ends: an overrun goes on by itself.
+    // The stop is always requested, and is not cancelled when the timeout expires.
     const stopping = this.#untilStopped(view.controlGroup, processes);
     try {
       await endedOrAborted(stopping, signal);
@@ -43,11 +43,11 @@ export class UnitEnd {
       if (state === 'stopped' && processes.length === 0 && !alive.includes(true)) return;
       signal.throwIfAborted();
       askLeftBehind(view, processes, asked);
-      await sleep(pollMs, undefined, { signal }).catch(() => undefined); // the next turn says so
+      await sleep(pollMs, undefined, { signal }).catch(() => undefined); // the next iteration throws
     }
   }
 
-  /** By its client or, should that one never hear of it, by looking at the unit. */
+  /** Waits for `systemctl stop`, and also polls the unit in case that never gets a reply. */
   async #untilStopped(controlGroup: string, processes: readonly ProcessIdentity[]): Promise<void> {
     const client = new AbortController();
     const ended = new AbortController();
@@ -72,15 +72,15 @@ export class UnitEnd {
     throw new RuntimeError('stop_failed', `systemctl stop ${this.#looks.unit} failed: ${called.stderr.trim()}`);
   }
 
-  /** A budget may end before systemd has heard the order to stop: whoever is told of an overrun must find it stopping. */
+  /** The timeout may expire before systemd gets the request. The unit must be stopping when an overrun is reported. */
   async #untilAsked(): Promise<void> {
     const patience = AbortSignal.timeout(ORDER_HEARD_MS);
     while ((await this.#looks.look()).state === 'running' && !patience.aborted) await sleep(POLL_MS);
   }
 
   /**
-   * After a `systemctl stop` that succeeded, which has waited for its job: the unit is down, so only processes are left to
-   * be asked for. Saves a `systemctl show`, which would be downtime.
+   * After a successful `systemctl stop` the unit is down, so only its processes need checking. This saves the downtime
+   * of a `systemctl show`.
    */
   async #haveEnded(controlGroup: string, known: readonly ProcessIdentity[]): Promise<boolean> {
     const left = await this.#looks.processesOf(controlGroup, null);
@@ -88,14 +88,14 @@ export class UnitEnd {
   }
 
   #overrun(cause: unknown): RuntimeError {
-    const sentence = `${this.#looks.unit} has not stopped within its budget; it is not killed and goes on stopping by itself`;
+    const sentence = `${this.#looks.unit} has not stopped within its timeout; it is not killed and continues to shut down`;
     return new RuntimeError('stop_overrun', sentence, { cause });
   }
 }
 
 /**
- * Under `KillMode=mixed` systemd asks only the main process to stop, and would then kill the others, which the guard
- * forbids. So those are asked too, once, when the main one has ended: nobody else would.
+ * Under `KillMode=mixed` systemd signals only the main process and would then kill the others, which the guard
+ * prevents. So once the main process has exited, this sends the stop signal to each of the others, once.
  */
 function askLeftBehind(
   { activeState, killMode, killSignal }: UnitView,
@@ -114,11 +114,11 @@ function endQuietly(pid: number, signal: number): void {
   try {
     process.kill(pid, signal);
   } catch (error) {
-    if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error; // it has just ended
+    if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error; // it has just exited
   }
 }
 
-/** Settles as the work does, or rejects when the signal aborts first; the work goes on then. */
+/** Settles like `work`, or rejects when the signal aborts first. The work then continues. */
 function endedOrAborted(work: Promise<void>, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     work.then(resolve, reject);

@@ -1,9 +1,9 @@
 import type { UnitView } from './unit-properties.ts';
 
-/** `crashed`: the unit ended by itself, whatever its exit status. `stopped`: somebody stopped it, or it never ran. */
+/** `crashed`: the unit exited by itself, with any status. `stopped`: someone stopped it, or it never ran. */
 export type UnitExit = 'crashed' | 'stopped';
 
-/** The newest of systemd's journal messages about a unit's life. */
+/** systemd's latest lifecycle message about a unit in the journal. */
 export type UnitEvent = 'started' | 'stopped' | 'failed';
 
 /** Results that systemd reaches on its own. It then stops the unit as it would for an operator. */

@@ -2,14 +2,13 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { errnoOf } from '../../agent-error.ts';
 
-/** A folder of units, a drop-in folder in it, a file in that: deeper down systemd reads nothing, and links may go in circles. */
+/** Unit directory, drop-in directory, file. systemd reads no deeper, and symlinks may form loops. */
 const LEVELS = 2;
 
 /**
- * What every unit file and drop-in of the host is now: path, inode and time of its last change. Two equal answers mean
- * that nothing changed between them. By change time, which nobody can set: systemd's own `NeedDaemonReload` goes by
- * modification time and answers `no` when an older file was put back. Synchronous on purpose: some hundred looks at
- * cached inodes take a few milliseconds, and this happens while a node is down.
+ * A fingerprint of all unit files and drop-ins: path, inode and ctime. It uses ctime because that cannot be set;
+ * systemd's `NeedDaemonReload` uses mtime and misses an older file that was restored. It is synchronous because the
+ * node is down meanwhile, and a few hundred stats of cached inodes take only milliseconds.
  */
 export function unitFilesNow(folders: readonly string[]): string {
   return folders.flatMap((folder) => describeTree(folder, LEVELS)).join('\n');

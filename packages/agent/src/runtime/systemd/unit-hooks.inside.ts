@@ -37,7 +37,7 @@ beforeEach(async () => {
 
 const shell = (line: string, timeoutMs = 60_000) => ({ name: 'step', command: ['/bin/sh', '-c', line], timeoutMs });
 
-it('runs a step as the node: its user, folder, environment and sandbox', async () => {
+it('runs a hook with the node’s user, directory, environment and sandbox', async () => {
   const line = 'id -un; pwd; echo "$SAID-$OTHER-$FROM_FILE"; touch {data_dir}/mine; touch /etc/not-mine || exit 7';
   const { output, code, timedOut } = await hooks.run(shell(line), never);
   expect(output.split('\n').slice(0, 3)).toEqual(['nobody', dataDir, 'two words-one-file']);
@@ -46,14 +46,14 @@ it('runs a step as the node: its user, folder, environment and sandbox', async (
   expect((await stat(join(dataDir, 'mine'))).uid).toBe(65534);
 });
 
-it('ends a step whose time is up with all that it started, and not the node', async () => {
+it('kills a hook and its descendants at the timeout, but not the node', async () => {
   const { timedOut } = await hooks.run(shell('sleep 4242 & sleep 4242', 1_000), never);
   expect(timedOut).toBe(true);
   expect((await run('ps', ['-eo', 'args'])).stdout).not.toContain('sleep 4242');
   expect((await run('systemctl', ['is-active', UNIT])).stdout.trim()).toBe('active');
 });
 
-it('ends what an agent that died left of a step, and has nothing to end afterwards', async () => {
+it('kills the hook that a crashed agent left, and is idempotent', async () => {
   const left = hooks.run(shell('sleep 4243'), never);
   await expect.poll(async () => (await run('ps', ['-eo', 'args'])).stdout, { timeout: 30_000 }).toContain('sleep 4243');
   await hooks.end('step');

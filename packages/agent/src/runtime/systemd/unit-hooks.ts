@@ -7,14 +7,14 @@ import { runtimeDirOf } from './manager-scope.ts';
 import type { Systemctl } from './systemctl.ts';
 import { sandboxAssignments, UNIT_SANDBOX } from './unit-sandbox.ts';
 
-/** A step is asked to end, then killed; the client of systemd gets a little longer than that. */
+/** A hook gets this long to exit before it is killed. `systemd-run` gets a little longer. */
 const STOP_SECONDS = 3;
 const CLIENT_MS = 6_000;
 const ASK_MS = 30_000;
-/** Never loaded: shows what a unit that says nothing gets. */
+/** A unit that never exists. Showing it gives systemd's defaults. */
 const UNSAID = 'hoodcloud-says-nothing.service';
 
-/** Runs steps of the vendor as transient units that get the user, environment, sandbox and limits of the node's own unit. */
+/** Runs hooks as transient units with the user, environment, sandbox and limits of the node's unit. */
 export class UnitHooks implements HookRunner {
   readonly #unit: string;
   readonly #places: HookPlaces;
@@ -36,7 +36,7 @@ export class UnitHooks implements HookRunner {
       ...(await this.#sandbox()),
       `RuntimeMaxSec=${timeoutMs}ms`,
       `TimeoutStopSec=${STOP_SECONDS}`,
-      `Description=Step ${name} of the vendor for ${this.#unit}`,
+      `Description=Hook ${name} for ${this.#unit}`,
     ].flatMap((setting) => ['-p', setting]);
     const { user } = this.#systemctl.scope;
     const how = ['--quiet', '--wait', '--pipe', '--collect', '--service-type=exec', `--unit=${hookUnit}`];
@@ -52,7 +52,7 @@ export class UnitHooks implements HookRunner {
       },
       signal,
     );
-    if (end.timedOut) await this.end(name); // the client is gone, its unit isn't
+    if (end.timedOut) await this.end(name); // systemd-run was killed, but its unit is still running
     return { ...end, timedOut: end.timedOut || (end.code !== 0 && performance.now() - began >= timeoutMs) };
   }
 
@@ -67,13 +67,16 @@ export class UnitHooks implements HookRunner {
     return `hoodcloud-hook-${this.#unit.replace(/\.service$/, '')}-${name}.service`;
   }
 
-  /** What the node's unit says otherwise than a unit that says nothing. */
+  /** The settings of the node's unit that differ from systemd's defaults. */
   async #sandbox(): Promise<string[]> {
     const args = ['show', '--no-pager', '-p', UNIT_SANDBOX.join(','), '--', this.#unit, UNSAID];
     const { code, stdout, stderr } = await this.#systemctl.call('systemctl', args, AbortSignal.timeout(ASK_MS));
     const [own, unsaid] = stdout.split('\n\n');
     if (code !== 0 || own === undefined || unsaid === undefined) {
-      throw new RuntimeError('systemd_unreachable', `systemd does not tell how ${this.#unit} is set up: ${stderr}`);
+      throw new RuntimeError(
+        'systemd_unreachable',
+        `could not read the settings of ${this.#unit} from systemd: ${stderr}`,
+      );
     }
     return sandboxAssignments(this.#unit, own, unsaid);
   }

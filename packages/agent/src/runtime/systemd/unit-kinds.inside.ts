@@ -13,7 +13,7 @@ beforeAll(() =>
   ),
 );
 
-/** The whole way of an upgrade as far as the service sees it. */
+/** The service's part of an upgrade. */
 async function stopsAndStarts(): Promise<void> {
   const adapter = await unit.started();
   const before = await adapter.status();
@@ -140,7 +140,7 @@ it('is a user unit: runs under the systemd of its user, is held, and leaves noth
   ).not.toMatch(/unode|hoodcloud/);
 });
 
-it('of a user without linger is refused, since it would end with the last login', async () => {
+it('of a user without linger is refused, since it would stop at logout', async () => {
   unit = await UnitUnderTest.write(
     { service: RUNS, user: 'nobody', unitFolder: '/etc/systemd/user' },
     'nolinger.service',
@@ -181,12 +181,12 @@ it('refuses a transient and a masked unit, by name', async () => {
   });
 });
 
-it('warns of what would bring an old version back, or surprise an upgrade', async () => {
+it('warns of settings that would reinstall an old version or interfere with an upgrade', async () => {
   const service = `ExecStartPre=/usr/bin/cp /usr/bin/sleep %PROGRAM%\nExecStartPre=-/bin/sh -c "curl -o /dev/null https://nowhere.invalid"\nKillMode=process\n${RUNS}`;
   unit = await UnitUnderTest.write({ service, unit: 'OnFailure=rescue.service\nStartLimitAction=reboot' });
   const said = (await unit.adapter().warnings()).join('\n');
   for (const word of [
-    'names %PROGRAM%'.replace('%PROGRAM%', unit.program),
+    'refers to %PROGRAM%'.replace('%PROGRAM%', unit.program),
     'downloads',
     'rescue.service',
     'KillMode=process',

@@ -8,7 +8,7 @@ import { call } from './systemctl.ts';
 import type { UnitEvent } from './unit-exit.ts';
 
 const TIMEOUT_MS = 20_000;
-/** A stack trace of Go fits. */
+/** Enough for a Go stack trace. */
 const TOLD_LINES = 200;
 /** systemd's `MESSAGE_ID`s, from its message catalog. */
 const EVENTS: Readonly<Record<string, UnitEvent>> = {
@@ -28,10 +28,10 @@ export class UnitLog {
   constructor(unit: string, scope: ManagerScope) {
     this.#unit = unit;
     this.#scope = scope;
-    this.#mark = join(scope.bootDir, `${unit}.started`); // lost at a reboot, as its meaning is
+    this.#mark = join(scope.bootDir, `${unit}.started`); // valid only for this boot
   }
 
-  /** Remembers that the unit is about to be started; an agent that is started again still knows it. */
+  /** Records that the unit is about to start. The record survives a restart of the agent. */
   async markStart(): Promise<void> {
     await mkdir(dirname(this.#mark), { recursive: true, mode: 0o755 });
     await writeFile(this.#mark, '');
@@ -50,14 +50,14 @@ export class UnitLog {
     return this.#read(maxLines, invocationId === '' ? [] : [`${field}=${invocationId}`]);
   }
 
-  /** The line by which the program itself said why it ended, since the latest start; undefined when it wrote none. */
+  /** The log line since the latest start that best explains why the node exited; undefined when there is none. */
   async tellingLine(): Promise<string | undefined> {
     const since = await this.#since();
     if (since === null) return undefined;
     return tellingLine(await this.#read(TOLD_LINES, [`--since=@${since}`, ...this.#ofUnit(false)]));
   }
 
-  /** The last that systemd logged of the unit's life in this boot; null when the journal has nothing. */
+  /** systemd's last lifecycle event for the unit in this boot; null when the journal has none. */
   async lastEvent(): Promise<UnitEvent | null> {
     const { user } = this.#scope;
     const unit = user === null ? [`UNIT=${this.#unit}`, '_PID=1'] : [`USER_UNIT=${this.#unit}`, `_UID=${user.uid}`];
@@ -82,7 +82,8 @@ export class UnitLog {
   }
 
   async #read(maxLines: number, filter: readonly string[]): Promise<string[]> {
-    await call('journalctl', ['--sync'], AbortSignal.timeout(TIMEOUT_MS)); // a program that just died may have lines on the way
+    // flush the last lines of a process that just died
+    await call('journalctl', ['--sync'], AbortSignal.timeout(TIMEOUT_MS));
     const options = ['--no-pager', '--quiet', '--boot', '--output=cat', `--lines=${maxLines}`];
     const called = await call('journalctl', [...options, ...filter], AbortSignal.timeout(TIMEOUT_MS));
     if (called.code !== 0) {

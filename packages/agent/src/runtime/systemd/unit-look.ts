@@ -12,7 +12,7 @@ export interface Look {
   readonly state: RuntimeStatus['state'];
 }
 
-/** Looks at one unit, and says in words when it can't be managed at all. */
+/** Reads the state of one unit, and reports when it cannot be managed. */
 export class UnitLooks {
   readonly unit: string;
   readonly #systemctl: Systemctl;
@@ -30,7 +30,7 @@ export class UnitLooks {
     return this.#lookOf(await this.#systemctl.show(this.unit));
   }
 
-  /** A look, and how the unit is set up. @throws RuntimeError `unit_not_loaded` | `systemd_unreachable` */
+  /** The unit's state and settings. @throws RuntimeError `unit_not_loaded` | `systemd_unreachable` */
   async lookAtSettings(): Promise<{ found: Look; settings: UnitSettings }> {
     const { view, settings } = await this.#systemctl.showWhole(this.unit);
     return { found: await this.#lookOf(view), settings };
@@ -49,13 +49,13 @@ export class UnitLooks {
 
   async settings(): Promise<UnitSettings> {
     const [settings] = await this.#systemctl.settings([this.unit]);
-    if (settings === undefined) throw this.#notLoaded('nothing about it');
+    if (settings === undefined) throw this.#notLoaded('unknown');
     return settings;
   }
 
   #notLoaded(loadState: string): RuntimeError {
     const why: Record<string, string> = { 'not-found': 'there is no such unit', masked: 'the unit is masked' };
-    const sentence = `${this.unit} cannot be managed: ${why[loadState] ?? `systemd says ${loadState}`}. Check the unit in the agent's configuration.`;
+    const sentence = `${this.unit} cannot be managed: ${why[loadState] ?? `its load state is ${loadState}`}. Check the unit in the agent's configuration.`;
     return new RuntimeError('unit_not_loaded', sentence);
   }
 }

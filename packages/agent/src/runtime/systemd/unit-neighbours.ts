@@ -8,33 +8,33 @@ import type { UnitSettings } from './unit-settings.ts';
 const POLL_MS = 100;
 const RUNS = ['active', 'activating', 'reloading'];
 
-/** What ran around the unit before it was stopped, each by its unit's name. */
+/** Names of the related units that were active before the stop. */
 interface Around {
-  /** Path, timer and socket units that start it: held back too often, they end as failed (`trigger-limit-hit`). */
+  /** Path, timer and socket units that start it. They fail with `trigger-limit-hit` if the hold blocks them often. */
   readonly triggers: readonly string[];
-  /** Units that systemd stops with it (`Requires=`, `BindsTo=`, `PartOf=`, …), those of theirs included. */
+  /** Units that systemd stops with it (`Requires=`, `BindsTo=`, `PartOf=`, …), transitively. */
   readonly dependents: readonly string[];
 }
 
 const NOTHING: Around = { triggers: [], dependents: [] };
 
 /**
- * Brings back what an upgrade stops beside the unit itself. What ran is remembered on the disk before the stop and
- * forgotten when it runs again, so that a crash in between, or an undo, loses nothing of it.
+ * Restarts the related units that an upgrade stops. They are recorded on disk before the stop and until they run again,
+ * so the list survives a crash or a rollback.
  */
 export class UnitNeighbours {
   readonly #unit: string;
   readonly #systemctl: Systemctl;
   readonly #path: string;
 
-  /** @param path where they are remembered; its folder exists */
+  /** @param path the file that records them; its directory must exist */
   constructor(unit: string, systemctl: Systemctl, path: string) {
     this.#unit = unit;
     this.#systemctl = systemctl;
     this.#path = path;
   }
 
-  /** Remembers what runs now; what an earlier stop of the same change remembered stays. On the disk when it resolves. */
+  /** Durably records the related units that are active, adding to those of an earlier stop in the same upgrade. */
   async remember({ triggeredBy, stoppedWithIt }: UnitSettings): Promise<void> {
     if (triggeredBy.length === 0 && stoppedWithIt.length === 0) return;
     const triggers = (await this.#systemctl.settings(triggeredBy)).filter(isUp).map(({ id }) => id);
@@ -54,7 +54,7 @@ export class UnitNeighbours {
     await this.#startAll(triggers.filter((name) => name.endsWith('.socket')));
   }
 
-  /** Starts all that ran before and waits until it does; one that is held back by a condition is somebody else's matter. */
+  /** Starts the recorded units and waits until they are active. A unit whose condition is not met is skipped. */
   async bringBack(signal: AbortSignal): Promise<void> {
     const { triggers, dependents } = await this.#remembered();
     const all = [...triggers, ...dependents];
@@ -117,12 +117,12 @@ export class UnitNeighbours {
   #notBack(name: string, why: string): RuntimeError {
     return new RuntimeError(
       'neighbour_not_started',
-      `${this.#unit} runs, but ${name}, which ran beside it before the stop, did not come back: ${why}; see \`systemctl status ${name}\``,
+      `${this.#unit} is running, but the related unit ${name}, which was active before the stop, did not start again: ${why}; see \`systemctl status ${name}\``,
     );
   }
 }
 
-/** What cannot be read must not keep the unit itself from starting. */
+/** An unparsable file must not keep the unit itself from starting. */
 function parsed(text: string): Partial<Around> {
   try {
     return JSON.parse(text);

@@ -22,7 +22,7 @@ async function pidsBelow(folder: string): Promise<number[]> {
     const below = entries.filter((entry) => entry.isDirectory()).map((entry) => pidsBelow(join(folder, entry.name)));
     return pids.concat(...(await Promise.all(below)));
   } catch (error) {
-    if (isGone(error)) return []; // a group ends together with its last process
+    if (isGone(error)) return []; // a cgroup is removed when its last process exits
     throw error;
   }
 }

@@ -43,8 +43,8 @@ describe('state of a unit', () => {
 it.each([
   [{ Result: 'exit-code', ExecMainCode: '1', ExecMainStatus: '2' }, 'it exited with code 2'],
   [{ Result: 'exit-code', ExecMainCode: '1', ExecMainStatus: '203' }, 'it could not be executed (status 203/EXEC)'],
-  [{ Result: 'signal', ExecMainCode: '2', ExecMainStatus: '11' }, 'it was ended by signal 11'],
-  [{ Result: 'timeout' }, 'it did not become ready within its start time-out'],
+  [{ Result: 'signal', ExecMainCode: '2', ExecMainStatus: '11' }, 'it was killed by signal 11'],
+  [{ Result: 'timeout' }, 'it did not become ready within its start timeout'],
 ])('describes %o', (values, sentence) => {
   expect(describeEnd(view('failed', values))).toBe(sentence);
 });

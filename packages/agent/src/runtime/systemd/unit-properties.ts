@@ -1,7 +1,7 @@
 import type { RuntimeStatus } from '../runtime-adapter.ts';
 import { namesIn, readProperties } from './unit-values.ts';
 
-/** What is asked of `systemctl show`. It answers in an order of its own, so values are found by name. */
+/** The properties requested from `systemctl show`. It prints them in its own order, so values are found by name. */
 export const UNIT_PROPERTIES = [
   'LoadState',
   'ActiveState',
@@ -30,7 +30,7 @@ export const UNIT_PROPERTIES = [
   'DropInPaths',
 ] as const;
 
-/** One look at a unit, as systemd described it. */
+/** A snapshot of a unit's state, as systemd reported it. */
 export interface UnitView {
   readonly loadState: string;
   readonly activeState: string;
@@ -63,14 +63,14 @@ export interface UnitView {
   readonly killMode: string;
   /** Number of the signal that asks it to stop. */
   readonly killSignal: number;
-  /** The folder that is `/` for its processes; '' when it is the host's. */
+  /** The root directory of its processes; '' when it is the host's. */
   readonly rootDirectory: string;
   readonly invocationId: string;
   /** The unit file and its drop-ins. */
   readonly files: readonly string[];
 }
 
-/** CLD_KILLED and CLD_DUMPED of waitid(2): the main process was ended by a signal. */
+/** CLD_KILLED and CLD_DUMPED of waitid(2): the main process was killed by a signal. */
 const ENDED_BY_SIGNAL = ['2', '3'];
 
 /** Reads the KEY=VALUE lines of `systemctl show`; a property that systemd left out is ''. */
@@ -109,8 +109,8 @@ export function parseUnit(output: string): UnitView {
 }
 
 /**
- * The state of a unit in the words of the adapter's contract. `stopped` is inactive or failed, no job queued and no
- * process left in its cgroup; a unit that waits in auto-restart is not stopped.
+ * Maps a unit's state to the adapter's. `stopped` means inactive or failed, with no queued job and no process left in
+ * its cgroup. A unit that waits in auto-restart is not stopped.
  */
 export function unitState(view: UnitView, processes: number): RuntimeStatus['state'] {
   switch (view.activeState) {
@@ -128,21 +128,21 @@ export function unitState(view: UnitView, processes: number): RuntimeStatus['sta
   }
 }
 
-/** Whether a process of the unit is at work on its start: an `ExecStartPre=`, or a node that has not reported readiness. */
+/** Whether a process of the unit is still starting up: an `ExecStartPre=`, or a node that is not ready yet. */
 export function isActivating(view: UnitView, processes: number): boolean {
   return view.activeState === 'activating' && unitState(view, processes) === 'starting' && processes > 0;
 }
 
-/** Whether the operator wants the unit to run: one that is ending by itself will be started again by its `Restart=`. */
+/** Whether the operator wants the unit to run. One that is exiting by itself counts if `Restart=` will restart it. */
 export function wantedRunning(view: UnitView, state: RuntimeStatus['state']): boolean {
   if (state === 'stopping') return view.activeState === 'deactivating' && !view.jobQueued && view.restartsByItself;
   return state !== 'stopped';
 }
 
-/** How the last main process ended, as an operator would say it. */
+/** Describes how the last main process exited, for the operator. */
 export function describeEnd(view: UnitView): string {
-  if (view.result === 'timeout') return 'it did not become ready within its start time-out';
-  if (view.exitedBySignal) return `it was ended by signal ${view.exitStatus}`;
+  if (view.result === 'timeout') return 'it did not become ready within its start timeout';
+  if (view.exitedBySignal) return `it was killed by signal ${view.exitStatus}`;
   if (view.exitStatus === 203) return 'it could not be executed (status 203/EXEC)';
   return `it exited with code ${view.exitStatus}`;
 }

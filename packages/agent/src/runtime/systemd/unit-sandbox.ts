@@ -16,15 +16,15 @@ const AS_PRINTED = [
 ] as const;
 
 /**
- * What of a unit a step beside it gets, as asked of `systemctl show`. `RuntimeDirectory` is left out on purpose: systemd
- * removes that folder when the step ends, and the node may be running in it.
+ * The unit properties that a hook inherits. `RuntimeDirectory` is omitted on purpose: systemd would remove that
+ * directory when the hook exits, while the node may be using it.
  */
 export const UNIT_SANDBOX: readonly string[] = [...AS_PRINTED, 'EnvironmentFiles', 'BindPaths', 'BindReadOnlyPaths'];
 
 /**
- * `Setting=value` for all that the unit says otherwise than a unit that says nothing.
- * @param own answer of `systemctl show` for the unit
- * @param unsaid its answer for a unit that isn't there
+ * `Setting=value` for each setting of the unit that differs from systemd's default.
+ * @param own output of `systemctl show` for the unit
+ * @param unsaid its output for a unit that does not exist
  */
 export function sandboxAssignments(unit: string, own: string, unsaid: string): string[] {
   const [said, defaults] = [readProperties(own), readProperties(unsaid)];
@@ -32,7 +32,7 @@ export function sandboxAssignments(unit: string, own: string, unsaid: string): s
   const plain = AS_PRINTED.filter(differs).map((key) => `${key}=${said.get(key) ?? ''}`);
   const files = lines(said.get('EnvironmentFiles')).map(environmentFile);
   const binds = ['BindPaths', 'BindReadOnlyPaths'].filter(differs).map((key) => `${key}=${said.get(key) ?? ''}`);
-  // a dynamic user has the name of its unit, and the step is to be the same one
+  // A dynamic user is named after its unit, and the hook must run as the same user.
   const dynamic = said.get('DynamicUser') === 'yes' && !said.get('User');
   return [...plain, ...files, ...binds, ...(dynamic ? [`User=${unit.replace(/\.service$/, '')}`] : [])];
 }

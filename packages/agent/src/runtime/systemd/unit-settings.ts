@@ -1,6 +1,6 @@
 import { namesIn } from './unit-values.ts';
 
-/** What is asked about the set-up of a unit, as opposed to what it does now (`UNIT_PROPERTIES`). */
+/** The properties that describe a unit's configuration. `UNIT_PROPERTIES` describe its current state. */
 export const UNIT_SETTINGS = [
   'Id',
   'LoadState',
@@ -28,7 +28,7 @@ export const UNIT_SETTINGS = [
   ...['RequiredBy', 'RequisiteOf', 'BoundBy', 'ConsistsOf', 'PropagatesStopTo'],
 ] as const;
 
-/** How a unit is set up, as systemd has read it. */
+/** A unit's configuration, as systemd has loaded it. */
 export interface UnitSettings {
   readonly id: string;
   readonly loadState: string;
@@ -42,7 +42,7 @@ export interface UnitSettings {
   readonly refusesManualStop: boolean;
   readonly startTimeout: string;
   readonly stopTimeout: string;
-  /** What would end a job, or act on the whole machine, by `Setting=value`; empty when nothing would. */
+  /** Job timeouts and host-wide actions such as a reboot, as `Setting=value`. */
   readonly drastic: readonly string[];
   readonly killMode: string;
   readonly sendsSigkill: boolean;

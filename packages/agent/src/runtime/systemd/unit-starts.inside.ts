@@ -14,7 +14,7 @@ const refusesTimes = (times: number) =>
 
 it.each([
   ['as often as its chain tolerates', 3, 3, 'StartLimitIntervalSec=0', 'up'],
-  ['oftener than its chain tolerates', 3, 2, 'StartLimitIntervalSec=0', 'down'],
+  ['more often than its chain tolerates', 3, 2, 'StartLimitIntervalSec=0', 'down'],
   ['into its start limit, within what its chain tolerates', 5, 8, 'StartLimitBurst=2\nStartLimitIntervalSec=60', 'up'],
 ])(
   'a node that exits and is restarted %s is %4$s'.replace('%4$s', 'waited for, or not'),
@@ -30,7 +30,7 @@ it.each([
     }
     await expect(start).rejects.toMatchObject({
       code: 'start_failed',
-      message: expect.stringMatching(/restarted it for the 3\. time, 2 are tolerated; it said: found signature/),
+      message: expect.stringMatching(/restarted it 3 times \(the limit is 2\); its output: found signature/),
     });
   },
 );
@@ -57,7 +57,7 @@ it('starts again and again, and after an undo, whatever its start limit has coun
   await unit.adapter().start({ signal: soon(), stableMs: 100 });
 });
 
-it('starts and stops while systemd is told again and again to read its files', async () => {
+it('starts and stops during repeated daemon-reloads', async () => {
   unit = await UnitUnderTest.write({ service: RUNS });
   const adapter = await unit.started();
   await writeFile('/run/reload', '');
@@ -72,14 +72,14 @@ it('starts and stops while systemd is told again and again to read its files', a
   await storm;
 });
 
-it('is starting, and no crash, while its ExecStartPre= works; past its budget it says which setting gives it more', async () => {
+it('is starting, not crashed, while ExecStartPre= runs, and names the setting to raise at the timeout', async () => {
   unit = await UnitUnderTest.write({
     service: `ExecStartPre=/bin/sh -c "while [ ! -e %FOLDER%/migrated ]; do sleep 0.1; done"\nTimeoutStartSec=infinity\n${RUNS}`,
   });
   const adapter = await unit.prepared();
   const started = adapter.start({ signal: soon(), stableMs: 200 });
   await until(async () => (await adapter.status()).state === 'starting');
-  await sleep(1_000); // long enough for the watch to look several times
+  await sleep(1_000); // long enough for several polls
   expect(await adapter.status()).toMatchObject({ state: 'starting', wantedRunning: true, mainPid: null, restarts: 0 });
   await writeFile(join(unit.folder, 'migrated'), '');
   await started;

@@ -30,7 +30,7 @@ const LIMITS = `TimeoutStopSec=1\nTimeoutAbortSec=1\nFinalKillSignal=SIGQUIT\nOO
 WatchdogSec=${RUN_LIMIT}\nRuntimeMaxSec=${RUN_LIMIT}`;
 const SCRIPT = 'Environment=DATA=%FOLDER%/data\nExecStart=/bin/bash %FOLDER%/node.sh';
 
-it('takes the time that it needs to stop, whatever its time-outs, watchdog and run time say', async () => {
+it('takes as long as it needs to stop, whatever its timeouts, watchdog and maximum run time', async () => {
   const service = `Type=notify\nNotifyAccess=all\n${LIMITS}\n${SCRIPT}`;
   const unit = await write({ service });
   await writeFile(join(unit.folder, 'node.sh'), FLUSHES.replace('sleep 3', `sleep ${RUN_LIMIT + 1}`));
@@ -86,7 +86,7 @@ it('does not depend on ExecStopPost=, which may fail, and waits until it has end
   await adapter.start({ signal: soon(), stableMs: 100 });
 });
 
-it('is stopped also when the client never hears of it', async () => {
+it('is stopped even when systemctl never gets a reply', async () => {
   const unit = await write({ service: RUNS });
   const adapter = await unit.started();
   await adapter.hold();
@@ -182,8 +182,8 @@ it('says which unit did not come back with it', async () => {
 });
 
 it.each([
-  ['by hand', 'node'],
-  ['by hand from a kept copy', 'node.bak'],
+  ['manually', 'node'],
+  ['manually from a kept copy', 'node.bak'],
 ])('is not started beside an instance that somebody runs %s on its data', async (_, program) => {
   const unit = await write({ service: RUNS });
   const adapter = await unit.started();
@@ -202,7 +202,7 @@ it.each([
   await adapter.start({ signal: soon(), stableMs: 100 });
 });
 
-it('is told of such an instance before it is stopped, and goes on', async () => {
+it('reports such an instance before the stop, and keeps running', async () => {
   const unit = await write({ service: RUNS });
   const adapter = await unit.started();
   const { mainPid } = await adapter.status();

@@ -6,7 +6,7 @@ import { saveImage } from './saved-image.ts';
 import { savedLayerHasFiles, saveLayer } from './saved-layer.ts';
 import { saveNetworks } from './saved-networks.ts';
 
-/** Saves all that it takes, beside its configuration, to create the container again whatever is pruned from the engine. */
+/** Saves everything besides its configuration that is needed to recreate the container after a prune. */
 export async function saveContents(engine: Engine, kept: KeptBackup, signal: AbortSignal): Promise<void> {
   const { dir, backup } = kept;
   await saveImage(engine, kept, signal);
@@ -15,10 +15,10 @@ export async function saveContents(engine: Engine, kept: KeptBackup, signal: Abo
   if (original !== null) await saveLayer(engine, original, dir);
 }
 
-/** Adds the contents to a backup of release 0.1.0, which relied on the engine to keep the container and its image. */
+/** Adds the contents to a backup of release 0.1.0, which relied on Docker to keep the container and its image. */
 export async function completeBackup(engine: Engine, kept: KeptBackup, signal: AbortSignal): Promise<void> {
   const { dir, backup } = kept;
-  // one without a manifest was never finished, so no swap was made on it
+  // A backup without a manifest was never finished, so no swap depends on it.
   if ((await readBackupManifest(dir).catch(() => 'damaged')) === null) return;
   const before = await stat(dir);
   try {

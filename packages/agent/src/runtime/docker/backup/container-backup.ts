@@ -7,12 +7,12 @@ import { namesInFolder, readTextIfThere } from '../../../host/read-if-there.ts';
 import { BACKUP_FILE_MODE } from '../../../upgrade/backup-manifest.ts';
 import type { ContainerView, ImageView } from '../engine.ts';
 
-/** A container as it was before an attempt, and the image that it was made from: enough to make it anew. */
+/** A container as it was before an attempt, and its image: enough to recreate it. */
 export interface ContainerBackup {
   readonly format: 1;
   readonly container: ContainerView;
   readonly image: ImageView;
-  /** Digest of the image, in the words of `RuntimeStatus`. */
+  /** Digest of the image, as `RuntimeStatus` reports it. */
   readonly imageChecksum: string;
 }
 
@@ -22,7 +22,7 @@ export interface KeptBackup {
   readonly backup: ContainerBackup;
 }
 
-/** The backup with the checksum of its text, so that a damaged one is told from a whole one. */
+/** The backup with a checksum of its text, to detect corruption. */
 interface Sealed {
   readonly checksum: string;
   readonly backup: ContainerBackup;
@@ -30,18 +30,18 @@ interface Sealed {
 
 const NAME = 'container.json';
 
-/** Writes `{backupDir}/container.json`; on disk when it resolves. The backup's manifest comes after it. */
+/** Writes `{backupDir}/container.json` durably. The backup's manifest is written after it. */
 export async function writeContainerBackup(backupDir: string, backup: ContainerBackup): Promise<void> {
   const path = join(backupDir, NAME);
   await explainingHostErrors(`back up to ${backupDir}`, async () => {
     await mkdir(backupDir, { recursive: true, mode: 0o700 });
-    await syncFolder(dirname(backupDir)); // its own name, before anything in it counts
+    await syncFolder(dirname(backupDir)); // the directory entry must be durable before its contents
     const sealed: Sealed = { checksum: sealOf(backup), backup };
     await writeBackupFile(path, sealed);
   });
 }
 
-/** Writes a JSON file of a backup. Only the agent may read it: environment variables and keys are in these. */
+/** Writes a JSON file of a backup. Only the agent may read it, since it may contain secrets. */
 export function writeBackupFile(path: string, content: unknown): Promise<void> {
   const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
   return replaceFile(path, `${JSON.stringify(content)}\n`, { mode: BACKUP_FILE_MODE, ...owner });
@@ -77,11 +77,11 @@ export async function requireContainerBackup(backupDir: string): Promise<Contain
   if (backup !== null) return backup;
   throw new HostError(
     'backup_corrupt',
-    `there is no whole backup of a container in ${backupDir}, so nothing can be restored from it`,
+    `there is no complete container backup in ${backupDir}, so nothing can be restored from it`,
   );
 }
 
-/** All backups in a folder that can be read; a damaged one is of no use to anybody. */
+/** All readable backups in a directory. Damaged ones are skipped. */
 export async function keptBackups(backupRoot: string): Promise<KeptBackup[]> {
   const dirs = (await namesInFolder(backupRoot)).map((name) => join(backupRoot, name));
   const found = await Promise.all(dirs.map(async (dir) => ({ dir, backup: await readableBackup(dir) })));
@@ -103,7 +103,7 @@ function sealOf(backup: ContainerBackup): string {
 }
 
 function corrupt(path: string, cause?: unknown): HostError {
-  return new HostError('backup_corrupt', `the backup ${path} can't be trusted, so nothing is restored from it`, {
+  return new HostError('backup_corrupt', `the backup ${path} is corrupt, so nothing is restored from it`, {
     cause,
   });
 }

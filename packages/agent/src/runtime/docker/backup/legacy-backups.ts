@@ -5,12 +5,12 @@ import { type Instances, madeFor, nameOf } from '../instances.ts';
 import { completeBackup } from './complete-backup.ts';
 import { type KeptBackup, keptBackups } from './container-backup.ts';
 
-/** So long for all exports together; they run beside the agent's other work. */
+/** Timeout for all exports together. They run in the background. */
 const CONVERSION_MS = 3_600_000;
 
 /**
- * Release 0.1.0 kept the old container as `{name}.bak`, which Compose and `docker start` would run beside the node. This
- * moves what a rollback needs of it into its backup and removes it.
+ * Release 0.1.0 kept the old container as `{name}.bak`, which Compose and `docker start` would run alongside the node.
+ * This saves what a rollback needs into the backup, then removes the container.
  */
 export class LegacyBackups {
   readonly #engine: Engine;
@@ -23,7 +23,10 @@ export class LegacyBackups {
     this.#instances = instances;
   }
 
-  /** Runs after any earlier call. Never rejects: a container whose backup cannot be completed stays, and is warned of. */
+  /**
+   * Runs after any earlier call and never rejects. If a backup cannot be completed, its container is kept and
+   * `warnings` reports it.
+   */
   convert(backupRoot: string): Promise<void> {
     this.#latest = this.#latest.then(async () => {
       this.#failure = null;
@@ -63,7 +66,7 @@ export class LegacyBackups {
     return this.#removeSetAside((id, madeByAgent) => madeByAgent || ids.has(id));
   }
 
-  /** Never the last container of the node, which an interrupted swap needs, and none that runs: the operator decides. */
+  /** Keeps the node's last container, which an interrupted swap needs, and leaves running ones to the operator. */
   async #removeSetAside(isOurs: (id: string, madeByAgent: boolean) => boolean): Promise<void> {
     const { name } = this.#instances;
     const here = await this.#engine.container(name);

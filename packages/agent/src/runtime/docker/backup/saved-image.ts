@@ -15,8 +15,8 @@ const NAME = 'image.tar';
 const STAGED_PREFIX = '.upgrade-image-';
 
 /**
- * Exports the backup's image to `{dir}/image.tar`, where no `docker image prune` reaches it. Backups of one image share one
- * file. Does nothing when the file is there, or when the engine no longer has the image.
+ * Exports the backup's image to `{dir}/image.tar`, out of reach of `docker image prune`. Backups of the same image
+ * share one file. Does nothing if the file exists or Docker no longer has the image.
  */
 export async function saveImage(engine: Engine, { dir, backup }: KeptBackup, signal: AbortSignal): Promise<void> {
   const path = join(dir, NAME);
@@ -31,8 +31,8 @@ export async function saveImage(engine: Engine, { dir, backup }: KeptBackup, sig
 }
 
 /**
- * Exports the node's image ahead of its backup, unless a backup has it. A staged upgrade makes its backup when the chain
- * has halted, and must not spend that time on the export.
+ * Exports the node's image in advance, unless a backup has it. A staged upgrade takes its backup after the chain has
+ * halted, and must not spend that time on the export.
  */
 export async function stageImage(engine: Engine, backupRoot: string, id: string, signal: AbortSignal): Promise<void> {
   if ((await savedCopyOf(backupRoot, id)) !== null) return;
@@ -52,9 +52,9 @@ export async function removeStagedImage(backupRoot: string): Promise<void> {
 }
 
 /**
- * Makes sure that the engine has the backup's image, without the network.
- * @returns false when neither the engine nor the backup has it
- * @throws RuntimeError `backup_corrupt` when the archive does not yield the image; the engine checks every layer's digest
+ * Ensures that Docker has the backup's image, without using the network.
+ * @returns false when neither Docker nor the backup has it
+ * @throws RuntimeError `backup_corrupt` when the archive does not yield the image; Docker checks every layer's digest
  */
 export async function loadImage(engine: Engine, { dir, backup }: KeptBackup, signal: AbortSignal): Promise<boolean> {
   const { Image: id, Config } = backup.container;
@@ -115,7 +115,7 @@ async function tryLink(existing: string, path: string): Promise<boolean> {
   return true;
 }
 
-/** By id, so that the archive holds no tag, which loading it would take away from a newer image. */
+/** Exports by id. With a tag in the archive, loading it would take that tag from a newer image. */
 async function exportImage(engine: Engine, id: string, path: string, signal: AbortSignal): Promise<void> {
   const archive = await engine.call(
     `export the image ${id}`,

@@ -7,13 +7,13 @@ import { readBackupFile, writeBackupFile } from './container-backup.ts';
 
 const NAME = 'layer.json';
 const INIT = '/sbin/docker-init';
-/** The engine mounts these into containers, and leaves empty files of their names in the layer. */
+/** Docker mounts these into containers, and leaves empty files with their names in the writable layer. */
 const ENGINE_MOUNTS = ['/etc/hosts', '/etc/hostname', '/etc/resolv.conf', INIT, '/dev', '/proc', '/sys'];
 
-/** Path in the container → its tar archive in base64. Small: a container with more than 1 MB of them is refused. */
+/** Path in the container → its tar archive in base64. It is small, since a container with over 1 MB is refused. */
 type SavedLayer = Readonly<Record<string, string>>;
 
-/** Saves the files that the container has outside its image and its mounts, such as a key that `docker cp` put there. */
+/** Saves the files in the container's writable layer, such as a key added with `docker cp`. */
 export async function saveLayer(engine: Engine, view: ContainerView, dir: string): Promise<void> {
   const files = new ContainerFiles(engine, view);
   const mounts = [...view.Mounts.map(({ Destination }) => Destination), ...Object.keys(view.HostConfig.Tmpfs ?? {})];
@@ -27,7 +27,7 @@ export async function saveLayer(engine: Engine, view: ContainerView, dir: string
     const archive = await files.archive(Path);
     if (archive !== null) saved[Path] = archive.toString('base64');
   }
-  // of a container that was removed meanwhile nothing is found, and the earlier copy is all there is
+  // If the container was removed meanwhile, nothing was read, so keep the earlier copy.
   if ((await engine.container(view.Id)) !== null) await writeBackupFile(join(dir, NAME), saved);
 }
 
@@ -46,7 +46,7 @@ export async function restoreLayer(engine: Engine, containerId: string, dir: str
   }
 }
 
-/** An archive of a directory includes what is mounted below it, so a directory above a mount is left out too. */
+/** A directory's archive includes what is mounted below it, so the ancestors of a mount are skipped too. */
 function withoutMounts(changes: readonly LayerChange[], mounts: readonly string[]): LayerChange[] {
   return changes.filter(
     ({ Path, Kind }) =>

@@ -7,7 +7,7 @@ import { readBackupFile, writeBackupFile } from './container-backup.ts';
 
 const NAME = 'networks.json';
 
-/** Saves the definitions of the container's networks: `compose down` and `network prune` remove those of a stopped one. */
+/** Saves the definitions of the container's networks, which `compose down` and `network prune` remove once it stops. */
 export async function saveNetworks(engine: Engine, view: ContainerView, dir: string): Promise<void> {
   const networks = await Promise.all(endpointsOf(view).map(([name]) => engine.network(name)));
   await writeBackupFile(
@@ -36,9 +36,9 @@ export async function restoreNetworks(engine: Engine, view: ContainerView, dir: 
   };
 }
 
-/** Whether a network of a stopped container was removed, so that the engine would refuse to start it. */
+/** Whether a network of a stopped container was removed, so that Docker would refuse to start it. */
 export async function hasLostNetwork(engine: Engine, view: ContainerView): Promise<boolean> {
-  // the default bridge cannot be removed, and gets a new id with each start of the engine
+  // The default bridge cannot be removed, and gets a new id each time Docker starts.
   const own = endpointsOf(view).filter(([name]) => name !== 'bridge' && name !== 'podman');
   const networks = await Promise.all(own.map(([name]) => engine.network(name)));
   return networks.includes(null);
@@ -50,7 +50,7 @@ async function createFromBackup(engine: Engine, name: string, dir: string): Prom
   if (saved === undefined) return null;
   const { Name, Driver, Internal, Attachable, EnableIPv6, IPAM, Options, Labels } = saved;
   const definition = { Name, Driver, Internal, Attachable, EnableIPv6, IPAM, Options, Labels, CheckDuplicate: true };
-  const created = await engine.call(`make the network ${name}`, null, (docker) => docker.createNetwork(definition));
+  const created = await engine.call(`create the network ${name}`, null, (docker) => docker.createNetwork(definition));
   return created.id;
 }
 

@@ -22,9 +22,9 @@ const DATA_AT = {
   '/own-anonymous': 'an anonymous volume by `--volume`',
   '/nameless': 'an anonymous volume by `--mount`',
   '/named': 'a named volume',
-  '/rw': 'a folder of the host',
-  '/slave': 'a folder of the host, with propagation',
-  '/mounted': 'a folder of the host by `--mount`',
+  '/rw': 'a host directory',
+  '/slave': 'a host directory, with propagation',
+  '/mounted': 'a host directory by `--mount`',
   '/shared': 'an anonymous volume of another container by `--volumes-from`',
   '/shared-too': 'a named volume of another container by `--volumes-from`',
 };
@@ -45,7 +45,7 @@ describe.skipIf(!dockerAvailable())('a container that uses nearly every option o
     return lab.host.sh(`docker ${verb} --name ${name} ${words.join(' ')} ${lab.v1} ${command}`);
   };
 
-  it('every option that docker run knows is covered, or it is said why not', async () => {
+  it('every option of docker run is covered, or has a reason why not', async () => {
     const help = await lab.host.must('docker', 'run', '--help');
     const known = [...help.matchAll(/^ +(?:-\w, )? *(--[a-z0-9-]+)/gm)].map(([, option]) => option);
     const covered = [ON_A_NETWORK, ON_THE_BRIDGE, ON_THE_HOST, ...Object.values(NOT_STARTED)]
@@ -56,7 +56,7 @@ describe.skipIf(!dockerAvailable())('a container that uses nearly every option o
     expect(known.filter((option) => option !== undefined && !listed.has(option))).toEqual([]);
   });
 
-  /** Writes to every mount of the container; answers how to read it back. */
+  /** Writes to every mount of the container. Returns a function that reads the data back. */
   const writeData = async (container: string) => {
     const lines = Object.keys(DATA_AT).map(
       (path) => `[ ! -d ${path} ] || { echo at ${path} >${path}/data; echo ${path}; }`,
@@ -87,7 +87,7 @@ describe.skipIf(!dockerAvailable())('a container that uses nearly every option o
     await lab.engine.getContainer('full').remove({ force: true, v: true });
   });
 
-  it('made by Compose and changed by hand has the same clone, and Compose still knows it', async () => {
+  it('created by Compose and changed manually has the same clone, which Compose still recognizes', async () => {
     const project = new ComposeProject(lab.host);
     await project.up(lab.v1);
     await project.changeByHand();

@@ -10,10 +10,10 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { refusalsOnHost } from '../refusals-on-host.ts';
 import { differencesNow, imageOf, inspectOf, swap } from './testing/fidelity-lab.ts';
 
-/** What Podman's own inspect may say anew of a clone: ids, times, the image, and addresses that it hands out. */
+/** What may differ in Podman's native inspect result of a clone: ids, times, the image and assigned addresses. */
 const MAY_DIFFER =
   /^(Created|State\.(Pid|ConmonPid|StartedAt)|Image|Image(Digest|Name)|Config\.Image|GraphDriver\.Data\..*|NetworkSettings\..*(IPAddress|MacAddress|SandboxKey)|Config\.Annotations\..*Created)$/;
-/** What Docker's API has no word for, so that it can't be carried through it: told to operators. */
+/** Settings that Docker's API lacks, so the clone cannot copy them. They are documented. */
 const NO_WORD_FOR = /^Config\.(CreateCommand|Umask|sdNotifyMode)/;
 /** Two names of one log driver. */
 const SAME_DRIVER = /^HostConfig\.LogConfig\.Type$/;
@@ -39,7 +39,7 @@ describe.skipIf(!dockerAvailable())('a container of Podman, through its Docker-c
   });
   afterAll(() => lab?.clean());
 
-  /** Podman's own inspect; the container's id is told as ID. */
+  /** Podman's native inspect result, with the container's id replaced by ID. */
   const own = async (): Promise<object> => {
     const text = await host.must('podman', 'inspect', 'node');
     const { Id } = JSON.parse(text)[0] as { Id: string };
@@ -69,7 +69,7 @@ describe.skipIf(!dockerAvailable())('a container of Podman, through its Docker-c
     await vi.waitFor(async () => expect(await version()).toBe('v2\n'), { timeout: 30_000 });
   });
 
-  it('is refused before the stop with a restart policy: Podman can’t set it aside', async () => {
+  it('is refused before the stop if it has a restart policy, which Podman cannot disable', async () => {
     await host.must('podman', 'create', '--name', 'always', '--restart', 'always', images.v1);
     const always = await inspectOf(engine, 'always');
     await expect(engine.getContainer('always').update({ RestartPolicy: { Name: 'no' } })).rejects.toThrow('404');
@@ -81,7 +81,7 @@ describe.skipIf(!dockerAvailable())('a container of Podman, through its Docker-c
   });
 });
 
-/** Paths of all leaves that differ; the order of a list says nothing. */
+/** Paths of all leaves that differ, ignoring the order of lists. */
 function differing(path: string, one: unknown, other: unknown): string[] {
   const [was, is] = [sorted(one), sorted(other)];
   if (JSON.stringify(was) === JSON.stringify(is)) return [];

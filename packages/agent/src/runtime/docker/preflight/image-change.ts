@@ -4,15 +4,13 @@ import { operatorsConfig } from '../clone-config.ts';
 import { commandOf, inlineScript, withoutLaunchers, wordsOf } from '../command-line.ts';
 import type { ContainerConfig, ContainerInspect, ImageInspect } from '../container-inspect.ts';
 
-/** What the node's container runs once it is cloned with another image, by the engine's rules for merging. Pure. */
+/** The command that the node's container runs once it is cloned with another image, by Docker's merge rules. Pure. */
 export function commandWith(node: ContainerInspect, present: ImageInspect, next: ImageInspect): readonly string[] {
   const own: ContainerConfig = operatorsConfig(node, present);
   return commandOf(own.Entrypoint === undefined ? { ...next.Config, ...own } : own);
 }
 
-/**
- * The program, scripts and files that the operator's own part of the command names, and that the clone will name too. Pure.
- */
+/** The executable, scripts and files named in the operator's part of the command, which the clone keeps. Pure. */
 export function namedFiles(node: ContainerInspect, present: ImageInspect, next: ImageInspect): string[] {
   const own = commandOf(operatorsConfig(node, present));
   const command = commandWith(node, present, next);
@@ -52,7 +50,7 @@ function programOf(command: readonly string[]): string | undefined {
 }
 
 /**
- * The numeric id of a container's `User` (`name`, `uid`, either with `:group`); null for a name that is not in the file.
+ * The uid for a container's `User` (`name` or `uid`, optionally with `:group`); null for an unknown name.
  * @param passwd the container's `/etc/passwd`
  */
 export function uidOf(user: string, passwd: string): number | null {

@@ -6,7 +6,7 @@ import { parsePinned } from '../image-reference.ts';
 import { nameOf } from '../instances.ts';
 import { looksLikeWrapper, namedFiles, replacedEntrypoint, uidOf } from './image-change.ts';
 
-/** A container and the image that it is made from. */
+/** A container and its image. */
 export interface Side {
   readonly container: ContainerView;
   readonly image: ImageView;
@@ -16,7 +16,7 @@ const WRAPPER_ADVICE =
   'Build your image on top of the new release, push it to a registry and name it in the manifest; or mount the wrapper into the container and set it as the entrypoint there.';
 
 /**
- * That the node keeps its user and its wrapper under the new image.
+ * Checks that the node keeps its user and its wrapper under the new image.
  * @param next the placeholder: the node's clone with the new image and the node's mounts
  * @throws RuntimeError `wrapper_dropped` | `user_changed`, with every reason in the message
  */
@@ -69,7 +69,7 @@ async function changedUser(present: Side, next: Side, files: Files): Promise<str
   const [was, will] = await Promise.all([resolveUser(before, files.present), resolveUser(after, files.next)]);
   if (was === null || was === will) return null;
   const target = will === null ? `${after}, a user that it does not have` : describeUser(after, will);
-  // a user that is written exactly like the image's own cannot be told from an inherited one
+  // A user that is written exactly like the image's own is indistinguishable from an inherited one.
   const pinned = before === `${was}:${was}` ? `${was}` : `${was}:GID`;
   return `Container ${nameOf(present.container)} runs as ${describeUser(before, was)}, and the new image would run it as ${target}, so its files would have the wrong owner. To keep the user, recreate the container with --user ${pinned} (Compose: user: "${pinned}") and retry. To change it, stop the node, chown its data, and recreate it with the new user first.`;
 }

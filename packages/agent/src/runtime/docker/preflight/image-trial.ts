@@ -12,7 +12,7 @@ import { TRIAL_LABEL } from '../instances.ts';
 import { NOT_RUN, runContainer } from '../run-container.ts';
 import { looksLikeWrapper } from './image-change.ts';
 
-/** The engine's init exits with 1 when the kernel refuses the program: its loader is missing, or it is for another CPU. */
+/** Docker's init exits with 1 when the kernel refuses the binary: its loader is missing, or it is for another CPU. */
 const EXEC_FAILED = /\bexec .*(no such file or directory|exec format error|permission denied)\s*$/m;
 
 /** An image and the program in it that a trial run starts. */
@@ -22,8 +22,9 @@ export interface TrialSubject {
 }
 
 /**
- * The node's program in an image, without the node's arguments: the image's own entrypoint, since the operator's may need
- * the mounts, and the first word of the command when that is a program too (`docker-entrypoint.sh bitcoind`).
+ * The node's executable in an image, without its arguments. This is the image's own entrypoint, since the operator's
+ * may need the mounts, plus the first word of the command if that is an executable too (`docker-entrypoint.sh
+ * bitcoind`).
  * @param command what the node's container runs, or would run, with this image
  */
 export async function trialSubject(
@@ -46,8 +47,8 @@ export async function trialSubject(
 }
 
 /**
- * Runs a new image for a moment before the node is stopped, as `{name}.trial`: with the node's user and environment, but
- * without a network and without any mount, so that it finds neither data nor keys.
+ * Briefly runs a new image as `{name}.trial` before the node is stopped. It has the node's user and environment but no
+ * network and no mounts, so it cannot reach data or keys.
  */
 export class ImageTrial {
   readonly #engine: Engine;
@@ -59,8 +60,8 @@ export class ImageTrial {
   }
 
   /**
-   * An image may need its mounts even to print its version. So a failure counts only when the node's present image does not
-   * fail in the same way.
+   * An image may need its mounts even to print its version, so a failure counts only when the node's current image does
+   * not fail in the same way.
    * @throws RuntimeError `not_executable` | `dry_start_failed`
    */
   async require(
@@ -115,7 +116,7 @@ export class ImageTrial {
     };
     await this.remove();
     try {
-      const { id } = await this.#engine.call(`make the container ${this.#name}`, null, (docker) =>
+      const { id } = await this.#engine.call(`create the container ${this.#name}`, null, (docker) =>
         docker.createContainer(create),
       );
       const end = await runContainer(this.#engine, { id, what: 'the trial run', timeoutMs }, signal);
@@ -127,7 +128,7 @@ export class ImageTrial {
   }
 }
 
-/** The engine reports a fatal signal as an exit code. */
+/** Docker reports a fatal signal as an exit code. */
 function asOfProcess(end: CommandEnd): CommandEnd {
   if (end.code === null || end.code === 0) return end;
   if (EXEC_FAILED.test(end.output)) return { ...end, code: NOT_RUN };

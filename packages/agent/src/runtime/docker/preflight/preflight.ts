@@ -20,7 +20,7 @@ export interface PreflightParts {
   readonly backupRoot: string | null;
 }
 
-/** Everything that can be known of a swap before the node is stopped. */
+/** The checks of a swap that can run before the node is stopped. */
 export class Preflight {
   readonly #parts: PreflightParts;
   readonly #trial: ImageTrial;
@@ -30,11 +30,11 @@ export class Preflight {
     this.#trial = new ImageTrial(parts.engine, parts.name);
   }
 
-  /** That a clone of the container would lose nothing. */
+  /** Checks that a clone of the container would lose nothing. */
   async requireReplaceable(container: ContainerView, signal: AbortSignal): Promise<void> {
     const { engine, name } = this.#parts;
     const oldImage = await engine.image(container.Image);
-    const refusals = await engine.call(`look what ${name} would lose`, signal, (docker) =>
+    const refusals = await engine.call(`check whether ${name} can be replaced`, signal, (docker) =>
       refusalsOnHost(docker, { container, oldImage }),
     );
     const [first] = refusals;
@@ -43,8 +43,9 @@ export class Preflight {
   }
 
   /**
-   * That the engine accepts the clone, the node keeps its user and its wrapper, and the image's program runs on this host.
-   * Of a rollback only the first: its image has run here, and what it changes back must not stand in its way.
+   * Checks that Docker accepts the clone, that the node keeps its user and its wrapper, and that the image's binary
+   * runs on this host. A rollback gets only the first check: its image has run here, and reverting a change must not
+   * block it.
    * @param node the container as it is now
    */
   async requireImage(

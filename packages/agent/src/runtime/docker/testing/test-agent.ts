@@ -26,13 +26,13 @@ export interface CommandOptions {
   readonly at?: Readonly<Record<string, () => Promise<unknown>>>;
 }
 
-/** Runs a shell command on this host, against this host's engine. @returns its output */
+/** Runs a shell command on this host, against this host's Docker. @returns its output */
 export async function sh(script: string): Promise<string> {
   const env = { ...process.env, DOCKER_HOST: `unix://${SOCKET}` };
   return (await promisify(execFile)('sh', ['-ec', script], { env })).stdout.trim();
 }
 
-/** The agent of one container without a control plane: handler, executor, records and adapter, restarted for each call. */
+/** The agent of one container, without a control plane. It is restarted for each call. */
 export class TestAgent {
   readonly #name: string;
   readonly #folder: string;

@@ -21,7 +21,7 @@ import { LABEL_PREFIX } from '../instances.ts';
 export const SOCKET = '/run/docker.sock';
 const SERVICE = 'CONFORMANCE_SERVICE';
 
-/** The engine as tests see it, not through the adapter. */
+/** Direct access to Docker, bypassing the adapter. */
 export const docker = new Docker({ socketPath: SOCKET });
 
 export interface TestContainer extends ConformanceService {
@@ -30,7 +30,7 @@ export interface TestContainer extends ConformanceService {
   readonly adapter: (engine?: Engine) => DockerAdapter;
 }
 
-/** A registry of this host; 127.0.0.0/8 needs no TLS for the engine. */
+/** A registry on this host. Docker requires no TLS for 127.0.0.0/8. */
 export async function startRegistry(credentials = false): Promise<TestRegistry> {
   const folder = await mkdtemp('/var/tmp/registry-');
   const registry = new TestRegistry({ folder, listenAt: '127.0.0.1', credentials });
@@ -40,7 +40,7 @@ export async function startRegistry(credentials = false): Promise<TestRegistry> 
 
 let containers = 0;
 
-/** A container that an operator made from an image that runs; not started. `more` is laid over its `HostConfig`. */
+/** A container as an operator would create it, not started. `more` overrides its `HostConfig`. */
 export async function makeContainer(
   registry: TestRegistry,
   more: Docker.ContainerCreateOptions['HostConfig'] = {},
@@ -116,7 +116,7 @@ export async function release(
   return { name: 'node', url, checksum: parsePinned(url)?.digest ?? '', member: null };
 }
 
-/** Found by looking at every process of the host, not through the engine: the first ones of a container of this service. */
+/** The main processes of this service's containers, found by scanning the host rather than asking Docker. */
 async function mainPidsOf(name: string): Promise<number[]> {
   const pids = (await readdir('/proc')).filter((entry) => /^\d+$/.test(entry)).map(Number);
   const ours = await Promise.all(pids.map((pid) => isMainOf(pid, name)));
@@ -131,7 +131,7 @@ async function isMainOf(pid: number, name: string): Promise<boolean> {
     const isFirst = /^NSpid:.*\t1$/m.test(status ?? '') && !/^State:\tZ/m.test(status ?? '');
     return isFirst && (environment ?? '').split('\0').includes(`${SERVICE}=${name}`);
   } catch (error) {
-    if (errnoOf(error) === 'ENOENT' || errnoOf(error) === 'ESRCH') return false; // it has ended meanwhile
+    if (errnoOf(error) === 'ENOENT' || errnoOf(error) === 'ESRCH') return false; // it has exited
     throw error;
   }
 }

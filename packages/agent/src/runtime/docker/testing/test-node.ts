@@ -20,7 +20,7 @@ export interface NodeImage {
   readonly files?: Readonly<Record<string, string>>;
 }
 
-/** Pushes `noded:VERSION`. Its node logs its version and its config when it starts, and exits with N on `/data/exit-N`. */
+/** Pushes `noded:VERSION`. Its node logs its version and config at start, and exits with N on `/data/exit-N`. */
 export async function nodeImage(
   registry: TestRegistry,
   version: string,
@@ -46,7 +46,7 @@ done
   return { name: NODE, url, checksum: parsePinned(url)?.digest ?? '', member: null };
 }
 
-/** The directories and the agent of a node whose container the test creates, on an engine that has no other containers. */
+/** The directories and the agent of a node whose container the test creates, on a host without other containers. */
 export class TestNode {
   readonly folder: string;
   readonly agent: TestAgent;
@@ -77,7 +77,7 @@ export class TestNode {
     return (await sh(`cat ${this.folder}/data/starts`)).split('\n');
   }
 
-  /** `NAME STATE` of every container of the engine. */
+  /** `NAME STATE` of every container. */
   async containers(): Promise<string[]> {
     return (await docker.listContainers({ all: true }))
       .map(({ Names, State }) => `${Names[0]?.slice(1)} ${State}`)

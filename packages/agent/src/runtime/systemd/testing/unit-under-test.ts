@@ -27,7 +27,7 @@ interface Written {
   readonly installPath?: string;
 }
 
-/** A unit of the host that a test runs in, prepared by an adapter; the program is a copy of `sleep` in a folder of its own. */
+/** A unit on the test's host, prepared by an adapter. Its binary is a copy of `sleep` in its own directory. */
 export class UnitUnderTest {
   readonly name: string;
   readonly folder: string;
@@ -97,7 +97,7 @@ export class UnitUnderTest {
 
   async remove(): Promise<void> {
     await this.adapter().leave();
-    await systemctl('kill', '--signal=SIGKILL', this.name).catch(() => undefined); // most have ended by themselves
+    await systemctl('kill', '--signal=SIGKILL', this.name).catch(() => undefined); // most have already exited
     await rm(this.folder, { recursive: true, force: true });
   }
 

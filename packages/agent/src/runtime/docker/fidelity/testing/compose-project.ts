@@ -6,13 +6,13 @@ const FILE = '/srv/compose/docker-compose.yml';
 /** The container that the project makes. */
 export const COMPOSE_CONTAINER = 'compose_node_1';
 
-/** What somebody changes by hand afterwards, which no file knows of. */
+/** Manual changes made later, which are in no Compose file. */
 export const CHANGED_BY_HAND: readonly CoveredOption[] = [
   { option: 'docker update', arguments: ['--cpuset-mems=0'], shownIn: 'HostConfig.CpusetMems' },
   { option: 'docker network connect', arguments: ['--alias=later', 'second-net'], shownIn: 'Networks.second-net' },
 ];
 
-/** A Compose project with one service that uses every covered option that the format (2.4) has a word for. */
+/** A Compose project with one service that uses every covered option that format 2.4 supports. */
 export class ComposeProject {
   readonly #host: Host;
 

@@ -3,9 +3,9 @@ export interface CoveredOption {
   /** As `docker run --help` names it. */
   readonly option: string;
   readonly arguments: readonly string[];
-  /** Where the inspect shows it; what it says is compared raw. */
+  /** The field of the inspect result that shows it. Its raw value is compared. */
   readonly shownIn: string;
-  /** The same in a Compose file (format 2.4); left out where the format has no word for it. */
+  /** The equivalent in a Compose file; omitted where format 2.4 has none. */
   readonly compose?: Readonly<Record<string, unknown>>;
 }
 
@@ -15,7 +15,7 @@ export const GROUP = 'GROUP';
 /** In the Compose file as a part of another option's entry. */
 const WITHIN = {};
 
-/** Surroundings that the containers refer to, made before them, as a script for the host. */
+/** A host script that creates the networks, volumes and files that the containers use. */
 export const SURROUNDINGS = `
 mkdir -p /srv/ro /srv/rw /srv/slave /srv/mount
 docker network create --subnet 10.91.0.0/24 --ipv6 --subnet fd00:91::/64 chain-net
@@ -150,23 +150,23 @@ export const NOT_STARTED: Readonly<Record<string, readonly CoveredOption[]>> = {
 
 /** Options that leave no trace in a container, or can't be had on the test machine, and why. */
 export const NOT_COVERED: Readonly<Record<string, string>> = {
-  '--attach': 'of the client only',
+  '--attach': 'affects only the client',
   '--cidfile': 'a file that the client writes once',
-  '--detach': 'of the client only',
-  '--detach-keys': 'of the client only',
-  '--disable-content-trust': 'of the client only',
-  '--help': 'of the client only',
-  '--name': 'the clone’s name is the container’s in every case',
-  '--pull': 'of the client only',
-  '--sig-proxy': 'of the client only',
-  '--platform': 'chooses the image, which the manifest does here',
-  '--rm': 'refused before the stop: nothing could be put back',
+  '--detach': 'affects only the client',
+  '--detach-keys': 'affects only the client',
+  '--disable-content-trust': 'affects only the client',
+  '--help': 'affects only the client',
+  '--name': 'the clone always has the container’s name',
+  '--pull': 'affects only the client',
+  '--sig-proxy': 'affects only the client',
+  '--platform': 'selects the image, which the manifest does instead',
+  '--rm': 'refused before the stop, because a rollback would be impossible',
   '--isolation': 'Windows only',
-  '--blkio-weight': 'the test machine’s kernel can’t; carried like every field of HostConfig',
-  '--cpu-rt-period': 'the test machine’s kernel can’t; carried like every field of HostConfig',
-  '--cpu-rt-runtime': 'the test machine’s kernel can’t; carried like every field of HostConfig',
-  '--kernel-memory': 'the test machine’s kernel can’t; gone from newer engines',
-  '--storage-opt': 'needs a quota on the engine’s file system; carried like every field of HostConfig',
+  '--blkio-weight': 'unsupported by the test machine’s kernel; copied like every field of HostConfig',
+  '--cpu-rt-period': 'unsupported by the test machine’s kernel; copied like every field of HostConfig',
+  '--cpu-rt-runtime': 'unsupported by the test machine’s kernel; copied like every field of HostConfig',
+  '--kernel-memory': 'unsupported by the test machine’s kernel; removed from newer Docker versions',
+  '--storage-opt': 'needs a quota on Docker’s file system; copied like every field of HostConfig',
 };
 
 function one(option: string, value: string, shownIn: string, compose?: CoveredOption['compose']): CoveredOption {

@@ -16,7 +16,7 @@ const IMAGE = {
   ExposedPorts: { '8080/tcp': {} },
 };
 
-/** One host with an engine, the images `v1` and `v2` there, and what containers refer to. */
+/** A Docker host with the images `v1` and `v2` and the resources that containers use. */
 export interface FidelityLab {
   readonly lab: DockerLab;
   readonly host: Host;
@@ -26,7 +26,7 @@ export interface FidelityLab {
   readonly v2: string;
 }
 
-/** An engine with the image that containers are made from and the one that they get. */
+/** Creates a Docker host with the old and the new image. */
 type Engines = Pick<FidelityLab, 'engine' | 'v1' | 'v2'>;
 
 export async function createFidelityLab(): Promise<FidelityLab> {
@@ -49,7 +49,7 @@ export async function imageOf(engine: Docker, image: string): Promise<ImageInspe
   return (await engine.getImage(image).inspect()) as unknown as ImageInspect;
 }
 
-/** Puts a clone with another image in a container's place, as an upgrade does; starts it when the old one ran. */
+/** Replaces a container by a clone with another image, as an upgrade does. Starts it if the old one was running. */
 export async function swap({ engine, v1, v2 }: Engines, name: string): Promise<ContainerInspect> {
   const before = await inspectOf(engine, name);
   const clone = cloneOf({ container: before, oldImage: await imageOf(engine, v1), image: v2 });

@@ -12,7 +12,7 @@ import {
 
 /** What a run showed of one way to get a container onto a new image. */
 export interface Outcome {
-  /** As `cloneDifferences` tells them. */
+  /** As `cloneDifferences` reports them. */
   readonly differences: readonly string[];
   /** For each path with a mount: whether data written there before could be read afterwards. */
   readonly data: Readonly<Record<string, 'kept' | 'lost'>>;
@@ -28,10 +28,12 @@ export interface Outcomes {
 export function fidelityPage(outcomes: Outcomes, dataAt: Readonly<Record<string, string>>): string {
   return `# What an upgrade keeps of a container
 
-Written by \`packages/agent/src/runtime/docker/fidelity/fidelity.host.test.ts\` from what a run showed; don't edit it. A container
-with the option was put onto a new image: by the agent's clone, once made by \`docker run\` and once by Compose, and, side by side, by
-\`docker-compose up -d\` (1.29) with the new image in the file. "Kept" means: the raw inspect says the same, and processes in the
-container see the same. "–": the Compose file doesn't have it; its format (2.4) has no word for it, or it excludes another option.
+Generated from a run of \`packages/agent/src/runtime/docker/fidelity/fidelity.host.test.ts\`. Do not edit.
+
+The test moves a container with each option to a new image in three ways: the agent clones a container created by
+\`docker run\`, the agent clones one created by Compose, and \`docker-compose up -d\` (1.29) recreates it from a file with
+the new image. "Kept" means that the raw \`docker inspect\` output and the view from inside the container are unchanged.
+"–" means that the Compose file omits the option, because format 2.4 lacks it or it conflicts with another option.
 
 option | shown in | clone, plain | clone, Compose | \`docker-compose up -d\`
 --- | --- | --- | --- | ---
@@ -41,7 +43,7 @@ ${options(ON_THE_HOST, outcomes)}
 ${options(CHANGED_BY_HAND, outcomes)}
 ${options(Object.values(NOT_STARTED).flat(), outcomes)}
 
-The last ${Object.values(NOT_STARTED).flat().length} were made and compared but not started: the test machine forbids it or has no such hardware.
+The last ${Object.values(NOT_STARTED).flat().length} were created and compared but not started, because the test machine forbids them or lacks the hardware.
 
 ${besides(outcomes.composeUp)}
 
@@ -58,19 +60,20 @@ ${Object.entries(dataAt)
   )
   .join('\n')}
 
-A tmpfs is empty after every stop, an upgrade's too. What a container wrote outside its mounts ends with it; more than 1 MB there, temporary
-files and logs left out, refuses the upgrade.
+A tmpfs is empty after every stop, including that of an upgrade. Files written outside the mounts are lost with the
+container. The agent refuses the upgrade if they exceed 1 MB, not counting temporary files and logs.
 
 ## What may differ
 
 ${MAY_DIFFER.map(({ paths, why }) => `- ${paths.map((path) => `\`${path}\``).join(', ')}: ${why}`).join('\n')}
-- what both images set themselves (environment, command, labels …) changes with the image; what you set stays
+- image defaults (environment, command, labels …) change with the image; your own settings are kept
 
 ## Podman
 
-Through the socket of Debian's Podman (4.3) the clone is the same too, in both of its inspects (\`podman.host.test.ts\`), except what Docker's
-API has no word for: the umask (\`--umask\`), the notify mode (\`--sdnotify\`) and the command line that \`podman generate\` repeats.
-Podman can't change a container's restart policy; a container that has one is refused before the stop: use \`--restart=no\` and a systemd unit.
+With Debian's Podman (4.3), the clone also matches in both the Docker-compatible and the native inspect output
+(\`podman.host.test.ts\`). The exceptions are settings that Docker's API lacks: the umask (\`--umask\`), the notify mode
+(\`--sdnotify\`) and the command line that \`podman generate\` repeats. Podman cannot change a restart policy, so a
+container that has one is refused before the stop. Use \`--restart=no\` and a systemd unit.
 
 ## Options that are not in the table
 
@@ -90,7 +93,7 @@ function options(covered: readonly CoveredOption[], { plain, compose, composeUp 
         ...[compose, composeUp].map((way) => (triedByCompose ? kept(way, option) : '–')),
       ];
       const words = option.arguments.join(' ').replace(`/${GROUP}`, '');
-      const shown = byHand ? `\`${option.option} ${words}\` later, by hand` : `\`${words}\``;
+      const shown = byHand ? `\`${option.option} ${words}\` run manually later` : `\`${words}\``;
       return `${shown} | \`${option.shownIn}\` | ${cells.join(' | ')}`;
     })
     .join('\n');
@@ -99,8 +102,8 @@ function options(covered: readonly CoveredOption[], { plain, compose, composeUp 
 /** What came besides the options. */
 function besides({ differences }: Outcome): string {
   const told = differences.filter(isBesides);
-  if (told.length === 0) return '`docker-compose up -d` changed nothing besides.';
-  return `Besides, \`docker-compose up -d\` changed:\n\n${told.map((line) => `- ${code(line)}`).join('\n')}`;
+  if (told.length === 0) return '`docker-compose up -d` changed nothing else.';
+  return `\`docker-compose up -d\` also changed:\n\n${told.map((line) => `- ${code(line)}`).join('\n')}`;
 }
 
 function isBesides(line: string): boolean {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 
-/** What random containers may refer to; all of it exists on the engine before the first one is made. */
+/** Resources that random containers may use. They exist before the first container is created. */
 export interface Surroundings {
   /** A user-defined network with subnet 10.90.0.0/24, and another one. */
   readonly network: string;
@@ -182,7 +182,7 @@ function networks({ network, otherNetwork, neighbour }: Surroundings): fc.Arbitr
   return fc.oneof(fc.constant({ config: {}, joins: [] }), userDefined, bridge, solitary);
 }
 
-/** Any container that the engine makes; combinations that it refuses are left out by `isPossible`. */
+/** Any container that Docker accepts. `isPossible` excludes the combinations that it refuses. */
 export function randomContainer(surroundings: Surroundings): fc.Arbitrary<RandomContainer> {
   return fc
     .record({ config, command, hostConfig, limits, mounts: mounts(surroundings), network: networks(surroundings) })
@@ -203,7 +203,7 @@ export function randomContainer(surroundings: Surroundings): fc.Arbitrary<Random
     .map(possible);
 }
 
-/** Takes out what the engine refuses together with the rest. */
+/** Removes the options that Docker refuses in combination with the rest. */
 function possible({ body, joins }: RandomContainer): RandomContainer {
   const HostConfig = { ...(body.HostConfig as Record<string, unknown>) };
   const { Memory, MemoryReservation, NetworkMode } = HostConfig;

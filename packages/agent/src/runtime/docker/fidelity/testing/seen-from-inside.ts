@@ -19,7 +19,7 @@ const LOOKS: Readonly<Record<string, string>> = {
   'shared memory': 'df -k /dev/shm | tail -1',
 };
 
-/** Looks into a running container; ids of the container itself are told as ID, so that two containers can be compared. */
+/** Probes a running container. Its id is replaced by ID, so that two containers can be compared. */
 export async function seenFromInside(host: Host, container: ContainerInspect): Promise<Record<string, string>> {
   const { Id: id } = container;
   const { Pid } = container.State as { Pid: number };
@@ -39,7 +39,7 @@ export async function seenFromInside(host: Host, container: ContainerInspect): P
   return Object.fromEntries(seen);
 }
 
-/** Takes out what is named after the container or drawn anew for each: its id and the folders of its layers. */
+/** Removes what is unique to each container: its id and its layer directories. */
 function sameForAll(text: string, id: string): string {
   return text
     .replaceAll(id, 'ID')
