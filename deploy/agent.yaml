@@ -1,4 +1,4 @@
-# The agent's own file: the truth about this host (`hoodcloud-agent --help` explains every field).
+# The agent's configuration: what runs on this host. `hoodcloud-agent --help` explains every field.
 control_plane:
   address: gateway.example.org:9090
   tls: {}

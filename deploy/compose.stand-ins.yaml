@@ -1,5 +1,5 @@
-# Over compose.yaml where no registry can be reached: every image is one that `npm run build:images` made. Grafana is in no Debian
-# release, so its profile has no stand-in.
+# Overrides compose.yaml on hosts without registry access: every image comes from `npm run build:images`.
+# Debian does not ship Grafana, so its profile has no stand-in.
 x-stand-in: &stand-in
   image: hoodcloud-stand-ins:0.1.0
 

@@ -1,4 +1,4 @@
-# The whole control plane on one machine: ./compose/make-secrets.sh GATEWAY-NAME, then `docker compose up -d` (docs/operations/deploy-compose.md).
+# The control plane on one machine: run ./compose/make-secrets.sh GATEWAY-NAME, then `docker compose up -d` (docs/operations/install.md).
 name: hoodcloud
 
 x-role: &role
@@ -67,7 +67,7 @@ services:
     logging: *logging
     deploy: { resources: { limits: { memory: 1g, cpus: "2" } } }
 
-  # Temporal makes its namespace some time after it answers; a search attribute that is there already is no failure
+  # Temporal creates its namespace some time after it starts responding. An existing search attribute is not an error.
   temporal-setup:
     image: temporalio/auto-setup:1.28.1
     restart: on-failure

@@ -1,7 +1,7 @@
 #!/bin/sh
-# Installs the agent on a host without dpkg; on Debian and its kin install the .deb instead. As root:
+# Installs the agent on a host without dpkg. On Debian and its derivatives, install the .deb instead. Run as root:
 #   ./install.sh [--program FILE]     FILE: the agent, by default `hoodcloud-agent` beside this script or in ../dist
-# Again with another FILE it upgrades. ./remove.sh takes everything away.
+# Run it again with a newer FILE to upgrade. ./remove.sh uninstalls the agent.
 set -eu
 
 here=$(cd "$(dirname "$0")" && pwd)
@@ -9,7 +9,7 @@ kept=/usr/lib/hoodcloud-agent
 program=
 while [ $# -gt 0 ]; do
   case $1 in
-    --program) program=${2:?--program wants a file}; shift 2 ;;
+    --program) program=${2:?--program requires a file}; shift 2 ;;
     *) sed -n '2,4s/^# //p' "$0" >&2; exit 2 ;;
   esac
 done
@@ -19,7 +19,7 @@ if [ -z "$program" ]; then
   done
 fi
 [ "$(id -u)" = 0 ] || { echo "install.sh: run it as root" >&2; exit 1; }
-[ -x "$program" ] || { echo "install.sh: there is no program to install: name it by --program (\`npm run package\` makes dist/hoodcloud-agent)" >&2; exit 1; }
+[ -x "$program" ] || { echo "install.sh: there is no binary to install: pass it with --program (\`npm run package\` makes dist/hoodcloud-agent)" >&2; exit 1; }
 if command -v dpkg-query >/dev/null && dpkg-query -W hoodcloud-agent >/dev/null 2>&1; then
   echo "install.sh: the package hoodcloud-agent is installed here: install the newer .deb instead" >&2
   exit 1
@@ -30,7 +30,7 @@ installed=
 if [ -x /usr/bin/hoodcloud-agent ]; then installed=$(cat "$kept/version" 2>/dev/null || echo unknown); fi
 if [ -n "$installed" ]; then sh "$here/debian/preinst" upgrade; fi
 
-# by a rename each: the running program can't be written to, and a power loss leaves the old or the new
+# Install by rename: a running binary cannot be written to, and a power loss leaves either the old or the new file.
 put() { # put FILE TARGET MODE
   mkdir -p "$(dirname "$2")"
   install -m "$3" "$1" "$2.new"

@@ -1,8 +1,8 @@
 #!/bin/sh
-# Removes the agent from this host, whichever way it was installed; nodes go on running. As root:
+# Removes the agent from this host, however it was installed. Nodes keep running. Run as root:
 #   remove.sh [--keep-state] [--force]
-# --keep-state  keeps /etc/hoodcloud/agent.yaml and /var/lib/hoodcloud: a later installation goes on as the same node
-# --force       also while an upgrade is open: nobody finishes or undoes it then
+# --keep-state  keep /etc/hoodcloud/agent.yaml and /var/lib/hoodcloud, so that a reinstalled agent is the same node
+# --force       remove even during an upgrade, which is then neither finished nor rolled back
 set -eu
 
 here=$(cd "$(dirname "$0")" && pwd)

@@ -1,4 +1,4 @@
-# Settings of every role in compose.yaml; all that there are: docs/reference/configuration.md.
+# Settings for every role in compose.yaml. See docs/reference/configuration.md for the full list.
 DATABASE_URL: postgres://hoodcloud@postgres:5432/hoodcloud
 HOODCLOUD_DATABASE_PASSWORD_FILE: /run/secrets/database-password
 HOODCLOUD_PAYLOAD_KEYS_FILE: /run/secrets/payload-key

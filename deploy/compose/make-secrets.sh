@@ -1,6 +1,6 @@
 #!/bin/sh
-# Makes what compose.yaml reads from ./secrets, each once: ./make-secrets.sh NAME-OR-ADDRESS…, by which agents reach the gateway.
-# Replace gateway.key and gateway.crt by those of your own authority if you have one; agents need the certificate as ca_file.
+# Creates the missing secrets in ./secrets. Usage: ./make-secrets.sh NAME-OR-ADDRESS… (how agents reach the gateway)
+# If you have your own CA, replace gateway.key and gateway.crt. Agents need the certificate as ca_file.
 set -eu
 [ $# -gt 0 ] || { sed -n '2,3s/^# //p' "$0" >&2; exit 2; }
 folder=${HOODCLOUD_SECRETS:-$(cd "$(dirname "$0")" && pwd)/secrets}
@@ -18,6 +18,6 @@ if [ ! -e gateway.key ]; then
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 825 -subj "/CN=$1" \
     -addext "subjectAltName=$names" -keyout gateway.key -out gateway.crt 2>/dev/null
 fi
-# containers run as other users than the one who reads this; nobody else gets into the folder
+# The containers run as other users and must read the files. The directory's mode keeps everyone else out.
 chmod 0444 database-password payload-key grafana-password gateway.key gateway.crt
 echo "$folder holds the secrets; keep a copy of payload-key with your backups"

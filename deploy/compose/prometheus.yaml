@@ -1,4 +1,4 @@
-# Every instance of every role: names of services have an address for each (`docker compose up --scale`).
+# Scrapes every instance of every role: a service name resolves to one address per replica (`docker compose up --scale`).
 global: { scrape_interval: 15s, evaluation_interval: 15s }
 rule_files: [/etc/prometheus/alerts.yaml]
 scrape_configs:

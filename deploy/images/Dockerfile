@@ -1,4 +1,4 @@
-# The control plane, for every role: `docker build -f deploy/images/Dockerfile -t hoodcloud-controlplane:0.1.0 .` at the root of the source tree.
+# One image for every role. From the repository root: `docker build -f deploy/images/Dockerfile -t hoodcloud-controlplane:0.1.0 .`
 # Pin the two images by digest in your registry. The result has no shell and no package manager, and runs as nobody.
 FROM node:24.22.3-bookworm AS build
 WORKDIR /src

@@ -1,5 +1,5 @@
-# Alert rules for Prometheus; every metric in them is told by the control plane (checked by test/monitoring).
-# `runbook_url` is a path of the source tree: put the address of your copy of it in front.
+# Prometheus alert rules. The control plane exports every metric used here (checked by test/monitoring).
+# `runbook_url` is a path in the repository: prefix it with the URL of your copy.
 groups:
   - name: hoodcloud-rollout
     rules:
@@ -8,14 +8,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} critical incidents are open ({{ $labels.category }})."
-          action: "hoodctl incident list shows them with what to do."
+          action: "Run hoodctl incident list to see them and the next steps."
           runbook_url: "docs/runbooks/alerts.md#rolloutnodescannotbeundone"
       - alert: RolloutFailed
         expr: sum by (chain) (increase(hoodcloud_rollout_total{status="failed"}[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "A rollout on {{ $labels.chain }} failed."
-          action: "hoodctl rollout list shows it; hoodctl rollout status says why."
+          action: "Find it with hoodctl rollout list, and the cause with hoodctl rollout status."
           runbook_url: "docs/runbooks/alerts.md#rolloutfailed"
       - alert: RolloutNodesFail
         expr: >-
@@ -24,15 +24,15 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "More than a quarter of the nodes upgraded on {{ $labels.chain }} in half an hour failed."
-          action: "hoodctl rollout nodes shows which and why; pause the rollout until that is known."
+          action: "Pause the rollout until you know the cause. hoodctl rollout nodes lists the failed nodes and reasons."
           runbook_url: "docs/runbooks/alerts.md#rolloutnodesfail"
       - alert: RolloutStandsStill
         expr: hoodcloud_rollout_progress < 1 and delta(hoodcloud_rollout_progress[6h]) == 0
         for: 15m
         labels: { severity: info }
         annotations:
-          summary: "Rollout {{ $labels.rollout_id }} on {{ $labels.chain }} has not moved for six hours."
-          action: "hoodctl rollout status says what it waits for: an approval, a pause, an offline node."
+          summary: "Rollout {{ $labels.rollout_id }} on {{ $labels.chain }} has made no progress for six hours."
+          action: "Run hoodctl rollout status to see what blocks it, such as an approval, a pause or an offline node."
           runbook_url: "docs/runbooks/alerts.md#rolloutstandsstill"
       - alert: RolloutNodeUpgradesAreSlow
         expr: >-
@@ -40,7 +40,7 @@ groups:
         labels: { severity: info }
         annotations:
           summary: "One in ten node upgrades on {{ $labels.chain }} takes more than half an hour."
-          action: "hoodctl rollout nodes shows the phase in which they are."
+          action: "Run hoodctl rollout nodes to see which phase they are in."
           runbook_url: "docs/runbooks/alerts.md#rolloutnodeupgradesareslow"
   - name: hoodcloud-control-plane
     rules:
@@ -49,37 +49,37 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "The queue {{ $labels.queue }} brings nothing out; its oldest row is {{ $value | humanizeDuration }} old."
-          action: "Look at the reconciler role and at Temporal; nothing is lost meanwhile."
+          summary: "The queue {{ $labels.queue }} is not draining; its oldest row is {{ $value | humanizeDuration }} old."
+          action: "Check the reconciler role and Temporal. Nothing is lost in the meantime."
           runbook_url: "docs/runbooks/alerts.md#queueisstuck"
       - alert: CommandsAreNotDelivered
         expr: max by (queue) (hoodcloud_queue_oldest_seconds{queue="agent_commands"}) > 600
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "A command waits for its agent since {{ $value | humanizeDuration }}."
+          summary: "A command has been waiting for its agent for {{ $value | humanizeDuration }}."
           action: "hoodctl node list shows which agents are offline."
           runbook_url: "docs/runbooks/alerts.md#commandsarenotdelivered"
       - alert: ReconcilerFails
         expr: sum by (reconciler) (increase(hoodcloud_reconciler_runs_total{result="error"}[15m])) > 5
         labels: { severity: warning }
         annotations:
-          summary: "The reconciler {{ $labels.reconciler }} fails again and again."
-          action: "Its log lines with reconciler={{ $labels.reconciler }} have the error."
+          summary: "The reconciler {{ $labels.reconciler }} is failing repeatedly."
+          action: "Find the error in the log lines with reconciler={{ $labels.reconciler }}."
           runbook_url: "docs/runbooks/alerts.md#reconcilerfails"
       - alert: ReconcilerIsGone
         expr: time() - max by (reconciler) (hoodcloud_reconciler_last_success_timestamp_seconds{reconciler=~"engine-relay|event-relay"}) > 300
         labels: { severity: critical }
         annotations:
-          summary: "The reconciler {{ $labels.reconciler }} has not run to its end for {{ $value | humanizeDuration }}."
-          action: "See that a reconciler role runs and reaches Postgres."
+          summary: "The reconciler {{ $labels.reconciler }} has not completed a run for {{ $value | humanizeDuration }}."
+          action: "Check that a reconciler role is running and can reach Postgres."
           runbook_url: "docs/runbooks/alerts.md#reconcilerisgone"
       - alert: AgentsAreSentAway
         expr: sum by (status) (rate(hoodcloud_gateway_refused_streams_total[15m])) > 1
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "The gateway sends agents away ({{ $labels.status }})."
+          summary: "The gateway is rejecting agents ({{ $labels.status }})."
           action: "The gateway's log names the nodes and the reason."
           runbook_url: "docs/runbooks/alerts.md#agentsaresentaway"
       - alert: ApiAnswersWithErrors
@@ -89,21 +89,21 @@ groups:
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: "More than 2 % of the API's answers are errors of its own."
-          action: "The api role's log has each with its request_id."
+          summary: "More than 2 % of API responses are server errors."
+          action: "The api role logs each error with its request_id."
           runbook_url: "docs/runbooks/alerts.md#apianswerswitherrors"
       - alert: EventsDoNotReachNats
         expr: max(hoodcloud_nats_events_waiting) > 1000 or max(hoodcloud_nats_connected) == 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "Events do not reach NATS; they are kept and follow when it is back."
-          action: "See that NATS runs and that its stream takes what is published."
+          summary: "Events are not reaching NATS. They are kept and will be published when it recovers."
+          action: "Check that NATS is running and that its stream accepts messages."
           runbook_url: "docs/runbooks/alerts.md#eventsdonotreachnats"
       - alert: NotificationsAreGivenUp
         expr: sum by (channel) (increase(hoodcloud_notifications_total{result="dead"}[1h])) > 0
         labels: { severity: warning }
         annotations:
-          summary: "Notifications to {{ $labels.channel }} were given up."
-          action: "Test the channel; its log lines have what it answered."
+          summary: "Notifications to {{ $labels.channel }} could not be delivered and are no longer retried."
+          action: "Test the channel. Its responses are in the log."
           runbook_url: "docs/runbooks/alerts.md#notificationsaregivenup"

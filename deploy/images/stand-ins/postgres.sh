@@ -1,5 +1,5 @@
 #!/bin/sh
-# As much of the official image's entry as compose.yaml uses: one user, one database, the password from a file.
+# The part of the official entrypoint that compose.yaml needs: one user, one database and a password file.
 set -eu
 data=/var/lib/postgresql/data
 if [ ! -s "$data/PG_VERSION" ]; then

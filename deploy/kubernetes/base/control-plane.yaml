@@ -1,4 +1,4 @@
-# Settings of every role; all that there are: docs/reference/configuration.md. An overlay replaces this file by its own.
+# Settings for every role; see docs/reference/configuration.md for the full list. An overlay replaces this file.
 DATABASE_URL: postgres://hoodcloud@postgres:5432/hoodcloud
 HOODCLOUD_DATABASE_PASSWORD_FILE: /run/secrets/hoodcloud/database-password
 HOODCLOUD_PAYLOAD_KEYS_FILE: /run/secrets/hoodcloud/payload-key

@@ -1,4 +1,4 @@
-# Draining a machine takes one instance of a role at a time.
+# A node drain evicts at most one pod of each role at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: { name: hoodcloud-api }

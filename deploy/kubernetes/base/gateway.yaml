@@ -6,7 +6,7 @@ metadata:
 spec:
   replicas: 2
   selector: { matchLabels: { app.kubernetes.io/name: hoodcloud-gateway } }
-  # the new one works before an old one ends: old and new releases may run side by side
+  # A new pod is ready before an old one stops. Old and new releases can run side by side.
   strategy: { type: RollingUpdate, rollingUpdate: { maxUnavailable: 0, maxSurge: 1 } }
   template:
     metadata:
@@ -46,7 +46,7 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
-          # a role that lost Postgres is not ready and is left running: it comes back by itself
+          # Without Postgres a role is unready but is not restarted: it reconnects by itself.
           startupProbe: { httpGet: { path: /health, port: status }, periodSeconds: 2, failureThreshold: 60 }
           readinessProbe: { httpGet: { path: /readyz, port: status }, periodSeconds: 5, timeoutSeconds: 5 }
           livenessProbe:
@@ -62,19 +62,19 @@ spec:
             - { name: tls, mountPath: /run/secrets/gateway-tls, readOnly: true }
       volumes:
         - { name: settings, configMap: { name: hoodcloud-settings } }
-        # chain profiles and manifests: yours, kept the same for every role, from a volume that many pods read
+        # Your chain profiles and manifests, on a volume that the pods of every role share.
         - { name: chains, persistentVolumeClaim: { claimName: hoodcloud-chains, readOnly: true } }
         - { name: secrets, secret: { secretName: hoodcloud, defaultMode: 0440 } }
         - { name: tmp, emptyDir: { sizeLimit: 64Mi } }
-        # tls.crt and tls.key of the gateway's name; ca.crt signed the agents' certificates. Renewed in place: read anew within seconds
+        # The gateway's tls.crt and tls.key, and the ca.crt of the agents' certificates. Reloaded within seconds.
         - { name: tls, secret: { secretName: hoodcloud-gateway-tls, defaultMode: 0440 } }
 ---
-# Agents' own TLS reaches the gateway: a load balancer of layer 4 (or TLS passthrough), never one that ends TLS.
+# The gateway terminates the agents' TLS itself, so use a layer 4 load balancer or TLS passthrough.
 apiVersion: v1
 kind: Service
 metadata: { name: hoodcloud-gateway }
 spec:
   type: LoadBalancer
-  externalTrafficPolicy: Local # the gateway sees agents' own addresses
+  externalTrafficPolicy: Local # preserves the agents' source addresses
   selector: { app.kubernetes.io/name: hoodcloud-gateway }
   ports: [{ name: agents, port: 9090, targetPort: agents }]

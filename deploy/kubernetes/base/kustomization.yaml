@@ -1,4 +1,4 @@
-# The control plane without its stores: Postgres, Temporal and NATS are yours (docs/operations/deploy-kubernetes.md).
+# The control plane only. You provide Postgres, Temporal and NATS (docs/operations/install.md).
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 labels:

@@ -1,4 +1,4 @@
-# Before each release: delete the Job of the last one, apply, wait for it, then apply the roles (docs/operations/upgrade-the-control-plane.md).
+# For each release: delete the previous Job, apply this one, wait, then apply the roles (docs/operations/upgrade.md).
 apiVersion: batch/v1
 kind: Job
 metadata:

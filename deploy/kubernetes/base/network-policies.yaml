@@ -1,4 +1,4 @@
-# Nothing but what is named: agents to the gateway, people to the API, Prometheus to every role, and every role to its stores.
+# Deny by default. Allowed: agents to the gateway, users to the API, Prometheus to every role, roles to their stores.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: { name: hoodcloud-nothing-else }
@@ -22,7 +22,7 @@ spec:
   policyTypes: [Ingress]
   ingress: [{ ports: [{ port: agents }] }]
 ---
-# health checks come from the machine itself and need no rule
+# Kubelet probes come from the node itself and need no rule.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: { name: hoodcloud-metrics }
@@ -44,7 +44,7 @@ spec:
       ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
     - ports: [{ port: 5432 }, { port: 7233 }, { port: 4222 }] # Postgres, Temporal, NATS
 ---
-# notifications and traces go out by HTTPS, SMTP and OTLP; keys of a JWT issuer come by HTTPS
+# Notifications and traces use HTTPS, SMTP and OTLP. The JWT issuer's keys are fetched over HTTPS.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: { name: hoodcloud-outside }

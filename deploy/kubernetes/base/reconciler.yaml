@@ -6,7 +6,7 @@ metadata:
 spec:
   replicas: 2
   selector: { matchLabels: { app.kubernetes.io/name: hoodcloud-reconciler } }
-  # the new one works before an old one ends: old and new releases may run side by side
+  # A new pod is ready before an old one stops. Old and new releases can run side by side.
   strategy: { type: RollingUpdate, rollingUpdate: { maxUnavailable: 0, maxSurge: 1 } }
   template:
     metadata:
@@ -42,7 +42,7 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
-          # a role that lost Postgres is not ready and is left running: it comes back by itself
+          # Without Postgres a role is unready but is not restarted: it reconnects by itself.
           startupProbe: { httpGet: { path: /health, port: status }, periodSeconds: 2, failureThreshold: 60 }
           readinessProbe: { httpGet: { path: /readyz, port: status }, periodSeconds: 5, timeoutSeconds: 5 }
           livenessProbe:
@@ -57,7 +57,7 @@ spec:
             - { name: tmp, mountPath: /tmp }
       volumes:
         - { name: settings, configMap: { name: hoodcloud-settings } }
-        # chain profiles and manifests: yours, kept the same for every role, from a volume that many pods read
+        # Your chain profiles and manifests, on a volume that the pods of every role share.
         - { name: chains, persistentVolumeClaim: { claimName: hoodcloud-chains, readOnly: true } }
         - { name: secrets, secret: { secretName: hoodcloud, defaultMode: 0440 } }
         - { name: tmp, emptyDir: { sizeLimit: 64Mi } }

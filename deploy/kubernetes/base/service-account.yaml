@@ -1,4 +1,4 @@
-# No role asks Kubernetes anything.
+# No role uses the Kubernetes API.
 apiVersion: v1
 kind: ServiceAccount
 metadata: { name: hoodcloud }

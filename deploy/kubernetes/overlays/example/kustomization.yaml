@@ -1,4 +1,4 @@
-# Copy this folder, put your own names in, and make the two Secrets and the claim that the base asks for:
+# Copy this directory, fill in your own names, and create the two Secrets and the volume claim that the base needs:
 #   kubectl -n hoodcloud create secret generic hoodcloud --from-file=database-password --from-file=payload-key
 #   hoodcloud-gateway-tls: tls.crt, tls.key, ca.crt (cert-manager makes such a Secret)
 apiVersion: kustomize.config.k8s.io/v1beta1
