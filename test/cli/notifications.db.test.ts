@@ -72,7 +72,7 @@ it('hoodctl notification test reports the response of the receiver', async () =>
   expect(receiver.bodies).toMatchObject([{ type: 'test', data: { ordered_by: 'key:test' } }]);
   const { code, err } = await hoodctl('test', 'gone');
   expect(code).toBe(1);
-  expect(err).toMatch(/gone: the hook was not reached: .*ECONNREFUSED/);
+  expect(err).toMatch(/gone: the webhook was not reached: .*ECONNREFUSED/);
   expect(await hoodctl('test', 'nobody')).toMatchObject({ code: 1, err: expect.stringContaining('nobody') });
 });
 
@@ -92,7 +92,7 @@ it('a failing channel delays no other, and its dead letters can be listed and re
   );
   expect(letter).toMatchObject({ channel: 'gone', event_kind: 'rollout_paused', rollout_id: rolloutId, attempts: 1 });
   const { code, err } = await hoodctl('retry', letter.id.slice(0, 8));
-  expect([code, err]).toEqual([1, expect.stringContaining('the hook was not reached')]);
+  expect([code, err]).toEqual([1, expect.stringContaining('the webhook was not reached')]);
   expect((await hoodctl('retry', '--channel', 'gone')).out).toMatch(/^1 queued for redelivery/);
   await until('the try', async () => (await letters()).some(({ id, attempts }) => id === letter.id && attempts === 3));
   expect((await hoodctl('retry')).code).toBe(2);

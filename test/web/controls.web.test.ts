@@ -72,14 +72,14 @@ const APPROVAL = 'Breaking migration: an operator must approve the canary batch.
 
 it('the creator of a rollout cannot approve it and sees that a second person must', async () => {
   const page = await look('/approvals', APPROVAL, anna);
-  await page.getByText('key:anna is no second person').waitFor();
+  await page.getByText('key:anna created the rollout, and key:anna counts as the same person').waitFor();
   expect(await button(page, 'Approve canaries').isDisabled()).toBe(true);
   expect(await button(page, 'Pause').isDisabled()).toBe(false);
 });
 
 it('a read-only user has all actions disabled', async () => {
   const page = await look('/approvals', APPROVAL, onlooker);
-  await page.getByText('key:looks may only look').waitFor();
+  await page.getByText('key:looks cannot do this: it requires the operate scope').waitFor();
   expect(await button(page, 'Approve canaries').isDisabled()).toBe(true);
   expect(await button(page, 'Pause').isDisabled()).toBe(true);
 });

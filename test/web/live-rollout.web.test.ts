@@ -104,7 +104,7 @@ it('a rollout is started, paused, resumed, retried and rolled back', async () =>
   await rowSays(page, first, 'in progress');
   await rowSays(page, third, 'pending');
   await order(page, 'Pause', 'lunch');
-  await says(page, 'Pausing: 2 nodes in flight will end first.');
+  await says(page, 'Pausing: waiting for 2 nodes in flight to finish.');
   answer(first, DONE);
   answer(second, DONE);
   await stands(page, 'paused');
@@ -157,7 +157,7 @@ it('canaries are approved, a node is skipped, the threshold is ignored and the r
   await says(page, 'Breaking migration: an operator must approve the canary batch.');
   const [, [skipped = '']] = await batchesOf(rolloutId);
   await order(page, `Skip ${skipped}`, 'its host is being replaced');
-  await rowSays(page, skipped, 'Left out by key:test: its host is being replaced');
+  await rowSays(page, skipped, 'Skipped by key:test: its host is being replaced');
   for (const name of names) answer(name, 'silent');
   await order(page, 'Approve canaries', 'an hour without a complaint');
   await says(page, /1 in progress/);
@@ -188,7 +188,7 @@ it('an offline host is skipped, listed at the end, and retried when it reconnect
   await lab.setSilent(silent, false);
   answer('live-s', DONE);
   await order(page, 'Retry live-s', 'its host is back');
-  await says(page, 'All nodes have ended: 2 succeeded, 0 failed, 0 skipped.');
+  await says(page, 'All nodes have finished: 2 succeeded, 0 failed, 0 skipped.');
   expect(complaints).toEqual([]);
 });
 
@@ -213,7 +213,7 @@ it('a group is started, paused, resumed and rolled back', async () => {
   await stands(page, 'paused');
   await says(page, 'Paused by key:test: lunch');
   await order(page, 'Resume', 'back again');
-  await says(page, /the next component waits until its nodes are healthy/);
+  await says(page, /The next component waits for these nodes to become healthy/);
   for (const node of scene.nodes) await groups.heartbeat(node);
   await says(page, /companion is being upgraded, component 2 of 2/);
   await order(page, 'Roll back', 'the companion loses its peer');
@@ -228,7 +228,7 @@ it('the current component of a group is skipped, and the group is canceled', asy
   const { groups, scene, answers } = await groupScene();
   answers.set('execution', DONE);
   await order(page, 'Start', 'both clients before the fork');
-  await says(page, /the next component waits until its nodes are healthy/);
+  await says(page, /The next component waits for these nodes to become healthy/);
   await order(page, 'Skip component', 'its metrics are broken, the node signs');
   await says(page, /companion is being upgraded, component 2 of 2/);
   await order(page, 'Cancel group', 'the fork was called off');

@@ -30,7 +30,7 @@ async function login(io: CommandIo, _: readonly string[], flags: GlobalOptions):
   const apiKey = flags.apiKey ?? env.HOODCLOUD_API_KEY ?? (await firstLine());
   if (!apiKey) throw new UsageError('No key was given.', { next: 'hoodctl login --url URL < key.txt' });
   const credentials = { url: normalUrl(given), apiKey };
-  await new ApiClient(credentials, io.context).get<Page<RolloutView>>(PATHS.rollouts, { limit: 1 }); // fails early if the key is wrong
+  await new ApiClient(credentials, io.context).get<Page<RolloutView>>(PATHS.rollouts, { limit: 1 }); // verifies the key
   const path = credentialsPath(env);
   await writeCredentials(path, credentials);
   io.remark(`Logged in to ${credentials.url}; credentials stored in ${path}.`);

@@ -57,5 +57,5 @@ function renderChain(chain: ChainView, now: Date): string {
 
 function heightOf({ best_height, height_grew_at, halted }: ChainView, now: Date): string | undefined {
   if (best_height === null) return undefined;
-  return `${best_height}, advanced ${renderAge(height_advanced_at, now)}${halted ? ' (halted)' : ''}`;
+  return `${best_height}, advanced ${renderAge(height_grew_at, now)}${halted ? ' (halted)' : ''}`;
 }

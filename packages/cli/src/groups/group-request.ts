@@ -90,7 +90,7 @@ async function readGroupFile(file: string): Promise<Partial<CreateRolloutGroupIn
   });
   try {
     parseYamlFile(file, text, createRolloutGroupSchema.partial());
-    return parse(text) as Partial<CreateRolloutGroupInput>; // unparsed by the schema, so that the server applies the defaults
+    return parse(text) as Partial<CreateRolloutGroupInput>; // as written, so that the server applies the defaults
   } catch (error) {
     if (!(error instanceof FileFormatError)) throw error;
     throw new UsageError(`${file} is not a valid group.`, { details: error.problems });

@@ -74,7 +74,9 @@ it('creates no manifest from a checksum without an algorithm', async () => {
   expect({ code, out }).toEqual({ code: 1, out: '' });
   expect(err).toContain('(checksum_without_algorithm)');
   expect(err).toContain('! ');
-  expect(err).toContain('recommended_version is 28.0.0, the tag v28.0.0: the tag is taken. (version_spelled_twice)');
+  expect(err).toContain(
+    'recommended_version is 28.0.0 and the tag is v28.0.0: the tag is used. (version_spelled_twice)',
+  );
 });
 
 it('returns the manifest and the defects as one JSON object', async () => {

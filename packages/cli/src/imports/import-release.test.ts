@@ -77,7 +77,7 @@ describe('hoodctl import github-release', () => {
     const { code, err } = await importIt(swapped, '--checksums', wrong, '--verify');
     expect(code).toBe(1);
     expect(err).toContain(
-      'The program is built for linux/amd64, and stands under linux/arm64. (program_other_platform)',
+      'The binary is built for linux/amd64, but it is listed under linux/arm64. (program_other_platform)',
     );
     expect(err).toContain('(checksum_shared)');
   });
@@ -87,7 +87,7 @@ describe('hoodctl import github-release', () => {
     const { code, out, err } = await importIt(replaced, '--checksums', sums, '--verify');
     expect({ code, out }).toEqual({ code: 1, out: '' });
     expect(err).toContain(
-      `hashes to sha256:${sha256('evil')}, and sha256:${sha256(AMD)} was announced. (checksum_differs)`,
+      `hashes to sha256:${sha256('evil')}, but sha256:${sha256(AMD)} was announced. (checksum_differs)`,
     );
     expect(err).toContain('The file could not be downloaded: the server returned HTTP 404. (download_failed)');
   });
@@ -144,7 +144,7 @@ describe('hoodctl import upgrade-plan', () => {
     const plan = file('named.json', { name: 'v2', height: '77', info: JSON.stringify(info) });
     const { code, err } = await run({}, 'upgrade-plan', '--plan', plan);
     expect(code).toBe(1);
-    expect(err).toContain('Which version "v2" brings is not said. (version_missing)');
+    expect(err).toContain('No version is specified for "v2". (version_missing)');
   });
 });
 

@@ -17,14 +17,11 @@ ID is a plan's id, a prefix of it, or "latest".
 
 const START_AFTER = `
 Creates and starts the rollout if the manifest, profile, templates, nodes, versions and configs are unchanged.
-Otherwise it fails and lists every difference. Requires the admin scope, because it creates a rollout.
+Otherwise it fails and lists every difference. Requires the admin scope, because it creates a rollout.`;
 
 /** `hoodctl plan …` */
 export function addPlanCommands(program: Command, act: Act): void {
-  const plan = program
-    .command('plan')
-    .description('show and start saved plans')
-    .addHelpText('after', AFTER);
+  const plan = program.command('plan').description('show and start saved plans').addHelpText('after', AFTER);
   plan
     .command('list')
     .description('list saved plans, newest first')

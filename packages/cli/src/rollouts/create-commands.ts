@@ -36,7 +36,7 @@ rollout.yaml:
   batch_size: 5
   failure_threshold: 0.1
 
-A new rollout does nothing until it is started: hoodctl rollout start latest --watch
+A new rollout does nothing until it is started: hoodctl rollout start latest --watch`;
 
 /** `plan`, `create`, `start`. */
 export function addCreateCommands(rollout: Command, act: Act): void {

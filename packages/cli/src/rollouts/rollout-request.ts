@@ -205,7 +205,7 @@ async function readRequestFile(file: string): Promise<Partial<CreateRolloutInput
   });
   try {
     parseYamlFile(file, text, createRolloutSchema.partial());
-    return parse(text) as Partial<CreateRolloutInput>; // unparsed by the schema, so that the server applies the defaults
+    return parse(text) as Partial<CreateRolloutInput>; // as written, so that the server applies the defaults
   } catch (error) {
     if (!(error instanceof FileFormatError)) throw error;
     throw new UsageError(`${file} is not a valid rollout.`, {

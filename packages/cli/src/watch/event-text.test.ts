@@ -20,7 +20,7 @@ const event: EventView = {
 };
 
 it('shows the time, subject, event and reason in one line', () => {
-  expect(renderEvent(event, 'UTC')).toBe('08:14:03   validator-1  succeeded (COMPLETED) · Proved healthy.');
+  expect(renderEvent(event, 'UTC')).toBe('08:14:03   validator-1  succeeded (COMPLETED) · Health check passed.');
 });
 
 it('marks warnings', () => {
