@@ -12,9 +12,9 @@ import { startApprovalDue } from './start-gates/trust.ts';
 export interface ControlNodeFacts {
   readonly status: NodeUpgradeStatus;
   readonly attemptDirection: RolloutDirection;
-  /** Code of the reason of its status. */
+  /** The reason code of its status. */
   readonly statusReason?: string | null;
-  /** An attempt is wanted that has not begun. */
+  /** An attempt was requested and has not started. */
   readonly attemptWanted?: boolean;
   /** Its agent is known to be offline. */
   readonly offline?: boolean;
@@ -32,18 +32,18 @@ export interface ControlFacts {
   readonly direction: RolloutDirection;
   readonly strategy: RolloutStrategyName;
   readonly migrationType: MigrationType;
-  /** A pause was ordered and the rollout is still running. */
+  /** A pause was requested and the rollout is still running. */
   readonly pausePending: boolean;
-  /** A cancel was ordered and the rollout has not ended yet. */
+  /** A cancel was requested and the rollout has not finished yet. */
   readonly cancelPending: boolean;
   /** The canary batch exists and has ended. */
   readonly canaryBatchEnded: boolean;
-  /** Its chain demands a second person's word before the first node, and nobody has given it. */
+  /** Its chain requires a second person's approval before the first node, and nobody has given it. */
   readonly startApprovalDue?: boolean;
   readonly succeededNodes: number;
   /** A node's health check waits for a person. */
   readonly checkStalled?: boolean;
-  /** A newer rollout that has touched nodes of this one; null when none has (C3). */
+  /** A newer rollout that has touched nodes of this one; null when none has. */
   readonly newerRolloutId: string | null;
   /** For `retry` and `skip`; null when the rollout has no such node. */
   readonly node: ControlNodeFacts | null;
@@ -66,7 +66,7 @@ const always: Details = () => LEGAL;
 
 function resume({ status, pausePending, checkStalled }: ControlFacts): ControlVerdict {
   if (status === 'paused' && checkStalled) {
-    const choices = 'Wait for it, accept the node (force), undo it (rollback) or leave it as it is (cancel).';
+    const choices = 'Wait for it, accept the node (force), roll it back (rollback) or leave it as it is (cancel).';
     return refuse(
       'health_check_stalled',
       `A health check has stalled, and the rollout resumes when it passes. ${choices}`,
@@ -79,33 +79,36 @@ function resume({ status, pausePending, checkStalled }: ControlFacts): ControlVe
 function approve(facts: ControlFacts): ControlVerdict {
   if (facts.startApprovalDue) return LEGAL;
   if (facts.strategy !== 'canary' || facts.migrationType !== 'breaking') {
-    const what = `Only a canary rollout of a breaking migration waits for an approval, and one whose chain demands a second person before its first node; this one is ${facts.strategy}`;
+    const what = `A rollout needs approval only if it is a canary rollout of a breaking migration, or if its chain requires a second person before the first node; this one is ${facts.strategy}`;
     return refuse('approval_not_needed', `${what} with migration_type ${facts.migrationType}.`);
   }
   if (facts.direction === 'rollback') {
-    return refuse('approval_not_needed', 'The rollout is being rolled back, which waits for no approval.');
+    return refuse('approval_not_needed', 'The rollout is being rolled back, which needs no approval.');
   }
   if (facts.canaryBatchEnded) return LEGAL;
-  return refuse('canary_not_ended', 'The canary batch has not ended: look at its nodes and approve it then.');
+  return refuse('canary_not_ended', 'The canary batch has not finished. When it has, check its nodes and approve it.');
 }
 
 function rollback({ checkStalled, succeededNodes, newerRolloutId, status, direction }: ControlFacts): ControlVerdict {
   if (direction === 'rollback' && (status === 'running' || status === 'paused')) {
-    return refuse('rollback_under_way', 'The rollout is being rolled back already.');
+    return refuse('rollback_under_way', 'The rollout is already being rolled back.');
   }
   if (succeededNodes === 0 && !checkStalled)
     return refuse('nothing_to_roll_back', 'No node of the rollout has succeeded.');
   if (newerRolloutId === null) return LEGAL;
-  return refuse('newer_rollout', `Rollout ${newerRolloutId} has changed nodes of this one since: roll that one back.`);
+  return refuse('newer_rollout', `Rollout ${newerRolloutId} has since changed nodes of this one: roll that one back.`);
 }
 
-/** What stands against the retry of a skipped node beyond what stands against any retry; null when nothing does. */
+/** The additional checks for retrying a skipped node; null when they pass. */
 function refusalOfSkipped(node: ControlNodeFacts, { status, startApprovalDue }: ControlFacts): ControlVerdict | null {
   if (hasUnknownOutcome(node)) {
     return refuse('node_not_retryable', 'Its last attempt may still be running: wait until its agent has reported.');
   }
   if (!isEndedRollout(status) || !(startApprovalDue || node.approvalMissing)) return null;
-  return refuse('node_not_retryable', 'The rollout ended without the approval that the node needs: create a new one.');
+  return refuse(
+    'node_not_retryable',
+    'The rollout finished without the approval that the node needs: create a new one.',
+  );
 }
 
 function retry(facts: ControlFacts): ControlVerdict {
@@ -119,15 +122,12 @@ function retry(facts: ControlFacts): ControlVerdict {
     );
   }
   if (direction === 'rollback' && node.attemptDirection === 'upgrade') {
-    return refuse(
-      'rolled_back',
-      'The rollout was rolled back, so the node is not upgraded any more: create a new rollout.',
-    );
+    return refuse('rolled_back', 'The rollout was rolled back, so it no longer upgrades nodes: create a new rollout.');
   }
   const refusal = node.status === 'skipped' ? refusalOfSkipped(node, facts) : null;
   if (refusal) return refusal;
   if (node.newerRolloutId === null) return LEGAL;
-  return refuse('newer_rollout', `Rollout ${node.newerRolloutId} has changed the node since: retry it there.`);
+  return refuse('newer_rollout', `Rollout ${node.newerRolloutId} has since changed the node: retry it there.`);
 }
 
 function skip({ node }: ControlFacts): ControlVerdict {
@@ -137,7 +137,7 @@ function skip({ node }: ControlFacts): ControlVerdict {
   if (node.offline && (isInFlight(node.status) || node.attemptWanted)) return LEGAL;
   return refuse(
     'node_not_pending',
-    `The node is ${node.status}: only pending nodes can be skipped, and offline ones that the rollout waits for.`,
+    `The node is ${node.status}: only pending nodes and offline nodes that the rollout is waiting for can be skipped.`,
   );
 }
 
@@ -153,29 +153,29 @@ const DETAILS: Readonly<Record<RolloutControlKind, Details>> = {
   skip,
 };
 
-/** What ends or turns a component is ordered of its group, which keeps the order of its components (C2, C10). */
+/** These controls must be sent to the group, which keeps its components in order. */
 const ORDERED_OF_THE_GROUP: readonly RolloutControlKind[] = ['start', 'cancel', 'rollback'];
 
-/** Controls that a pending cancel leaves legal: a second cancel changes nothing, a rollback is another direction. */
+/** Controls allowed while a cancel is pending: a second cancel changes nothing, and a rollback replaces it. */
 const LEGAL_WHILE_CANCELING: readonly RolloutControlKind[] = ['cancel', 'rollback'];
 
 /**
- * Whether a person may order the control now; when not, a stable code and the sentence the operator reads (409). One
- * table of control and status (`CONTROL_LEGAL_IN`) and what a rollout's details add to it (C3, C6, C8).
+ * Whether the control is allowed now. A refusal has a stable code and a message for the operator (409). The rollout's
+ * status is checked first (`CONTROL_LEGAL_IN`), then its details.
  */
 export function controlVerdict(kind: RolloutControlKind, facts: ControlFacts): ControlVerdict {
   const legalIn = CONTROL_LEGAL_IN[kind];
   if (!legalIn.includes(facts.status)) {
     return refuse(
       'control_not_legal',
-      `${kind} is legal for ${legalIn.join(', ')} rollouts; this one is ${facts.status}.`,
+      `${kind} is allowed only for ${legalIn.join(', ')} rollouts; this one is ${facts.status}.`,
     );
   }
   if (facts.inGroup && ORDERED_OF_THE_GROUP.includes(kind)) {
-    return refuse('belongs_to_group', `The rollout is a component of a group: order ${kind} of the group.`);
+    return refuse('belongs_to_group', `The rollout is a component of a group: run ${kind} on the group instead.`);
   }
   if (facts.cancelPending && !LEGAL_WHILE_CANCELING.includes(kind)) {
-    return refuse('canceling', 'The rollout is being canceled; a cancel cannot be taken back.');
+    return refuse('canceling', 'The rollout is being canceled; a cancel cannot be undone.');
   }
   return DETAILS[kind](facts);
 }

@@ -11,7 +11,7 @@ const STEPS: readonly RolloutStep[] = ['node', 'complete', 'fail', 'obey', 'heal
 const ORDERS: readonly RolloutGroupControlKind[] = ['pause', 'resume', 'cancel', 'rollback', 'skip'];
 const MOVES: readonly Move[] = [...STEPS, ...ORDERS, 'time'];
 
-/** Past the gate's time of the small world. */
+/** Longer than the small world's gate timeout. */
 const LONG = 200;
 
 /** @returns whether the move was possible; the world has settled then */
@@ -35,7 +35,7 @@ function started(policy: FailurePolicy, size: number): GroupWorld {
 /** What must hold after every move, whatever came before. */
 function check(world: GroupWorld, before: GroupWorld): void {
   const active = world.components.filter(({ rollout }) => rollout && !isEndedRollout(rollout.status));
-  expect(active.length, 'one component at a time (C2)').toBeLessThanOrEqual(1);
+  expect(active.length, 'one component at a time').toBeLessThanOrEqual(1);
   if (isEndedGroup(world.group.status)) expect(active, 'an ended group leaves nothing running').toEqual([]);
   const { policy, canceled, back } = {
     policy: before.group.failurePolicy,
@@ -45,14 +45,14 @@ function check(world: GroupWorld, before: GroupWorld): void {
   for (const event of world.events.slice(before.events.length)) {
     if (event.kind === 'started') {
       expect(event.wellBefore, 'a component begins only behind an open gate').toBe(true);
-      expect(canceled || back, 'nothing begins after a cancel or on the way back').toBe(false);
+      expect(canceled || back, 'nothing starts after a cancel or in a rollback').toBe(false);
       const earlier = world.components.slice(0, event.index);
       const failed = earlier.filter(({ rollout }) => rollout?.status === 'failed');
       if (policy === 'partial_ok') expect(failed.filter(({ index }) => !isSkipped(world, index))).toEqual([]);
     } else {
       const later = world.components.slice(event.index + 1);
       const standing = later.filter(({ rollout }) => (rollout?.succeededNodes ?? 0) > 0);
-      expect(standing, 'components go back in reverse order (C10)').toEqual([]);
+      expect(standing, 'components go back in reverse order').toEqual([]);
     }
   }
 }
@@ -61,7 +61,7 @@ function isSkipped(world: GroupWorld, index: number): boolean {
   return world.controls.some(({ kind, componentIndex }) => kind === 'skip' && componentIndex === index);
 }
 
-/** Brings a world to its end as people and time would; fails when it can not end. */
+/** Finishes a world as operators and time would; fails if it cannot finish. */
 function end(world: GroupWorld): void {
   for (let moves = 0; moves < 60; moves += 1) {
     if (isEndedGroup(world.group.status)) return;
@@ -79,7 +79,7 @@ function keyOf(world: GroupWorld): string {
   return text.replace(/\d{4,}/g, (time) => `${times.indexOf(Number(time))}${Number(time) < late ? 'late' : ''}`);
 }
 
-/** Every state that so many moves reach, each checked and each able to end. */
+/** Explores every state within `depth` moves, checking each one and that it can finish. */
 function walk(policy: FailurePolicy, depth: number): { states: number; moves: number; statuses: Set<string> } {
   const seen = new Set<string>();
   const statuses = new Set<string>();
@@ -145,13 +145,13 @@ describe('a second component that fails', () => {
     expect(world.components[0]?.rollout).toMatchObject({ status: 'completed', succeededNodes: 1 });
   });
 
-  test('rollback_all: its own nodes go back first, then the first component (C10)', () => {
+  test('rollback_all: its own nodes go back first, then the first component', () => {
     const world = play('rollback_all', ...FIRST_UPGRADED, 'node', 'fail', 'obey', 'complete', 'obey', 'complete');
     expect(world.group.status).toBe('rolled_back');
     expect(world.events.filter(({ kind }) => kind === 'turned_back').map(({ index }) => index)).toEqual([1, 0]);
   });
 
-  test('manual: the group is paused; skip leaves the component out', () => {
+  test('manual: the group is paused, and the component can be skipped', () => {
     const world = play('manual', ...FIRST_UPGRADED, 'fail');
     expect(world.group).toMatchObject({ status: 'paused', statusReason: { code: 'component_paused' } });
     expect(move(world, 'skip')).toBe(true);
@@ -164,7 +164,7 @@ test('a first component that fails under partial_ok makes the group failed: noth
   expect(play('partial_ok', 'fail').group.status).toBe('failed');
 });
 
-test('the gate is asked again after a resume, and its time counts from there (C6)', () => {
+test('the gate is evaluated again after a resume, and its timeout counts from there', () => {
   const world = play('manual', 'node', 'complete', 'time');
   expect(world.group).toMatchObject({ status: 'paused', statusReason: { code: 'component_unhealthy' } });
   expect(move(world, 'heal')).toBe(true);
@@ -173,13 +173,13 @@ test('the gate is asked again after a resume, and its time counts from there (C6
   expect(world.components[1]?.rollout?.status).toBe('running');
 });
 
-test('a rollback that leaves a node behind ends the group: what the component stands on stays', () => {
+test('a rollback that leaves a node behind fails the group, and earlier components stay upgraded', () => {
   const world = play('rollback_all', ...FIRST_UPGRADED, 'node', 'fail', 'obey', 'fail');
   expect(world.group).toMatchObject({ status: 'failed', statusReason: { code: 'group_rollback_incomplete' } });
   expect(world.components[0]?.rollout?.status).toBe('completed');
 });
 
-test('the same question has the same answer, and a settled group changes nothing', () => {
+test('the same snapshot gives the same decision, and a settled group changes nothing', () => {
   const world = play('manual', ...FIRST_UPGRADED, 'pause');
   expect(world.settle()).toEqual(world.settle());
 });

@@ -12,34 +12,34 @@ describe('rolling', () => {
     expect(told(decideNext(aSnapshot({ rollout: two, nodes }), now))).toBe('run a#1 b#1 (running)');
   });
 
-  test('a batch waits for every row of the one before, validating ones included (field-case 78)', () => {
+  test('a batch waits for every row of the one before, validating ones included', () => {
     const nodes = [ended('a', 'succeeded'), inFlight('b', { status: 'validating' }), aRow('c', { batchIndex: 1 })];
     expect(told(decideNext(aSnapshot({ rollout: two, nodes }), now))).toBe('wait nodes_in_flight (running)');
   });
 
-  test('the next batch starts as soon as the last row of the batch ended, however fast (field-case 80)', () => {
+  test('the next batch starts as soon as the last row of the batch ended, however fast', () => {
     const nodes = [ended('a', 'succeeded'), ended('b', 'succeeded'), aRow('c', { batchIndex: 1 })];
     expect(told(decideNext(aSnapshot({ rollout: two, nodes }), now))).toBe('run c#1 (running)');
   });
 
-  test('skipped rows count as ended and are not attempted: the rest still comes to its end (field-case 81)', () => {
+  test('skipped rows count as finished and are not attempted, and the rest still finishes', () => {
     const nodes = [aRow('a', { status: 'skipped' }), aRow('b', { status: 'skipped' }), aRow('c', { batchIndex: 1 })];
     expect(told(decideNext(aSnapshot({ rollout: two, nodes }), now))).toBe('run c#1 (running)');
   });
 
-  test('an offer is not made twice while it is fresh, and wakes the rollout when it lapses', () => {
+  test('an offer is not repeated while it is valid, and wakes the rollout when it expires', () => {
     const nodes = [aRow('a', { offeredAt: now - 10_000 }), aRow('b', { offeredAt: now - 5_000 })];
     const decision = decideNext(aSnapshot({ rollout: two, nodes }), now);
     expect(told(decision)).toBe('wait nodes_offered (running)');
     expect(decision).toMatchObject({ until: now + 20_000 });
   });
 
-  test('an offer that nobody took is made again after half a minute (C7)', () => {
+  test('an offer that nobody took is made again after half a minute', () => {
     const nodes = [aRow('a', { offeredAt: now - 30_000 }), aRow('b', { offeredAt: now - 29_999 })];
     expect(told(decideNext(aSnapshot({ rollout: two, nodes }), now))).toBe('run a#1 (running)');
   });
 
-  test('it is completed when every row has ended (field-case 105)', () => {
+  test('it is completed when every row has ended', () => {
     const nodes = [ended('a', 'succeeded'), aRow('b', { status: 'skipped' })];
     const decision = decideNext(aSnapshot({ rollout: two, nodes }), now);
     expect(decision).toEqual({
@@ -81,13 +81,13 @@ describe('before it runs', () => {
   });
 });
 
-describe('an end with nothing done (field-case 84)', () => {
+describe('finishing with nothing upgraded', () => {
   test('is completed when every node ran the target already', () => {
     const nodes = [aRow('a', { status: 'skipped', statusReason: 'already_at_target' })];
     expect(told(decideNext(aSnapshot({ nodes }), now))).toBe('finish completed all_nodes_ended');
   });
 
-  test('is a failure when the nodes were left out for another reason', () => {
+  test('is a failure when the nodes were skipped for another reason', () => {
     const nodes = [
       aRow('a', { status: 'skipped', statusReason: 'already_at_target' }),
       aRow('b', { status: 'skipped', statusReason: 'agent_offline' }),
@@ -115,12 +115,12 @@ describe('pause and resume', () => {
     expect(told(decideNext(snapshot, now))).toBe('wait pausing paused_by_operator nodes_offered (running)');
   });
 
-  test('when nothing is under way any more it is paused', () => {
+  test('it is paused once nothing is in progress', () => {
     const snapshot = aSnapshot({ nodes: [ended('a', 'succeeded'), pending], controls: [aControl('pause', 900)] });
     expect(told(decideNext(snapshot, now))).toBe('pause paused_by_operator');
   });
 
-  test('a paused rollout stays paused with the same reason, however long it is (field-case 91)', () => {
+  test('a paused rollout stays paused with the same reason, however long it is', () => {
     const nodes = [ended('a', 'succeeded'), pending];
     const controls = [aControl('pause', 900)];
     const first = decideNext(aSnapshot({ nodes, controls }), now);
@@ -154,7 +154,7 @@ describe('cancel', () => {
     expect(told(decideNext(snapshot, now))).toBe('wait canceling nodes_in_flight (running)');
   });
 
-  test('it is written only after the last child has ended (C2a, field-case 115)', () => {
+  test('it is written only after the last child has ended', () => {
     const nodes = [ended('a', 'succeeded'), aRow('b')];
     expect(told(decideNext(aSnapshot({ nodes, controls: [aControl('cancel', 900)] }), now))).toBe(
       'finish canceled canceled_by_operator',
@@ -162,7 +162,7 @@ describe('cancel', () => {
   });
 
   test.each(['resume', 'force', 'approve_canary', 'pause', 'start'] as const)(
-    'is sticky: %s after it starts nothing (field-case 90)',
+    'is sticky: %s after it starts nothing',
     (kind) => {
       const controls = [aControl('cancel', 900), aControl(kind, 950)];
       const nodes = [ended('a', 'succeeded'), aRow('b')];
@@ -175,7 +175,7 @@ describe('cancel', () => {
   );
 });
 
-describe('retry (C8)', () => {
+describe('retry', () => {
   const wanted = ended('a', 'failed', { requestedAttempt: 2 });
 
   test('starts whatever its batch, as the next attempt', () => {
@@ -197,7 +197,7 @@ describe('retry (C8)', () => {
     expect(told(decideNext(snapshot, now))).toBe(`run a#2 (${status})`);
   });
 
-  test('that was ordered on the way up does not run after the rollback', () => {
+  test('that was requested during the upgrade does not run after the rollback', () => {
     const rollout = { status: 'rolled_back', direction: 'rollback' } as const;
     expect(told(decideNext(aSnapshot({ rollout, nodes: [wanted] }), now))).toBe(
       'finish rolled_back rollback_completed',
@@ -209,7 +209,7 @@ describe('retry (C8)', () => {
     expect(told(decideNext(snapshot, now))).toBe('finish canceled canceled_by_operator');
   });
 
-  test('is not held by a halted chain: it may be the cure (D4a)', () => {
+  test('is not blocked by a halted chain, since it may be the fix', () => {
     const chain = { bestHeight: 7, heightGrewAt: 0, maxBlockIntervalMs: 1_000 };
     expect(told(decideNext(aSnapshot({ rollout: { failureThreshold: 1 }, chain, nodes: [wanted] }), now))).toBe(
       'run a#2 (running)',

@@ -6,7 +6,7 @@ import { aControl, aNode, aRow, aSnapshot, ended, inFlight } from './testing/sna
 const now = 10_000;
 const ordered = aControl('rollback', 2_000);
 const back = { direction: 'rollback', batchSize: 2 } as const;
-/** A succeeded row whose way back is wanted. */
+/** A succeeded row whose rollback is requested. */
 const due = (nodeId: string, durationMs: number, over = {}) =>
   ended(nodeId, 'succeeded', { requestedAttempt: 2, attemptDirection: 'rollback', durationMs, ...over });
 const returned = (nodeId: string, status: 'rolled_back' | 'failed') =>
@@ -18,7 +18,7 @@ const returned = (nodeId: string, status: 'rolled_back' | 'failed') =>
     durationMs: 5,
   });
 
-describe('a rollback that is ordered', () => {
+describe('a requested rollback', () => {
   test('begins when what runs has ended, and nothing new starts meanwhile', () => {
     const nodes = [ended('a', 'succeeded'), inFlight('b'), aRow('c')];
     const draining = aSnapshot({ rollout: { batchSize: 9 }, nodes, controls: [ordered] });
@@ -27,7 +27,7 @@ describe('a rollback that is ordered', () => {
     expect(told(decideNext(drained, now))).toBe('roll_back rollback_by_operator');
   });
 
-  test.each(['paused', 'completed', 'failed', 'canceled'] as const)('begins from %s too (C3, C10a)', (status) => {
+  test.each(['paused', 'completed', 'failed', 'canceled'] as const)('begins from %s too', (status) => {
     const snapshot = aSnapshot({
       rollout: { status, statusChangedAt: 1_500 },
       nodes: [ended('a', 'succeeded')],
@@ -36,12 +36,12 @@ describe('a rollback that is ordered', () => {
     expect(told(decideNext(snapshot, now))).toBe('roll_back rollback_by_operator');
   });
 
-  test('is taken back by a cancel that comes before it has begun: the last one wins (field-case 92)', () => {
+  test('is withdrawn by a cancel that comes before it has started: the last control wins', () => {
     const snapshot = aSnapshot({ nodes: [ended('a', 'succeeded')], controls: [ordered, aControl('cancel', 2_500)] });
     expect(told(decideNext(snapshot, now))).toBe('finish canceled canceled_by_operator');
   });
 
-  test('clears a pause (field-case 94)', () => {
+  test('clears a pause', () => {
     const snapshot = aSnapshot({
       rollout: { ...back, status: 'running' },
       nodes: [due('a', 5)],
@@ -51,15 +51,15 @@ describe('a rollback that is ordered', () => {
   });
 });
 
-describe('the way back', () => {
-  test('goes in batches of batch_size, fastest first (C3)', () => {
+describe('a running rollback', () => {
+  test('goes in batches of batch_size, fastest first', () => {
     const nodes = [due('slow', 900), due('b', 100), due('a', 100), due('unknown', 0, { durationMs: null })];
     expect(told(decideNext(aSnapshot({ rollout: back, nodes, controls: [ordered] }), now))).toBe(
       'run a#2 b#2 (running)',
     );
   });
 
-  test('begins the next batch when the one before has ended, healthy again (field-case 102)', () => {
+  test('begins the next batch when the one before has ended, healthy again', () => {
     const validating = inFlight('b', { status: 'validating', attemptCount: 2, requestedAttempt: 2, startedAt: 3_000 });
     const nodes = [returned('a', 'rolled_back'), validating, due('c', 200)];
     expect(told(decideNext(aSnapshot({ rollout: back, nodes, controls: [ordered] }), now))).toBe(
@@ -71,7 +71,7 @@ describe('the way back', () => {
     );
   });
 
-  test('has no canaries, no observation and no approval (field-case 97)', () => {
+  test('has no canaries, no observation and no approval', () => {
     const rollout = { ...back, strategy: 'canary', migrationType: 'breaking' } as const;
     const nodes = [due('a', 5, { batchIndex: 0 }), due('b', 4, { batchIndex: 1 })];
     expect(told(decideNext(aSnapshot({ rollout, nodes, controls: [ordered] }), now))).toBe('run b#2 a#2 (running)');
@@ -85,13 +85,13 @@ describe('the way back', () => {
     );
   });
 
-  test('obeys max_in_flight (field-case 102)', () => {
+  test('obeys max_in_flight', () => {
     const nodes = [due('a', 1), due('b', 2)];
     const rollout = { ...back, maxInFlight: 1 };
     expect(told(decideNext(aSnapshot({ rollout, nodes, controls: [ordered] }), now))).toBe('run a#2 (running)');
   });
 
-  test('a node that a gate holds keeps no other from going back', () => {
+  test('a node that a gate blocks does not block the rollback of others', () => {
     const nodes = [due('a', 1), due('b', 2), due('c', 3)];
     const fleet = [aNode('a', { busyWithRolloutId: 'r2' })];
     const snapshot = aSnapshot({ rollout: back, nodes, fleet, controls: [ordered] });
@@ -105,13 +105,13 @@ describe('the way back', () => {
     expect(told(decideNext(left, now))).toBe('wait node_busy (running)');
   });
 
-  test('an offer that lapsed is made again within its batch, and the batch grows by no other', () => {
+  test('an expired offer is repeated within its batch, and no other node joins the batch', () => {
     const taken = inFlight('a', { attemptCount: 2, requestedAttempt: 2 });
     const nodes = [taken, due('b', 2, { offeredAt: now - 60_000 }), due('c', 3)];
     expect(told(decideNext(aSnapshot({ rollout: back, nodes, controls: [ordered] }), now))).toBe('run b#2 (running)');
   });
 
-  test('a retry that was wanted before is not begun any more', () => {
+  test('a retry that was requested earlier no longer starts', () => {
     const nodes = [ended('f', 'failed', { requestedAttempt: 2 }), returned('a', 'rolled_back')];
     expect(told(decideNext(aSnapshot({ rollout: back, nodes, controls: [ordered] }), now))).toBe(
       'finish rolled_back rollback_completed',
@@ -140,7 +140,7 @@ describe('the way back', () => {
     expect(told(decideNext(resumed, now))).toBe('run b#2 (running)');
   });
 
-  test('can be cancelled, and ordered again after that', () => {
+  test('can be canceled, and requested again afterwards', () => {
     const nodes = [returned('a', 'rolled_back'), due('b', 2)];
     const controls = [ordered, aControl('cancel', 5_000)];
     expect(told(decideNext(aSnapshot({ rollout: back, nodes, controls }), now))).toBe(
@@ -156,7 +156,7 @@ describe('the way back', () => {
 });
 
 describe('the end of a rollback', () => {
-  test('is rolled_back when every node went back; a node that failed on the way up does not count', () => {
+  test('is rolled_back when every node was rolled back; a node whose upgrade failed does not count', () => {
     const nodes = [returned('a', 'rolled_back'), ended('up', 'failed'), ended('undone', 'rolled_back')];
     expect(decideNext(aSnapshot({ rollout: back, nodes, controls: [ordered] }), now)).toEqual({
       kind: 'finish',
@@ -165,7 +165,7 @@ describe('the end of a rollback', () => {
     });
   });
 
-  test('is failed with the nodes that did not get back', () => {
+  test('is failed, and names the nodes that were not rolled back', () => {
     const nodes = [returned('a', 'rolled_back'), returned('b', 'failed')];
     expect(decideNext(aSnapshot({ rollout: back, nodes, controls: [ordered] }), now)).toMatchObject({
       kind: 'finish',
@@ -174,7 +174,7 @@ describe('the end of a rollback', () => {
     });
   });
 
-  test('is not begun again by the order that began it', () => {
+  test('is not restarted by the control that started it', () => {
     const rollout = { ...back, status: 'rolled_back', statusChangedAt: 9_000 } as const;
     const snapshot = aSnapshot({ rollout, nodes: [returned('a', 'rolled_back')], controls: [ordered] });
     expect(told(decideNext(snapshot, now))).toBe('finish rolled_back rollback_completed');

@@ -4,10 +4,10 @@ import { isoTime } from './iso-time.ts';
 import { MAX_NAMED_NODES, type Reason, reason } from './reasons.ts';
 import { isReconnecting, OFFLINE_AFTER_MS } from './silence.ts';
 
-/** The gate is looked at again after this time: a node that gets well wakes nobody. */
+/** The gate's poll interval. It polls because a node that becomes healthy does not wake the group. */
 export const GATE_LOOK_MS = 2_000;
 
-/** A sentence names so many nodes; the reason carries more. */
+/** The most nodes that a message names. The reason itself carries more. */
 const NAMED_IN_SENTENCE = 5;
 
 export type GateVerdict =
@@ -15,20 +15,20 @@ export type GateVerdict =
   | { readonly kind: 'wait'; readonly until: number; readonly reason: Reason }
   | { readonly kind: 'fail'; readonly reason: Reason };
 
-/** Why a node keeps the gate shut; null when it doesn't. Unknown never counts as healthy (D3); fresh means after (D1). */
+/** Why a node blocks the gate, or null. Unknown is never healthy, and only a heartbeat after `endedAt` counts. */
 function holdsShut(node: GateNodeFacts, endedAt: number): string | null {
   if (node.leftStopped) return null;
   if (node.quarantined) return 'quarantined';
   if (!node.online) return 'offline';
   if (node.state !== 'healthy') return node.state;
-  if (node.lastHeartbeatAt === null || node.lastHeartbeatAt <= endedAt) return 'no heartbeat since';
-  return node.runsTarget ? null : 'runs something else';
+  if (node.lastHeartbeatAt === null || node.lastHeartbeatAt <= endedAt) return 'no heartbeat since the upgrade';
+  return node.runsTarget ? null : 'not running the target version';
 }
 
 /**
- * The health gate after a component (spec "RolloutGroupWorkflow"): the next one begins when every node that this one
- * upgraded is proved healthy by a heartbeat that came after its rollout ended. Its time counts from that end, or from the
- * last resume: waiting for a person uses up no deadline (C6), and neither does an outage of the control plane.
+ * The health gate after a component (spec "RolloutGroupWorkflow"). The next component starts when every upgraded node
+ * has sent a healthy heartbeat since this rollout finished. The timeout counts from that finish or from the last
+ * resume, so neither waiting for an operator nor a control plane outage uses it up.
  */
 export function judgeGate(context: GroupContext, { rollout, binaryName, gateNodes }: BegunComponent): GateVerdict {
   const { snapshot, now, controls } = context;

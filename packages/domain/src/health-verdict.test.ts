@@ -65,7 +65,7 @@ describe('healthy', () => {
     );
   });
 
-  test('after one failed probe in between: that is not node trouble (D4, field-case 122)', () => {
+  test('after one failed probe in between: that is not node trouble', () => {
     expect(told({ readings: minute((second) => (second === 30 ? { applicationHealth: 'critical' } : {})) })).toBe(
       'healthy',
     );
@@ -80,7 +80,7 @@ describe('healthy', () => {
   });
 });
 
-describe('fresh means after (D1)', () => {
+describe('fresh means after', () => {
   test('readings from before the result was written do not count', () => {
     const readings = minute().map((reading) => ({ ...reading, receivedAt: reading.receivedAt - 60_000 }));
     expect(told({ readings })).toBe('wait no_fresh_heartbeat');
@@ -96,18 +96,18 @@ describe('fresh means after (D1)', () => {
     expect(told({ readings: [], now: DEADLINE })).toBe('failed no_fresh_heartbeat');
   });
 
-  test('the old version still running is not the upgrade', () => {
+  test('a node that still runs the old version does not pass', () => {
     expect(told({ readings: minute(() => ({ runningSha256: OLD })) })).toBe('failed wrong_version_running');
   });
 
-  test('good readings that have stopped prove nothing about now', () => {
+  test('good readings that have become stale do not pass', () => {
     const readings = minute().slice(0, 5);
     expect(told({ readings })).toBe('wait heartbeats_stopped');
     expect(told({ readings, now: DEADLINE })).toBe('failed heartbeats_stopped');
   });
 });
 
-describe('crashes fail early (D3)', () => {
+describe('crashes fail early', () => {
   test('more than three new restarts are a crash loop', () => {
     const restarting = (per: number) => minute((second) => ({ restarts: Math.floor(second / per) })).slice(0, 5);
     expect(told({ readings: restarting(5), now: START + 25_000 })).toBe('failed crash_loop');
@@ -125,7 +125,7 @@ describe('crashes fail early (D3)', () => {
     expect(told({ readings, policy: { maxRestarts: 10 }, now: START + 30_000 })).toMatch(/^wait/);
   });
 
-  test('no main process for ten seconds is a crash (field-case 123)', () => {
+  test('no main process for ten seconds is a crash', () => {
     const dead = (from: number, to: number) =>
       minute((second) => (second >= from && second <= to ? { active: false, mainPid: 0, runningSha256: null } : {}));
     expect(told({ readings: dead(15, 25).slice(0, 5), now: START + 25_000 })).toBe('failed no_main_process');
@@ -133,7 +133,7 @@ describe('crashes fail early (D3)', () => {
     expect(told({ readings: dead(20, 30) })).toBe('wait health_window');
   });
 
-  test('a counter that was reset starts anew', () => {
+  test('a counter that was reset starts again', () => {
     expect(
       newRestarts([
         good(1, { restarts: 5 }),
@@ -145,7 +145,7 @@ describe('crashes fail early (D3)', () => {
   });
 });
 
-describe('life signs over ten seconds (D4c)', () => {
+describe('ten seconds of uptime', () => {
   const short = { waitMs: 4_000, graceMs: 60_000 };
 
   test('a shorter health_wait_duration does not shorten them', () => {
@@ -154,7 +154,7 @@ describe('life signs over ten seconds (D4c)', () => {
     expect(told({ readings: [good(2), good(7), good(12)], policy: short, now: START + 12_000 })).toBe('healthy');
   });
 
-  test('a restart begins them anew', () => {
+  test('a restart resets them', () => {
     const readings = minute((second) => (second >= 55 ? { restarts: 1, mainPid: 43, mainPidStartedAt: 8 } : {}));
     expect(told({ readings })).toBe('wait health_window not_stable_yet');
   });
@@ -171,7 +171,7 @@ describe('life signs over ten seconds (D4c)', () => {
   });
 });
 
-describe('a criterion must fail in consecutive readings (D4)', () => {
+describe('a criterion must fail in consecutive readings', () => {
   test.each([
     ['application_critical', { applicationHealth: 'critical' }],
     ['sync_stalled', { syncStatus: 'stalled' }],
@@ -200,7 +200,7 @@ describe('a criterion must fail in consecutive readings (D4)', () => {
     );
   });
 
-  test('two different criteria in turn are no criterion that persists', () => {
+  test('two different criteria failing in turn are not a persistent failure', () => {
     const readings = minute((second) =>
       second === 55 ? { applicationHealth: 'critical' } : second === 60 ? { syncStatus: 'stalled' } : {},
     );
@@ -213,21 +213,21 @@ describe('a criterion must fail in consecutive readings (D4)', () => {
   });
 });
 
-describe('unknown never counts as healthy (D3, field-case 95)', () => {
+describe('unknown never counts as healthy', () => {
   const unknown = minute(() => ({ applicationHealth: 'unknown', syncStatus: 'unknown' }));
 
-  test('where the chain says how to know', () => {
+  test('where the chain defines an expression', () => {
     expect(told({ readings: unknown, policy: { judgesApplication: true } })).toBe(
       'failed application_unknown startup_timed_out',
     );
     expect(told({ readings: unknown, policy: { judgesSync: true } })).toBe('failed sync_unknown startup_timed_out');
   });
 
-  test('a chain without expressions is judged by its processes', () => {
+  test('a chain without expressions is evaluated by its processes', () => {
     expect(told({ readings: unknown })).toBe('healthy');
   });
 
-  test('ready_expression must hold at the end; an absent metric is not true (D4b)', () => {
+  test('ready_expression must hold at the end; an absent metric is not true', () => {
     const policy = { judgesReady: true };
     expect(told({ policy })).toBe('failed not_ready');
     expect(told({ policy, readings: minute(() => ({ ready: false })) })).toBe('failed not_ready');
@@ -235,7 +235,7 @@ describe('unknown never counts as healthy (D3, field-case 95)', () => {
   });
 });
 
-describe('a halted chain fails no node (D4a)', () => {
+describe('a halted chain fails no node', () => {
   const chain = aChain({ bestHeight: 5, heightGrewAt: START, maxBlockIntervalMs: 30_000 });
 
   test('neither as stalled nor as not ready', () => {

@@ -1,17 +1,17 @@
 /** One node as a plan saw it. */
 export interface PlanNodeFacts {
   readonly name: string;
-  /** Null: nobody has named what runs on it. */
+  /** Null if no version is recorded. */
   readonly version: string | null;
-  /** What the agent saw running; null: nothing, or nobody has told. */
+  /** What the agent saw running; null if nothing runs or it was never reported. */
   readonly running: string | null;
-  /** Null: it is upgraded; else why not. */
+  /** Why the node is skipped; null if it is upgraded. */
   readonly leftOut: { readonly code: string; readonly sentence: string } | null;
-  /** By path: the hash of what would be written, and of what the agent saw there (null: never told). */
+  /** By path: the hash of what would be written, and of what the agent saw there (null if never reported). */
   readonly configs: Readonly<Record<string, { readonly planned: string; readonly now: string | null }>>;
 }
 
-/** Everything a plan rests on. Names are those of the API's fields. */
+/** Everything a plan depends on. Names match the API's fields. */
 export interface PlanFacts {
   readonly upgrade: Readonly<Record<string, string | number | boolean | null>>;
   /** By node id. */
@@ -22,11 +22,10 @@ export interface PlanDifference {
   /** The field of the upgrade, or the node's name. */
   readonly field: string;
   readonly code: 'upgrade_changed' | 'node_added' | 'node_gone' | 'node_changed' | 'config_changed';
-  /** A sentence. */
   readonly message: string;
 }
 
-/** Everything that is not as it was when a plan was saved, each in a sentence; empty: the plan still holds. */
+/** Everything that has changed since a plan was saved; empty when the plan is still valid. */
 export function planDifferences(saved: PlanFacts, now: PlanFacts): PlanDifference[] {
   return [...upgradeDifferences(saved.upgrade, now.upgrade), ...nodeDifferences(saved.nodes, now.nodes)];
 }
@@ -46,11 +45,11 @@ function nodeDifferences(saved: PlanFacts['nodes'], now: PlanFacts['nodes']): Pl
     const [was, is] = [saved[id], now[id]];
     if (was && is) return oneNode(was, is);
     if (is) {
-      const message = `${is.name} has come since and is not in the plan.`;
+      const message = `${is.name} was added after the plan was saved and is not in it.`;
       return [{ field: is.name, code: 'node_added', message }];
     }
     const name = nameOf(id);
-    return [{ field: name, code: 'node_gone', message: `${name} is gone, or not of this chain and type any more.` }];
+    return [{ field: name, code: 'node_gone', message: `${name} was removed, or no longer has this chain and type.` }];
   });
 }
 
@@ -61,16 +60,16 @@ function oneNode(was: PlanNodeFacts, is: PlanNodeFacts): PlanDifference[] {
   if (was.version !== is.version) {
     found.push(said(`${name} had ${shown(was.version)} and has ${shown(is.version)} now.`));
   } else if (was.running !== is.running) {
-    found.push(said(`${name} runs another program than then (${shown(was.running)}, now ${shown(is.running)}).`));
+    found.push(said(`${name} runs a different binary (was ${shown(was.running)}, now ${shown(is.running)}).`));
   }
   if (was.leftOut?.code !== is.leftOut?.code) found.push(said(eligibilityChange(was, is)));
   return [...found, ...configDifferences(was, is)];
 }
 
 function eligibilityChange({ leftOut: was }: PlanNodeFacts, { name, leftOut: is }: PlanNodeFacts): string {
-  if (is === null) return `${name} was left out (${was?.sentence}) and could be upgraded now.`;
-  if (was === null) return `${name} was to be upgraded and would be left out now: ${is.sentence}`;
-  return `${name} is left out for another reason: ${is.sentence}`;
+  if (is === null) return `${name} was skipped (${was?.sentence}) and could be upgraded now.`;
+  if (was === null) return `${name} was to be upgraded and would be skipped now: ${is.sentence}`;
+  return `${name} is skipped for a different reason: ${is.sentence}`;
 }
 
 function configDifferences(was: PlanNodeFacts, is: PlanNodeFacts): PlanDifference[] {
@@ -78,8 +77,8 @@ function configDifferences(was: PlanNodeFacts, is: PlanNodeFacts): PlanDifferenc
   return keysOf(was.configs, is.configs).flatMap((path) => {
     const [before, after] = [was.configs[path], is.configs[path]];
     const found: PlanDifference[] = [];
-    if (before?.planned !== after?.planned) found.push(said(`${path} would be written otherwise on ${is.name}.`));
-    if ((before?.now ?? null) !== (after?.now ?? null)) found.push(said(`${path} was changed on ${is.name} since.`));
+    if (before?.planned !== after?.planned) found.push(said(`${path} would get different content on ${is.name}.`));
+    if ((before?.now ?? null) !== (after?.now ?? null)) found.push(said(`${path} has since changed on ${is.name}.`));
     return found;
   });
 }

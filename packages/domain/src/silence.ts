@@ -1,4 +1,4 @@
-/** A node without a heartbeat for so long is offline; the server's receive time decides, not the host's clock. */
+/** A node is offline after this long without a heartbeat, by the server's receive time and not the host's clock. */
 export const OFFLINE_AFTER_MS = 30_000;
 
 /** A heartbeat wakes no rollout, so one that waits for agents to reconnect polls at this interval. */
@@ -20,8 +20,8 @@ export function isRecovering(silenceCountsFrom: number | undefined, now: number)
 }
 
 /**
- * Whether an outage of the control plane explains the node's silence. Such a node is neither online nor offline: it is not
- * started, not skipped and not marked down, and it counts as unavailable in budgets and quorums.
+ * Whether an outage of the control plane explains the node's silence. Such a node is neither online nor offline: it is
+ * not started, not skipped and not marked down, and it counts as unavailable in budgets and quorums.
  */
 export function isReconnecting(
   node: Heartbeats | undefined,

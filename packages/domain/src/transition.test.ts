@@ -7,7 +7,9 @@ import { ACTIVE_ROLLOUT_STATUSES, isEndedRollout, ROLLOUT_TRANSITIONS } from './
 import { assertTransition, canTransition, finalStates, type TransitionTable } from './transition.ts';
 import { PHASE_OF_ACTION, UPGRADE_ACTION_NAMES, UPGRADE_PHASE_TRANSITIONS } from './upgrade-phase.ts';
 
-/** Every edge that may exist, written out by hand from the spec's diagrams and C10a; the tables must have just these. */
+/**
+ * Every allowed edge, copied from the specification's diagrams, plus those of rollbacks. The tables must match exactly.
+ */
 const EDGES: Record<string, { table: TransitionTable<string>; edges: string[]; final: string[] }> = {
   rollout: {
     table: ROLLOUT_TRANSITIONS,
@@ -63,7 +65,7 @@ const EDGES: Record<string, { table: TransitionTable<string>; edges: string[]; f
       'succeeded in_progress',
       'failed in_progress',
       'rolled_back in_progress',
-      // a retry of a skipped node, and an attempt that is suspended while its agent is silent
+      // a retry of a skipped node, and an attempt that is suspended while its agent is unreachable
       'skipped in_progress',
       'in_progress skipped',
       'validating skipped',
@@ -111,7 +113,7 @@ describe.each(Object.entries(EDGES))('%s', (machine, { table, edges, final }) =>
   });
 });
 
-describe('node states (D0)', () => {
+describe('node states', () => {
   test('terminated and failed are final', () => {
     expect(finalStates(NODE_STATE_TRANSITIONS)).toEqual(['terminated', 'failed']);
   });
@@ -138,7 +140,7 @@ test('a refusal names the machine, both states and what would be legal', () => {
   );
 });
 
-test('a rollout is over exactly when it no longer takes its chain', () => {
+test('a rollout is finished exactly when it no longer blocks its chain', () => {
   const over = Object.keys(ROLLOUT_TRANSITIONS).filter((status) => isEndedRollout(status as 'pending'));
   expect(over).toEqual(['completed', 'failed', 'canceled', 'rolled_back']);
   expect(ACTIVE_ROLLOUT_STATUSES).toEqual(['pending', 'running', 'paused']);

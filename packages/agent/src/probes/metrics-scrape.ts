@@ -10,10 +10,10 @@ const MAX_PAGE_MIB = 128;
 const MAX_LINE_BYTES = 64 * 1024;
 const NEWLINE = 0x0a;
 
-/** What was read, or why nothing was. */
+/** The samples, or the reason that the scrape failed. */
 export interface Scrape {
   readonly samples: readonly MetricSample[];
-  /** One sentence; empty when it was read. */
+  /** Empty on success. */
   readonly error: string;
 }
 
@@ -43,8 +43,8 @@ function causeOf(error: unknown): string {
 }
 
 /**
- * Uses node:http, because fetch compiles a parser of its own that stays in the agent's memory. Opens a new connection each
- * time, because the node may close a kept one just as it is reused.
+ * Uses node:http, because fetch compiles a parser of its own that stays in the agent's memory. Opens a new connection
+ * each time, because the node may close a kept one just as it is reused.
  */
 function get(url: string, signal: AbortSignal): Promise<IncomingMessage> {
   const send = url.startsWith('https:') ? httpsRequest : httpRequest;

@@ -2,7 +2,7 @@ import type { DescMethod, MessageShape } from '@bufbuild/protobuf';
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 import { AgentGatewayService } from './agent-v1.ts';
 
-/** What grpc-js wants to know of a method; shaped like its `MethodDefinition` without importing it. */
+/** A method in the shape of `MethodDefinition` in grpc-js, declared here to avoid importing it. */
 interface GrpcMethod<M extends DescMethod> {
   path: string;
   requestStream: boolean;
@@ -25,7 +25,7 @@ function grpcMethod<M extends DescMethod>(method: M): GrpcMethod<M> {
   };
 }
 
-/** The agent gateway's service for grpc-js, on both sides: `{ join, connect }` (B1). */
+/** The agent gateway's service for grpc-js, on both sides: `{ join, connect }`. */
 export const agentGatewayService = {
   join: grpcMethod(AgentGatewayService.method.join),
   connect: grpcMethod(AgentGatewayService.method.connect),

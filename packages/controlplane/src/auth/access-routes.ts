@@ -8,14 +8,22 @@ import { apiKeyRoutes } from './api-key-routes.ts';
 import { needs } from './route-scope.ts';
 import { scopeGrantRoutes } from './scope-grant-routes.ts';
 
-/** Who may call: API keys, and what is granted to people with a JWT; and who the caller is. */
+/** Routes for API keys, scope grants and the identity of the caller. */
 export function accessRoutes(db: Database): (api: FastifyInstance) => void {
   return (api) => {
     typedRoutes(api).get(
       '/identity',
       {
         ...needs('read'),
-        schema: { operationId: 'getIdentity', tags: ['access'], response: { 200: identitySchema } },
+        schema: {
+          operationId: 'getIdentity',
+          summary: 'Get the caller’s identity',
+          description:
+            'Returns the actor name that the audit log records for these credentials, and every scope that they ' +
+            'include.',
+          tags: ['access'],
+          response: { 200: identitySchema },
+        },
       },
       async (request) => {
         const { actor, scopes } = identityOf(request);

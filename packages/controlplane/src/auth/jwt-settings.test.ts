@@ -8,7 +8,7 @@ const JWT = {
   HOODCLOUD_JWT_JWKS: 'https://issuer.example/jwks',
 };
 
-it('takes no JWT unless an issuer is named', () => {
+it('accepts no JWT unless an issuer is configured', () => {
   expect(readConfig(BASE).jwt).toBeNull();
 });
 
@@ -31,7 +31,7 @@ it('reads issuer, audience, keys, clients and roles', () => {
   });
 });
 
-it('lets people sign in to the dashboard at the issuer when a client is named, and else by API key only', () => {
+it('enables OIDC sign-in for the dashboard only when a client is configured', () => {
   expect(readConfig({ ...BASE, ...JWT }).oidc).toBeNull();
   expect(readConfig({ ...BASE, ...JWT, HOODCLOUD_OIDC_CLIENT_ID: 'dashboard' }).oidc).toEqual({
     issuer: 'https://issuer.example',
@@ -51,7 +51,7 @@ it.each([
   ['a claim without roles', { ...JWT, HOODCLOUD_JWT_ROLES_CLAIM: 'roles' }, /set both or neither/],
   ['keys over plain http', { ...JWT, HOODCLOUD_JWT_JWKS: 'http://issuer.example/k' }, /must be an https URL or a file/],
   [
-    'a role with a scope that is none',
+    'a role with an unknown scope',
     { ...JWT, HOODCLOUD_JWT_ROLES_CLAIM: 'roles', HOODCLOUD_JWT_ROLES: 'sre=root' },
     /HOODCLOUD_JWT_ROLES is wrong: it must be ROLE=SCOPE/,
   ],

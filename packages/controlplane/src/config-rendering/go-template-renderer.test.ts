@@ -11,7 +11,7 @@ function render(text: string, vars: Record<string, unknown> = {}): Promise<strin
   return renderer.render({ name: 'config.toml.tmpl', text, vars });
 }
 
-describe('GoTemplateRenderer (E1)', () => {
+describe('GoTemplateRenderer', () => {
   it.each([
     ['max = {{ .max_peers }}', { max_peers: '100' }, 'max = 100'],
     ['{{ StringsJoin (splitList "," .peers) ";" }}', { peers: 'a,b' }, 'a;b'],
@@ -34,7 +34,7 @@ describe('GoTemplateRenderer (E1)', () => {
     expect((error as Error).message).toMatch(/config\.toml\.tmpl:2:7: .*map has no entry for key "pers"/);
   });
 
-  it('refuses a template that is none, with its line', async () => {
+  it('rejects an invalid template, with its line', async () => {
     await expect(render('a\n{{ if }}')).rejects.toThrow('template: config.toml.tmpl:2: missing value for if');
   });
 
@@ -52,11 +52,11 @@ describe('GoTemplateRenderer (E1)', () => {
     'shuffle "abc"',
     'randInt 1 9',
     'encryptAES "k" "t"',
-  ])('has no function that reads environment, clock or chance: %s', async (call) => {
+  ])('has no function that reads the environment, the clock or randomness: %s', async (call) => {
     await expect(render(`{{ ${call} }}`)).rejects.toThrow(/function "\w+" not defined/);
   });
 
-  it('answers each of many at once, whatever its neighbours do', async () => {
+  it('renders concurrent requests independently of each other', async () => {
     const answers = await Promise.allSettled(
       Array.from({ length: 300 }, (_, index) => render(index % 3 === 0 ? '{{ .missing }}' : `{{ .n }}`, { n: index })),
     );
@@ -67,7 +67,7 @@ describe('GoTemplateRenderer (E1)', () => {
     }
   });
 
-  it('gives up a template that does not end, and renders the others of its batch', async () => {
+  it('times out an endless template and renders the rest of its batch', async () => {
     const impatient = new GoTemplateRenderer(5000);
     const endless = impatient.render({
       name: 'endless.tmpl',
@@ -75,7 +75,7 @@ describe('GoTemplateRenderer (E1)', () => {
       vars: {},
     });
     const others = [1, 2].map((n) => impatient.render({ name: 'ok.tmpl', text: '{{ .n }}', vars: { n } }));
-    await expect(endless).rejects.toThrow(/endless\.tmpl|ended/);
+    await expect(endless).rejects.toThrow(/endless\.tmpl|exited/);
     expect(await Promise.all(others)).toEqual(['1', '2']);
     await impatient.close();
   });

@@ -6,26 +6,26 @@ import { DASHBOARD_PATHS } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { DashboardSignIn } from '@hoodcloud/contracts/http/dashboard-sign-in';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 
-/** Stands in the built page where each answer gets its own nonce. */
+/** Placeholder in the built page for the nonce of each response. */
 const NONCE_PLACE = '__STYLE_NONCE__';
 
-/** Stands where the page is told how people sign in. */
+/** Placeholder in the built page for the sign-in settings. */
 const OIDC_PLACE = '__OIDC__';
 
-/** How people sign in at an OpenID provider; null: by API key only, for now at least. */
+/** Returns the OpenID Connect sign-in settings, or null while only API keys can be used. */
 export type SignInSource = () => Promise<DashboardSignIn | null>;
 
 const NOT_BUILT = `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><title>The dashboard is not built</title></head>
 <body><h1>The dashboard is not built</h1>
-<p>This control plane runs, but its web pages are not on this machine. In the source tree: <code>npm run build:dashboard</code>,
-then start the api role again; built elsewhere, their folder is named by <code>HOODCLOUD_DASHBOARD_DIR</code>.</p>
-<p>The API is at <a href="/openapi.json">/api/v1</a>, and <code>hoodctl</code> does everything that the pages do.</p></body></html>
+<p>The control plane is running, but the dashboard files were not found. In the source tree, run <code>npm run build:dashboard</code>,
+then restart the api role. If you built them elsewhere, set <code>HOODCLOUD_DASHBOARD_DIR</code> to their directory.</p>
+<p>The API is at <a href="/openapi.json">/api/v1</a>, and <code>hoodctl</code> can do everything that the dashboard can.</p></body></html>
 `;
 
 /**
- * Serves the dashboard from `folder`: its page for each of its own paths and no other, and the hashed files that it loads,
- * which never change. Where the folder holds no page, the same paths say so (503).
+ * Serves the dashboard from `folder`: the page on each dashboard path, and its immutable, hashed assets. If the
+ * dashboard has not been built, these paths return 503 with instructions.
  */
 export async function dashboardPages(
   app: FastifyInstance,
@@ -79,10 +79,7 @@ function asAttribute(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('"', '&quot;').replaceAll('<', '&lt;');
 }
 
-/**
- * Nothing but our own files runs, nothing is fetched from elsewhere but tokens from the provider that is configured, nobody
- * puts the page into a frame.
- */
+/** Allows only our own scripts, no cross-origin requests except to the provider's token endpoint, and no framing. */
 function policy(nonce: string, signIn: DashboardSignIn | null): string {
   const provider = signIn === null ? '' : ` ${new URL(signIn.tokenEndpoint).origin}`;
   return [

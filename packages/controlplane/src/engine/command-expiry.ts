@@ -7,14 +7,14 @@ import { silenceCountsFrom } from '../nodes/liveness.ts';
 import { databaseNow } from '../rollouts/database-clock.ts';
 import { completeActivity } from './engine-outbox.ts';
 
-/** An agent that told something within this time works on the command still: a stop that takes longer than planned (A7). */
+/** An agent that reported progress within this time is still working on the command, for example on a slow stop. */
 const AT_WORK_WITHIN_MS = 60_000;
 const EXTENSION_MS = 120_000;
 const BATCH = 500;
 
 /**
- * Ends commands whose deadline has passed (B5a): `expired`, and the waiting workflow is told. An agent that still reports
- * progress is not silent; its deadline moves on, since nothing may cut a node that flushes its database short (A7).
+ * Marks overdue commands `expired` and notifies the waiting workflow. If the agent still reports progress, the deadline
+ * is extended instead, because a node that is flushing its database must not be interrupted.
  */
 export function commandExpiry(db: Database): Reconciler {
   return {
@@ -43,9 +43,9 @@ export async function extendBusy(db: Database): Promise<number> {
 }
 
 /**
- * An agent can neither fetch a command nor report on it while the control plane is down. The deadline moves before it is
- * reached, because a gateway delivers no command that is past it.
- * @returns how many deadlines were moved
+ * An agent can neither fetch a command nor report on it while the control plane is down. The deadline is extended
+ * before it is reached, because a gateway does not deliver overdue commands.
+ * @returns how many deadlines were extended
  */
 export async function extendAfterOutage(db: Database): Promise<number> {
   const countsFrom = await silenceCountsFrom(db, new Date(await databaseNow(db)));

@@ -13,7 +13,7 @@ const BATCH = 200;
 
 const connected = new Gauge({
   name: 'hoodcloud_nats_connected',
-  help: 'Whether the last try to publish events reached NATS (1) or not (0).',
+  help: 'Whether the last attempt to publish events reached NATS (1) or not (0).',
   registers: [metrics],
 });
 const waiting = new Gauge({
@@ -23,9 +23,8 @@ const waiting = new Gauge({
 });
 
 /**
- * Publishes events to NATS in the order of their numbers, each only after the one before is stored, and remembers how far
- * it came: at least once, in order, whatever ends in between (C11). While NATS is away everything else goes on; the runner
- * tries again with growing pauses.
+ * Publishes events to NATS in order and at least once: each event is sent only after the previous one is stored, and a
+ * cursor records the progress. A NATS outage blocks nothing else, and the runner retries with backoff.
  */
 export function natsPublication(db: Database, publisher: Pick<NatsPublisher, 'connect' | 'publish'>): Reconciler {
   return {
@@ -69,5 +68,5 @@ async function tell(db: Database, error: unknown): Promise<void> {
   connected.set(0);
   waiting.set(left);
   const why = error instanceof Error ? error.message : String(error);
-  setDegradation('NATS', `${left} events wait in the outbox until it takes them (${why})`);
+  setDegradation('NATS', `${left} events are waiting in the outbox to be published (${why})`);
 }

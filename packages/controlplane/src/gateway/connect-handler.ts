@@ -11,19 +11,18 @@ import type { GatewayParts } from './gateway-parts.ts';
 import { checkHello } from './message-checks.ts';
 import type { TokenBucket } from './token-bucket.ts';
 
-/** An agent that has dialled says hello within so many milliseconds, or makes room. */
+/** An agent is disconnected if it sends no hello within this time. */
 const HELLO_WITHIN_MS = 15_000;
 
 const OVERLOADED: Departure = {
   reason: GoAway_Reason.OVERLOADED,
-  message: 'too many agents connect at once; connect again within the window',
+  message: 'too many agents are connecting at once; retry within the reconnect window',
   sessionEnd: 'closed_by_agent',
 };
 
 /**
- * Serves one stream from its first byte to its last: authentication, hello, then its messages strictly one after the
- * other, so that a result never overtakes the progress before it, and a slow database slows the agent down instead of
- * filling memory.
+ * Serves one stream: authentication, hello, then its messages strictly in order. A result therefore never overtakes
+ * earlier progress, and a slow database applies backpressure to the agent instead of filling memory.
  */
 export async function serveConnect(parts: GatewayParts, admission: TokenBucket, call: GrpcStream): Promise<void> {
   if (!admission.take(performance.now())) {
@@ -34,7 +33,7 @@ export async function serveConnect(parts: GatewayParts, admission: TokenBucket, 
   let session: ConnectSession | null = null;
   let end: 'closed_by_agent' | 'bad_message' = 'closed_by_agent';
   const helloTimer = setTimeout(() => {
-    sendError(call, new GatewayError(status.DEADLINE_EXCEEDED, 'no hello came on the stream'));
+    sendError(call, new GatewayError(status.DEADLINE_EXCEEDED, 'timed out waiting for hello'));
     call.destroy();
   }, HELLO_WITHIN_MS);
   try {
@@ -72,17 +71,17 @@ function helloOf({ message }: ConnectRequest): Hello {
   return message.value;
 }
 
-/** A refusal goes to the agent; a stream that broke is a normal end; the rest is the gateway's own trouble. */
+/** Rejections are sent to the agent. A broken stream is normal. Anything else is an internal error. */
 function reportFailure({ log }: GatewayParts, call: GrpcStream, error: unknown): void {
   if (error instanceof GatewayError) {
     countRefusedStream(status[error.code] ?? 'UNKNOWN');
     log.warn({ code: error.code, peer: call.getPeer() }, error.details);
     sendError(call, error);
   } else if (call.cancelled || call.destroyed || isStreamEnd(error)) {
-    log.info({ peer: call.getPeer(), why: String(error) }, 'an agent stream broke');
+    log.info({ peer: call.getPeer(), why: String(error) }, 'agent connection lost');
   } else {
     log.error({ err: error, peer: call.getPeer() }, 'an agent stream failed');
-    sendError(call, new GatewayError(status.UNAVAILABLE, 'the control plane has trouble of its own; connect again'));
+    sendError(call, new GatewayError(status.UNAVAILABLE, 'internal error in the control plane; reconnect'));
   }
 }
 

@@ -29,10 +29,9 @@ export async function readTlsFiles({ key, certificate, clientAuthority }: TlsFil
 const LOOK_EVERY_MS = 10_000;
 
 /**
- * Reads the files again every ten seconds and hands on what changed, so that certificates rotate without a restart and
- * without cutting a stream. What can't be used, e.g. a new key whose certificate is not there yet, is logged and tried again;
- * the old pair serves on meanwhile.
- * @returns stops looking
+ * Reloads the files every ten seconds, so that certificates rotate without a restart or a dropped stream. An unusable
+ * pair, such as a new key with the old certificate, is logged and retried while the old pair stays in use.
+ * @returns a function that stops watching
  */
 export function watchTlsFiles(
   files: TlsFiles,
@@ -49,7 +48,7 @@ export function watchTlsFiles(
       current = found;
       parts.changed(found);
       const { subject, validTo } = new X509Certificate(found.certificate);
-      parts.log.info({ subject, valid_to: validTo }, 'new connections of agents get the new certificate');
+      parts.log.info({ subject, valid_to: validTo }, 'reloaded the TLS certificate for new agent connections');
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error);
       if (message !== complained) parts.log.error({ err: error }, "the gateway's new key or certificate can't be used");

@@ -5,14 +5,14 @@ import { actorOf } from '../auth/actor.ts';
 import { ProblemError } from './problem-error.ts';
 
 const MINUTE_MS = 60_000;
-/** An event loop that is this late answers nobody in time; new requests would only make it later. */
+/** With this much event loop delay, requests already time out, and new ones would make it worse. */
 const MOST_DELAY_MS = 5_000;
 const RETRY_AFTER_SECONDS = 10;
 
 /**
- * Bounds what one caller may ask of this process: each key and each user has an account of its own, so that a script gone
- * wild takes nothing from the others. Accounts are in memory: two API processes give twice as much. Strangers are not
- * counted by address, since behind a proxy they all have one and would shut out everybody.
+ * Rate-limits each key and user separately, so that a runaway script does not affect others. Counters are in memory, so
+ * the limit applies per API process. Unauthenticated requests are not limited by IP address, because all callers share
+ * one address behind a proxy.
  */
 export async function limitRates(api: FastifyInstance, requestsPerMinute: number): Promise<void> {
   await api.register(rateLimit, { global: false, timeWindow: MINUTE_MS });
@@ -28,7 +28,7 @@ export async function limitRates(api: FastifyInstance, requestsPerMinute: number
     if (!account.isExceeded) return;
     const seconds = Math.max(1, account.ttlInSeconds);
     reply.header('retry-after', seconds);
-    const message = `${actorOf(request)} sends more than ${account.max} requests a minute; go on in ${seconds} seconds.`;
+    const message = `${actorOf(request)} exceeded the limit of ${account.max} requests a minute; retry in ${seconds} seconds.`;
     throw new ProblemError(429, 'rate_limited', message, { details: { retry_after_seconds: seconds } });
   });
 }
@@ -40,7 +40,7 @@ export async function refuseUnderPressure(api: FastifyInstance): Promise<void> {
     retryAfter: RETRY_AFTER_SECONDS,
     pressureHandler: (_request, reply) => {
       reply.header('retry-after', RETRY_AFTER_SECONDS);
-      throw new ProblemError(503, 'overloaded', 'The API has more to do than it can; try again in some seconds.');
+      throw new ProblemError(503, 'overloaded', 'The API is overloaded; try again in a few seconds.');
     },
   });
 }

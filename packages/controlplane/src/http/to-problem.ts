@@ -7,7 +7,7 @@ import { hasZodFastifySchemaValidationErrors } from 'fastify-type-provider-zod';
 import pg from 'pg';
 import { ProblemError } from './problem-error.ts';
 
-/** Codes of domain errors that are a conflict with the present state; the others are a request that can't be done (422). */
+/** Domain errors that conflict with the current state (409). The others are unprocessable requests (422). */
 const CONFLICTS: ReadonlySet<string> = new Set([
   'illegal_transition',
   'control_refused',
@@ -19,27 +19,27 @@ const CONFLICTS: ReadonlySet<string> = new Set([
   'second_person_needed',
 ]);
 
-/** Unique constraints that a request can run into, with what the person reads. */
+/** Unique constraints that a request can violate, with their error codes and messages. */
 const UNIQUE: Readonly<Record<string, { code: string; detail: string }>> = {
   active_chains_pkey: { code: 'rollout_active', detail: 'Another rollout is active on this chain.' },
   one_active_rollout_per_chain: { code: 'rollout_active', detail: 'Another rollout is active on this chain.' },
   one_active_group_per_chain: { code: 'rollout_active', detail: 'Another group is active on this chain.' },
   rollouts_name_key: {
     code: 'rollout_name_taken',
-    detail: 'Another rollout has this name; a name is used once, also after its rollout has ended.',
+    detail: 'Another rollout has this name; names cannot be reused, even after a rollout has finished.',
   },
   nodes_name_key: { code: 'node_name_taken', detail: 'Another node has this name.' },
   one_standing_grant: { code: 'scope_granted_already', detail: 'The subject has this scope already.' },
   api_keys_name_key: { code: 'api_key_name_taken', detail: 'Another API key has this name.' },
 };
 
-/** The database can't be reached or is going down: trouble of ours that passes. */
+/** Transient errors: the database is unreachable or shutting down. */
 const DATABASE_AWAY = /^(ECONNREFUSED|ECONNRESET|EPIPE|ETIMEDOUT|57P0[1-3]|08\w{3}|53300)$/;
 
 /** Postgres stores no U+0000, neither in a text nor in JSON. */
 const UNSTORABLE_TEXT = /^(22021|22P05)$/;
 
-/** Fastify's own refusals. */
+/** Fastify's own errors. */
 const FASTIFY: Readonly<Record<string, { code: string; detail: string }>> = {
   FST_ERR_CTP_BODY_TOO_LARGE: { code: 'body_too_large', detail: 'The request body is too large.' },
   FST_ERR_CTP_INVALID_JSON_BODY: { code: 'invalid_json', detail: 'The request body is not JSON.' },
@@ -50,7 +50,7 @@ const FASTIFY: Readonly<Record<string, { code: string; detail: string }>> = {
   },
 };
 
-/** What every error of the API becomes (RFC 9457). What we did not expect is 500 and says nothing about the inside. */
+/** Converts any error to an RFC 9457 problem. Unexpected errors become a 500 that reveals no internals. */
 export function toProblem(error: unknown): Problem {
   if (error instanceof ProblemError) {
     const { status, code, message, errors, details } = error;
@@ -65,7 +65,7 @@ export function toProblem(error: unknown): Problem {
   }
   if (error instanceof FileFormatError) {
     const errors = error.problems.map((message) => ({ field: '', code: error.code, message }));
-    return problem(422, error.code, 'A file of the config folder is wrong.', { errors });
+    return problem(422, error.code, 'A file in the config directory is invalid.', { errors });
   }
   return ofDatabase(error) ?? ofFastify(error) ?? internal();
 }
@@ -77,21 +77,21 @@ function internal(): Problem {
 function ofDatabase(error: unknown): Problem | null {
   if (error instanceof pg.DatabaseError && error.code === '23505') {
     const known = UNIQUE[error.constraint ?? ''];
-    return problem(409, known?.code ?? 'conflict', known?.detail ?? 'Something with this identity is there already.');
+    return problem(409, known?.code ?? 'conflict', known?.detail ?? 'A resource with this identity already exists.');
   }
   const code = (error as { code?: unknown } | null)?.code;
   if (typeof code !== 'string') return null;
   if (UNSTORABLE_TEXT.test(code))
-    return problem(400, 'invalid_text', 'A text of the request holds U+0000: leave it out.');
+    return problem(400, 'invalid_text', 'A string in the request contains U+0000, which is not allowed.');
   if (!DATABASE_AWAY.test(code)) return null;
-  return problem(503, 'database_unavailable', 'The database can not be reached; try again in some seconds.');
+  return problem(503, 'database_unavailable', 'The database is unreachable; try again in a few seconds.');
 }
 
 function ofFastify(error: unknown): Problem | null {
   const { code, statusCode, message } = error as Partial<FastifyError>;
   if (typeof statusCode !== 'number' || statusCode >= 500) return null;
   const known = FASTIFY[code ?? ''];
-  return problem(statusCode, known?.code ?? 'bad_request', known?.detail ?? message ?? 'The request is wrong.');
+  return problem(statusCode, known?.code ?? 'bad_request', known?.detail ?? message ?? 'The request is invalid.');
 }
 
 interface SchemaValidation {
@@ -109,9 +109,9 @@ function invalidRequest({ validation, validationContext = 'body' }: SchemaValida
   const errors: FieldError[] = validation.map(({ instancePath, keyword, message }) => ({
     field: [validationContext, ...instancePath.split('/').filter(Boolean)].join('.'),
     code: keyword,
-    message: message ?? 'is wrong',
+    message: message ?? 'is invalid',
   }));
-  return problem(400, 'invalid_request', 'The request does not fit its schema; see errors.', { errors });
+  return problem(400, 'invalid_request', 'The request does not match its schema; see errors.', { errors });
 }
 
 function problem(status: number, code: string, detail: string, more: Partial<Problem> = {}): Problem {

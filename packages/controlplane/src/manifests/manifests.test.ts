@@ -45,7 +45,7 @@ async function problemsOf(text: string): Promise<readonly string[]> {
 }
 
 describe('FileReader', () => {
-  it('hashes the raw bytes, so that a comment changes the hash (E3)', async () => {
+  it('hashes the raw bytes, so that a comment changes the hash', async () => {
     await write('upgrades/testchain/v2.yaml', MANIFEST);
     const reader = new FileReader(() => dir);
     const { manifest, contentHash } = await reader.get('testchain', 'v2');
@@ -55,7 +55,7 @@ describe('FileReader', () => {
     expect(await reader.contentHash('testchain', 'v2')).not.toBe(contentHash);
   });
 
-  it('asks for the config folder at each call, since a sync may move it', async () => {
+  it('resolves the config directory on each call, since a sync may move it', async () => {
     await write('new/upgrades/testchain/v2.yaml', MANIFEST);
     let current = join(dir, 'old');
     const reader = new FileReader(() => current);
@@ -64,7 +64,7 @@ describe('FileReader', () => {
     await expect(reader.get('testchain', 'v2')).resolves.toBeDefined();
   });
 
-  it('is an error while a sync has written half of it, and read whole the next time (field-case 132)', async () => {
+  it('fails on a half-synced file, and reads it once it is complete', async () => {
     await write('upgrades/testchain/v2.yaml', MANIFEST.slice(0, MANIFEST.indexOf('target_url') + 4));
     const reader = new FileReader(() => dir);
     await expect(reader.get('testchain', 'v2')).rejects.toThrow(FileFormatError);
@@ -72,16 +72,16 @@ describe('FileReader', () => {
     expect((await reader.get('testchain', 'v2')).manifest.target_version).toBe('v2.0.0');
   });
 
-  it('takes only what a named key signed, when signatures are demanded', async () => {
+  it('accepts only manifests signed by a configured key when signatures are required', async () => {
     const { publicKey, sign } = manifestSigner();
     const key = minisignKey(publicKey);
     const reader = new FileReader(() => dir, key ? [key] : []);
     const file = 'upgrades/testchain/v2.yaml';
     await write(file, MANIFEST);
     const refused = (why: RegExp) => ({ code: 'manifest_signature', message: expect.stringMatching(why) });
-    await expect(reader.get('testchain', 'v2')).rejects.toMatchObject(refused(/v2\.yaml\.minisig is not there/));
+    await expect(reader.get('testchain', 'v2')).rejects.toMatchObject(refused(/v2\.yaml\.minisig does not exist/));
     await write(`${file}.minisig`, manifestSigner().sign(MANIFEST));
-    await expect(reader.get('testchain', 'v2')).rejects.toMatchObject(refused(/none of those that count/));
+    await expect(reader.get('testchain', 'v2')).rejects.toMatchObject(refused(/which is not a trusted key/));
     await write(`${file}.minisig`, sign(MANIFEST));
     expect((await reader.get('testchain', 'v2')).manifest.upgrade_id).toBe('v2');
     await write(file, MANIFEST.replace('example.org', 'example.com'));
@@ -97,7 +97,7 @@ describe('FileReader', () => {
     expect(found.map(({ manifest }) => manifest.upgrade_id)).toEqual(['v2']);
   });
 
-  it.each(['../secret', 'a/b', '', '.hidden'])('reads nothing outside its folder: upgrade_id "%s"', async (id) => {
+  it.each(['../secret', 'a/b', '', '.hidden'])('reads nothing outside its directory: upgrade_id "%s"', async (id) => {
     await expect(new FileReader(() => dir).get('testchain', id)).rejects.toMatchObject({ code: 'unsafe_name' });
   });
 
@@ -123,14 +123,14 @@ describe('FileReader', () => {
       'v2.yaml:1:13: "upgrade_id": is "v1"',
     ],
     ['a key twice', `${MANIFEST}upgrade_id: v2\n`, 'v2.yaml:8:1: Map keys must be unique'],
-    ['text that is no YAML', 'upgrade_id: [', 'v2.yaml:1:14:'],
+    ['invalid YAML', 'upgrade_id: [', 'v2.yaml:1:14:'],
   ])('refuses %s', async (_, text, expected) => {
     expect((await problemsOf(text)).join('\n')).toContain(expected);
   });
 });
 
 describe('ChainFiles', () => {
-  it('reads a profile anew when the file has changed', async () => {
+  it('reloads a profile when the file has changed', async () => {
     const files = new ChainFiles(() => dir);
     await write('testchain/profile.yaml', PROFILE);
     expect((await files.profile('testchain')).healthy.metricNames).toEqual(['height']);
@@ -139,7 +139,7 @@ describe('ChainFiles', () => {
     expect(await files.chains()).toEqual(['testchain']);
   });
 
-  it('names the line of an expression that is no CEL', async () => {
+  it('names the line of an invalid CEL expression', async () => {
     await write('testchain/profile.yaml', PROFILE.replace('metrics.syncing == 0', 'metrics.syncing =='));
     await expect(new ChainFiles(() => dir).profile('testchain')).rejects.toMatchObject({
       problems: [
@@ -150,7 +150,7 @@ describe('ChainFiles', () => {
 
   it('says which file a chain lacks', async () => {
     const files = new ChainFiles(() => dir);
-    await expect(files.profile('testchain')).rejects.toThrow('testchain/profile.yaml is not in the config folder');
+    await expect(files.profile('testchain')).rejects.toThrow('testchain/profile.yaml is not in the config directory');
     expect(await files.runtime('testchain')).toBeNull();
   });
 });

@@ -52,7 +52,7 @@ describe('transitionNode', () => {
     expect(await eventsOf(nodeId)).toEqual([]);
   });
 
-  it('refuses an edge that the table does not have', async () => {
+  it('rejects an illegal transition', async () => {
     const nodeId = await insertNode(database.db);
     await expect(
       transitionNode(database.db, { ...why, nodeId, from: 'healthy', to: 'terminated' }),
@@ -63,8 +63,8 @@ describe('transitionNode', () => {
   });
 });
 
-describe('maintenance (D5)', () => {
-  it('keeps the prior state and the owner, and gives both back', async () => {
+describe('maintenance', () => {
+  it('records the prior state and the owner, and clears both when it ends', async () => {
     const nodeId = await insertNode(database.db, { state: 'degraded' });
     expect(await enterMaintenance(database.db, { ...why, nodeId, rolloutId: MINE })).toBe(true);
     expect(await maintenanceOf(nodeId)).toEqual({
@@ -76,7 +76,7 @@ describe('maintenance (D5)', () => {
     expect(await maintenanceOf(nodeId)).toEqual({ state: 'syncing', prior_state: null, maintenance_owner: null });
   });
 
-  it('changes nothing when it is entered or left a second time (C13)', async () => {
+  it('changes nothing when it is entered or left a second time', async () => {
     const nodeId = await insertNode(database.db);
     for (const _ of [1, 2]) expect(await enterMaintenance(database.db, { ...why, nodeId, rolloutId: MINE })).toBe(true);
     expect(await leaveMaintenance(database.db, { ...why, nodeId, rolloutId: MINE, to: 'syncing' })).toBe(true);
@@ -84,7 +84,7 @@ describe('maintenance (D5)', () => {
     expect(await eventsOf(nodeId)).toHaveLength(2);
   });
 
-  it('is neither entered nor left for a node that another rollout holds (field-case 106)', async () => {
+  it('is neither entered nor left for a node that another rollout holds', async () => {
     const nodeId = await insertNode(database.db);
     await enterMaintenance(database.db, { ...why, nodeId, rolloutId: OTHER });
     expect(await enterMaintenance(database.db, { ...why, nodeId, rolloutId: MINE })).toBe(false);

@@ -3,12 +3,12 @@ import { metrics } from '../telemetry/registry.ts';
 
 const notifications = new Counter({
   name: 'hoodcloud_notifications_total',
-  help: 'Notifications by channel and what became of a try: delivered, failed (tried again), dead (given up).',
+  help: 'Delivery attempts by channel and result: delivered, failed (will be retried) or dead (not retried).',
   labelNames: ['channel', 'result'],
   registers: [metrics],
 });
 
-/** Counts one try; channels are as many as the configuration names. */
+/** Counts one delivery attempt. The configuration bounds the cardinality of `channel`. */
 export function countNotification(channel: string, result: 'delivered' | 'failed' | 'dead'): void {
   notifications.inc({ channel, result });
 }

@@ -18,8 +18,8 @@ export interface OpenChannel {
 }
 
 /**
- * Reads the channels' file and the secrets that it names.
- * @throws ConfigError with file, line and field, or naming the channel whose secret is missing or none
+ * Reads the channels file and the secrets that it refers to.
+ * @throws ConfigError with the file, line and field, or with the channel whose secret is missing or invalid
  */
 export async function openChannels(file: string, env: NodeJS.ProcessEnv): Promise<OpenChannel[]> {
   const configs = await readConfigs(file);
@@ -50,7 +50,7 @@ async function openChannel(config: ChannelConfig, env: NodeJS.ProcessEnv): Promi
     case 'slack': {
       const url = await secret(config.url);
       if (/^https?:\/\//.test(url) && URL.canParse(url)) return slackChannel(config, url);
-      throw wrong(config.name, 'what its url names must hold an http or https URL');
+      throw wrong(config.name, 'the secret that url refers to must contain an http or https URL');
     }
     case 'email': {
       const { password } = config.smtp;

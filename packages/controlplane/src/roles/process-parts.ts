@@ -17,16 +17,16 @@ import { probeArtifactByHead } from '../rollouts/plan/probe-artifact.ts';
 
 /** What the roles of one process share. */
 export interface ProcessParts extends Parts {
-  /** Rejects with the reason while the database can't be asked. */
+  /** Rejects while the database is unavailable. */
   ready(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Opens what every role needs; connections are made when they are used, so that a role starts while a store is away. */
+/** Opens what every role needs. Connections are lazy, so a role can start while Postgres or Temporal is down. */
 export async function openProcessParts(config: Config, log: Logger): Promise<ProcessParts> {
   const pool = openPool(config.databaseUrl, {
     max: config.databaseConnections,
-    onIdleError: (error) => log.warn({ err: error }, 'an idle database connection broke; the next query makes another'),
+    onIdleError: (error) => log.warn({ err: error }, 'idle database connection lost; the next query reconnects'),
   });
   const db = openDatabase(pool);
   const chains = new ChainFiles(() => config.configDir, config.manifestKeys);
@@ -34,7 +34,7 @@ export async function openProcessParts(config: Config, log: Logger): Promise<Pro
   const engine = openEngineClient(config.engine);
   const eventPublisher = config.nats && new NatsPublisher(config.nats);
   const notifications = await Notifications.open(config.databaseUrl, (error) =>
-    log.warn({ err: error }, 'the connection that hears of news was lost; it is made again'),
+    log.warn({ err: error }, 'Postgres LISTEN connection lost; reconnecting'),
   );
   return {
     config,
@@ -61,7 +61,7 @@ export async function openProcessParts(config: Config, log: Logger): Promise<Pro
   };
 }
 
-/** The health rules of a chain's profile; null for a chain without one: then nothing is judged. */
+/** The health rules of a chain's profile. Null for a chain without a profile, whose health is not evaluated. */
 function chainHealthSource(chains: ChainFiles): ChainHealthSource {
   return async (chainProfileId) => {
     try {

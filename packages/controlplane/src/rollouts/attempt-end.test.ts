@@ -40,7 +40,7 @@ describe('an upgrade', () => {
       null,
     ],
     [
-      'that failed before the stop, so that nothing was touched (A10)',
+      'that failed before the stop, so that nothing was touched',
       { upgrade: untouched },
       'rolled_back',
       'ROLLED_BACK',
@@ -49,7 +49,7 @@ describe('an upgrade', () => {
       null,
     ],
     [
-      "that failed before the stop, a vendor's step at on_error after it",
+      'that failed before the stop, followed by an on_error hook',
       { upgrade: command({ status: 'failed', outcome: 'rolled_back', begun: [...PREPARING, 'on_error:collect'] }) },
       'rolled_back',
       'ROLLED_BACK',
@@ -134,7 +134,7 @@ describe('an upgrade', () => {
     ]);
   });
 
-  it('each FAILED_ROLLBACK has an incident, and nothing else has one (C9)', () => {
+  it('each FAILED_ROLLBACK has an incident, and nothing else has one', () => {
     const commands = [null, command(), rolledBack, refused, failedRollback, expired, superseded];
     for (const upgrade of commands.slice(2)) {
       const end = judgeAttemptEnd(evidence({ upgrade }));
@@ -148,7 +148,7 @@ describe('an upgrade', () => {
     }
   });
 
-  it('says the old version is there again only when the host undid it', () => {
+  it('reports the old version as restored only when the host rolled back', () => {
     const undone = (change: Partial<AttemptEvidence>) => judgeAttemptEnd(evidence(change)).undone;
     expect(undone({ upgrade: rolledBack })).toBe(true);
     expect(undone({ healthFailure: UNHEALTHY, compensate: command() })).toBe(true);
@@ -171,18 +171,18 @@ describe('a rollback', () => {
     ['unanswered', { upgrade: expired }],
     ['not sent', { upgrade: null, controlPlaneError: 'no previous version' }],
     ['unhealthy', { healthFailure: UNHEALTHY }],
-  ] as const)('%s: the row is failed, never rolled_back, and a person is told', (_, change) => {
+  ] as const)('%s: the row is failed, never rolled_back, and an incident is raised', (_, change) => {
     const end = judgeAttemptEnd(evidence({ direction: 'rollback', ...change }));
     expect(end).toMatchObject({ status: 'failed', incident: 'upgrade_rollback_failed' });
   });
 
-  it('that gets unhealthy stays on the old version and is degraded (spec, Tier 3)', () => {
+  it('that becomes unhealthy stays on the old version and is degraded (spec, Tier 3)', () => {
     const end = judgeAttemptEnd(evidence({ direction: 'rollback', healthFailure: UNHEALTHY }));
     expect(end).toMatchObject({ phase: 'FAILED_ROLLBACK', nodeState: 'degraded', reason: { code: 'health_failed' } });
   });
 });
 
-describe("a vendor's step after the proof of health (ADR 0046)", () => {
+describe('a hook after the health check', () => {
   const step = (change: Partial<CommandEvidence>) =>
     judgeAttemptEnd({
       direction: 'upgrade',

@@ -54,7 +54,7 @@ async function count(): Promise<number> {
 }
 
 describe('auto mode', () => {
-  it('fills what the upgrade is from the manifest, and waits as long as the chain says', async () => {
+  it('takes the upgrade from the manifest and the health wait from the chain', async () => {
     const { status, body } = await create(AUTO);
     expect(status).toBe(201);
     expect(body).toMatchObject({
@@ -71,7 +71,7 @@ describe('auto mode', () => {
     });
   });
 
-  it('shows a manifest that changed since, and keeps what it stored (E3)', async () => {
+  it('shows a manifest that changed since, and keeps what it stored', async () => {
     const { body } = await create(AUTO);
     await api.writeConfig('upgrades/testchain/v2.yaml', MANIFEST.replace('v2.0.0\n', 'v2.0.1\n'));
     const after = await api.call<RolloutDetail>('GET', `/rollouts/${body.id}`);
@@ -99,10 +99,10 @@ describe('auto mode', () => {
     [
       'a plain artifact beside those by platform',
       `${MANIFEST}artifacts: { linux/amd64: { url: https://example.org/x, checksum: ${checksumOf('d')} } }\n`,
-      '"target_url": is given for each platform in "artifacts": leave it out',
+      '"target_url": cannot be combined with "artifacts", which sets it per platform',
     ],
     [
-      'a member that leads out',
+      'a member outside the archive',
       `${MANIFEST}target_member: ../node\n`,
       '"target_member": must be the name of a file inside',
     ],
@@ -118,7 +118,7 @@ describe('auto mode', () => {
   it('refuses an upgrade that has no manifest', async () => {
     const { status, body } = await refused({ ...AUTO, upgrade_id: 'gone' });
     expect({ status, code: body.code }).toEqual({ status: 422, code: 'config_file_not_found' });
-    expect(body.detail).toContain('upgrades/testchain/gone.yaml is not in the config folder');
+    expect(body.detail).toContain('upgrades/testchain/gone.yaml is not in the config directory');
   });
 });
 
@@ -171,7 +171,7 @@ describe('the creation-time rules', () => {
     expect(body.errors?.map(({ rule }) => rule)).toEqual([1, 4, 5]);
   });
 
-  it('let a config-only upgrade keep its version (E6)', async () => {
+  it('let a config-only upgrade keep its version', async () => {
     await api.writeConfig('testchain/templates/c.tmpl', 'max = {{ .max_peers }}\n');
     const config_changes = [{ path: '/etc/c.toml', template: 'c.tmpl' }];
     expect((await create({ ...MANUAL, target_version: 'v1.0.0', config_changes })).status).toBe(201);
@@ -183,12 +183,12 @@ describe('the creation-time rules', () => {
     const { status, body } = await refused({ ...MANUAL, config_changes });
     expect({ status, code: body.code }).toEqual({ status: 422, code: 'rollout_rules' });
     expect(body.errors).toEqual([
-      { field: 'config_changes.0', code: 'too_large', message: expect.stringContaining('a command carries 3.9 MB') },
+      { field: 'config_changes.0', code: 'too_large', message: expect.stringContaining('the limit is 3.9 MB') },
     ]);
     expect(await count()).toBe(0);
   });
 
-  it('see the source in auto mode too, where all nodes have one version (E5)', async () => {
+  it('use the common version of all nodes as the source in auto mode', async () => {
     await api.writeConfig(
       'upgrades/testchain/v2.yaml',
       MANIFEST.replace('target_version: v2.0.0', 'target_version: v1.0.0'),
@@ -198,7 +198,7 @@ describe('the creation-time rules', () => {
 });
 
 describe('one active rollout a chain (rule 5)', () => {
-  it("is a conflict that names the other's id (field-case 85)", async () => {
+  it("is a conflict that names the other's id", async () => {
     const { body: first } = await create(MANUAL);
     const { status, body } = await refused(MANUAL);
     expect({ status, code: body.code, details: body.details }).toEqual({
@@ -214,7 +214,7 @@ describe('one active rollout a chain (rule 5)', () => {
     expect(await count()).toBe(1);
   });
 
-  it('is not in the way of the same request sent again with its key', async () => {
+  it('does not block a repeat of the same request with its idempotency key', async () => {
     const key = { 'idempotency-key': 'create-once' };
     const first = await create(MANUAL, key);
     const again = await create(MANUAL, key);
@@ -230,7 +230,7 @@ describe('config changes', () => {
     ),
   );
 
-  it('keep template, variables and overrides as they were (E3)', async () => {
+  it('keep template, variables and overrides as they were', async () => {
     await api.writeConfig('testchain/templates/c.tmpl', 'max = {{ .max_peers }}\n');
     const { body } = await create(AUTO);
     const row = await api.database.db
@@ -269,7 +269,7 @@ describe('config changes', () => {
 });
 
 describe('a plan', () => {
-  it('shows who goes when, who is left out and why, and changes nothing', async () => {
+  it('shows the batches and the skipped nodes with reasons, and changes nothing', async () => {
     const offline = await insertNode(api.database.db, { name: 'offline', last_heartbeat_at: new Date(0) });
     const done = await insertNode(api.database.db, { name: 'done', runningChecksum: checksumOf('b') });
     const view = await plan({ ...AUTO, strategy: 'canary', batch_size: 2 });
@@ -286,7 +286,7 @@ describe('a plan', () => {
     expect(await count()).toBe(0);
   });
 
-  it('is what a dry run answers, with every broken rule', async () => {
+  it('is what a dry run returns, with every broken rule', async () => {
     const { status, body } = await api.call<RolloutPlanView>('POST', '/rollouts?dry_run=true', {
       ...MANUAL,
       target_binary_checksum: '',
@@ -306,7 +306,7 @@ describe('a fleet of several platforms', () => {
 `,
   );
 
-  it('is one plan: a node without an artifact for its platform is left out with a sentence (field-case 35)', async () => {
+  it('gets one plan, which skips a node without an artifact for its platform and gives the reason', async () => {
     await api.writeConfig('upgrades/testchain/v2.yaml', BY_PLATFORM);
     const odd = await insertNode(api.database.db, { platform: 'linux/riscv64', name: 'odd' });
     const even = await insertNode(api.database.db, { platform: 'linux/arm64', name: 'even' });
@@ -334,10 +334,10 @@ describe('a fleet of several platforms', () => {
   });
 });
 
-describe('signatures that the chain demands', () => {
+describe('signatures that the chain requires', () => {
   const KEY = `RW${'A'.repeat(54)}`;
 
-  it('are missed when the rollout is created, not on a host', async () => {
+  it('are reported missing when the rollout is created, not on a host', async () => {
     await api.writeConfig(
       'testchain/runtime.yaml',
       `runtime: { type: process }\nsignatures: { policy: required, public_keys: [${KEY}] }\n`,

@@ -8,7 +8,7 @@ import { priorState } from './node-upgrade-steps.ts';
 /** Spec "MaintenanceCleanup Loop": 30 minutes unless configured otherwise. */
 export const MAINTENANCE_CLEANUP_MS = 30 * 60_000;
 
-/** Releases nodes that were left in maintenance although their attempt is over (D5). */
+/** Releases nodes that were left in maintenance although their attempt is over. */
 export function maintenanceCleanup(db: Database, intervalMs = MAINTENANCE_CLEANUP_MS): Reconciler {
   return {
     name: 'maintenance-cleanup',
@@ -20,9 +20,9 @@ export function maintenanceCleanup(db: Database, intervalMs = MAINTENANCE_CLEANU
 }
 
 /**
- * Only what a rollout put there, and only when its row for the node is terminal (an open one is revived by the sweep).
- * A node whose agent may still be at work - a command is open, or ended without a result and the component is not up -
- * is left alone: it may be stopping or migrating its database.
+ * Releases only nodes that a rollout put in maintenance and whose row is terminal; the sweep restarts open attempts. A
+ * node is left alone if a command is open, or ended without a result and the component is not up, because it may still
+ * be stopping or migrating its database.
  * @returns how many nodes were released
  */
 export async function releaseForgotten(db: Database): Promise<number> {

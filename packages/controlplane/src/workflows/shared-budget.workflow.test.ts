@@ -6,7 +6,7 @@ let lab: RolloutLab;
 let healing: NodeJS.Timeout;
 beforeAll(async () => {
   lab = await RolloutLab.open();
-  // as the heartbeats of upgraded nodes do, which the lab does not send
+  // Stands in for the heartbeats of upgraded nodes, which the lab does not send.
   healing = setInterval(() => {
     lab.db
       .updateTable('nodes')
@@ -21,7 +21,7 @@ afterAll(async () => {
   await lab.close();
 });
 
-it("two chains whose nodes share zones, a rollout on each at once: the zone's budget holds across both (field-case 101)", async () => {
+it("two chains whose nodes share zones, a rollout on each at once: the zone's budget holds across both", async () => {
   const scenes = [
     await lab.scene(4, { strategy: 'all_at_once' }),
     await lab.scene(4, { strategy: 'rolling', batch_size: 2 }),
@@ -48,7 +48,7 @@ interface Happening {
   readonly zone: 'north' | 'south';
 }
 
-/** When attempts began and ended in each zone, over all rollouts, as the events tell. */
+/** When attempts started and finished in each zone, over all rollouts, according to the events. */
 async function history(): Promise<Happening[]> {
   const rows = await lab.db
     .selectFrom('events as e')

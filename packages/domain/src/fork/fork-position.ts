@@ -12,7 +12,9 @@ export interface ForkPosition {
   readonly notice: Fork | null;
   /** An earlier rollout for the same height has already tried to swap it. */
   readonly swappedBefore: boolean;
-  /** It runs another binary than when the rollout started: its agent or Cosmovisor has swapped it, and the result is on its way. */
+  /**
+   * Its binary has changed since the rollout started: its agent or Cosmovisor swapped it, and the result is pending.
+   */
   readonly binaryChanged?: boolean;
 }
 
@@ -28,8 +30,8 @@ export interface WantedFork {
 const UNREPORTED_BLOCKS = 30;
 
 /**
- * Whether there is positive evidence that the node's old binary has stopped for the wanted fork. A height alone is never
- * enough, because a chain can pause at any block.
+ * Whether there is positive evidence that the node's old binary has stopped for the wanted fork. A height alone is
+ * never enough, because a chain can pause at any block.
  * @param chainHeight the best height in the fleet, used for a node that reports none
  */
 export function hasHalted(position: ForkPosition, wanted: WantedFork, chainHeight: number | null): boolean {
@@ -40,7 +42,9 @@ export function hasHalted(position: ForkPosition, wanted: WantedFork, chainHeigh
   return swappedBefore && notice === null && wanted.height !== null && isAt(wanted.height, height, down);
 }
 
-/** Whether `announced` is the scheduled height. Rollouts used to be scheduled for the block before, which still works. */
+/**
+ * Whether `announced` is the scheduled height. Rollouts used to be scheduled for the block before, which still works.
+ */
 export function isSameHeight(announced: number, scheduled: number): boolean {
   return announced === scheduled || announced === scheduled + 1;
 }

@@ -7,7 +7,7 @@ function wholeNumber(field: string, value: number | null, least: number): Violat
   return [violation('range', `${field}_out_of_range`, field, message)];
 }
 
-/** Each number alone. */
+/** Checks each number on its own. */
 function single(input: RolloutRuleInput): Violation[] {
   const { failureThreshold: threshold, healthWaitMs } = input;
   const found = [
@@ -17,7 +17,7 @@ function single(input: RolloutRuleInput): Violation[] {
     ...wholeNumber('max_in_flight', input.maxInFlight, 1),
   ];
   if (!(threshold >= 0 && threshold <= 1)) {
-    const message = `failure_threshold is ${threshold}: it is a share of the attempted nodes, from 0 to 1.`;
+    const message = `failure_threshold is ${threshold}: it must be a fraction of the attempted nodes, from 0 to 1.`;
     found.push(violation('range', 'failure_threshold_out_of_range', 'failure_threshold', message));
   }
   if (!Number.isFinite(healthWaitMs) || healthWaitMs < 0) {
@@ -37,20 +37,17 @@ function canarySize({ strategy, canarySize: given, eligibleNodes, order }: Rollo
   }
   const alone = wholeNumber('canary_size', size, 1);
   if (alone.length > 0 || eligibleNodes === null || eligibleNodes === 0 || size < eligibleNodes) return alone;
-  const message = `${field} is ${size} of ${eligibleNodes} eligible nodes: at least one must be left to protect.`;
+  const message = `${field} is ${size} of ${eligibleNodes} eligible nodes: at least one node must not be a canary.`;
   return [violation('range', 'canary_size_covers_all', field, message)];
 }
 
 function minAttempted({ minAttempted: least, eligibleNodes }: RolloutRuleInput): Violation[] {
   if (eligibleNodes === null || eligibleNodes === 0 || least <= eligibleNodes) return [];
-  const message = `min_attempted is ${least} of ${eligibleNodes} eligible nodes: the failure threshold would never count.`;
+  const message = `min_attempted is ${least} of ${eligibleNodes} eligible nodes: the failure threshold would never apply.`;
   return [violation('range', 'min_attempted_never_reached', 'min_attempted', message)];
 }
 
-/**
- * Numbers that make no sense, alone or together: refused at creation, so that no rollout stands still without an error
- * (field-cases 87, 88).
- */
+/** Rejects numbers that are invalid alone or in combination, so that no rollout gets stuck later without an error. */
 export function numbersMakeSense(input: RolloutRuleInput): Violation[] {
   return [...single(input), ...canarySize(input), ...minAttempted(input)];
 }

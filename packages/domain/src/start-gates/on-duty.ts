@@ -5,21 +5,21 @@ import { type Hold, OPEN, type StartGate, wait } from './start-gate.ts';
 
 function dutyReason(node: FleetNodeFacts, { name, free, waitSeconds, missing }: NodeDuty): Reason {
   if (free === null) {
-    const what = missing.length > 0 ? `its metric ${missing.join(', ')} is` : 'what its expression asks is';
+    const what = missing.length > 0 ? `its metric ${missing.join(', ')} is` : 'the value of its expression is';
     return reason('duty_unknown', { node: node.nodeId, duty: name, what });
   }
   return reason('on_duty', { node: node.nodeId, duty: name, next: nextWindowText(waitSeconds) });
 }
 
-/** Heartbeats come every few seconds and wake nobody, so a node on duty is asked about. */
+/** Heartbeats arrive every few seconds but do not wake the rollout, so it polls a node that is on duty. */
 function askAgainAt({ free, waitSeconds }: NodeDuty, now: number): number {
   return now + askAgainInMs(free === false ? waitSeconds : null);
 }
 
 /**
- * A node is not stopped while it has a duty: its turn to propose, a window of attestations. What is not known is not free.
- * The way back passes, since the release may be what keeps the node from its duties; so does a node that is down, which
- * has none to miss, and an offline one, which its own pre-check leaves out or `agent_offline` waits for.
+ * A node is not stopped during a duty, such as its turn to propose or an attestation window. Unknown counts as on duty.
+ * A rollback passes, since the release may be what keeps the node from its duties. So does a node that is down, which
+ * has no duty to miss, and an offline node, which its pre-check skips or `agent_offline` waits for.
  */
 export const onDuty: StartGate = ({ row, purpose }, { snapshot, now }) => {
   const node = snapshot.fleet.get(row.nodeId);

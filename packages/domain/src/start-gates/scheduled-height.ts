@@ -6,7 +6,7 @@ import { reason } from '../reasons.ts';
 import type { RolloutSnapshot } from '../rollout-snapshot.ts';
 import { type GateContext, type GateVerdict, OPEN, type StartGate, wait } from './start-gate.ts';
 
-/** How long the rollout may sleep before the height is looked at again, in milliseconds. */
+/** How long the rollout may sleep before it checks the height again, in milliseconds. */
 const SHORTEST_SLEEP_MS = 1_000;
 const LONGEST_SLEEP_MS = 600_000;
 const SLEEP_WITHOUT_RATE_MS = 15_000;
@@ -16,8 +16,8 @@ const CATCHING_UP_WITHIN_MS = 120_000;
 const RULE = { name: 'start_at_height', persons: 1 } as const;
 
 /**
- * No node starts before it is at the height that the rollout was made for, or has halted for a fork at that height. An
- * unknown height waits and says so. A retry is a person's order of now, and a rollback may be the cure: both pass.
+ * No node starts before it reaches the rollout's height, or has halted for a fork at that height. An unknown height
+ * waits and is reported. A retry is an operator's request to act now, and a rollback may be the fix, so both pass.
  */
 export const scheduledHeight: StartGate = ({ row, purpose }, context) => {
   const { snapshot, now } = context;
@@ -30,7 +30,7 @@ export const scheduledHeight: StartGate = ({ row, purpose }, context) => {
   }
   if (bestHeight >= height) return untilNodeArrives(row.nodeId, height, context);
   const expected = expectedAt(height, chain);
-  const eta = expected === null ? 'nobody knows when yet' : `about ${isoTime(expected)}`;
+  const eta = expected === null ? 'no time estimate yet' : `about ${isoTime(expected)}`;
   return wait({
     reason: reason('waiting_for_height', { height, best: bestHeight, left: height - bestHeight, eta }),
     until: now + (bestHeight === height - 1 ? SHORTEST_SLEEP_MS : sleepBefore(expected, now)),
@@ -39,8 +39,9 @@ export const scheduledHeight: StartGate = ({ row, purpose }, context) => {
 };
 
 /**
- * The chain is at the height, but this node may lag, and a fork's new binary crashes on the blocks before the fork. Where
- * nothing points to a fork, only a node that is catching up is waited for: a stuck one may need this very upgrade.
+ * The chain is at the height, but this node may lag, and a fork's new binary crashes on the blocks before the fork.
+ * Where nothing points to a fork, only a node that is catching up is waited for: a stuck one may need this very
+ * upgrade.
  */
 function untilNodeArrives(nodeId: string, height: number, { snapshot, now }: GateContext): GateVerdict {
   const position = snapshot.fleet.get(nodeId)?.fork;

@@ -8,7 +8,7 @@ const clone = (container: ContainerInspect, image: ContainerConfig = {}) =>
 const created = (container: ContainerInspect, image: ContainerConfig = {}) =>
   clone(container, image).create as unknown as Record<string, unknown> & { HostConfig: Record<string, unknown> };
 
-describe('what is the image’s own', () => {
+describe('an image default', () => {
   const image: ContainerConfig = {
     Env: ['PATH=/bin', 'LEVEL=info'],
     Labels: { maker: 'them' },
@@ -22,13 +22,13 @@ describe('what is the image’s own', () => {
     Healthcheck: { Test: ['CMD', 'old'], Interval: 5 },
   };
 
-  it('is left to the next image (A14)', () => {
+  it('is left to the next image', () => {
     const sent = created(containerInspect({ Config: image }), image);
     expect(sent).toMatchObject({ Image: 'node:v2', name: 'node', Labels: {} });
     for (const field of Object.keys(image)) if (field !== 'Labels') expect(sent).not.toHaveProperty(field);
   });
 
-  it('is told from the operator’s by its value, entry by entry', () => {
+  it('is distinguished from the operator’s setting by its value, entry by entry', () => {
     const Config: ContainerConfig = {
       ...image,
       Env: ['LEVEL=debug', 'OWN=1', 'PATH=/bin'],
@@ -75,7 +75,7 @@ describe('mounts', () => {
     ...{ Driver: 'local', Mode: '', RW: true, Propagation: '' },
   });
 
-  it('names anonymous volumes, of the image, of -v and of --mount, so that their data come along (A14)', () => {
+  it('names anonymous volumes, of the image, of -v and of --mount, so that their data come along', () => {
     const { HostConfig } = created(
       containerInspect({
         Mounts: [volume('one', '/data'), volume('two', '/mine'), volume('three', '/named'), volume('four', '/asked')],
@@ -89,7 +89,7 @@ describe('mounts', () => {
     });
   });
 
-  it('names what came by volumes-from: the data set in use now, not the one the source has by then (field-case 76)', () => {
+  it('names what came by volumes-from: the data set in use now, not the one the source has by then', () => {
     const shared = { ...volume('theirs', '/shared'), RW: false };
     const bind = { ...shared, Type: 'bind', Source: '/srv', Destination: '/srv', Propagation: 'rslave', RW: true };
     const { HostConfig } = created(
@@ -108,7 +108,7 @@ describe('networks', () => {
     ...parts,
   });
 
-  it('keeps a fixed address, aliases and a MAC of the operator’s (field-case 69)', () => {
+  it('keeps a fixed address, aliases and a MAC of the operator’s', () => {
     const container = containerInspect({
       Config: { MacAddress: '02:00:00:00:00:01' },
       HostConfig: { NetworkMode: 'chain' },
@@ -126,7 +126,7 @@ describe('networks', () => {
     });
   });
 
-  it('carries no address and no MAC that the engine made up (field-case 70)', () => {
+  it('copies no address or MAC that Docker assigned', () => {
     const container = containerInspect({
       HostConfig: { NetworkMode: 'chain' },
       NetworkSettings: { Networks: { chain: net(), second: net({ NetworkID: 'd'.repeat(64) }) } },
@@ -137,7 +137,7 @@ describe('networks', () => {
     expect(made.connect).toEqual([{ network: 'd'.repeat(64), endpoint: {} }]);
   });
 
-  it('gives no aliases and no addresses to the default bridge, as main network and as a further one (field-case 71)', () => {
+  it('gives no aliases and no addresses to the default bridge, as main network and as a further one', () => {
     const bridge = net({ Aliases: ['rpc'], IPAMConfig: {} });
     const alone = clone(containerInspect({ NetworkSettings: { Networks: { bridge } } }));
     expect(alone.create).not.toHaveProperty('NetworkingConfig');
@@ -146,7 +146,7 @@ describe('networks', () => {
     expect(both.connect).toEqual([{ network: 'c'.repeat(64), endpoint: {} }]);
   });
 
-  it('takes the clone off a network that the container had been taken off', () => {
+  it('disconnects the clone from a network that the container was disconnected from', () => {
     const HostConfig = { NetworkMode: 'chain' };
     const made = clone(containerInspect({ HostConfig, NetworkSettings: { Networks: { second: net() } } }));
     expect(made.disconnect).toEqual(['chain']);
@@ -164,14 +164,14 @@ describe('networks', () => {
 });
 
 describe('the rest', () => {
-  it('sends no host name with the host’s UTS namespace, where the engine refuses one', () => {
+  it('sends no host name with the host’s UTS namespace, where Docker refuses one', () => {
     const made = clone(
       containerInspect({ Config: { Hostname: 'machine' }, HostConfig: { UTSMode: 'host', NetworkMode: 'host' } }),
     );
     expect(made.create).not.toHaveProperty('Hostname');
   });
 
-  it('sets the restart policy aside: the engine must not start the clone by itself (A14)', () => {
+  it('disables the restart policy, so that Docker does not start the clone', () => {
     const made = clone(containerInspect());
     expect(made.create.HostConfig?.RestartPolicy).toEqual({ Name: 'no', MaximumRetryCount: 0 });
     expect(made.restartPolicy).toEqual({ Name: 'always', MaximumRetryCount: 0 });
@@ -185,12 +185,12 @@ describe('the rest', () => {
     );
   });
 
-  it('carries fields that this agent has never heard of', () => {
+  it('copies unknown fields', () => {
     const sent = created(containerInspect({ Config: { FutureField: [1] }, HostConfig: { FutureLimit: { a: 2 } } }));
     expect(sent).toMatchObject({ FutureField: [1], HostConfig: { FutureLimit: { a: 2 } } });
   });
 
-  it('takes what Podman shows in its own words: limits by their long names, the id as HOSTNAME, its default network', () => {
+  it('accepts Podman’s forms: long limit names, the id as HOSTNAME and its default network', () => {
     const container = containerInspect({
       Config: { Env: ['HOSTNAME=5299dbf62c13', 'OWN=1'] },
       HostConfig: { NetworkMode: 'bridge', Ulimits: [{ Name: 'RLIMIT_NOFILE', Soft: 1, Hard: 2 }] },
@@ -204,7 +204,7 @@ describe('the rest', () => {
     });
   });
 
-  it('gives legacy links the form that the engine takes, also after the old one was renamed', () => {
+  it('converts legacy links to the form that Docker accepts, even after a rename', () => {
     expect(created(containerInspect({ HostConfig: { Links: ['/db:/node.bak/store'] } })).HostConfig.Links).toEqual([
       'db:store',
     ]);

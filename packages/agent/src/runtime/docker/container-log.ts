@@ -3,7 +3,7 @@ import type { Engine } from './engine.ts';
 const HEADER_BYTES = 8;
 
 /**
- * The last lines that a container wrote since a time, oldest first (A18).
+ * The last lines that a container wrote since a time, oldest first.
  * @param sinceMs milliseconds since 1970; null: everything that is kept
  */
 export async function containerLog(
@@ -20,7 +20,7 @@ export async function containerLog(
   return text.split(/\r?\n/).filter((line, index, lines) => line !== '' || index < lines.length - 1);
 }
 
-/** Without a terminal the engine puts a header before each piece: which stream, three zeros, length. */
+/** Without a TTY, Docker prefixes each chunk with a header: the stream, three zeros and the length. */
 function withoutHeaders(bytes: Buffer): Buffer {
   const pieces: Buffer[] = [];
   for (let at = 0; at + HEADER_BYTES <= bytes.length; ) {

@@ -5,14 +5,14 @@ import { errnoOf } from '../../agent-error.ts';
 const MARK = '--- started by hoodcloud-agent';
 const TAIL_BYTES = 256 * 1024;
 
-/** Restarts after a crash leave no mark: their lines belong to the start that failed (A18). */
+/** Restarts after a crash leave no mark: their lines belong to the start that failed. */
 export function markDeliberateStart(path: string): void {
   appendFileSync(path, `${MARK} at ${new Date().toISOString()} ---\n`, { mode: 0o640 });
 }
 
 /**
- * Keeps the log from filling the disk: one older copy, then from the beginning. The node goes on writing to the same
- * file (it outlives its supervisor, so no pipe stands between); lines of the instant of the copy may be lost.
+ * Keeps the log from filling the disk by copying and truncating it. The node writes directly to the file rather than to
+ * a pipe, because it outlives its supervisor. Lines written during the copy may be lost.
  */
 export async function rotateLog(path: string, maxBytes: number): Promise<void> {
   if ((await sizeOf(path)) <= maxBytes) return;

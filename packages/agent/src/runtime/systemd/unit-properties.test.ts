@@ -33,7 +33,7 @@ describe('state of a unit', () => {
     ['deactivating', { SubState: 'stop-sigterm', Job: '77', Restart: 'always' }, 1, 'stopping', false],
     ['deactivating', { SubState: 'stop-post', Restart: 'always' }, 1, 'stopping', true],
     ['deactivating', { SubState: 'stop-post', Restart: 'no' }, 1, 'stopping', false],
-  ] as const)('%s %o with %i processes is %s (A3)', (activeState, more, processes, state, wanted) => {
+  ] as const)('%s %o with %i processes is %s', (activeState, more, processes, state, wanted) => {
     const unit = view(activeState, more);
     expect(unitState(unit, processes)).toBe(state);
     expect(wantedRunning(unit, state)).toBe(wanted);
@@ -43,8 +43,8 @@ describe('state of a unit', () => {
 it.each([
   [{ Result: 'exit-code', ExecMainCode: '1', ExecMainStatus: '2' }, 'it exited with code 2'],
   [{ Result: 'exit-code', ExecMainCode: '1', ExecMainStatus: '203' }, 'it could not be executed (status 203/EXEC)'],
-  [{ Result: 'signal', ExecMainCode: '2', ExecMainStatus: '11' }, 'it was ended by signal 11'],
-  [{ Result: 'timeout' }, 'it did not become ready within its start time-out'],
+  [{ Result: 'signal', ExecMainCode: '2', ExecMainStatus: '11' }, 'it was killed by signal 11'],
+  [{ Result: 'timeout' }, 'it did not become ready within its start timeout'],
 ])('describes %o', (values, sentence) => {
   expect(describeEnd(view('failed', values))).toBe(sentence);
 });

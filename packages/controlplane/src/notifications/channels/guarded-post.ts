@@ -5,7 +5,7 @@ import { BlockList, isIP, type LookupFunction } from 'node:net';
 import { DeliveryError } from '../notification-message.ts';
 
 const TIMEOUT_MS = 10_000;
-/** As much of a refusal as an operator is shown. */
+/** How much of an error response is shown to operators. */
 const SHOWN_OF_ANSWER = 200;
 
 export interface HookAddress {
@@ -14,7 +14,7 @@ export interface HookAddress {
   readonly allow_private_addresses: boolean;
 }
 
-/** Addresses inside our own network: a hook may not be used to reach them unless its configuration says so (SSRF). */
+/** Private networks. To prevent SSRF, a webhook may reach them only if its configuration allows it. */
 const INSIDE = new BlockList();
 for (const [network, prefix] of [
   ['0.0.0.0', 8],
@@ -40,26 +40,26 @@ for (const [network, prefix] of [
   INSIDE.addSubnet(network, prefix, 'ipv6');
 }
 
-/** Why a hook must not be called at an address; null when it may. IPv4 addresses inside IPv6 ones are seen through. */
+/** The reason why an address is blocked, or null if it is allowed. Also checks IPv4-mapped IPv6 addresses. */
 export function refusalOf(address: string): string | null {
   const family = isIP(address) === 6 ? 'ipv6' : 'ipv4';
   if (!INSIDE.check(address, family)) return null;
-  return 'its address is inside a private network; allow_private_addresses permits that';
+  return 'its address is inside a private network; set allow_private_addresses to permit this';
 }
 
 /**
- * Posts to a hook and waits for its answer; a redirect is not followed. The name is resolved once and the address that is
- * judged is the one that is called, so that a name can't change its mind in between.
- * @throws DeliveryError when it is refused, not reached, or answered by anything but 2xx
+ * Posts to a webhook without following redirects. To prevent DNS rebinding, the name is resolved once and the request
+ * goes to the address that was checked.
+ * @throws DeliveryError when the address is blocked or unreachable, or the status is not 2xx
  */
 export async function guardedPost(hook: HookAddress, body: string, headers: Record<string, string>): Promise<void> {
   const url = new URL(hook.url);
   if (url.protocol !== 'https:' && !hook.allow_http) {
-    throw new DeliveryError('the hook is not called without TLS; give it an https URL, or set allow_http');
+    throw new DeliveryError('the webhook is not called without TLS; use an https URL, or set allow_http');
   }
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
   const refusal = !hook.allow_private_addresses && isIP(host) !== 0 ? refusalOf(host) : null;
-  if (refusal) throw new DeliveryError(`the hook is not called: ${refusal}`);
+  if (refusal) throw new DeliveryError(`the webhook is not called: ${refusal}`);
   const answer = await post(url, body, headers, hook.allow_private_addresses);
   if (answer.status >= 200 && answer.status < 300) return;
   throw refused(answer);
@@ -78,7 +78,7 @@ function post(url: URL, body: string, headers: Record<string, string>, anywhere:
       reject(
         cause instanceof DeliveryError
           ? cause
-          : new DeliveryError(`the hook was not reached: ${cause.message}`, { cause }),
+          : new DeliveryError(`the webhook was not reached: ${cause.message}`, { cause }),
       );
     };
     const sent = request(url, {
@@ -108,19 +108,19 @@ function post(url: URL, body: string, headers: Record<string, string>, anywhere:
   });
 }
 
-/** The system's look-up, with addresses inside our own network refused. */
+/** A DNS lookup that rejects private addresses. */
 const guardedLookup: LookupFunction = (hostname, options, done) => {
   resolveName(hostname, { ...options, all: true }, (error, addresses) => {
     if (error) return done(error, '', 0);
     const refusal = addresses.map(({ address }) => refusalOf(address)).find((why) => why !== null);
-    if (refusal) return done(new DeliveryError(`the hook is not called: ${refusal}`), '', 0);
+    if (refusal) return done(new DeliveryError(`the webhook is not called: ${refusal}`), '', 0);
     const [first] = addresses;
     if (options.all || !first) return done(null, addresses);
     return done(null, first.address, first.family);
   });
 };
 
-/** Of 4xx, those that say nothing against this very message are tried again: the hook may be set right meanwhile. */
+/** These 4xx statuses are not about the message itself, so it is retried in case the receiver is fixed. */
 const TRIED_AGAIN = [401, 403, 404, 408, 409, 425, 429];
 
 function refused({ status, retryAfter, text }: HookAnswer): DeliveryError {
@@ -128,7 +128,7 @@ function refused({ status, retryAfter, text }: HookAnswer): DeliveryError {
   const what = status >= 300 && status < 400 ? `${status} (a redirect, which is not followed)` : String(status);
   const seconds = Number(retryAfter);
   const retryAfterMs = retryAfter !== undefined && Number.isFinite(seconds) ? Math.min(seconds, 3600) * 1000 : null;
-  return new DeliveryError(`the hook answered ${what}${text ? `: ${text.replace(/\s+/g, ' ')}` : ''}`, {
+  return new DeliveryError(`the webhook answered ${what}${text ? `: ${text.replace(/\s+/g, ' ')}` : ''}`, {
     permanent,
     retryAfterMs,
   });

@@ -5,7 +5,7 @@ import type { Reconciler } from '../../feature.ts';
 import { OFFLINE_AFTER_MS } from '../../nodes/liveness.ts';
 import { selectResumable } from './resume-attempt.ts';
 
-/** Wakes the workflows that a host concerns when it falls silent or returns, since heartbeats wake nothing. */
+/** Wakes the affected workflows when a host goes offline or reconnects, since heartbeats do not wake them. */
 export function silentHosts(db: Database): Reconciler {
   return {
     name: 'silent-hosts',
@@ -14,7 +14,8 @@ export function silentHosts(db: Database): Reconciler {
     runs: 'leader',
     run: async (now) => {
       for (const rolloutId of await blockedRollouts(db, now)) await wakeRollout(db, rolloutId);
-      // The node's workflow resumes the attempt: it has one run at a time, so the suspended run cannot act on reopened rows.
+      // The node's workflow resumes the attempt. It has one run at a time, so the suspended run cannot act on the
+      // reopened rows.
       const resumable = await selectResumable(db)
         .where(hasNoMessage(sql`'upgrade-' || r.rollout_id || '-' || r.node_id`))
         .execute();
