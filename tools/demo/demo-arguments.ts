@@ -1,27 +1,27 @@
 import { parseArgs } from 'node:util';
 
-/** What `npm run demo -- …` takes. */
+/** The options of `npm run demo`. */
 export interface DemoArguments {
-  /** Ends when the story has been told, instead of staying up until Ctrl-C. */
+  /** Exit when the demo has finished, instead of running until Ctrl-C. */
   readonly exit: boolean;
-  /** Where the observations go as JSON; null: nowhere. */
+  /** The file for the JSON report, or null for no report. */
   readonly report: string | null;
-  /** Forgets what an earlier run left: chain, control plane, agents. */
+  /** Delete the chain, control plane and agents of an earlier run. */
   readonly reset: boolean;
-  /** Shows the stand-in chain even where CometBFT could be built. */
+  /** Use the stand-in chain even if CometBFT can be built. */
   readonly standIn: boolean;
 }
 
-/** The command line is wrong; the message says what it takes. */
+/** The command line is invalid. The message includes the usage. */
 export class DemoUsageError extends Error {
   readonly code = 'demo_usage';
 }
 
 export const DEMO_USAGE = `npm run demo -- [--exit] [--report FILE] [--reset] [--stand-in]
-  --exit         end when the story has been told, instead of staying up until Ctrl-C
-  --report FILE  write what was observed as JSON
-  --reset        forget what an earlier run left and begin anew
-  --stand-in     use the small chain of our own even where Go could build CometBFT`;
+  --exit         exit when the demo has finished, instead of running until Ctrl-C
+  --report FILE  write the results as JSON
+  --reset        delete the data of an earlier run and start over
+  --stand-in     use the built-in stand-in chain even if Go is available to build CometBFT`;
 
 /** @throws DemoUsageError for an unknown option */
 export function parseDemoArguments(argv: readonly string[]): DemoArguments {

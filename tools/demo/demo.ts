@@ -10,7 +10,7 @@ try {
   process.exitCode = exitCodeFor(error);
 }
 
-/** Errors with a code were foreseen: their sentence is enough. Anything else is a bug and shows where it is. */
+/** An error with a code is expected, so its message is enough. Anything else is a bug and shows its stack. */
 function exitCodeFor(error: unknown): number {
   if (interrupt.signal.aborted) return 130;
   if (!(error instanceof Error && 'code' in error)) throw error;

@@ -12,14 +12,14 @@ import { setStage } from './scenes/set-stage.ts';
 import { timed } from './stage/narrator.ts';
 import type { SetStage, Stage } from './stage/stage.ts';
 
-/** The whole story: set up, a good release, a bad one, and what processes, chain and rows showed of it. */
+/** Runs the demo: setup, a good release, a bad release and the report. */
 export async function playDemo(options: DemoArguments, interrupted: AbortSignal): Promise<void> {
   const over = new AbortController();
   const stage = await openStage(options, AbortSignal.any([interrupted, over.signal]));
   try {
     await play(stage, options);
   } finally {
-    over.abort(); // a build that nobody needs any more ends too
+    over.abort(); // also stops a build that is no longer needed
     await stage.cast.stop();
   }
 }
@@ -27,13 +27,13 @@ export async function playDemo(options: DemoArguments, interrupted: AbortSignal)
 async function play(stage: Stage, options: DemoArguments): Promise<void> {
   const setup = await timed(() => setStage(stage));
   const set = setup.result;
-  const before = await look(set);
+  const before = await observe(set);
   const release = releaseToRoll(set, before);
   const rollout = await timed(() => goodRelease(set, release));
-  const after = await look(set);
-  await set.chain.releases.bad; // may still be built beside the rollout; that time belongs to no scene
+  const after = await observe(set);
+  await set.chain.releases.bad; // may still be building; that time is not measured
   const bad = await timed(() => badRelease(set));
-  const afterBadRelease = await look(set);
+  const afterBadRelease = await observe(set);
   const report = makeReport({
     versions: await versionNames(set.chain.releases),
     before,
@@ -51,5 +51,5 @@ async function play(stage: Stage, options: DemoArguments): Promise<void> {
   await once(stage.interrupted, 'abort');
 }
 
-/** What the nodes' processes show now. */
-const look = ({ chain }: SetStage) => observeNodes(chain.validators);
+/** Reads what each node is running now. */
+const observe = ({ chain }: SetStage) => observeNodes(chain.validators);

@@ -1,5 +1,5 @@
-# Validators and, on each host, the light client that serves users: it verifies every block that it passes on, and can't
-# start without its validator's RPC. Upgraded as a group (group.yaml): the validator first, then its companion.
+# Each host runs a validator and a light client that serves users. The light client verifies every block and needs its
+# validator's RPC to start. They are upgraded as a group (group.yaml), the validator first.
 chain_profile_id: cometbft-pair
 node_types: [validator]
 
@@ -9,14 +9,14 @@ binaries:
       - version: v0.38.17
         checksum: sha256:0000000000000000000000000000000000000000000000000000000000003817
         url: https://releases.example.org/cometbft/v0.38.17/cometbft-linux-amd64
-  # `cometbft light` under a name and a unit of its own.
+  # `cometbft light`, with its own binary name and systemd unit.
   - name: cometbft-light
     known_versions:
       - version: v0.38.17
         checksum: sha256:0000000000000000000000000000000000000000000000000000000000003817
         url: https://releases.example.org/cometbft/v0.38.17/cometbft-linux-amd64
 
-# The node is healthy when all its programs run and the validator's metrics say so; the light client has no metrics.
+# The node is healthy when both binaries run and the validator's metrics pass. The light client has no metrics.
 health:
   healthy_expression: metrics.cometbft_p2p_peers >= 1.0
   synced_expression: metrics.cometbft_blocksync_syncing == 0.0

@@ -1,27 +1,29 @@
-# The validators of a CometBFT chain; full nodes never sign, so they would be a profile of their own. The metrics are those of [instrumentation] prometheus = true.
+# The validators of a CometBFT chain. Full nodes never sign, so they need a separate profile. The metrics require
+# `prometheus = true` under [instrumentation].
 chain_profile_id: cometbft
 node_types: [validator]
 
 binaries:
   - name: cometbft
-    # What already runs gets its version from here when a node joins. The binary's own word is not used: v0.38.21 says 0.38.19.
+    # Identifies the version of a joining node by checksum. The version that a binary reports is ignored: v0.38.21
+    # reports 0.38.19.
     known_versions:
       - version: v0.38.17
         checksum: sha256:0000000000000000000000000000000000000000000000000000000000003817
         url: https://releases.example.org/cometbft/v0.38.17/cometbft-linux-amd64
 
-# For the templates; a node's own variables win over these.
+# Template variables. A node's own variables override these.
 variables:
   seeds: ""
   max_num_inbound_peers: "40"
   timeout_commit: 1s
 
 health:
-  # Alone a node can't follow its chain.
+  # A node without peers cannot follow the chain.
   healthy_expression: metrics.cometbft_p2p_peers >= 1.0
-  # 0 comes some blocks before the tip, so heights are compared over the fleet as well.
+  # This turns 0 a few blocks before the tip, so heights are also compared across the fleet.
   synced_expression: metrics.cometbft_blocksync_syncing == 0.0
-  # It has signed within the last 5 blocks. The series appears with the first signature of the process.
+  # The node has signed one of the last 5 blocks. The series appears after the process's first signature.
   ready_expression: metrics.cometbft_consensus_latest_block_height - metrics.cometbft_consensus_validator_last_signed_height <= 5.0
   height_metric: cometbft_consensus_latest_block_height
   # Longer than any normal pause: an absent proposer costs about 5 s a round.

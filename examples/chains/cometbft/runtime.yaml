@@ -1,6 +1,6 @@
 runtime:
   type: systemd
-# Nothing is killed past its budget: the action fails, and the operator is told.
+# Timeouts. When one expires, the step fails and is reported; the process is never killed.
 budgets:
   acquire_seconds: 300
   stop_seconds: 120

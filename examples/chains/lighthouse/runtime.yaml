@@ -1,6 +1,7 @@
 runtime:
   type: docker
-# Pulling happens before the stop, so a slow registry costs no downtime. A beacon node writes its database out before it ends.
+# Timeouts. The image is pulled before the stop, so a slow registry adds no downtime. A beacon node flushes its database
+# before it exits.
 budgets:
   acquire_seconds: 900
   stop_seconds: 180

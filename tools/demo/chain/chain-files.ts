@@ -4,7 +4,7 @@ import type { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { stringify } from 'yaml';
 import { type DemoChain, type DemoRelease, NODE_TYPE } from './demo-chain.ts';
 
-/** The folder of chain files that the control plane reads, and the server that the agents fetch releases from. */
+/** The control plane's config directory, and the server that agents download releases from. */
 export class ChainFiles {
   readonly #chain: DemoChain;
   readonly #folder: string;
@@ -16,7 +16,7 @@ export class ChainFiles {
     this.#artifacts = artifacts;
   }
 
-  /** Writes what the chain is; the release that the nodes run at first is known by its checksum. */
+  /** Writes the chain's profile, which identifies the initial release by its checksum. */
   async writeProfile(): Promise<void> {
     const { chainProfileId, releases } = this.#chain;
     const folder = join(this.#folder, chainProfileId);
@@ -25,7 +25,7 @@ export class ChainFiles {
     await writeFile(join(folder, 'runtime.yaml'), stringify(RUNTIME));
   }
 
-  /** Offers a release: its file on the server, its manifest in the folder. */
+  /** Publishes a release's binary on the server and writes its manifest. */
   async offer(release: DemoRelease): Promise<void> {
     const folder = join(this.#folder, 'upgrades', this.#chain.chainProfileId);
     await mkdir(folder, { recursive: true });
@@ -41,7 +41,7 @@ export class ChainFiles {
 
 type Published = DemoRelease & { readonly url: string };
 
-/** Life signs are watched over 10 s, short but honest; a chain with money on it would take minutes. */
+/** The health check lasts 10 s to keep the demo short. A production chain would use minutes. */
 function profile(chain: DemoChain, { version, sha256, url }: Published) {
   const known = [{ version, checksum: `sha256:${sha256}`, url }];
   return {
@@ -75,7 +75,7 @@ function manifest(chain: DemoChain, release: Published) {
     target_checksum: `sha256:${release.sha256}`,
     state_compatibility: {
       migration_type: 'compatible',
-      notes: 'What its publisher says; the demo shows what is true.',
+      notes: 'As claimed by the publisher.',
     },
   };
 }

@@ -8,17 +8,17 @@ import type { Narrator } from '../stage/narrator.ts';
 import { type DemoChain, type DemoRelease, type DemoReleases, VALIDATORS } from './demo-chain.ts';
 
 const EVERY_SECONDS = 15;
-/** All four share one machine: an absent proposer needn't be waited for as across the world. */
+/** All four validators share one machine, so a short timeout for an absent proposer is enough. */
 const PROPOSE_MS = 1000;
 
-/** Real releases, built once per machine. The first two are awaited, the third is built while the first rollout runs. */
+/** Real releases, built once per machine. The third one is built while the first rollout runs. */
 export async function cometbftReleases(narrator: Narrator, signal: AbortSignal): Promise<DemoReleases> {
-  const onProgress = (progress: BuildProgress) => tell(narrator, progress);
+  const onProgress = (progress: BuildProgress) => reportProgress(narrator, progress);
   const old = await ensure('v0.38.17', { signal, onProgress });
   const good = await ensure('v0.38.21', { signal, onProgress });
-  // Quiet: between the lines of a live view its progress would only disturb.
+  // No progress output, which would interleave with the live rollout view.
   const bad = ensure('v1.0.1', { signal, inBackground: true });
-  bad.catch(() => undefined); // whoever awaits it meets the error; until then it is nobody's
+  bad.catch(() => undefined); // the error surfaces where the promise is awaited
   return { old, good, bad };
 }
 
@@ -27,17 +27,17 @@ async function ensure(version: CometbftRelease, options: EnsureOptions): Promise
   return { version, path, sha256 };
 }
 
-function tell(narrator: Narrator, { release, state, elapsedSeconds, expectedSeconds }: BuildProgress): void {
+function reportProgress(narrator: Narrator, { release, state, elapsedSeconds, expectedSeconds }: BuildProgress): void {
   if (state === 'building' && elapsedSeconds % EVERY_SECONDS !== 0) return;
   const words = {
-    cached: 'is there from an earlier run',
-    built: `is built (${elapsedSeconds} s)`,
-    building: `go install … (usually ${expectedSeconds} s) … ${elapsedSeconds} s`,
+    cached: 'cached',
+    built: `built in ${elapsedSeconds} s`,
+    building: `building with go install, ${elapsedSeconds} s so far (usually ${expectedSeconds} s)`,
   };
   narrator.say(`CometBFT ${release}: ${words[state]}`);
 }
 
-/** Four validators on the loopback address; made by the first run, found by later ones. */
+/** Four validators on the loopback address. The first run creates them and later runs reuse them. */
 export async function cometbftChain(folder: DemoFolder, releases: DemoReleases, firstPort: number): Promise<DemoChain> {
   return {
     kind: 'cometbft',
@@ -50,7 +50,7 @@ export async function cometbftChain(folder: DemoFolder, releases: DemoReleases, 
 }
 
 async function network(folder: DemoFolder, binary: string, firstPort: number): Promise<readonly Validator[]> {
-  const record = folder.at('network.json'); // written last: without it the network is not whole
+  const record = folder.at('network.json'); // written last, so it marks a complete network
   if (existsSync(record)) return JSON.parse(await readFile(record, 'utf8')) as Validator[];
   const places = loopbackPlaces(VALIDATORS, firstPort);
   const validators = await createNetwork({ binary, dir: folder.at('network'), places, proposeTimeoutMs: PROPOSE_MS });

@@ -1,6 +1,6 @@
 import type { Validator } from '@hoodcloud/testkit/chains/cometbft-network';
 
-/** A release of the chain's program on this machine. */
+/** A release of the chain's binary on this machine. */
 export interface DemoRelease {
   readonly version: string;
   readonly path: string;
@@ -8,29 +8,29 @@ export interface DemoRelease {
   readonly sha256: string;
 }
 
-/** The three releases of the story. */
+/** The three releases that the demo uses. */
 export interface DemoReleases {
   readonly old: DemoRelease;
   readonly good: DemoRelease;
-  /** Offered as compatible, but it ends at once on the data of the others. Not needed before its scene, so it may still be built. */
+  /** Declared compatible, but exits at once on the data of the others. It may still be building. */
   readonly bad: Promise<DemoRelease>;
 }
 
-/** What the chain of a demo is made of; CometBFT's, or the stand-in's, which speaks the same RPC and metrics. */
+/** The demo's chain: CometBFT, or a stand-in with the same RPC and metrics. */
 export interface DemoChain {
   readonly kind: 'cometbft' | 'stand-in';
   readonly chainProfileId: string;
   readonly binaryName: string;
   readonly releases: DemoReleases;
   readonly validators: readonly Validator[];
-  /** Arguments after the program's path: the validator then runs in the foreground. */
+  /** The arguments that run the validator in the foreground. */
   readonly startArguments: (validator: Validator) => readonly string[];
 }
 
 export const VALIDATORS = 4;
 export const NODE_TYPE = 'validator';
 
-/** Version by SHA-256 of every release of the story. */
+/** Maps the SHA-256 of each release to its version. */
 export async function versionNames({ old, good, bad }: DemoReleases): Promise<ReadonlyMap<string, string>> {
   return new Map([old, good, await bad].map(({ sha256, version }) => [sha256, version]));
 }

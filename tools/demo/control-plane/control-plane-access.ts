@@ -1,4 +1,4 @@
-/** Where the control plane answers, and the key for it. */
+/** The control plane's URLs and API key. */
 export interface ControlPlaneAccess {
   readonly url: string;
   readonly apiKey: string;

@@ -5,10 +5,12 @@ import type { Stage } from '../stage/stage.ts';
 import type { ControlPlaneAccess } from './control-plane-access.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../packages/controlplane/src/bin/hoodcloud.ts', import.meta.url));
-/** Beside a first build of the releases everything takes its time. */
+/** Startup is slow while the releases are being built for the first time. */
 const READY_MS = 300_000;
 
-/** Starts every role in one process with Postgres and the Temporal server as its children, and waits until it is ready. */
+/**
+ * Starts every role in one process with Postgres and the Temporal server as its children, and waits until it is ready.
+ */
 export async function startControlPlane(stage: Stage, chainFolder: string): Promise<ControlPlaneAccess> {
   const { folder, ports, cast, narrator } = stage;
   const dataFolder = folder.at('control-plane');
@@ -24,16 +26,18 @@ export async function startControlPlane(stage: Stage, chainFolder: string): Prom
   await server.waitUntilReady(async () => {
     access = await askForAccess(dataFolder, server.pid);
   }, READY_MS);
-  if (!access) throw new Error('a control plane that is ready says where');
-  narrator.say(`The control plane is ready: ${access.url} (all roles in one process, Postgres and Temporal beside it)`);
+  if (!access) throw new Error('the control plane is ready but did not report its address');
+  narrator.say(
+    `The control plane is ready: ${access.url} (all roles in one process, with embedded Postgres and Temporal)`,
+  );
   return access;
 }
 
-/** What the dev role tells other programs of this machine. @throws Error until it is this process' and the API answers */
+/** Reads `dev.json`. @throws Error until the file belongs to this process and the API is ready */
 async function askForAccess(dataFolder: string, pid: number): Promise<ControlPlaneAccess> {
-  const told = JSON.parse(await readFile(join(dataFolder, 'dev.json'), 'utf8'));
-  if (told.pid !== pid) throw new Error('dev.json is of an earlier run');
-  const ready = await fetch(`${told.url}/readyz`);
-  if (!ready.ok) throw new Error(`/readyz answers ${ready.status}`);
-  return { url: told.url, apiKey: told.api_key, temporalUi: told.temporal_ui };
+  const state = JSON.parse(await readFile(join(dataFolder, 'dev.json'), 'utf8'));
+  if (state.pid !== pid) throw new Error('dev.json is from an earlier run');
+  const ready = await fetch(`${state.url}/readyz`);
+  if (!ready.ok) throw new Error(`/readyz returned ${ready.status}`);
+  return { url: state.url, apiKey: state.api_key, temporalUi: state.temporal_ui };
 }

@@ -5,7 +5,7 @@ import { stringify } from 'yaml';
 import type { DemoChain } from '../chain/demo-chain.ts';
 import type { DemoFolder } from '../stage/demo-state.ts';
 
-/** One host of the demo: a folder of its own with the agent's file, its state and the node's program. */
+/** One demo host: a directory with the agent's config and state and the node's binary. */
 export interface DemoHost {
   readonly name: string;
   readonly validator: Validator;
@@ -26,7 +26,7 @@ export function hostOf(folder: DemoFolder, chain: DemoChain, validator: Validato
   };
 }
 
-/** Installs the old release and writes the agent's file. For a host that a run finds made, only the file is written anew. */
+/** Writes the agent's config and, on a fresh host, installs the old release. */
 export async function prepareHost(host: DemoHost, chain: DemoChain, gateway: string, fresh: boolean): Promise<void> {
   await mkdir(join(host.installPath, '..'), { recursive: true });
   await mkdir(host.stateDir, { recursive: true, mode: 0o700 });

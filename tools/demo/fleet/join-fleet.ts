@@ -24,7 +24,7 @@ export async function joinFleet(stage: Stage, chain: DemoChain, operator: Operat
   await Promise.all(hosts.map((host) => bringIn(stage, { host, program }, chain, operator)));
 }
 
-/** Waits until every node is online, healthy by its own metrics, and named by the checksum of its process. */
+/** Waits until every node is online, healthy and has a known version. */
 export async function fleetIsKnown({ narrator, interrupted }: Stage, operator: Operator): Promise<void> {
   await until('four healthy nodes of a known version', KNOWN_MS, interrupted, async () => {
     const nodes = await operator.asks<NodeView[]>(['node', 'list']);
@@ -32,7 +32,9 @@ export async function fleetIsKnown({ narrator, interrupted }: Stage, operator: O
       online && state === 'healthy' && components.some((part) => part.binary_version !== null);
     return nodes.length >= VALIDATORS && nodes.every(known) ? nodes : null;
   });
-  narrator.say('Four agents are online; what each node runs was recognised by the checksum of its process.');
+  narrator.say(
+    'Four agents are online. The version of each node was identified by the checksum of its running binary.',
+  );
   await operator.types(['node', 'list']);
 }
 

@@ -7,7 +7,7 @@ const node = (name: string, sha256: string): ObservedNode => ({ name, pid: 1, sh
 const row = (node_name: string, status: string, upgrade_phase: string | null) =>
   ({ node_name, status, upgrade_phase }) as RolloutNodeView;
 
-it('puts what was seen in the form that was asked for, and names no version that it does not know', () => {
+it('builds the report and shows an unrecognized checksum as unknown', () => {
   const report = makeReport({
     versions: new Map([
       ['aa', 'v1'],

@@ -3,7 +3,7 @@ import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/r
 import type { HeightReport } from '@hoodcloud/testkit/chains/height-watcher';
 import type { ObservedNode } from './observe-nodes.ts';
 
-/** The demo's report: what processes, chain and rows showed, read after the fact. */
+/** The demo's results, read from the processes, the chain and the API. */
 export interface DemoReport {
   readonly nodes: readonly {
     readonly name: string;
@@ -24,22 +24,22 @@ export interface DemoReport {
   readonly seconds: { readonly setup: number; readonly rollout: number; readonly bad_release: number };
 }
 
-/** What the report is made of. */
+/** The inputs of the report. */
 export interface Observations {
-  /** Version by SHA-256: what a binary says about itself is not relied on. */
+  /** Maps a SHA-256 to its version, because the version that a binary reports may be wrong. */
   readonly versions: ReadonlyMap<string, string>;
   readonly before: readonly ObservedNode[];
   readonly after: readonly ObservedNode[];
-  /** After the bad release was offered and undone. */
+  /** After the bad release was rolled back. */
   readonly afterBadRelease: readonly ObservedNode[];
   readonly chain: HeightReport;
-  /** The bad release's rows when it had paused itself. */
+  /** The rollout of the bad release after it paused. */
   readonly badRollout: RolloutDetail;
   readonly badNodes: readonly RolloutNodeView[];
   readonly seconds: DemoReport['seconds'];
 }
 
-/** Puts the observations in the report's form; nodes are matched by name. */
+/** Builds the report. Nodes are matched by name. */
 export function makeReport(seen: Observations): DemoReport {
   const identity = ({ sha256 }: ObservedNode) => ({ version: seen.versions.get(sha256) ?? 'unknown', sha256 });
   return {

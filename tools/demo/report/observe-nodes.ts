@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 
-/** What a node's process shows. */
+/** A node's running process. */
 export interface ObservedNode {
   readonly name: string;
   readonly pid: number;
@@ -12,18 +12,18 @@ export interface ObservedNode {
 
 export interface NodeToObserve {
   readonly name: string;
-  /** The data folder that the process got on its command line. */
+  /** The data directory on the process's command line. */
   readonly home: string;
 }
 
-/** There is not exactly one process of a node, so nothing can be said about what it runs. */
+/** A node does not have exactly one process, so its version is unknown. */
 export class NodeNotObservable extends Error {
   readonly code = 'node_not_observable';
 }
 
 /**
- * Reads from /proc what each node runs: no word of the product is asked for. The process is found by its command line,
- * the executable is hashed through /proc/<pid>/exe, which is the running file even when its name was replaced.
+ * Reads from /proc what each node runs, independently of the product. The process is found by its command line and
+ * hashed through /proc/<pid>/exe, which stays the running binary even after the file is replaced.
  * @throws NodeNotObservable when a node has no process or more than one
  */
 export async function observeNodes(nodes: readonly NodeToObserve[]): Promise<ObservedNode[]> {
@@ -53,7 +53,7 @@ export async function pidsOf(home: string): Promise<number[]> {
 }
 
 async function commandLine(pid: number): Promise<string[]> {
-  // a process may end between the listing and this read
+  // a process may exit between the listing and this read
   const text = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
   return text.split('\0');
 }

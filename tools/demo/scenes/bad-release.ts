@@ -2,20 +2,20 @@ import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/r
 import type { SetStage } from '../stage/stage.ts';
 import { rolloutFlags } from './good-release.ts';
 
-/** What the rows said when the rollout had paused itself, before the operator ended it. */
+/** The state of the paused rollout, before the operator canceled it. */
 export interface BadReleaseOutcome {
   readonly rollout: RolloutDetail;
   readonly nodes: readonly RolloutNodeView[];
 }
 
-/** A release that can't read the chain's data is offered as compatible: the canary fails, is undone, the rollout pauses. */
+/** Rolls out a release that can't read the chain's data. The canary is rolled back and the rollout pauses. */
 export async function badRelease(stage: SetStage): Promise<BadReleaseOutcome> {
   const { narrator, operator } = stage;
   const bad = await stage.chain.releases.bad;
-  narrator.scene(`${bad.version} is offered as compatible, and is not`);
+  narrator.scene(`A bad release: ${bad.version} claims to be compatible, but crashes`);
   await stage.files.offer(bad);
   await operator.types(['rollout', 'create', ...rolloutFlags(stage, bad)]);
-  await operator.types(['rollout', 'start', 'latest', '--watch', '--reason', 'its notes say compatible'], [3]); // 3: it paused itself
+  await operator.types(['rollout', 'start', 'latest', '--watch', '--reason', 'marked compatible'], [3]); // 3: paused
   const outcome = {
     rollout: await operator.asks<RolloutDetail>(['rollout', 'status', 'latest']),
     nodes: await operator.asks<RolloutNodeView[]>(['rollout', 'nodes', 'latest']),

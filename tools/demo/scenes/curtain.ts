@@ -1,10 +1,10 @@
 import type { DemoReport } from '../report/demo-report.ts';
 import type { SetStage } from '../stage/stage.ts';
 
-/** Says what was seen from outside. */
+/** Prints the results. */
 export function tellReport({ narrator }: SetStage, report: DemoReport): void {
   const { chain, bad_release, seconds } = report;
-  narrator.scene('What processes and chain showed');
+  narrator.scene('Results, read from the processes and the chain');
   for (const { name, before, after } of report.nodes) {
     narrator.say(`${name}: ${before.version} ${short(before.sha256)} → ${after.version} ${short(after.sha256)}`);
   }
@@ -14,15 +14,15 @@ export function tellReport({ narrator }: SetStage, report: DemoReport): void {
   );
   for (const node of bad_release.nodes.filter(({ status }) => status !== 'pending')) {
     narrator.say(
-      `The bad release on ${node.name}: ${node.status}, ${node.phase}; it runs ${short(node.running_sha256)}.`,
+      `The bad release on ${node.name}: ${node.status} (${node.phase}); now running ${short(node.running_sha256)}.`,
     );
   }
-  narrator.say(`Set-up ${seconds.setup} s, rollout ${seconds.rollout} s, bad release ${seconds.bad_release} s.`);
+  narrator.say(`Setup took ${seconds.setup} s, rollout ${seconds.rollout} s, bad release ${seconds.bad_release} s.`);
 }
 
-/** Says where everything is, for whoever stays. */
+/** Prints the URLs and the API key for exploring the running demo. */
 export function tellAddresses({ narrator, controlPlane: { url, apiKey, temporalUi }, folder }: SetStage): void {
-  narrator.scene('Everything stays up until Ctrl-C');
+  narrator.scene('The demo keeps running until you press Ctrl-C');
   process.stdout.write(`  API          ${url}/api/v1   (OpenAPI: ${url}/openapi.json)
   API key      ${apiKey}
   Temporal UI  ${temporalUi}
@@ -31,7 +31,7 @@ export function tellAddresses({ narrator, controlPlane: { url, apiKey, temporalU
   Try it:  export HOODCLOUD_URL=${url} HOODCLOUD_API_KEY=${apiKey}
            npx tsx packages/cli/src/bin/hoodctl.ts rollout list
 
-  npm run demo goes on from what this run leaves; npm run demo -- --reset begins anew.
+  The next npm run demo reuses this data. To start over, run npm run demo -- --reset.
 `);
 }
 

@@ -2,7 +2,7 @@ import type { DemoRelease } from '../chain/demo-chain.ts';
 import { NODE_TYPE } from '../chain/demo-chain.ts';
 import type { SetStage } from '../stage/stage.ts';
 
-/** What a rollout of the story is ordered with; every choice is the operator's. */
+/** The flags of the demo's rollouts. */
 export function rolloutFlags(stage: SetStage, release: DemoRelease): string[] {
   const { chainProfileId } = stage.chain;
   return [
@@ -11,15 +11,15 @@ export function rolloutFlags(stage: SetStage, release: DemoRelease): string[] {
   ];
 }
 
-/** Plan, then a canary rollout over the living chain, watched to its end. */
+/** Plans a canary rollout on the running chain, starts it and watches it finish. */
 export async function goodRelease(stage: SetStage, release: DemoRelease): Promise<void> {
   const { narrator, operator } = stage;
   const { old } = stage.chain.releases;
-  narrator.scene(`The fleet gets ${release.version}: one canary, then node by node`);
-  if (release === old) narrator.say('An earlier run left the newer release; the older one reads the same data.');
+  narrator.scene(`Rolling out ${release.version}: one canary, then one node at a time`);
+  if (release === old) narrator.say('The nodes already run the newer release, so this run installs the older one.');
   await stage.files.offer(release);
   const flags = rolloutFlags(stage, release);
-  await operator.types(['rollout', 'plan', ...flags], [4]); // 4: it would change nodes
+  await operator.types(['rollout', 'plan', ...flags], [4]); // 4: the plan has changes
   await operator.types(['rollout', 'create', ...flags]);
   await operator.types(['rollout', 'start', 'latest', '--watch', '--reason', `move to ${release.version}`]);
   await operator.types(['rollout', 'nodes', 'latest']);

@@ -5,12 +5,12 @@ import type { ObservedNode } from '../report/observe-nodes.ts';
 import type { Operator } from '../stage/operator.ts';
 import type { SetStage } from '../stage/stage.ts';
 
-/** An earlier run left something that this one can't go on from; the message says what to type. */
+/** The demo cannot continue from the state of an earlier run. The message says how to reset it. */
 export class DemoLeftOver extends Error {
   readonly code = 'demo_left_over';
 
   constructor(what: string) {
-    super(`${what} Begin anew: npm run demo -- --reset`);
+    super(`${what} To start over, run: npm run demo -- --reset`);
   }
 }
 
@@ -19,12 +19,11 @@ export async function refuseOpenRollout(operator: Operator): Promise<void> {
   const rollouts = await operator.asks<RolloutView[]>(['rollout', 'list']);
   const open = rollouts.find(({ status }) => !isEndedRollout(status));
   if (open)
-    throw new DemoLeftOver(`An earlier run ended while its rollout to ${open.target_version} was ${open.status}.`);
+    throw new DemoLeftOver(`An earlier run exited while its rollout to ${open.target_version} was ${open.status}.`);
 }
 
 /**
- * The release that the nodes don't run yet: the newer one the first time, the older one when an earlier run left the
- * newer (both read the same data).
+ * The release to roll out: the newer one, or the older one if the nodes already run the newer. Both read the same data.
  * @throws DemoLeftOver when the nodes run different releases
  */
 export function releaseToRoll({ chain }: SetStage, running: readonly ObservedNode[]): DemoRelease {
@@ -32,5 +31,5 @@ export function releaseToRoll({ chain }: SetStage, running: readonly ObservedNod
   const all = (release: DemoRelease) => running.every(({ sha256 }) => sha256 === release.sha256);
   if (all(old)) return good;
   if (all(good)) return old;
-  throw new DemoLeftOver('An earlier run left nodes of different releases.');
+  throw new DemoLeftOver('An earlier run left the nodes on different releases.');
 }

@@ -6,7 +6,7 @@ import { Narrator } from '../stage/narrator.ts';
 import type { Stage } from '../stage/stage.ts';
 import { DemoLeftOver } from './left-over.ts';
 
-/** Finds or makes the demo's folder and ports, and decides which chain it is. */
+/** Finds or creates the demo's directory and ports, and chooses the chain. */
 export async function openStage(options: DemoArguments, interrupted: AbortSignal): Promise<Stage> {
   const folder = new DemoFolder(process.env.HOODCLOUD_DEMO_FOLDER ?? '.demo');
   if (options.reset) folder.clear();

@@ -14,10 +14,10 @@ import { refuseOpenRollout } from './left-over.ts';
 
 const BLOCKS_MS = 120_000;
 
-/** Releases, chain, control plane, fleet: afterwards a living chain of four validators is managed by the product. */
+/** Builds the releases and starts the control plane, four validators and their agents. */
 export async function setStage(stage: Stage): Promise<SetStage> {
   const { folder, ports, cast, narrator, interrupted } = stage;
-  narrator.scene('A control plane, a chain of four validators, and an agent beside each');
+  narrator.scene('Starting a control plane and four validators, each with an agent');
   const artifacts = await ArtifactServer.listen('127.0.0.1', ports.artifacts);
   cast.add('artifact server', () => artifacts.close());
   const chainFolder = folder.at('chains');
@@ -30,7 +30,7 @@ export async function setStage(stage: Stage): Promise<SetStage> {
   await joinFleet(stage, chain, operator);
   await chainLives(stage, chain);
   await fleetIsKnown(stage, operator);
-  // From here on the chain must not stand still; its birth, node by node, is no part of the record.
+  // Watching starts only now, so that the chain's startup does not count as a pause.
   const heights = watchHeights(stage, chain);
   return { ...stage, controlPlane, chain, files, operator, heights };
 }
@@ -39,7 +39,7 @@ async function makeChain({ folder, ports, narrator, interrupted, chainKind }: St
   if (chainKind === 'cometbft') {
     return cometbftChain(folder, await cometbftReleases(narrator, interrupted), ports.firstValidator);
   }
-  narrator.say('A stand-in chain of our own is shown: with Go on the PATH it would be real CometBFT.');
+  narrator.say('Using the built-in stand-in chain. Real CometBFT needs Go on the PATH, and no --stand-in.');
   return standInChain(folder, await standInReleases(folder.at('releases')), ports.firstValidator);
 }
 
@@ -58,5 +58,5 @@ async function chainLives(stage: Stage, chain: DemoChain): Promise<void> {
     return now && now.lastHeight >= began.lastHeight + 3 ? now : null;
   });
   await heights.close();
-  narrator.say(`The chain lives: height ${lives.lastHeight}, seen on the validators' own RPC.`);
+  narrator.say(`The chain is producing blocks: the validators' RPC reports height ${lives.lastHeight}.`);
 }

@@ -7,7 +7,7 @@ interface Member {
   readonly stop: () => Promise<void>;
 }
 
-/** Everything that the demo started; ended in reverse order, and nothing else ever is. */
+/** Everything that the demo started. It stops these, in reverse order, and nothing else. */
 export class Cast {
   readonly #members: Member[] = [];
   readonly #logs: string;
@@ -24,16 +24,16 @@ export class Cast {
     return server;
   }
 
-  /** Takes note of something that must be ended with the demo. */
+  /** Registers something to stop when the demo exits. */
   add(name: string, stop: () => Promise<void>): void {
     this.#members.push({ name, stop });
   }
 
-  /** Ends all, the latest first; one that fails to end keeps no other from it. @throws AggregateError afterwards */
+  /** Stops everything, newest first, and continues past failures. @throws AggregateError at the end */
   async stop(): Promise<void> {
     const failures: Error[] = [];
     for (const { name, stop } of this.#members.splice(0).reverse()) {
-      await stop().catch((cause: unknown) => failures.push(new Error(`${name} could not be ended`, { cause })));
+      await stop().catch((cause: unknown) => failures.push(new Error(`${name} could not be stopped`, { cause })));
     }
     if (failures.length > 0) throw new AggregateError(failures, failures.map(({ message }) => message).join('; '));
   }

@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { allFree } from '@hoodcloud/controlplane/dev/child-server';
 import { freePortRange } from './free-ports.ts';
 
-/** Ports that later runs use again: the validators' configurations and the manifests name them. */
+/** Ports that later runs must reuse, because the validators' configs and the manifests contain them. */
 export interface KeptPorts {
   readonly artifacts: number;
   /** The first of twelve: three for each validator. */
@@ -23,7 +23,7 @@ export interface DemoState {
   readonly ports: KeptPorts;
 }
 
-/** The demo's folder and what it remembers. */
+/** The demo's data directory and its saved state. */
 export class DemoFolder {
   readonly path: string;
 
@@ -32,12 +32,12 @@ export class DemoFolder {
     mkdirSync(this.path, { recursive: true, mode: 0o755 });
   }
 
-  /** A path inside the folder. */
+  /** A path inside the directory. */
   at(...parts: string[]): string {
     return join(this.path, ...parts);
   }
 
-  /** null: nothing was played here yet. */
+  /** Null before the first run. */
   read(): DemoState | null {
     if (!existsSync(this.#stateFile)) return null;
     return JSON.parse(readFileSync(this.#stateFile, 'utf8')) as DemoState;
@@ -48,7 +48,7 @@ export class DemoFolder {
     renameSync(`${this.#stateFile}.new`, this.#stateFile);
   }
 
-  /** Forgets everything. */
+  /** Deletes everything in the directory. */
   clear(): void {
     rmSync(this.path, { recursive: true, force: true });
     mkdirSync(this.path, { recursive: true, mode: 0o755 });
@@ -67,8 +67,8 @@ export async function chooseKeptPorts(): Promise<KeptPorts> {
 }
 
 /**
- * The kept ports and, for this run, each other port the usual one where it is free.
- * @throws PortTaken when another program has a kept one
+ * The saved ports, plus the other ports of this run, which are the default ones if free.
+ * @throws PortTaken when a saved port is in use
  */
 export async function choosePorts({ artifacts, firstValidator }: KeptPorts): Promise<DemoPorts> {
   const chain = Array.from({ length: PORTS_OF_A_CHAIN }, (_, index) => firstValidator + index);
@@ -87,7 +87,7 @@ export class PortTaken extends Error {
 
   constructor(port: number) {
     super(
-      `Port ${port} is taken, and what an earlier run left needs it. Perhaps a demo still runs elsewhere: end it, or begin anew with npm run demo -- --reset.`,
+      `Port ${port} is in use, and the data of an earlier run needs it. Stop any other running demo, or start over with npm run demo -- --reset.`,
     );
   }
 }

@@ -1,20 +1,20 @@
 const BOLD = process.stdout.isTTY && !process.env.NO_COLOR ? ['\x1b[1m', '\x1b[0m'] : ['', ''];
 
-/** Tells the story on standard output; whatever is said comes with the seconds since the demo began. */
+/** Prints the demo's commentary to standard output, with the seconds since the demo started. */
 export class Narrator {
   readonly #began = performance.now();
 
-  /** A new part of the story. */
+  /** Prints a section heading. */
   scene(title: string): void {
     process.stdout.write(`\n${BOLD[0]}── ${title} ${'─'.repeat(Math.max(2, 96 - title.length))}${BOLD[1]}\n`);
   }
 
-  /** One remark. */
+  /** Prints one line. */
   say(text: string): void {
     process.stdout.write(`${this.#clock()}  ${text}\n`);
   }
 
-  /** A command as one would type it. */
+  /** Prints a command as a user would type it. */
   command(words: readonly string[]): void {
     process.stdout.write(`\n${BOLD[0]}$ hoodctl ${words.map(quoted).join(' ')}${BOLD[1]}\n`);
   }
@@ -24,12 +24,12 @@ export class Narrator {
   }
 }
 
-/** Runs a part and answers its result with the seconds it took, one decimal. */
+/** Runs a step and returns its result with its duration in seconds, to one decimal. */
 export async function timed<Result>(part: () => Promise<Result>): Promise<{ result: Result; seconds: number }> {
   const began = performance.now();
   const result = await part();
   return { result, seconds: Math.round((performance.now() - began) / 100) / 10 };
 }
 
-/** A word as a shell wants it. */
+/** Quotes an argument for the shell. */
 const quoted = (word: string): string => (/^[\w./:=@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);

@@ -1,12 +1,12 @@
 import { runCli } from '@hoodcloud/cli/run-cli';
 import type { Narrator } from './narrator.ts';
 
-/** A command of hoodctl ended otherwise than the story needs. */
+/** A hoodctl command exited with an unexpected code. */
 export class OperatorFailed extends Error {
   readonly code = 'operator_failed';
 }
 
-/** The person at the terminal: everything that the demo orders goes through hoodctl. */
+/** Plays the operator: every request of the demo goes through hoodctl. */
 export class Operator {
   readonly #env: Record<string, string>;
   readonly #narrator: Narrator;
@@ -19,23 +19,23 @@ export class Operator {
   }
 
   /**
-   * Types a command and lets it talk to the terminal.
-   * @param expected exit codes that the story allows
+   * Prints a command and runs it with its output on the terminal.
+   * @param expected the allowed exit codes
    * @throws OperatorFailed for any other
    */
   async types(words: readonly string[], expected: readonly number[] = [0]): Promise<number> {
     this.#narrator.command(words);
     const code = await this.#run(words, process.stdout);
-    if (!expected.includes(code)) throw new OperatorFailed(`hoodctl ${words.join(' ')} ended with ${code}`);
+    if (!expected.includes(code)) throw new OperatorFailed(`hoodctl ${words.join(' ')} exited with ${code}`);
     return code;
   }
 
-  /** Asks quietly for an answer in JSON. @throws OperatorFailed */
+  /** Runs a command without printing it and returns its JSON output. @throws OperatorFailed */
   async asks<Answer>(words: readonly string[]): Promise<Answer> {
     let text = '';
     const code = await this.#run([...words, '--output', 'json'], { write: (chunk) => (text += chunk) });
-    // 3 says that a person is needed, 1 that a rollout failed: the answer is there all the same
-    if (text === '') throw new OperatorFailed(`hoodctl ${words.join(' ')} ended with ${code} and no answer`);
+    // Exit codes 3 (needs an operator) and 1 (the rollout failed) still print a result.
+    if (text === '') throw new OperatorFailed(`hoodctl ${words.join(' ')} exited with ${code} and printed nothing`);
     return JSON.parse(text) as Answer;
   }
 

@@ -7,7 +7,7 @@ import type { DemoFolder, DemoPorts, DemoState } from './demo-state.ts';
 import type { Narrator } from './narrator.ts';
 import type { Operator } from './operator.ts';
 
-/** What every scene has at hand from the beginning. */
+/** The context that every step of the demo gets. */
 export interface Stage {
   readonly folder: DemoFolder;
   readonly ports: DemoPorts;
@@ -18,7 +18,7 @@ export interface Stage {
   readonly interrupted: AbortSignal;
 }
 
-/** The stage when everything is up. */
+/** The context once everything is running. */
 export interface SetStage extends Stage {
   readonly chain: DemoChain;
   readonly files: ChainFiles;

@@ -1,25 +1,26 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Something that was waited for didn't come true in its time. */
+/** A wait timed out. */
 export class WaitedInVain extends Error {
   readonly code = 'waited_in_vain';
 }
 
 /**
- * Waits until `look` answers something else than null; asks every 200 ms.
- * @throws WaitedInVain naming what was waited for, after `timeoutMs`; an AbortError when `signal` aborts
+ * Polls `probe` every 200 ms until it returns something other than null.
+ * @throws WaitedInVain after `timeoutMs`; an AbortError when `signal` aborts
  */
 export async function until<Found>(
   what: string,
   timeoutMs: number,
   signal: AbortSignal,
-  look: () => Promise<Found | null>,
+  probe: () => Promise<Found | null>,
 ): Promise<Found> {
   const deadline = performance.now() + timeoutMs;
   for (;;) {
-    const found = await look();
+    const found = await probe();
     if (found !== null) return found;
-    if (performance.now() > deadline) throw new WaitedInVain(`${what} did not come true within ${timeoutMs / 1000} s`);
+    if (performance.now() > deadline)
+      throw new WaitedInVain(`Timed out after ${timeoutMs / 1000} s waiting for ${what}`);
     await sleep(200, undefined, { signal });
   }
 }

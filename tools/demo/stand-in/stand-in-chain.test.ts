@@ -54,7 +54,7 @@ it('makes blocks while more than two thirds are up, keeps its data, and is known
   const seen = await observeNodes(chain.validators.slice(0, 1));
   expect(seen).toMatchObject([{ name: 'validator-1', sha256: old.sha256, pid: children[0]?.pid }]);
 
-  // The newer release goes on with the data of the older one.
+  // The newer release continues with the data of the older one.
   await end(children[2] as ChildProcess);
   start(good, 2);
   await grows(2, 2);

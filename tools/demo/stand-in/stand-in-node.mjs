@@ -56,7 +56,7 @@ async function ask(url) {
     const { result } = await response.json();
     return { height: Number(result.sync_info.latest_block_height), slot: result.slot };
   } catch {
-    return null; // a peer that is down is what the quorum is about
+    return null; // a peer that is down does not count toward the quorum
   }
 }
 
@@ -86,7 +86,7 @@ function serve(port, answer) {
   }).listen(port, '127.0.0.1');
 }
 
-/** What the running executable says it is: the last bytes of its own file. */
+/** Reads the release and data format from the last bytes of the running executable. */
 function readTrailer() {
   const file = openSync(process.execPath, 'r');
   const bytes = Buffer.alloc(256);
@@ -94,7 +94,7 @@ function readTrailer() {
   closeSync(file);
   const text = bytes.toString('latin1');
   const at = text.lastIndexOf(MARK);
-  if (at === -1) throw new Error(`${process.execPath} is no release of the stand-in chain`);
+  if (at === -1) throw new Error(`${process.execPath} is not a release of the stand-in chain`);
   return JSON.parse(text.slice(at + MARK.length));
 }
 

@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import type { DemoRelease, DemoReleases } from '../chain/demo-chain.ts';
 
-/** The node program finds it again at the end of its own executable. */
+/** Marks the trailer that the node reads from the end of its own executable. */
 const MARK = '\nHOODCLOUD-STAND-IN ';
 
 /**
- * Three releases of the stand-in chain: copies of the Node we run on, each with a trailer that names release and data
- * format. So each is a real executable with a hash of its own, which is what an upgrade is judged by.
+ * Three releases of the stand-in chain. Each is a copy of the running Node binary with a trailer that names the release
+ * and data format, so it is a real executable with its own checksum.
  */
 export async function standInReleases(folder: string): Promise<DemoReleases> {
   await mkdir(folder, { recursive: true });

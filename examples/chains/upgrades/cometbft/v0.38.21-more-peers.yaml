@@ -11,5 +11,5 @@ config_changes:
     template: config.toml.tmpl
     overrides:
       max_num_inbound_peers: "100"
-# An edited file stops the upgrade before anything is touched.
+# If the file was edited on the host, the upgrade fails before it changes anything.
 drift: fail

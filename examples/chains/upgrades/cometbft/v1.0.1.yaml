@@ -1,4 +1,4 @@
-# A new major version with another store: breaking, so it needs the canary strategy, an approval and a plan for the worst.
+# A major version with a different store. A breaking migration needs a canary, an approval and a recovery plan.
 upgrade_id: v1.0.1
 chain_profile_id: cometbft
 node_type: validator
@@ -11,4 +11,4 @@ state_compatibility:
   migration_type: breaking
   notes: The default store is pebble; it does not open a goleveldb store.
 recovery_plan: >-
-  Reprovision the node: state-sync it from a healthy peer into an empty data folder. Keep priv_validator_state.json.
+  Reprovision the node: state-sync it from a healthy peer into an empty data directory. Keep priv_validator_state.json.

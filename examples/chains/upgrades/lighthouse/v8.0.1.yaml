@@ -1,5 +1,5 @@
-# An image is named by its digest, and the checksum says the same digest: a tag could move between two nodes.
-# The digest of a list of platforms is right too: each host takes its own.
+# The image is pinned by digest, because a tag could change during the rollout. The checksum is the same digest. The
+# digest of a multi-platform index also works: each host pulls its own platform.
 upgrade_id: v8.0.1
 chain_profile_id: lighthouse
 node_type: beacon
