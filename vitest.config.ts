@@ -1,8 +1,8 @@
 import { defineConfig } from 'vitest/config';
 import { isFullRun, leftOutFiles } from './tools/verbs/test/full-run.mjs';
 
-/** One project a tier; which files belong to which tier follows from their names (docs/testing.md). */
-const patient = { expect: { poll: { timeout: 20_000 } } }; // vitest's own second is nothing on a busy machine
+/** One project per tier. A file's name decides its tier (docs/testing.md). */
+const patient = { expect: { poll: { timeout: 20_000 } } }; // the default of 1 s is too short on a busy machine
 const slow = { testTimeout: 120_000, hookTimeout: 180_000, ...patient };
 const source = ['packages/*/src/**', 'test/**', 'tools/**'];
 const postgres = './test/set-up/postgres.ts';
@@ -18,7 +18,7 @@ export default defineConfig({
       {
         test: {
           name: 'unit',
-          testTimeout: 30_000, // a busy machine is no failing test
+          testTimeout: 30_000, // allows for a busy machine
           ...patient,
           ...files('test', ['**/*.{db,workflow,host,crash,e2e,web}.test.ts']),
         },
@@ -38,8 +38,8 @@ export default defineConfig({
           name: 'host',
           ...files('host.test'),
           globalSetup: [postgres, temporal],
-          maxWorkers: 2, // each file has hosts of its own; most of its time it waits for them
-          testTimeout: 600_000, // hosts that boot, engines that start: a busy machine takes minutes for what takes seconds
+          maxWorkers: 2, // each file has its own hosts and mostly waits for them
+          testTimeout: 600_000, // booting hosts and starting Docker can take minutes on a busy machine
           hookTimeout: 600_000,
         },
       },
@@ -60,7 +60,7 @@ export default defineConfig({
           // Each file has its own control plane and mostly waits. The long tests load both cores, so they run alone.
           maxWorkers: isFullRun(process.env) ? 1 : 2,
           ...slow,
-          testTimeout: 1_800_000, // seven times what the longest takes alone was too little at a load of forty
+          testTimeout: 1_800_000, // seven times the longest test was not enough at a load average of 40
         },
       },
       {

@@ -2,7 +2,7 @@ import type { Page } from '@hoodcloud/contracts/http/common';
 import { lostValues } from '../../tools/compat/differences.ts';
 import type { Hoodctl } from '../e2e/stack/hoodctl.ts';
 
-/** API path → its answer. */
+/** Maps an API path to its response. */
 export type Answers = Record<string, unknown>;
 
 /** Fields that change while a fleet runs. They must still be there, with any value. */
@@ -11,7 +11,7 @@ const LIVE = new Set([
   ...['height', 'best_height', 'height_grew_at', 'best', 'left', 'eta', 'until'],
 ]);
 
-/** Of the staged rollouts. It is the one height that is stored rather than measured. */
+/** The height of the staged rollouts. It is the only height that is stored rather than measured. */
 export const FORK_HEIGHT = 100_000;
 
 /** Reads everything that the API has stored. */
@@ -35,7 +35,7 @@ export async function readAnswers(api: Hoodctl): Promise<Answers> {
   return Object.fromEntries(await Promise.all(paths.map(async (path) => [path, await api.get(path)])));
 }
 
-/** Asks again for each of `before`. @returns one line for each field that is gone or has another value */
+/** Repeats each request of `before`. @returns one line for each field that is missing or has changed */
 export async function lostAnswers(before: Answers, api: Hoodctl): Promise<string[]> {
   const lost: string[] = [];
   for (const [path, answer] of Object.entries(before)) {

@@ -65,7 +65,10 @@ export class Installation {
     await this.plane.start();
   }
 
-  /** Replaces the program and restarts these agents, as a package upgrade does. Nodes and their supervisors keep running. */
+  /**
+   * Replaces the program and restarts these agents, as a package upgrade does. Nodes and their supervisors keep
+   * running.
+   */
   async upgradeAgents(hosts: readonly TinyHost[]): Promise<void> {
     await bundle(ROOT, 'agent', `${this.#agent}.new`);
     await Promise.all(hosts.map(({ agent }) => agent.stop()));

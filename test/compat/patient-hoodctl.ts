@@ -5,8 +5,8 @@ const ATTEMPTS = 30;
 const PAUSE_MS = 2000;
 
 /**
- * Runs one command at a time and retries on 503, as the API asks. The dev role has every role in one process,
- * so on a busy machine it sheds requests.
+ * Runs the hoodctl of 0.1.0, one command at a time, and retries on 503. The dev role has every role in one process, so
+ * on a busy machine it sheds requests.
  */
 export class PatientHoodctl extends Hoodctl {
   #queue: Promise<unknown> = Promise.resolve();

@@ -85,7 +85,7 @@ describe('today’s control plane on the data directory of 0.1.0', () => {
     expect(columns.filter((column) => !now.includes(column))).toEqual([]);
   });
 
-  it('answers every field that 0.1.0 answered, with its value', async () => {
+  it('returns every field that 0.1.0 returned, with the same value', async () => {
     expect(await lostAnswers(answers, site.hoodctl)).toEqual([]);
   });
 });

@@ -1,7 +1,7 @@
 import { UPGRADE_ACTIONS } from '@hoodcloud/agent/upgrade/action-list';
 import type { Adapter } from './runtimes.ts';
 
-/** What befalls the agent or its host in the middle of its work. */
+/** The faults that can hit the agent or its host during an upgrade. */
 export const FAULTS = [
   'agent_killed',
   'power_lost',
@@ -19,8 +19,8 @@ export interface CrashCell {
   /** A fault point of the agent: `before:install_artifact`. */
   readonly point: string;
   /**
-   * `good` goes through when nothing is in its way; `bad` ends at once when it is started, so the fault hits the undo;
-   * `recalled` was upgraded to and failed its validation, so the fault hits the undo that a COMPENSATE ordered.
+   * `good` succeeds unless something interferes. `bad` exits at startup, so the fault hits the rollback. `recalled` is
+   * installed and fails its health check, so the fault hits the rollback of a COMPENSATE command.
    */
   readonly release: 'good' | 'bad' | 'recalled';
 }
@@ -41,7 +41,7 @@ export const UNDO_POINTS: readonly string[] = [
   ...UNDONE.flatMap((name) => [`before-undo:${name}`, `during-undo:${name}`, `after-undo:${name}`]),
 ];
 
-/** What an ordered undo does otherwise: it stops a node that runs well. The rest of it is the undo of a bad release. */
+/** A requested rollback differs from that of a bad release only in that it stops a healthy node. */
 const RECALL_POINTS = [
   'before-undo:start_node',
   'during-undo:start_node',
@@ -59,7 +59,7 @@ export function cellsOf(adapter: Adapter, fault: Fault): CrashCell[] {
   ];
 }
 
-/** Every `nth` cell, each adapter and fault beginning at another place, so that every point is met under some of them. */
+/** Every `nth` cell. Each adapter and fault starts at a different offset, so that every point is covered. */
 export function sampleCells(cells: readonly CrashCell[], nth: number, begin: number): CrashCell[] {
   return cells.filter((_, index) => (index + begin) % nth === 0);
 }

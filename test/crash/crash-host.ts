@@ -9,7 +9,7 @@ import { HostView, type Instance, type Snapshot } from './host-view.ts';
 import type { Adapter } from './runtimes.ts';
 import { SERVICE } from './small-service.ts';
 
-/** On the host's disk: what the agent writes when it stands at its fault point survives a power cut. */
+/** The agent writes this file at its fault point. It is on disk, so it survives a power cut. */
 const FAULT_FILE = '/var/lib/fault-reached';
 /** Where the agent keeps what it needs between attempts. */
 const MEMORY = [`${AGENT_ON_HOST.stateDir}/attempts`, `${SERVICE.dataDir}/.upgrade-backup`];
@@ -48,7 +48,7 @@ export class CrashHost {
     return (await this.view()).leftovers();
   }
 
-  /** The agent forgets its attempts and is started anew, to stop itself when it comes to the point. */
+  /** Deletes the agent's attempts and restarts it, set to freeze at the fault point. */
   async arm(point: string, afterMs: number): Promise<void> {
     const environment = `HOODCLOUD_FAULT=${point}\nHOODCLOUD_FAULT_FILE=${FAULT_FILE}\nHOODCLOUD_FAULT_AFTER_MS=${afterMs}\n`;
     const forget = MEMORY.map((folder) => `${folder}/*`).join(' ');
@@ -59,8 +59,8 @@ systemctl start ${AGENT_ON_HOST.unit}`);
   }
 
   /**
-   * The agent's process when it stands at its point; null when it doesn't. Its line can be read while it still waits for the
-   * disk: told to go on then, it would stop afterwards, for ever.
+   * The agent's pid once it is frozen at its fault point, otherwise null. The file can be read while the agent still
+   * waits for the disk. A SIGCONT sent then would arrive before it stops itself, and it would never resume.
    */
   async agentAtPoint(): Promise<number | null> {
     const view = await this.view();
@@ -88,13 +88,13 @@ systemctl start ${AGENT_ON_HOST.unit}`);
     await this.host.must('systemctl', 'start', AGENT_ON_HOST.unit);
   }
 
-  /** What an operator does who was told that an undo failed. */
+  /** Recovers from a failed rollback with the local CLI, as an operator would. */
   async rollBackByHand(): Promise<string> {
     const { code, stdout, stderr } = await this.host.exec('node', AGENT_ON_HOST.program, 'rollback', '--yes');
     return code === 0 ? 'rolled back by hand' : `by hand: ${stderr}${stdout}`;
   }
 
-  /** The agent has done, by itself, all that it was told: every operation on its disk has a result. */
+  /** Whether every operation on the agent's disk has a result. */
   async hasSettled(): Promise<boolean> {
     const folder = join((await this.view()).root, MEMORY[0] ?? '');
     const records = (await readdir(folder)).filter((name) => name.endsWith('.json') && !name.startsWith('.'));
@@ -111,7 +111,7 @@ systemctl start ${AGENT_ON_HOST.unit}`);
     const engine = await engineOf(this.host);
     const all = await engine.listContainers({ all: true, filters: { name: [`^/${SERVICE.name}`] } });
     const policies = all.map(async ({ Id }) => (await engine.getContainer(Id).inspect()).HostConfig.RestartPolicy);
-    // in the middle of a swap none has the name; the engine starts by itself whichever may
+    // During a swap no container has the exact name, and Docker starts any whose restart policy allows it.
     return (await Promise.all(policies)).every((policy) => policy?.Name === 'no');
   }
 
@@ -134,7 +134,7 @@ systemctl start ${AGENT_ON_HOST.unit}`);
     return said.split('\n').filter((line) => line === SERVICE.askedToStop).length;
   }
 
-  /** Everything that agent, service and systemd told the journal. */
+  /** The logs of the agent, the service and Docker. */
   async logSince(since: string): Promise<string> {
     await this.host.must('journalctl', '--sync');
     const units = ['-u', AGENT_ON_HOST.unit, '-u', SERVICE.unit, '-u', 'docker.service'];

@@ -25,7 +25,7 @@ export interface CrashOutcome {
   readonly atBoot: 'old' | 'new' | 'bad' | 'down' | null;
   readonly stops: number;
   readonly seconds: number;
-  /** Broken rules, a sentence each. */
+  /** One message per violated invariant. */
   readonly violations: readonly string[];
   readonly log: string;
 }
@@ -37,7 +37,7 @@ interface Ordered {
   readonly rolloutNodeId: string;
 }
 
-/** Faults by which the agent is held up, and not its way forward. */
+/** Faults that delay the agent but do not prevent the upgrade. */
 const UNHARMED: readonly Fault[] = ['agent_killed', 'power_lost', 'network_cut', 'control_plane_gone'];
 /** Where the enabled service must not come up by itself: something may be half changed. */
 const HELD =
@@ -133,7 +133,7 @@ export class CrashLane {
     let reported = await this.#result(harmed.commandId);
     await this.#endRow(harmed.rolloutNodeId);
     if (reported === 'failed_rollback') {
-      // a disk that refuses an undo needs a person, who frees it and goes back by hand
+      // A rollback that failed on a disk error needs an operator, who fixes the disk and rolls back manually.
       reported = `failed_rollback, then ${await this.#crash.rollBackByHand()}`;
     }
     const isNew = reported === 'completed' && cell.release === 'good';
@@ -150,7 +150,7 @@ export class CrashLane {
     return { ...outcome, violations };
   }
 
-  /** @throws Error with what was told when the work ended before it came to the point */
+  /** @throws Error with the attempt's record when it finished before reaching the fault point */
   async #pidAtPoint({ commandId, attemptId }: Ordered): Promise<number> {
     const seen = await until('the agent at its fault point', async () => {
       const pid = await this.#crash.agentAtPoint();
@@ -162,7 +162,7 @@ export class CrashLane {
     throw new Error(`it ended ${seen.row.outcome} before it came to the point:\n${record.stdout}`);
   }
 
-  /** The upgrade is done, and its validation has failed. @returns the order to undo it */
+  /** Simulates a failed health check after a completed upgrade. @returns the rollback command */
   async #recall({ commandId, attemptId, rolloutNodeId }: Ordered, to: Release): Promise<Ordered> {
     const reported = await this.#result(commandId);
     if (reported !== 'completed') throw new Error(`the upgrade that is to be recalled ended ${reported}`);
@@ -170,7 +170,7 @@ export class CrashLane {
     return this.#command('COMPENSATE', to, attemptId);
   }
 
-  /** What was told fits the fault. */
+  /** Checks that the reported outcome fits the fault. */
   #judge({ fault, release, point }: CrashCell, outcome: Omit<CrashOutcome, 'violations'>): string[] {
     const { reported, stops, atBoot } = outcome;
     const undone = ['rolled_back', 'failed_rollback, then rolled back by hand'];
@@ -179,9 +179,9 @@ export class CrashLane {
     const endings = release === 'good' ? goodEndings : undone.slice(0, goesOn ? 1 : 2);
     const found = endings.includes(reported) ? [] : [`it was reported as ${reported}`];
     const wanted = release === 'recalled' ? 2 : 1;
-    // an undo that the disk refused may have left the new version running, which the undo by hand then stops
+    // A failed rollback may leave the new version running, which the manual rollback then stops.
     const most = reported.startsWith('failed_rollback') ? wanted + 1 : wanted;
-    // the power may go before the service was asked, and a hold keeps down what it took with it
+    // The power may fail before the service is asked to stop, and the hold then keeps it from starting.
     const least = fault === 'power_lost' && atBoot === 'down' && mayLieInStop(release, point) ? wanted - 1 : wanted;
     if (goesOn ? stops < least || stops > wanted : stops > most)
       found.push(`the service was asked to stop ${stops} times`);
@@ -191,7 +191,7 @@ export class CrashLane {
     return found;
   }
 
-  /** The host is all of the release that it should be of, once what the agent tidies up last is gone. */
+  /** Checks that the host is entirely on the expected release, once the agent has cleaned up. */
   async #judgeHost(): Promise<string[]> {
     const { version, executable } = this.#installed;
     const found: string[] = [];
@@ -213,7 +213,7 @@ export class CrashLane {
     const { bad } = this.#releases;
     if (instance === undefined) {
       const isBad = to === bad && (await this.#crash.isHeld()) === false;
-      return isBad ? 'bad' : 'down'; // one that ends at once is down whenever nobody looks
+      return isBad ? 'bad' : 'down'; // a release that exits at once is down between polls
     }
     if (more.length > 0) throw new Error('two instances run after the boot');
     if (instance.executable === bad.executable) return 'bad';
@@ -309,15 +309,15 @@ export class CrashLane {
 }
 
 /**
- * The point may lie within the step that asks the service to stop. The middle of a step is reckoned from how long the step
- * took in peace, so that of a short one before the stop may come when the stop has begun.
+ * Whether the point may fall within the step that stops the service. The middle of a step is estimated from a run
+ * without faults, so the middle of a short preceding step may come after the stop has started.
  */
 function mayLieInStop(release: CrashCell['release'], point: string): boolean {
   if (release === 'recalled') return point === 'during-undo:start_node';
   return point === 'during:verify_artifact' || point === 'during:stop_node';
 }
 
-/** The agent writes its own memory last: what is of it goes by itself within moments. */
+/** The agent writes its own state last, so its temporary files disappear within moments. */
 async function withPatience(look: () => Promise<string[]>): Promise<string[]> {
   const end = Date.now() + 5_000;
   let found = await look();

@@ -10,7 +10,7 @@ const ADAPTERS: readonly Adapter[] = ['systemd', 'docker', 'process'];
 /** `npm test` runs a sample, `npm run test:crash` everything (docs/testing.md). `sample` keeps what a sample saw. */
 const MODE = process.env.HOODCLOUD_CRASH;
 const WHOLE = MODE !== undefined && MODE !== 'sample';
-/** Of so many cells a sample has one. */
+/** A sample has one cell out of this many. */
 const SAMPLE = 10;
 /** A disk that can be filled is one that a power cut takes away: such faults have a host of their own. */
 const ON_SMALL_DISK: readonly Fault[] = ['disk_full'];
@@ -22,7 +22,7 @@ const EVERY_CELL: readonly CrashCell[] = COLUMNS.flatMap(({ all }) => all);
 const CELLS: readonly CrashCell[] = WHOLE
   ? EVERY_CELL
   : COLUMNS.flatMap(({ all, begin }) => sampleCells(all, SAMPLE, begin));
-const titleOf = (cell: CrashCell) => `${nameOf(cell)}: all old or all new, told as it is`;
+const titleOf = (cell: CrashCell) => `${nameOf(cell)}: all old or all new, and reported correctly`;
 const SUMMARY = 'no two instances ever lived at once';
 
 describe.skipIf(!dockerAvailable())('a fault in an upgrade', () => {
@@ -56,7 +56,7 @@ describe.skipIf(!dockerAvailable())('a fault in an upgrade', () => {
     await ground.close();
   });
 
-  /** Cells of one host one after another; after a broken rule it goes on with a new host. @returns when all have ended */
+  /** Runs cells in sequence on one host, which is replaced after a violation. Resolves when all have finished. */
   function runOnHost(
     after: Promise<unknown>,
     adapter: Adapter,

@@ -36,7 +36,7 @@ export interface Crash {
   readonly seen: string;
 }
 
-/** Puts what was seen in the place of what was seen earlier of the same cells. */
+/** Replaces the recorded results of the cells that ran. */
 export async function keepMatrix(
   all: readonly CrashCell[],
   crashes: readonly Crash[],
@@ -67,7 +67,7 @@ export interface SweepRow extends SweepReport {
   readonly share: string;
 }
 
-/** Puts what was seen in the place of the same share; shares of another size than these say nothing beside them. */
+/** Replaces the recorded results of the same shares, and drops those of a different share count. */
 export async function keepSweep(rows: readonly SweepRow[]): Promise<void> {
   const sizeOf = ({ share }: SweepRow) => share.split('/')[1];
   const keyOf = ({ adapter, direction, share }: SweepRow) => `${adapter} ${direction} ${share}`;

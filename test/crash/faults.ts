@@ -39,7 +39,7 @@ interface Stage {
   readonly gateway: LaneGateway;
   /** The agent's process, which has stopped itself. */
   readonly pid: number;
-  /** The control plane has the result: a record that can't be written does not tell. */
+  /** Asks the control plane for the result, because the agent may be unable to write its record. */
   readonly hasEnded: () => Promise<boolean>;
   /** Called between boot and agent. */
   readonly atBoot: () => Promise<void>;
@@ -48,7 +48,7 @@ interface Stage {
 /** Folders of the node: what a failing disk would take. */
 const NODE_FOLDERS = ['/opt/app', '/etc/app', SERVICE.dataDir];
 const SMALL_DISK = '/srv/small';
-/** A network that is back after this has seen the agent try without it. */
+/** Long enough for the agent to notice that the network is down. */
 const CUT_MS = 1_500;
 
 /** Makes the fault, lets it last as long as it does, and ends it; the agent has work to do afterwards, or none. */
@@ -88,7 +88,7 @@ export const FAULT_ACTIONS: Readonly<Record<Fault, (stage: Stage) => Promise<voi
   },
 
   control_plane_gone: async ({ crash, gateway, pid }) => {
-    const stopped = gateway.stop(); // it says goodbye to its agents, and this one stands still
+    const stopped = gateway.stop(); // it waits for its agents, and this one is frozen
     await crash.signalAgent('CONT', pid);
     await stopped;
     await until('the agent to end its work alone', () => crash.hasSettled());

@@ -6,7 +6,7 @@ import type { Adapter } from './runtimes.ts';
 
 const OURS = /^(io\.)?hoodcloud/;
 
-/** The whole host: its files and, where there is an engine, its containers. */
+/** The whole host: its files and, under Docker, its containers. */
 export async function snapshotOf(host: Host, view: HostView, adapter: Adapter): Promise<Snapshot> {
   const files = await view.snapshot();
   return adapter === 'docker' ? { ...files, ...(await containersOf(await engineOf(host))) } : files;
@@ -27,7 +27,7 @@ async function containersOf(engine: Docker): Promise<Snapshot> {
   return lines;
 }
 
-/** An engine that was started again says null for what it called an empty list before, and the other way round. */
+/** After a restart, Docker may return null for what was an empty list, or the reverse. */
 function said(config: object): object {
   const isSaid = (value: unknown) => value !== null && value !== '' && !(Array.isArray(value) && value.length === 0);
   return Object.fromEntries(Object.entries(config).filter(([, value]) => isSaid(value)));

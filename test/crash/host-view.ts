@@ -25,13 +25,13 @@ const CHANGING = [
   /^\/var\/lib\/(systemd|dbus|docker|containerd)(\/|$)/,
   /^\/srv\/small(\/|$)/, // what is in it is mounted elsewhere
 ];
-/** The agent's own memory: it grows by design. Its names are judged by `leftovers`. */
+/** The agent's own state, which is expected to grow. `leftovers` checks its file names. */
 const AGENT = /^\/(var\/lib\/hoodcloud|var\/lib\/app\/\.upgrade-backup|opt\/hoodcloud|etc\/hoodcloud|var\/lib\/fault)/;
 const LEFTOVER = /\.download-|hoodcloud-tmp|\.part$|zzzz-hoodcloud|\/hold(\/.+)?$|\.unreadable-/;
 
 const IN_BACKUP = /^(\/var\/lib\/app\/\.upgrade-backup\/[^/]+)\//;
 
-/** Looks at a running host from outside, through its first process: no command runs in it. */
+/** Inspects a running host through /proc of its init process, without running a command in it. */
 export class HostView {
   /** The host's file system, mounts and /proc included. */
   readonly root: string;
@@ -59,7 +59,7 @@ export class HostView {
     return Object.fromEntries(lines);
   }
 
-  /** Temporary files, downloads, holds and drop-ins of an upgrade under way, wherever they are. */
+  /** Temporary files, downloads, holds and drop-ins of an upgrade in progress, wherever they are. */
   async leftovers(): Promise<string[]> {
     return leftoversAmong(await this.#walk(() => true));
   }
@@ -73,7 +73,7 @@ export class HostView {
       const version = environment.find((entry) => entry.startsWith('APP_VERSION='))?.split('=')[1] ?? null;
       return { pid: Number(pid), executable: checksumOf(await readFile(join(folder, 'exe'))), version };
     } catch (error) {
-      if (isGone(error)) return null; // it ended between two looks at it, or is the kernel's own
+      if (isGone(error)) return null; // it exited between two reads, or is a kernel thread
       throw error;
     }
   }
@@ -132,7 +132,8 @@ function isGone(error: unknown): boolean {
 
 /**
  * What is left over of an upgrade that has ended, among paths and their lines. A backup without its manifest was never
- * finished: the backups' retention takes it whole, and a disk that became read-only kept the manifest's temporary file in it.
+ * finished: the backups' retention takes it whole, and a disk that became read-only kept the manifest's temporary file
+ * in it.
  */
 export function leftoversAmong(lines: readonly (readonly [path: string, line: string])[]): string[] {
   const paths = new Set(lines.map(([path]) => path));
@@ -145,7 +146,7 @@ export function leftoversAmong(lines: readonly (readonly [path: string, line: st
     .map(([path]) => path);
 }
 
-/** What differs between two snapshots, a sentence a path. */
+/** What differs between two snapshots, one line per path. */
 export function differences(before: Snapshot, after: Snapshot): string[] {
   const paths = [...new Set([...Object.keys(before), ...Object.keys(after)])].sort();
   return paths

@@ -10,7 +10,7 @@ const PROGRAM = '/opt/hoodcloud/watch.mjs';
 const REPORT = '/var/log/watch-report.json';
 const UNIT = 'watch-instances.service';
 
-/** Starts a process of its own in the host that looks for two living instances, in this boot and in every later one. */
+/** Starts a watcher on the host that detects two instances running at once, also after a reboot. */
 export async function installWatcher(host: Host): Promise<void> {
   await bundleForHost(host, fileURLToPath(new URL('./watch-instances.ts', import.meta.url)), PROGRAM);
   const unit = `[Unit]

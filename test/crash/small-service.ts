@@ -4,14 +4,14 @@ import type { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import type { TestRegistry } from '@hoodcloud/testkit/docker-lab/test-registry';
 
 /**
- * A service that is quick to start and to stop, so that a crash costs seconds: a shell running a script that writes to a
- * log of its own when it starts and when it is asked to stop. Bytes behind the end of the executable make releases of it;
- * its version stands in a config file and, where the runtime has definitions, in one that brings it to the process.
+ * A service that starts and stops quickly, so that a crash test takes seconds. It is a shell script that logs its
+ * starts and stop requests. Releases differ in bytes appended to the executable. The version is in a config file and,
+ * under systemd and Docker, in the process's environment.
  */
 export const SERVICE = {
   name: 'app',
   unit: 'app.service',
-  /** In a container too: processes are told by the path that they were started from. Busybox goes by its name. */
+  /** The same in a container, because processes are identified by this path. Busybox needs its name as a prefix. */
   binary: '/opt/app/busybox-app',
   script: '/opt/app/run.sh',
   config: '/etc/app/app.conf',

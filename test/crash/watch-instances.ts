@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync, readlinkSync, renameSync, writeFileSync } from 'node:fs';
 
 /**
- * Runs inside a lab host as a process of its own: looks every few milliseconds which processes were started from one
- * executable, and keeps what it saw in a file. Two that live at the same time would sign twice.
- * Arguments: path of the executable, file.
+ * Runs inside a lab host, polls for the processes of one executable and writes what it saw to a file. Two instances at
+ * once would double sign.
+ * Arguments: the executable's path, and the report file.
  */
 export interface WatchReport {
   readonly samples: number;
@@ -43,7 +43,9 @@ function isInstance(pid: string): boolean {
   return runsIt && !isTrialRun(pid);
 }
 
-/** An image's trial run has the service's path too, and only prints its version. An exiting process has no command line. */
+/**
+ * An image's trial run has the service's path too, and only prints its version. An exiting process has no command line.
+ */
 function isTrialRun(pid: string): boolean {
   const commandLine = tryTo(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8')) ?? '';
   return commandLine === '' || commandLine.endsWith('\0--version\0');

@@ -11,7 +11,7 @@ const ON_HOST = '/srv/hoodcloud';
 const COMPOSE = '/usr/local/bin/docker-compose';
 const FILES = ['-f', `${ON_HOST}/compose.yaml`, '-f', `${ON_HOST}/compose.stand-ins.yaml`];
 
-/** deploy/ with secrets and a folder of chains, on a host of the lab with an engine of its own and the images of this tree. */
+/** deploy/ with secrets and a config directory, on a lab host with its own Docker daemon and this tree's images. */
 export class ComposeProject {
   readonly folder: string;
   readonly host: Host;

@@ -26,7 +26,9 @@ async function scene<T>(name: string, play: () => Promise<T>): Promise<T> {
 let project: ComposeProject | undefined;
 let fleet: DeployedFleet | undefined;
 try {
-  const stack = await scene('an engine of its own has the images of this tree', () => ComposeProject.open(compose));
+  const stack = await scene('the images of this tree are built in a separate Docker daemon', () =>
+    ComposeProject.open(compose),
+  );
   project = stack;
   console.log(await sizeOfImage(stack));
   await scene('the compose file starts, every service healthy', () => stack.compose('up', '-d', '--wait'));
@@ -36,10 +38,10 @@ try {
   await scene('each role is replaced by the next release while a node is stopping', () =>
     upgradeInTheMiddle(stack, nodes),
   );
-  await scene('a backup of the middle of a rollout is restored, and the rollout goes on', () =>
+  await scene('a backup of the middle of a rollout is restored, and the rollout continues', () =>
     restoreInTheMiddle(stack, nodes),
   );
-  await scene('a backup is restored that hosts have outrun, and the rollout ends once more', () =>
+  await scene('a backup older than the state of the hosts is restored, and the rollout completes again', () =>
     restoreAfterTheEnd(stack, nodes),
   );
   console.log(await memoryOfRoles(stack));

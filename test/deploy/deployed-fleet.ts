@@ -14,10 +14,12 @@ import { type TinyRelease, tinyRelease } from '../e2e/stack/tiny-release.ts';
 import type { ComposeProject } from './compose-project.ts';
 
 const CHAIN = 'deployed';
-/** An attempt whose workflow is not there any more is taken up after ten minutes of silence. */
+/** An attempt whose workflow is lost is resumed after ten minutes without activity. */
 const LONG_MS = 900_000;
 
-/** Two agents with tiny nodes that joined the control plane of a compose project by TLS, and an operator with hoodctl. */
+/**
+ * Two agents with tiny nodes that joined the control plane of a compose project by TLS, and an operator with hoodctl.
+ */
 export class DeployedFleet {
   readonly hosts: readonly TinyHost[];
   readonly #project: ComposeProject;
@@ -86,7 +88,7 @@ export class DeployedFleet {
     });
   }
 
-  /** Orders a rollout over both hosts, one after the other, and starts it. @returns its id */
+  /** Creates a rollout over both hosts, one after the other, and starts it. @returns its id */
   async roll(release: TinyRelease): Promise<string> {
     const url = this.#artifacts.publish(`${CHAIN}/${release.version}`, release.content);
     const upgrade = writeManifest(this.#project.chains, manifestFor(CHAIN, release, url));
@@ -125,7 +127,7 @@ export class DeployedFleet {
     );
   }
 
-  /** The node that was told to stop and waits for `stopAtLast`. */
+  /** The node that is stopping and waits for `stopAtLast`. */
   closing(): Promise<TinyHost> {
     return until('a node to be stopping', async () => this.hosts.find((host) => host.isClosing()), LONG_MS);
   }

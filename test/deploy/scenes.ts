@@ -19,7 +19,7 @@ export async function rolloutCompletes(fleet: DeployedFleet): Promise<void> {
   for (const host of fleet.hosts) equal(host.journal('starts').at(-1), 'v2 runs');
 }
 
-/** One role after the other is made anew from the next image; the node that was told to stop meanwhile is upgraded once. */
+/** Recreates each role from the next image. The node that is stopping meanwhile is upgraded exactly once. */
 export async function upgradeInTheMiddle(project: ComposeProject, fleet: DeployedFleet): Promise<void> {
   for (const host of fleet.hosts) host.stopSlowly();
   const id = await fleet.roll(tinyRelease('v3'));
@@ -48,7 +48,7 @@ export async function restoreInTheMiddle(project: ComposeProject, fleet: Deploye
   for (const host of fleet.hosts) equal(startsOf(host, 'v4'), 1);
 }
 
-/** The hosts are further than the restored rows: what they did after the backup is told again and counts. */
+/** The hosts are ahead of the restored database. They report again what they did after the backup. */
 export async function restoreAfterTheEnd(project: ComposeProject, fleet: DeployedFleet): Promise<void> {
   for (const host of fleet.hosts) host.stopSlowly();
   const id = await fleet.roll(tinyRelease('v5'));

@@ -25,7 +25,7 @@ import { type Stores, sharedStores } from './stack/stores.ts';
 import { BINARY, NODE_TYPE } from './stack/tiny-host.ts';
 import { releaseOf, type TinyRelease, tinyRelease } from './stack/tiny-release.ts';
 
-/** Lets the process that upgrades the agent stand still once, in the middle of the change. */
+/** Freezes the process that upgrades the agent once, in the middle of the upgrade. */
 const STAND_STILL = {
   dropIn: '/etc/systemd/system/hoodcloud-agent-upgrade.service.d/stand-still.conf',
   reached: '/var/lib/stood-still',
@@ -91,21 +91,21 @@ describe.skipIf(!hostsAvailable())('the agent as operators install it, on a fres
     await host.sh(`rm -r ${dirname(STAND_STILL.dropIn)} ${STAND_STILL.reached}; systemctl daemon-reload`);
   });
 
-  it('is put back when the new agent runs and never comes back to its control plane', async () => {
+  it('is rolled back when the new agent starts but never reconnects to the control plane', async () => {
     const node = await nodeProcess();
     writePackagedChain(plane.configDir, [first, second], shipped, 20);
     const { id } = await begin(AGENT, releaseOf('0.3.0', agentThatStaysAway(shipped.content)));
     await untilEnded(id);
     expect(await rowOf(id)).toMatchObject({
       status: 'rolled_back',
-      error_message: expect.stringContaining('did not come back to its control plane'),
+      error_message: expect.stringContaining('did not reconnect to the control plane'),
     });
     await plane.hoodctl.does('rollout', 'cancel', id, '--reason', 'seen enough');
     await untilRuns('v2', newer());
     expect(await nodeProcess()).toBe(node);
   });
 
-  it('ends and is not restarted when its own file can not be read, and its node runs on', async () => {
+  it('exits without a restart when its config is invalid, and its node keeps running', async () => {
     const node = await nodeProcess();
     const file = await host.readFile('/etc/hoodcloud/agent.yaml');
     await host.writeFile('/etc/hoodcloud/agent.yaml', 'components: none\n');
@@ -134,7 +134,7 @@ describe.skipIf(!hostsAvailable())('the agent as operators install it, on a fres
     const before = await filesOf(host);
     const scripts = await bringScripts(host, shipped.content);
     await host.must(`${scripts}/install.sh`);
-    await host.must(`${scripts}/install.sh`); // over itself: a newer version comes so
+    await host.must(`${scripts}/install.sh`); // installing again is how a newer version arrives
     expect(await host.must(AGENT, '--version')).toBe('0.1.0\n');
     expect(await host.must('systemctl', 'is-enabled', AGENT, `${AGENT}-upgrade`)).toBe('enabled\nenabled\n');
     await host.must('/usr/lib/hoodcloud-agent/remove.sh');

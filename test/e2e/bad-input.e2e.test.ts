@@ -1,12 +1,10 @@
 import { execFileSync } from 'node:child_process';
-import { chownSync, existsSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
+import { chownSync, existsSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { NodeView } from '@hoodcloud/contracts/http/nodes';
 import type { Behaviour } from '@hoodcloud/testkit/artifact-server';
 import { until } from '@hoodcloud/testkit/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type BadInputRow, badInputPage, stableText } from './stack/bad-input-table.ts';
 import {
   type ChainOptions,
   type ManifestFields,
@@ -21,9 +19,7 @@ import { sharedStores } from './stack/stores.ts';
 import { BINARY, NODE_TYPE, type TinyHost } from './stack/tiny-host.ts';
 import { releaseOf, type TinyRelease, tinyRelease } from './stack/tiny-release.ts';
 
-const PAGE = fileURLToPath(new URL('../../docs/bad-input.md', import.meta.url));
 const OLD = tinyRelease('v1.0.0');
-const rows = new Map<string, BadInputRow>();
 let stack: Stack;
 
 beforeAll(async () => {
@@ -31,7 +27,7 @@ beforeAll(async () => {
 }, 600_000);
 afterAll(() => stack?.dispose());
 
-/** A chain with one running host whose files have a mode, an owner and a time of their own. */
+/** A chain with one running host, whose files have a distinctive mode, owner and modification time. */
 async function chainWithHost(chain: string, options: Partial<ChainOptions> = {}): Promise<TinyHost> {
   writeChain(stack.plane.configDir, chain, { known: [OLD], ...options });
   const host = stack.bareHost(chain, chain);
@@ -54,12 +50,12 @@ interface NodeBefore {
   readonly pid: number | null | undefined;
 }
 
-async function lookAt(host: TinyHost): Promise<NodeBefore> {
+async function stateOf(host: TinyHost): Promise<NodeBefore> {
   const { components } = await host.view();
   return { files: filesOf(host), starts: host.journal('starts').length, pid: components[0]?.main_pid };
 }
 
-/** The node is as it was: the very process, or the old version started again. @returns how the table says it */
+/** Expects the node to run the old version with unchanged files. @returns whether it was restarted */
 async function expectOldVersion(host: TinyHost, before: NodeBefore): Promise<string> {
   const node = await until(`${host.name} to run ${OLD.version}`, async () => {
     const view = await host.view();
@@ -78,13 +74,9 @@ async function expectOldVersion(host: TinyHost, before: NodeBefore): Promise<str
   return 'old version again';
 }
 
-function note(input: string, where: string, message: string, node: string, host?: TinyHost): void {
-  rows.set(input, { input, where, message: stableText(message.trim(), host?.root ?? '/nowhere'), node });
-}
+const outputOf = ({ stdout, stderr }: CliAnswer) => (stderr || stdout).trim().replace(/\n\s*/g, ' ');
 
-const told = ({ stdout, stderr }: CliAnswer) => (stderr || stdout).trim().replace(/\n\s*/g, ' ');
-
-describe('refused before anything is created', () => {
+describe('rejected before anything is created', () => {
   const CHAIN = 'refusing';
   let host: TinyHost;
   beforeAll(async () => {
@@ -104,7 +96,7 @@ describe('refused before anything is created', () => {
     writeManifest(stack.plane.configDir, { ...good(), ...fields });
     return ['--upgrade', 'bad'];
   };
-  const byHand = (fields: object) => {
+  const byRequestFile = (fields: object) => {
     const file = join(host.root, 'request.json');
     const { target_version, target_url, target_checksum } = good();
     const request = { binary_name: BINARY, source_version: OLD.version, target_version };
@@ -119,7 +111,11 @@ describe('refused before anything is created', () => {
       () => byManifest({ target_checksum: undefined }),
       /bad\.yaml:\d+:\d+: "target_checksum": is missing/,
     ],
-    ['no checksum in a request', () => byHand({ target_binary_checksum: '' }), /give the SHA-256 of the artifact/],
+    [
+      'no checksum in a request',
+      () => byRequestFile({ target_binary_checksum: '' }),
+      /give the SHA-256 of the artifact/,
+    ],
     [
       'a mutable checksum ("latest")',
       () => byManifest({ target_checksum: 'latest' }),
@@ -147,27 +143,31 @@ describe('refused before anything is created', () => {
     [
       'a target version equal to the source',
       () => byManifest({ target_version: OLD.version }),
-      /nothing would be done/,
+      /is the source version and there are no config changes: nothing to do/,
     ],
     [
       'a request of 5 MB',
       () =>
-        byHand({
+        byRequestFile({
           config_changes: [
             { path: '/etc/node.conf', template: 'node.conf.tmpl', overrides: { seeds: 'x'.repeat(5_000_000) } },
           ],
         }),
       /too large/,
     ],
-    ['a recovery plan of 20,000 characters', () => byHand({ recovery_plan: 'x'.repeat(20_000) }), /recovery_plan/],
+    [
+      'a recovery plan of 20,000 characters',
+      () => byRequestFile({ recovery_plan: 'x'.repeat(20_000) }),
+      /recovery_plan/,
+    ],
     ['an upgrade that has no manifest', () => ['--upgrade', 'v404'], /upgrades\/refusing\/v404\.yaml is not in/],
-  ])('%s', async (input, words, message) => {
-    const before = await lookAt(host);
+  ])('%s', async (_, words, message) => {
+    const before = await stateOf(host);
     const answer = await stack.plane.hoodctl.run('rollout', 'create', ...flags, '--strategy', 'rolling', ...words());
-    expect(told(answer)).toMatch(message);
+    expect(outputOf(answer)).toMatch(message);
     expect(answer.code).not.toBe(0);
     expect((await stack.get<{ items: unknown[] }>(`/rollouts?chain_profile_id=${CHAIN}`)).items).toEqual([]);
-    note(input, 'hoodctl rollout create', told(answer), await expectOldVersion(host, before), host);
+    await expectOldVersion(host, before);
   });
 
   it('a mutable tag of an image', async () => {
@@ -177,24 +177,18 @@ describe('refused before anything is created', () => {
     const upgrade = writeManifest(stack.plane.configDir, manifest);
     const words = ['--chain', chain, '--type', NODE_TYPE, '--upgrade', upgrade, '--strategy', 'rolling'];
     const answer = await stack.plane.hoodctl.run('rollout', 'create', ...words);
-    expect(told(answer)).toMatch(/not pinned.*a tag can change/);
-    note('a mutable tag of an image', 'hoodctl rollout create', told(answer), 'untouched');
+    expect(outputOf(answer)).toMatch(/not pinned.*a tag can change/);
   });
 
   it('a second active rollout on the chain', async () => {
-    const before = await lookAt(host);
+    const before = await stateOf(host);
     const id = await stack.create(CHAIN, stack.offer(CHAIN, tinyRelease('v2')), '--strategy', 'rolling');
     const again = ['--chain', CHAIN, '--type', NODE_TYPE, '--upgrade', 'v2', '--strategy', 'rolling'];
     const answer = await stack.plane.hoodctl.run('rollout', 'create', ...again);
-    expect(told(answer)).toContain(`rollout ${id} is active: let it end or cancel it first`);
+    expect(outputOf(answer)).toContain(`rollout ${id} is active: wait for it to finish or cancel it`);
     await stack.plane.hoodctl.does('rollout', 'cancel', id);
     await stack.untilStatus(id, 'canceled');
-    note(
-      'a second active rollout on the chain',
-      'hoodctl rollout create',
-      told(answer),
-      await expectOldVersion(host, before),
-    );
+    await expectOldVersion(host, before);
   });
 
   it('no eligible node', async () => {
@@ -203,10 +197,9 @@ describe('refused before anything is created', () => {
     await stack.plane.hoodctl.does('node', 'add', 'never-here', '--chain', chain, '--type', NODE_TYPE);
     const id = await stack.create(chain, stack.offer(chain, tinyRelease('v2')), '--strategy', 'rolling');
     const answer = await stack.plane.hoodctl.run('rollout', 'start', id);
-    expect(told(answer)).toMatch(/can be upgraded.*never-here: No agent has joined/);
+    expect(outputOf(answer)).toMatch(/can be upgraded.*never-here: No agent has joined/);
     expect(answer.code).toBe(1);
     expect((await stack.rollout(id)).status).toBe('pending');
-    note('no eligible node', 'hoodctl rollout start', told(answer), 'untouched');
   });
 
   it('an unknown join token', async () => {
@@ -215,7 +208,6 @@ describe('refused before anything is created', () => {
     const message = await failureOf(stranger.agentDoes('join', '--token', 'hcj_unknown'));
     expect(message).toMatch(/refused the join token/);
     expect(existsSync(join(stranger.root, 'state', 'credential.json'))).toBe(false);
-    note('an unknown join token', 'hoodcloud-agent join', message, 'not joined', stranger);
   });
 
   it('a join token that was used', async () => {
@@ -227,11 +219,10 @@ describe('refused before anything is created', () => {
     const message = await failureOf(second.agentDoes('join', '--token', token));
     expect(message).toMatch(/refused the join token.*used/);
     expect(existsSync(join(second.root, 'state', 'credential.json'))).toBe(false);
-    note('a join token that was used already', 'hoodcloud-agent join', message, 'not joined', second);
   });
 });
 
-/** What the operator's terminal shows when the agent's program ends with an error. */
+/** The error output of a failed agent command. */
 async function failureOf(running: Promise<string>): Promise<string> {
   const error = await running.then(
     () => new Error('it succeeded'),
@@ -240,15 +231,15 @@ async function failureOf(running: Promise<string>): Promise<string> {
   return ('stderr' in error && error.stderr) || error.message;
 }
 
-/** A release, how its address answers, and what the chain allows. */
+/** A release, how its URL responds, and the chain's timeouts. */
 interface HostCase {
   readonly release?: () => TinyRelease;
   readonly behaviours?: readonly Behaviour[];
   readonly manifest?: (host: TinyHost) => ManifestFields;
   readonly budgets?: Readonly<Record<string, number>>;
-  /** Prepares the host. @returns what makes it whole again */
+  /** Prepares the host. @returns a function that restores it */
   readonly prepare?: (host: TinyHost) => () => void;
-  /** While the node still resists. */
+  /** Runs while the rollout is in progress. */
   readonly meanwhile?: (host: TinyHost) => Promise<void>;
   readonly message: RegExp;
   readonly node: 'untouched' | 'old version again';
@@ -257,7 +248,7 @@ interface HostCase {
 const mount = (...words: string[]) => execFileSync('mount', words);
 const umount = (folder: string) => execFileSync('umount', [folder]);
 
-/** The folder's content on a file system of its own. */
+/** Moves a directory's content to its own file system. */
 function onTmpfs(folder: string, size: string): () => void {
   const copy = `${folder}.copy`;
   execFileSync('cp', ['-a', folder, copy]);
@@ -269,10 +260,10 @@ function onTmpfs(folder: string, size: string): () => void {
 const HOST_CASES: Readonly<Record<string, HostCase>> = {
   'a checksum that is not the artifact’s': {
     manifest: () => ({ target_checksum: tinyRelease('another').checksum }),
-    message: /the manifest wants sha256:.*correct the manifest or the file/,
+    message: /the manifest expects sha256:.*correct the manifest or the file/,
     node: 'untouched',
   },
-  'a URL that answers 404': {
+  'a URL that returns 404': {
     behaviours: [{ kind: 'status', status: 404 }],
     message: /404/,
     node: 'untouched',
@@ -281,12 +272,12 @@ const HOST_CASES: Readonly<Record<string, HostCase>> = {
   'a body that is always cut short': {
     behaviours: [{ kind: 'cut_short', afterBytes: 1000 }],
     budgets: { acquire_seconds: 5 },
-    message: /could not be downloaded.*the last trouble/,
+    message: /could not be downloaded.*last error/,
     node: 'untouched',
   },
   'a body with a wrong byte': {
     behaviours: [{ kind: 'wrong_bytes' }],
-    message: /the manifest wants/,
+    message: /the manifest expects/,
     node: 'untouched',
   },
   'a binary for another processor': {
@@ -324,7 +315,7 @@ const HOST_CASES: Readonly<Record<string, HostCase>> = {
     message: /the value of peers is refused/,
     node: 'old version again',
   },
-  'a config outside the folders that the agent allows': {
+  'a config outside the directories that the agent allows': {
     manifest: (host) => {
       const template = join(stack.plane.configDir, host.chain, 'templates', 'node.conf.tmpl');
       writeFileSync(template, 'peers = 1\n');
@@ -338,7 +329,7 @@ const HOST_CASES: Readonly<Record<string, HostCase>> = {
     message: /MB free, .* MB are needed: free some space/,
     node: 'untouched',
   },
-  'a read-only install folder': {
+  'a read-only install directory': {
     prepare: (host) => {
       const folder = join(host.root, 'bin');
       mount('--bind', folder, folder);
@@ -348,8 +339,8 @@ const HOST_CASES: Readonly<Record<string, HostCase>> = {
     message: /read-only/,
     node: 'untouched',
   },
-  'a stop that outlasts its budget': {
-    budgets: { stop_seconds: 15 }, // and ten of grace before the agent stops waiting for a busy disk
+  'a stop that exceeds its timeout': {
+    budgets: { stop_seconds: 15 }, // the agent adds a grace period of 10 s for a busy disk
     prepare: (host) => {
       host.stopSlowly();
       return () => undefined;
@@ -361,7 +352,7 @@ const HOST_CASES: Readonly<Record<string, HostCase>> = {
       );
       host.stopAtLast();
     },
-    message: /still stopping after its budget; nothing kills it/,
+    message: /still stopping after its timeout and is not killed/,
     node: 'old version again',
   },
 };
@@ -381,7 +372,7 @@ describe.concurrent('on the host', () => {
     const host = await chainWithHost(chain, { budgets: { stop_seconds: 600, ...found.budgets } });
     const restore = found.prepare?.(host);
     try {
-      const before = await lookAt(host);
+      const before = await stateOf(host);
       const release = found.release?.() ?? tinyRelease('v2');
       const url = stack.artifacts.publish(`${chain}/v2`, release.content, ...(found.behaviours ?? []));
       const upgrade = writeManifest(stack.plane.configDir, manifestFor(chain, release, url, found.manifest?.(host)));
@@ -393,36 +384,29 @@ describe.concurrent('on the host', () => {
       const [row] = await stack.nodesOf(id);
       expect(row?.error_message).toMatch(found.message);
       const untouched = found.node === 'untouched';
-      expect(row?.error_message).toMatch(untouched ? /before the node was touched/ : /failed and was undone/);
+      expect(row?.error_message).toMatch(untouched ? /before the node was changed/ : /failed and was rolled back/);
       const state = await expectOldVersion(host, before);
       expect(state).toBe(found.node);
       await stack.plane.hoodctl.does('rollout', 'cancel', id);
       await stack.untilStatus(id, 'canceled');
-      note(input, 'hoodctl rollout nodes', row?.error_message ?? '', state, host);
     } finally {
       restore?.();
     }
   });
 
-  it('an agent that is offline before', async () => {
+  it('an agent that is offline at the start', async () => {
     const host = await chainWithHost('offline-before');
-    const before = await lookAt(host);
+    const before = await stateOf(host);
     await host.agent.kill();
     await until('the node to be offline', async () => !(await host.view()).online);
     const id = await stack.create(host.chain, stack.offer(host.chain, tinyRelease('v2')), '--strategy', 'rolling');
     const answer = await stack.plane.hoodctl.run('rollout', 'start', id, '--watch');
-    expect(told(answer)).toMatch(/agent of .* is offline/);
+    expect(outputOf(answer)).toMatch(/agent of .* has been offline/);
     host.agent.start();
-    note(
-      'an agent that is offline before',
-      'hoodctl rollout start',
-      told(answer),
-      await expectOldVersion(host, before),
-      host,
-    );
+    await expectOldVersion(host, before);
   });
 
-  it('an agent that dies in the middle and comes back', async () => {
+  it('an agent that is killed during the upgrade and restarts', async () => {
     const host = await chainWithHost('offline-middle', { budgets: { stop_seconds: 600 } });
     host.stopSlowly();
     const release = tinyRelease('v2');
@@ -432,24 +416,9 @@ describe.concurrent('on the host', () => {
     host.stopAtLast();
     await until('the node to be shown offline', async () => !(await host.view()).online);
     const shown = await stack.plane.hoodctl.asks<NodeView>('node', 'show', host.name);
+    expect(shown.online).toBe(false);
     host.agent.start();
     await stack.untilStatus(id, 'completed');
     expect(host.journal('stops')).toEqual([`${OLD.version} runs`]);
-    note(
-      'an agent that dies in the middle',
-      'hoodctl node show',
-      `online: ${shown.online}; the rollout waits for its return and goes on where the host stands`,
-      'new version, stopped once',
-      host,
-    );
   });
-});
-
-it('the page shows every bad input as it was observed', () => {
-  const page = badInputPage([...rows.values()].sort((a, b) => a.input.localeCompare(b.input, 'en')));
-  if (process.env.HOODCLOUD_WRITE_DOCS) {
-    mkdirSync(join(PAGE, '..'), { recursive: true });
-    writeFileSync(PAGE, page);
-  }
-  expect(readFileSync(PAGE, 'utf8'), 'docs/bad-input.md is stale: run with HOODCLOUD_WRITE_DOCS=1').toBe(page);
 });

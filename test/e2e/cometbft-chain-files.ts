@@ -3,7 +3,7 @@ import { type OfferedVersion, type RealChain, writeRealChain } from './stack/rea
 
 export const CHAIN = 'cometbft';
 
-/** How a validator's health is told from its own metrics; a validator alone has no series of peers and of block sync. */
+/** A validator's health checks. A single validator has no peer or block sync metrics. */
 export const cometbftChain = (id: string, runtimeType: RealChain['runtimeType'], alone = false): RealChain => ({
   id,
   binary: 'cometbft',
@@ -18,10 +18,10 @@ export const cometbftChain = (id: string, runtimeType: RealChain['runtimeType'],
   },
 });
 
-/** A release of a file as manifests and profiles name it. */
+/** A release as manifests and profiles refer to it. */
 export const versionOf = ({ release, sha256 }: CometbftBinary) => ({ version: release, checksum: `sha256:${sha256}` });
 
-/** Writes the live chain's folder: its profile, with `health` laid over what it says, and one manifest a target. */
+/** Writes the live chain's profile, with `health` as overrides, and one manifest per target. */
 export function writeCometbftChain(
   configDir: string,
   running: CometbftBinary,

@@ -13,7 +13,7 @@ export interface FleetNode {
   readonly validator: Validator;
 }
 
-/** Brings up a live network, one validator a host under its own systemd; blocks come when most of them run. */
+/** Starts a live network with one validator per systemd host. */
 export async function startFleet(
   lab: HostLab,
   names: readonly string[],

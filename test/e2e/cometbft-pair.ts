@@ -25,7 +25,7 @@ export const LIGHT_COMPONENT = `  - binary_name: cometbft-light
     runtime: { type: systemd, unit: ${LIGHT_ON_HOST.unit} }
 `;
 
-/** What stands in the example for the two releases, and waits that are short enough for a test. */
+/** Replacements for the example's placeholders, and waits short enough for a test. */
 function made(
   running: CometbftBinary,
   target: CometbftBinary,
@@ -60,7 +60,7 @@ export async function writePair(
   return join(configDir, PAIR_CHAIN, 'group.yaml');
 }
 
-/** Installs the light client of a host's validator, which watches `witness` too, and starts it: its chain makes blocks. */
+/** Installs and starts a host's light client, with `witness` as its witness. The chain must be producing blocks. */
 export async function installLight({ host, validator }: FleetNode, binary: string, witness: string): Promise<void> {
   const { rpcUrl } = validator;
   const { chainId } = await status(rpcUrl);

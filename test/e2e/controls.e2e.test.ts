@@ -29,7 +29,7 @@ beforeAll(async () => {
 }, 600_000);
 afterAll(() => stack?.dispose());
 
-/** A chain with two hosts that stop only when they are let, and what a test does with it. */
+/** A chain with two hosts whose nodes stop only when the test allows it. */
 class Scene {
   readonly chain: string;
   hosts: TinyHost[] = [];
@@ -65,7 +65,7 @@ class Scene {
     return host;
   }
 
-  /** The node of the rollout that was told to stop and hasn't yet. */
+  /** The node of the rollout that is stopping. */
   closing(id: string): Promise<RolloutNodeView> {
     return until('a node to be stopping', async () =>
       (await stack.nodesOf(id)).find((row) => this.hostOf(row).isClosing()),
@@ -89,7 +89,7 @@ class Scene {
 const named = ({ node_name, node_id }: RolloutNodeView) => ({ name: node_name, id: node_id });
 const has = (status: RolloutNodeView['status']) => (row: RolloutNodeView) => row.status === status;
 
-describe.concurrent('a person orders through hoodctl', () => {
+describe.concurrent('controls sent through hoodctl', () => {
   it('force, start, pause, resume, skip and rollback, from pending to rolled_back', async () => {
     const scene = await Scene.open('steady');
     const id = await scene.create(scene.offer());
@@ -124,7 +124,7 @@ describe.concurrent('a person orders through hoodctl', () => {
     const scene = await Scene.open('running');
     const id = await scene.create(scene.offer(1), ...MAY_FAIL);
     await orders.order(id, 'start');
-    const failed = await scene.node(id, has('rolled_back'), 'undone');
+    const failed = await scene.node(id, has('rolled_back'), 'rolled back');
     await scene.closing(id);
     await orders.order(id, 'force');
     await orders.order(id, 'retry', failed.node_name);
@@ -144,7 +144,7 @@ describe.concurrent('a person orders through hoodctl', () => {
     const id = await scene.create(scene.offer(1), '--threshold', '0');
     await orders.order(id, 'start');
     await stack.untilStatus(id, 'paused');
-    const failed = await scene.node(id, has('rolled_back'), 'undone');
+    const failed = await scene.node(id, has('rolled_back'), 'rolled back');
     await orders.probe(id, named(failed));
     await orders.order(id, 'retry', failed.node_name);
     await scene.node(id, has('succeeded'), 'succeeded');
@@ -159,7 +159,7 @@ describe.concurrent('a person orders through hoodctl', () => {
     const id = await scene.create(scene.offer(1), ...MAY_FAIL);
     await orders.order(id, 'start');
     await stack.untilStatus(id, 'completed');
-    const failed = await scene.node(id, has('rolled_back'), 'undone');
+    const failed = await scene.node(id, has('rolled_back'), 'rolled back');
     await orders.probe(id, named(failed));
     await orders.order(id, 'retry', failed.node_name);
     await scene.node(id, ({ node_id, status }) => node_id === failed.node_id && status === 'succeeded', 'succeeded');
@@ -247,7 +247,7 @@ describe('a breaking migration', () => {
     expect(scene.runs()).toEqual(['v2 runs', 'v2 runs']);
   });
 
-  it('takes its approval while it is paused, and goes on when it is resumed', async () => {
+  it('accepts its approval while paused, and continues when resumed', async () => {
     const id = await scene.create(scene.offer(0, BREAKING, tinyRelease('v3')), ...FLAGS);
     await orders.order(id, 'start');
     await untilApprovalIsWanted(id);
@@ -267,13 +267,13 @@ describe('a breaking migration', () => {
   }
 });
 
-/** Legal by the table and impossible to reach by hand: what keeps them apart is proved on rows (order-control.db.test.ts). */
+/** Allowed by the table but unreachable through hoodctl. order-control.db.test.ts covers them. */
 const ONLY_ON_ROWS = [
   'skip when pending', // a pending rollout has no nodes yet
   'rollback when failed', // a failed rollback leaves no succeeded node
 ];
 
-it('every control was tried in every status: taken where it is legal, refused with 409 where it is not', () => {
+it('every control was tried in every status: accepted where it is allowed, rejected with 409 elsewhere', () => {
   const cells = ROLLOUT_CONTROLS.flatMap((control) => ROLLOUT_STATUSES.map((status) => ({ control, status })));
   const wrong = cells.flatMap(({ control, status }) => {
     const seen = orders.seen.filter((one) => one.control === control && one.status === status);

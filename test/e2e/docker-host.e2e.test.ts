@@ -69,7 +69,7 @@ describe.skipIf(!dockerAvailable())('a node in a container, upgraded by hoodctl'
     await lab?.clean();
   });
 
-  it('runs the new image with the data of the old one, and the old container goes once it is confirmed', async () => {
+  it('runs the new image on the existing data, and removes the old container once the upgrade is confirmed', async () => {
     const old = await container(CONTAINER);
     const { id } = await upgradeTo(second);
     expect((await untilEnded(id)).status, JSON.stringify(await rowOf(id))).toBe('completed');
@@ -83,7 +83,7 @@ describe.skipIf(!dockerAvailable())('a node in a container, upgraded by hoodctl'
     expect(await starts()).toEqual(['v1', 'v2']);
   });
 
-  it('goes back to the image that is still here, with the registry gone', async () => {
+  it('rolls back to the local image while the registry is down', async () => {
     await lab.registry.stop();
     const [upgrade] = (await plane.hoodctl.get<{ items: RolloutDetail[] }>('/rollouts')).items;
     await plane.hoodctl.does('rollout', 'rollback', upgrade?.id ?? '', '--reason', 'the test says so');
@@ -93,7 +93,7 @@ describe.skipIf(!dockerAvailable())('a node in a container, upgraded by hoodctl'
     await lab.registry.start();
   });
 
-  it('has its old container again when the new image crashes, and its operator reads why', async () => {
+  it('restores the old container when the new image crashes, and reports the cause', async () => {
     const before = await container(CONTAINER);
     const { id } = await upgradeTo(broken);
     await untilEnded(id);

@@ -24,7 +24,7 @@ beforeAll(async () => {
 }, 600_000);
 afterAll(() => stack?.dispose());
 
-/** What breaks in the middle of a batch, and what makes it whole after the host has done its part without it. */
+/** A fault in the middle of a batch, and the recovery after the host has continued on its own. */
 interface Fault {
   readonly strike: () => Promise<unknown>;
   readonly recover: () => Promise<unknown>;
@@ -62,7 +62,7 @@ async function silence(host: TinyHost): Promise<void> {
 }
 
 // Before the faults: for a while after an outage no host counts as offline.
-it('two hosts go silent in a rollout: it ends without them, and each is recorded as it really is', async () => {
+it('two hosts go offline in a rollout: it finishes without them, and records the real state of each', async () => {
   const [begun, unaware, third] = hosts as [TinyHost, TinyHost, TinyHost];
   const next = tinyRelease('v2');
   const rowOf = async (host: TinyHost) => (await stack.nodesOf(id)).find(({ node_name }) => node_name === host.name);
@@ -93,7 +93,7 @@ it('two hosts go silent in a rollout: it ends without them, and each is recorded
 });
 
 it.each(FAULTS)(
-  '%s in the middle of a batch: it ends right, no node is commanded twice, nothing is lost',
+  '%s in the middle of a batch: it completes, no node gets two commands, nothing is lost',
   async (_, fault) => {
     const { strike, recover } = fault();
     const next = tinyRelease(`v${Number(release.version.slice(1)) + 1}`);
@@ -132,13 +132,13 @@ function hostOf(row: RolloutNodeView): TinyHost {
   return host;
 }
 
-/** What the host itself remembers: the node's own journal, and the agent's records of attempts. */
+/** The host's own history: the node's journal and the agent's attempt records. */
 function historyOf(host: TinyHost): { starts: number; stops: number; attempts: number } {
   const records = readdirSync(join(host.root, 'state', 'attempts')).filter((name) => /^[^.].*\.json$/.test(name));
   return { starts: host.journal('starts').length, stops: host.journal('stops').length, attempts: records.length };
 }
 
-/** Both nodes of the first batch have been told to stop and are closing their databases. */
+/** Waits until both nodes of the first batch are stopping. */
 async function untilBatchIsStopping(id: string): Promise<[RolloutNodeView, RolloutNodeView]> {
   return until('both nodes of the first batch to be stopping', async () => {
     const [first, second, ...others] = (await stack.nodesOf(id)).filter((row) => hostOf(row).isClosing());

@@ -26,8 +26,11 @@ import { type Stores, sharedStores } from './stack/stores.ts';
 
 const MINUTE = 60_000;
 
-/** The example of examples/chains/cometbft-pair: a validator and the light client that verifies its blocks, on each host. */
-describe.skipIf(!hostsAvailable())('a chain of two programs on each of two hosts', () => {
+/**
+ * The example of examples/chains/cometbft-pair: a validator and the light client that verifies its blocks, on each
+ * host.
+ */
+describe.skipIf(!hostsAvailable())('a chain with two binaries on each of two hosts', () => {
   let lab: HostLab;
   let folder: string;
   let artifacts: ArtifactServer;
@@ -96,7 +99,7 @@ describe.skipIf(!hostsAvailable())('a chain of two programs on each of two hosts
       await plane.hoodctl.does('group', 'pause', id);
       const paused = await untilGroup('the pause', id, ({ status }) => status === 'paused');
 
-      // One host's companion is down: that host is not healthy, whatever its new validator says.
+      // One host's light client is down, so the host is unhealthy even though its new validator works.
       const done = (await rowsOf(paused, 0)).find(({ status }) => status === 'succeeded');
       const sick = fleet.find(({ host }) => host.name === done?.node_name);
       if (sick === undefined) throw new Error(`no host of ${JSON.stringify(done)}`);

@@ -7,7 +7,7 @@ import { sharedStores } from './stack/stores.ts';
 import { type TinyBehaviour, tinyRelease } from './stack/tiny-release.ts';
 
 const OLD = tinyRelease('v1');
-/** Longer than a node may stand while its chain grows. */
+/** Longer than a node's height may stall while its chain grows. */
 const WATCHED_SECONDS = 45;
 
 let stack: Stack;
@@ -16,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(() => stack?.dispose());
 
-/** Two hosts of a chain of its own; one of them is upgraded to a release that behaves so. */
+/** Creates a chain with two hosts and upgrades one of them to a release with this behaviour. */
 async function upgradeOne(chain: string, behaviour: TinyBehaviour) {
   writeChain(stack.plane.configDir, chain, { known: [OLD], healthWaitSeconds: WATCHED_SECONDS });
   const [host, other] = await stack.fleet(chain, 2, OLD);
@@ -46,8 +46,8 @@ function ended(row: () => Promise<RolloutNodeView>): Promise<RolloutNodeView> {
   });
 }
 
-describe.concurrent('an upgraded node is judged by what its process does', () => {
-  it('one in a crash loop goes back at once, before its time is over', async () => {
+describe.concurrent('the health check of an upgraded node', () => {
+  it('rolls back a node in a crash loop before the timeout', async () => {
     const { host, row } = await upgradeOne('looping', 'loops');
     const failed = await ended(row);
     expect(failed).toMatchObject({ upgrade_phase: 'ROLLED_BACK', status_reason: { code: 'health_failed' } });
@@ -58,7 +58,7 @@ describe.concurrent('an upgraded node is judged by what its process does', () =>
     await stack.untilKnown(host, OLD);
   });
 
-  it('one that stands while its chain grows goes back when its time is over', async () => {
+  it('rolls back a node that stalls while its chain grows, at the timeout', async () => {
     const { host, other, row } = await upgradeOne('standing', 'stalls');
     const failed = await ended(row);
     expect(failed).toMatchObject({ upgrade_phase: 'ROLLED_BACK', status_reason: { code: 'health_failed' } });

@@ -86,12 +86,12 @@ describe.skipIf(!hostsAvailable())('a live chain on four systemd hosts', () => {
     const words = ['--chain', CHAIN, '--type', 'validator', ...flags, '--start', '--watch'];
     const { code, stderr } = await plane.hoodctl.run('rollout', 'create', ...words);
     const shown = await plane.hoodctl.run('rollout', 'status', 'latest', '--output', 'json');
-    expect(shown.code, `${stderr}${shown.stderr}`).toBe(code); // both say by it how the rollout stands
+    expect(shown.code, `${stderr}${shown.stderr}`).toBe(code); // both exit codes reflect the rollout's status
     return { code, rollout: JSON.parse(shown.stdout) as RolloutDetail };
   }
 
   it(
-    'goes from v0.38.17 to v0.38.21, a member of an archive, node by node without ever standing still',
+    'upgrades from v0.38.17 to v0.38.21, from an archive, one node at a time without halting',
     async () => {
       const watcher = watch();
       const { code, rollout } = await rollOut('--upgrade', 'v0.38.21', '--strategy', 'rolling', '--batch-size', '1');
@@ -110,7 +110,7 @@ describe.skipIf(!hostsAvailable())('a live chain on four systemd hosts', () => {
   );
 
   it(
-    'goes back to v0.38.17 by the backups on the hosts: nobody asks the server of the releases',
+    'rolls back to v0.38.17 from the backups on the hosts, without any download',
     async () => {
       const asked = artifacts.requests.length;
       await plane.hoodctl.does('rollout', 'rollback', 'latest', '--reason', 'shown to work');
@@ -125,7 +125,7 @@ describe.skipIf(!hostsAvailable())('a live chain on four systemd hosts', () => {
   );
 
   it(
-    'undoes v1.0.1, which panics on its data, on the canary alone and pauses',
+    'rolls back the canary and pauses when v1.0.1 panics on its data',
     async () => {
       const watcher = watch();
       const { code, rollout } = await rollOut('--upgrade', 'v1.0.1', '--strategy', 'canary', '--canary-size', '1');
@@ -145,13 +145,13 @@ describe.skipIf(!hostsAvailable())('a live chain on four systemd hosts', () => {
   );
 
   it(
-    'waits out a validator that ends itself until signing is safe, as its chain says (double_sign_check_height)',
+    'tolerates the restarts of a validator that exits until signing is safe (double_sign_check_height)',
     async () => {
       const [node] = fleet.slice(-1);
       if (node === undefined) throw new Error('there is no fleet');
       const { host, validator } = node;
       await host.sh(`sed -i 's/^double_sign_check_height = .*/double_sign_check_height = 10/' ${VALIDATOR_CONFIG}`);
-      // it runs for 5 s before it finds its own signatures: a start counts only after longer than that
+      // It runs for 5 s before it finds its own signatures, so a start must be stable for longer than that.
       await writeCometbftChain(plane.configDir, releases['v0.38.17'], targets, { stable_seconds: 15 });
       await writeRuntime(
         plane.configDir,
@@ -164,7 +164,7 @@ describe.skipIf(!hostsAvailable())('a live chain on four systemd hosts', () => {
       expect(rollout, row?.error_message ?? '').toMatchObject({ status: 'completed', succeeded_nodes: 1 });
       expect(code).toBe(0);
       const journal = await host.must('journalctl', '-u', COMETBFT_ON_HOST.unit, '-o', 'cat', '--no-pager');
-      expect(journal).toContain('found signature from the same key'); // it did end itself, more than once
+      expect(journal).toContain('found signature from the same key'); // it did exit, more than once
       expect(await runningSha256(node)).toBe(releases['v0.38.21'].sha256);
       const at = await height(validator.rpcUrl);
       await until('the validator to sign again', async () =>
@@ -176,7 +176,7 @@ describe.skipIf(!hostsAvailable())('a live chain on four systemd hosts', () => {
   );
 });
 
-/** It has joined, is judged healthy and its running executable has a name. */
+/** The node is online and healthy, and runs this version. */
 function isReady({ online, state, components }: NodeView, version: string): boolean {
   return online && state === 'healthy' && components.every((component) => component.binary_version === version);
 }

@@ -19,22 +19,22 @@ export interface LiveFleet {
   readonly plane: ControlPlane;
   readonly programs: Programs;
   readonly nodes: readonly FleetNode[];
-  /** What runs at first, and what manifests offer beside it. */
+  /** The initial release, and the one that the manifests add. */
   readonly old: CometbftBinary;
   readonly next: CometbftBinary;
   dispose(): Promise<void>;
 }
 
 export interface LiveFleetOptions {
-  /** The profile's `quorum`; left out: none is guarded. */
+  /** The profile's `quorum`. Without it there is no quorum guard. */
   readonly quorum?: RealChain['quorum'];
-  /** Laid over the profile's `health`. */
+  /** Overrides for the profile's `health`. */
   readonly health?: RealChain['health'];
   /** Done to each running validator before its agent joins. */
   readonly prepare?: (node: FleetNode) => Promise<void>;
 }
 
-/** Brings it up with v0.38.17, offers that and v0.38.21, and returns when every node is judged healthy. */
+/** Starts the fleet on v0.38.17, publishes that and v0.38.21, and waits until every node is healthy. */
 export async function startLiveFleet(
   names: readonly string[],
   { quorum, health, prepare }: LiveFleetOptions = {},

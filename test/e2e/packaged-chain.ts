@@ -23,8 +23,8 @@ const ON_HOST = {
 } as const;
 
 /**
- * Files of the chain whose nodes are tiny ones and whose agents are upgraded by rollouts too.
- * @param startSeconds within which a new agent must be back at its control plane; waited for in full when it never is
+ * Writes a chain of tiny nodes whose agents are also upgraded by rollouts.
+ * @param startSeconds the time a new agent has to reconnect; the test waits for all of it if the agent never does
  */
 export function writePackagedChain(
   configDir: string,
@@ -92,8 +92,8 @@ export async function installTinyNode(host: Host, { content }: TinyRelease): Pro
 }
 
 /**
- * Every file of the host: kind, mode, owner, target of a link, content; of /usr what differs from the machine's. Left out is
- * what other programs write by themselves: the journal, systemd's state, dpkg's own books, and the node's blocks.
+ * Every file of the host, with its type, mode, owner, link target and content. For /usr, only what differs from the
+ * machine. Excludes what other programs write: the journal, the state of systemd and dpkg, and the node's blocks.
  */
 export async function filesOf(host: Host): Promise<Map<string, string>> {
   const skipped = [
@@ -130,13 +130,13 @@ function ownFilesOfUsr(host: Host): string[] {
   return readdirSync(upper, { recursive: true, encoding: 'utf8' })
     .filter((name) => {
       const [own, machines] = [lstatSync(join(upper, name)), lstatSync(join('/usr', name), { throwIfNoEntry: false })];
-      // a folder in which something was written was copied with its attributes; it says nothing by itself
+      // The overlay copies up a directory when something is written in it, which is not a change in itself.
       return !own.isDirectory() || own.mode !== machines?.mode || own.uid !== machines.uid || own.gid !== machines.gid;
     })
     .map((name) => join('/usr', name));
 }
 
-/** What became of a host's files, one line a difference. */
+/** The changes to a host's files, one line each. */
 export function differences(before: ReadonlyMap<string, string>, after: ReadonlyMap<string, string>): string[] {
   const paths = [...new Set([...before.keys(), ...after.keys()])].sort();
   return paths
@@ -177,7 +177,7 @@ export async function builtFile(tool: 'agent-program' | 'debian-package'): Promi
   return readFile(stdout.trim());
 }
 
-/** An agent that starts and stays up, and that no gateway lets in: its credential goes out under a wrong name. */
+/** An agent that keeps running but is rejected by every gateway, because its authorization scheme is misspelled. */
 export function agentThatStaysAway(agent: Buffer): Buffer {
   const right = Buffer.from('`Bearer $');
   const content = Buffer.from(agent);

@@ -16,31 +16,31 @@ import { Hoodctl } from './stack/hoodctl.ts';
 
 const MINUTE = 60_000;
 const NAMES = ['quorum-a', 'quorum-b', 'quorum-c', 'quorum-d'];
-/** So long every start takes in both runs, as that of a node with a large state does: a halt can't slip between two looks. */
+/** Every start takes this long, like that of a node with a large state, so a halt cannot fall between two polls. */
 const START_SECONDS = 20;
-/** A halt is so many times as long as the longest pause between blocks in the guarded run. */
+/** A halt is this many times longer than the longest pause between blocks in the guarded run. */
 const HALT_FACTOR = 2;
 
 describe.skipIf(!hostsAvailable())('the quorum guard on a live chain of four validators', () => {
   let live: LiveFleet;
   let plane: ControlPlane;
   let fleet: readonly FleetNode[];
-  /** What was seen of the chain during the guarded run, which comes first; what the other one is compared with. */
+  /** The chain during the guarded run, which comes first and is the baseline for the other. */
   let guarded: HeightReport | undefined;
 
   beforeAll(async () => {
     live = await startLiveFleet(NAMES, {
       quorum: {},
-      // long enough after so slow a start for a validator to have caught up and signed
+      // Long enough for a validator to catch up and sign after such a slow start.
       health: { health_wait_seconds: 20 },
       prepare: startSlowly,
     });
     ({ plane, nodes: fleet } = live);
-    await until('the power of every validator to be told', async () => {
+    await until('the power of every validator to be reported', async () => {
       const powers = await plane.db.selectFrom('nodes').select('voting_power').execute();
       return powers.every(({ voting_power }) => voting_power !== null);
     });
-    // What the watcher counts is nodes: it counts voting power too only when all have the same.
+    // The watcher counts nodes, which equals voting power only when all have the same.
     const powers = await plane.db.selectFrom('nodes').select('voting_power').distinct().execute();
     expect(powers).toHaveLength(1);
   }, 10 * MINUTE);
@@ -54,7 +54,7 @@ describe.skipIf(!hostsAvailable())('the quorum guard on a live chain of four val
     return JSON.parse(stdout) as RolloutDetail;
   }
 
-  /** Waits until so many nodes whose turn it is give the guard as why they have not begun, by the API. */
+  /** Waits until this many nodes of the current batch report that the quorum guard blocks them. */
   async function untilTheyWaitForQuorum(nodes: number): Promise<void> {
     const { id } = await latest();
     await until(`${nodes} nodes to wait for the quorum guard`, async () => {
@@ -68,7 +68,9 @@ describe.skipIf(!hostsAvailable())('the quorum guard on a live chain of four val
     return plane.hoodctl.does('rollout', 'create', '--chain', CHAIN, '--type', 'validator', ...flags, '--start');
   }
 
-  /** Waits until the rollout says that others of it wait for the quorum; a slow machine makes agents seem silent meanwhile. */
+  /**
+   * Waits until the rollout reports that nodes wait for the quorum. On a slow machine, agents may seem offline first.
+   */
   async function untilHeld(says = /./): Promise<void> {
     await until('the quorum guard to hold the others', async () =>
       (await latest()).why.some(({ code, sentence }) => code === 'quorum_at_risk' && says.test(sentence)),
@@ -96,7 +98,7 @@ describe.skipIf(!hostsAvailable())('the quorum guard on a live chain of four val
     async () => {
       const watcher = watch();
       await begin('--upgrade', 'v0.38.21', '--strategy', 'rolling', '--batch-size', '2');
-      await untilHeld(/^With quorum-. down, 0\.50 of the voting power of cometbft would be, and it must/);
+      await untilHeld(/^Stopping quorum-. would leave 0\.50 of the voting power of cometbft offline, which must/);
       await untilTheyWaitForQuorum(1);
       await untilDone();
       const seen = await watcher.stop();
@@ -111,7 +113,7 @@ describe.skipIf(!hostsAvailable())('the quorum guard on a live chain of four val
   );
 
   it(
-    'all at once is held alike; with the guard set aside the same run halts the chain, which then recovers',
+    'all at once is also blocked; with the guard overridden, the chain halts and then recovers',
     async () => {
       const refused = await plane.hoodctl.run(
         'rollout',
@@ -125,9 +127,9 @@ describe.skipIf(!hostsAvailable())('the quorum guard on a live chain of four val
         '--strategy',
         'all_at_once',
       );
-      expect(refused.stderr).toContain('All nodes at once are 1.00 of the voting power of cometbft');
+      expect(refused.stderr).toContain('Upgrading all nodes at once takes down 1.00 of the voting power of cometbft');
       const watcher = watch();
-      // a node whose health is judged while the chain stands proves nothing: it is watched until blocks come again
+      // A health check says nothing while the chain is halted, so it must last until blocks resume.
       const acknowledged = ['--acknowledge-quorum-share', '1.00', '--health-wait', '60s'];
       await begin('--upgrade', 'v0.38.17', '--strategy', 'all_at_once', ...acknowledged);
       await untilHeld();
@@ -137,10 +139,10 @@ describe.skipIf(!hostsAvailable())('the quorum guard on a live chain of four val
       const boldHoodctl = new Hoodctl(live.programs.hoodctl, { url: plane.url, apiKey: key });
       expect(await mostInFlight(id)).toBe(1);
       expect(watcher.report).toMatchObject({ longestHaltMs: 0 });
-      await boldHoodctl.does('rollout', 'override', id, `quorum/${CHAIN}`, '--reason', 'the chain may stand');
+      await boldHoodctl.does('rollout', 'override', id, `quorum/${CHAIN}`, '--reason', 'the chain may halt');
       await untilDone();
       const seen = await watcher.stop();
-      console.log('set aside:', JSON.stringify(seen));
+      console.log('overridden:', JSON.stringify(seen));
       expect(await mostInFlight(id)).toBeGreaterThanOrEqual(3);
       expect(seen.fewestUp).toBeLessThan(nodesThatMakeBlocks(NAMES.length));
       expect(seen.longestHaltMs).toBeGreaterThan(HALT_FACTOR * (guarded?.longestPauseMs ?? Number.POSITIVE_INFINITY));
@@ -155,7 +157,7 @@ describe.skipIf(!hostsAvailable())('the quorum guard on a live chain of four val
   );
 });
 
-/** Has every later start of a validator take its time. */
+/** Slows down every later start of a validator. */
 async function startSlowly({ host }: FleetNode): Promise<void> {
   const text = `[Service]\nExecStartPre=/bin/sleep ${START_SECONDS}\n`;
   await host.writeFile(`/etc/systemd/system/${COMETBFT_ON_HOST.unit}.d/slow-start.conf`, text);

@@ -20,7 +20,7 @@ import { type Stores, sharedStores } from './stack/stores.ts';
 const NODES = ['geth under systemd', 'geth in Docker', 'CometBFT in Docker'] as const;
 const MINUTE = 60_000;
 
-/** What makes a database of geth v1.16.9 readable for v1.17.10, and leaves it so for v1.16.9. */
+/** The hook that makes a geth v1.16.9 database readable by v1.17.10 and keeps it readable by v1.16.9. */
 const COMPACT = {
   name: 'db-compact',
   at: 'after_install',
@@ -29,8 +29,8 @@ const COMPACT = {
   repeatable: true,
 };
 
-/** Releases that really can't run on the data of the release before them (issue: real upgrades that fail for real). */
-describe.skipIf(!dockerAvailable())('an upgrade that the chain’s own data refuse', () => {
+/** Real releases that cannot run on the data of the previous release. */
+describe.skipIf(!dockerAvailable())('an upgrade that cannot open the chain’s data', () => {
   let lab: DockerLab;
   let artifacts: ArtifactServer;
   let programs: Programs;
@@ -89,7 +89,7 @@ describe.skipIf(!dockerAvailable())('an upgrade that the chain’s own data refu
   }
 
   it.each(NODES)(
-    '%s is undone, keeps height and state, and its own words reach the operator',
+    '%s is rolled back, keeps its height and state, and its error reaches the operator',
     async (name) => {
       const node = nodes[name];
       const before = await node.look();
@@ -110,7 +110,7 @@ describe.skipIf(!dockerAvailable())('an upgrade that the chain’s own data refu
         return state.height > before.height ? state : null;
       });
       expect(after.kept).toEqual(before.kept);
-      await plane.hoodctl.does('rollout', 'cancel', rollout.id, '--reason', 'the release needs a step');
+      await plane.hoodctl.does('rollout', 'cancel', rollout.id, '--reason', 'the release needs a hook');
       await until(`the rollout of ${name} to end`, async () => {
         const { status } = await plane.hoodctl.get<RolloutDetail>(`/rollouts/${rollout.id}`);
         return status === 'canceled' ? true : null;
@@ -120,14 +120,16 @@ describe.skipIf(!dockerAvailable())('an upgrade that the chain’s own data refu
   );
 
   it(
-    'geth under systemd comes up with that release when the vendor’s step is in the manifest, with height and state',
+    'geth under systemd starts with that release when the manifest has the hook, and keeps its height and state',
     async () => {
       const node = nodes['geth under systemd'];
       const before = await node.look();
       const words = ['--chain', node.chain.id, '--type', NODE_TYPE, '--strategy', 'rolling', '--start', '--watch'];
       const upgrade = ['rollout', 'create', '--upgrade', `${node.refused}-with-step`, '--retry-failed', ...words];
       const refused = await plane.hoodctl.run(...upgrade);
-      expect(refused.stdout + refused.stderr).toContain('Nothing undoes the hook db-compact');
+      expect(refused.stdout + refused.stderr).toContain(
+        'These hooks have no undo, so their changes remain after a rollback: db-compact',
+      );
 
       const { code, stdout, stderr } = await plane.hoodctl.run(...upgrade, '--acknowledge-state-risk');
       expect(code, stdout + stderr).toBe(0);
@@ -135,7 +137,7 @@ describe.skipIf(!dockerAvailable())('an upgrade that the chain’s own data refu
       const rollout = JSON.parse(shown.stdout) as RolloutDetail;
       const { items } = await plane.hoodctl.get<{ items: RolloutNodeView[] }>(`/rollouts/${rollout.id}/nodes`);
       expect(items[0], items[0]?.error_message ?? '').toMatchObject({ status: 'succeeded' });
-      console.log(`geth with the vendor's step: ${items[0]?.downtime_ms} ms of downtime`);
+      console.log(`geth with the hook: ${items[0]?.downtime_ms} ms of downtime`);
       expect(await node.runs()).not.toBe(node.running.checksum);
 
       const after = await until('geth to make blocks again', async () => {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { soak } from '../faults/soak.ts';
 
-it('rollout after rollout while roles and stores are killed at random: nothing twice, nothing lost, rows and agents agree', async () => {
+it('repeated rollouts while roles and stores are killed at random: no duplicates, no losses, database and agents agree', async () => {
   const seen = await soak({ minutes: 1, seed: 'ci-4' }); // draws Postgres, NATS, Temporal, api, worker
   expect(seen).toMatchObject({ doubleCommands: 0, lostEvents: 0, disagreeing: 0 });
   expect(seen.kills).toBeGreaterThan(2);

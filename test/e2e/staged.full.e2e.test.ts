@@ -12,7 +12,7 @@ import { type LiveFleet, startLiveFleet } from './live-fleet.ts';
 import { clockSwap, toldVersion } from './swap-clock.ts';
 
 const MINUTE = 60_000;
-/** Blocks until the height: about a second each, and making ready takes a few. */
+/** Blocks until the height. Each takes about a second, and staging takes a few. */
 const AHEAD = 40;
 
 describe.skipIf(!hostsAvailable())('a live chain that is swapped at a height', () => {
@@ -28,7 +28,7 @@ describe.skipIf(!hostsAvailable())('a live chain that is swapped at a height', (
   const rowsOf = async (id: string) =>
     (await fleet.plane.hoodctl.get<Page<RolloutNodeView>>(`/rollouts/${id}/nodes`)).items;
 
-  /** A rollout of every node at once, that agents carry out by themselves at the height. @returns when all are armed */
+  /** Starts a staged rollout that the agents activate at the height, and waits until all are armed. */
   async function arm(version: string): Promise<{ id: string; at: number }> {
     const at = (await tip()) + AHEAD;
     const words = ['--chain', CHAIN, '--type', 'validator', '--upgrade', version, '--strategy', 'all_at_once'];
@@ -50,7 +50,7 @@ describe.skipIf(!hostsAvailable())('a live chain that is swapped at a height', (
   }
 
   it(
-    'is made ready ahead, swapped by every agent once its node is past the height, and makes blocks again',
+    'is staged, swapped by each agent once its node passes the height, and produces blocks again',
     async () => {
       const { id, at } = await arm('v0.38.21');
       const times = await clockSwap(fleet.nodes, { height: at, version: await toldVersion(fleet.next) });
@@ -66,7 +66,7 @@ describe.skipIf(!hostsAvailable())('a live chain that is swapped at a height', (
   );
 
   it(
-    'the same by hand, for comparison: a script on each host waits for the height, stops, renames and starts',
+    'the same with a script, for comparison: a script on each host waits for the height, stops, renames and starts',
     async () => {
       const at = (await tip()) + AHEAD / 2;
       const file = await readFile(fleet.old.path);
@@ -75,16 +75,16 @@ describe.skipIf(!hostsAvailable())('a live chain that is swapped at a height', (
         await host.sh(swapByHand(validator.metricsUrl, at));
       }
       const times = await clockSwap(fleet.nodes, { height: at, version: await toldVersion(fleet.old) });
-      console.log('by hand:', JSON.stringify(times));
+      console.log('by a script:', JSON.stringify(times));
       await expectAllOn(fleet.old);
     },
     10 * MINUTE,
   );
 
   it(
-    'is swapped all the same while the control plane is gone, which is told afterwards',
+    'is swapped while the control plane is down, and reports it afterwards',
     async () => {
-      await until('every node to be known by what a person put there', async () => {
+      await until('every node to be reported with the manually installed version', async () => {
         const { items } = await fleet.plane.hoodctl.get<Page<{ components: { binary_version: string }[] }>>('/nodes');
         return items.every(({ components }) => components[0]?.binary_version === 'v0.38.17');
       });
@@ -102,7 +102,9 @@ describe.skipIf(!hostsAvailable())('a live chain that is swapped at a height', (
   );
 });
 
-/** What a good operator leaves running on a host in such a night, the binary beside the one that runs. */
+/**
+ * The script that an operator would leave running on each host, with the new binary already in place beside the old.
+ */
 function swapByHand(metricsUrl: string, at: number): string {
   const { binary, unit } = COMETBFT_ON_HOST;
   const seen = `curl -s ${metricsUrl} | awk '/^cometbft_consensus_latest_block_height/ { print int($2) }'`;

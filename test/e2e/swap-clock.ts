@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 import { status } from '@hoodcloud/testkit/chains/cometbft-rpc';
 import type { FleetNode } from './cometbft-fleet.ts';
 
-/** How a fleet went over to a version at a height, in milliseconds after the first node was past it. */
+/** The timing of a swap at a height, in milliseconds after the first node passed it. */
 export interface SwapTimes {
   /** Every node answers with the new version. */
   readonly allBackMs: number;
@@ -19,7 +19,7 @@ export interface SwapTimes {
 const LOOK_MS = 25;
 const LIMIT_MS = 180_000;
 
-/** The version that a program tells of itself, also by its RPC: v0.38.21 calls itself 0.38.19. */
+/** The version that a binary reports, also over RPC: v0.38.21 reports 0.38.19. */
 export async function toldVersion({ path }: { readonly path: string }): Promise<string> {
   return (await promisify(execFile)(path, ['version'])).stdout.trim();
 }

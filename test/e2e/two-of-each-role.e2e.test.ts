@@ -11,7 +11,7 @@ import { bundlePrograms, type Programs } from './stack/programs.ts';
 import { type Stores, sharedStores } from './stack/stores.ts';
 
 const NODES = 6;
-/** Long enough that agents are in the middle of it when what they speak to is killed. */
+/** Long enough that agents are still upgrading when their gateway is killed. */
 const UPGRADE_MS = 6_000;
 
 let programs: Programs;
@@ -34,7 +34,7 @@ afterAll(async () => {
   programs?.dispose();
 });
 
-/** Hears the events of an API as a page does, until it is stopped. */
+/** Subscribes to an API's events, as the dashboard does, until it is stopped. */
 async function listen({ url, key }: OperatorApi): Promise<{ readonly heard: EventView[]; stop(): void }> {
   const controller = new AbortController();
   const headers = { authorization: `Bearer ${key}`, accept: 'text/event-stream' };
@@ -56,7 +56,7 @@ async function connectedAt(plane: ControlPlane): Promise<number> {
   return Number(/^hoodcloud_gateway_connected_agents (\d+)$/m.exec(told)?.[1]);
 }
 
-it('with two of each role, one of each is killed in the middle of a batch: agents move over, loops are taken over, nothing is done twice and every event is heard', async () => {
+it('with two of each role, one of each is killed mid-batch: agents and loops fail over, with no duplicate work or lost event', async () => {
   const { key } = await createApiKey(first.db, { name: 'two', createdBy: 'test' });
   const [one, other] = [new OperatorApi(first.url, key), new OperatorApi(second.url, key)];
   const gateways = [first.gateway, second.gateway];
@@ -65,7 +65,7 @@ it('with two of each role, one of each is killed in the middle of a batch: agent
   expect(await connectedAt(second)).toBe(NODES / 2);
   const page = await listen(other);
 
-  // ordered at one API, seen at the other
+  // Started through one API and observed through the other.
   const ids = await fleet.startRollouts({ batchSize: 3 });
   await until('the other page to hear of it', async () => page.heard.some(({ kind }) => kind === 'rollout_started'));
   await until('agents of both gateways to be at work', async () => {
@@ -94,7 +94,7 @@ it('with two of each role, one of each is killed in the middle of a batch: agent
     return waiting.length === 0 && (await other.get<EventPage>('/events?limit=1000')).items;
   });
   await until('the page to have heard all', async () => page.heard.length >= stored.length);
-  // the fleet lives on: the page may have heard later events by now
+  // The fleet is still running, so the subscriber may have received later events.
   const heard = page.heard.map(({ seq }) => seq);
   expect(heard.slice(0, stored.length)).toEqual(stored.map(({ seq }) => seq));
   expect(new Set(heard).size).toBe(heard.length);

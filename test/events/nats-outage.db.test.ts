@@ -20,8 +20,8 @@ const ROLLOUTS = 5;
 const SECRET = `whsec_${Buffer.alloc(32, 7).toString('base64')}`;
 const receiver = (name: string) => fileURLToPath(new URL(`./receivers/${name}.ts`, import.meta.url));
 
-/** Three receivers in processes of their own, the two roles that events pass in theirs, and NATS, each of which may fail. */
-describe.skipIf(natsProgram() === null)('events reach everybody', () => {
+/** Three receivers, the API, the reconciler and NATS each run in their own process, so each can fail. */
+describe.skipIf(natsProgram() === null)('events reach every receiver', () => {
   let folder: string;
   let database: MigratedDatabase;
   let nats: TestNats;
@@ -78,7 +78,7 @@ describe.skipIf(natsProgram() === null)('events reach everybody', () => {
 
   let written = 0;
 
-  /** So many events of each rollout, the rollouts beside one another, so that their transactions commit out of order. */
+  /** Writes events for all rollouts concurrently, so that their transactions commit out of order. */
   async function happen(each: number): Promise<void> {
     written += each * ROLLOUTS;
     await Promise.all(
@@ -103,7 +103,7 @@ describe.skipIf(natsProgram() === null)('events reach everybody', () => {
     }
   }
 
-  it('though NATS is away while 150 are written, a reconciler is killed and the API started anew (C11, Must show 4)', async () => {
+  it('although NATS is down for 150 events, a reconciler is killed and the API restarts', async () => {
     await happen(5);
     await everyEventAt('nats', 'sse', 'webhook');
     await nats.server.kill();

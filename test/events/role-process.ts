@@ -48,7 +48,10 @@ export class TypeScriptProcess {
   }
 }
 
-/** One role of the control plane as it is installed: `hoodcloud ROLE`. @param name one for each start, since logs are kept */
+/**
+ * One role of the control plane as it is installed: `hoodcloud ROLE`.
+ * @param name one for each start, since logs are kept
+ */
 export function roleProcess(
   name: string,
   role: 'api' | 'reconciler',

@@ -13,16 +13,16 @@ const had = (...seqs: number[]) =>
     rollout_id: outbox.find((event) => event.seq === seq)?.rollout_id ?? '',
   }));
 
-describe('what a receiver had is compared with the outbox', () => {
-  it('the same, each rollout in its order; one that came again counts as such', () => {
+describe('comparing received events with the outbox', () => {
+  it('accepts the same events in order per rollout, and counts duplicates', () => {
     expect(compareReceipts('nats', outbox, had(2, 1, 3, 3))).toEqual({ receiver: 'nats', events: 3, again: 1 });
   });
 
   it.each([
     ['one was lost', had(1, 2)],
     ['two of a rollout came in another order', had(3, 1, 2)],
-    ['nobody wrote one', had(1, 2, 3, 4)],
-  ])('is told when %s', (_, received) => {
+    ['one was never written', had(1, 2, 3, 4)],
+  ])('fails when %s', (_, received) => {
     expect(() => compareReceipts('nats', outbox, received)).toThrow('nats had');
   });
 });

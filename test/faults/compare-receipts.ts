@@ -9,7 +9,7 @@ export interface OutboxEvent {
 export interface Receipt {
   readonly receiver: string;
   readonly events: number;
-  /** Messages that came again under an id that had come before. */
+  /** The number of duplicate messages. */
   readonly again: number;
 }
 

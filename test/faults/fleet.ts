@@ -28,9 +28,9 @@ export interface FleetSizes {
   /** Of each chain. */
   readonly nodes: number;
   readonly upgradeMs: number;
-  /** Where agents find gateways, each beginning with another one; the control plane's own when left out. */
+  /** The gateways, which agents start with in rotation. Defaults to the control plane's own. */
   readonly gateways?: readonly string[];
-  /** So many rollouts one after the other have a release to bring; 1 when left out. */
+  /** The number of consecutive rollouts to publish a release for. Defaults to 1. */
   readonly rounds?: number;
 }
 

@@ -4,16 +4,16 @@ import { hourlySlope, type Sample, settledLives } from './slope.ts';
 
 const SAMPLE_MS = 5_000;
 const ANSWER_MS = 2_000;
-/** A process that has just begun fills its caches, which is no growth; and what a minute shows is noise. */
+/** A new process fills its caches, which is not a leak, and one minute of samples is only noise. */
 const SETTLED = { warmSeconds: 60, leastSeconds: 240 };
 
 type ByRole<T> = Readonly<Record<Role, T>>;
 
-/** What the roles held, by what each tells of itself. */
+/** The resource usage that each role reports. */
 export interface Usage {
   readonly peakRssMb: ByRole<number>;
   readonly peakHandles: ByRole<number>;
-  /** MB more an hour, over all settled lives of the role; null: no life was long enough, as under kills. */
+  /** Growth in MB per hour after warm-up. Null if no process ran long enough, as when roles are killed. */
   readonly rssSlope: ByRole<number | null>;
   /** The same of file handles. */
   readonly handlesSlope: ByRole<number | null>;
@@ -24,7 +24,7 @@ interface Life {
   readonly handles: Sample[];
 }
 
-/** Looks at `/metrics` of every role now and then, through deaths and new lives. */
+/** Samples `/metrics` of every role, across restarts. */
 export class RoleUsage {
   readonly #plane: ControlPlane;
   /** By role and by when the process began. */
@@ -32,13 +32,13 @@ export class RoleUsage {
 
   readonly #settled: typeof SETTLED;
 
-  /** @param settled from when on, and over how long at least, growth is told */
+  /** @param settled the warm-up time, and the shortest period over which growth is measured */
   constructor(plane: ControlPlane, settled = SETTLED) {
     this.#plane = plane;
     this.#settled = settled;
   }
 
-  /** @param also looked at in the same rhythm */
+  /** @param also called with every sample */
   async watch(signal: AbortSignal, also: () => Promise<void>): Promise<void> {
     while (!signal.aborted) {
       await sleep(SAMPLE_MS);
@@ -59,7 +59,7 @@ export class RoleUsage {
     };
   }
 
-  /** One that is away, or is killed in the middle of its answer, is looked at next time. */
+  /** A role that is down, or is killed while it responds, is sampled next time. */
   async #look(role: Role): Promise<void> {
     if (!this.#plane.role(role).running) return;
     const url = `http://${this.#plane.metricsAddress(role)}/metrics`;
@@ -82,9 +82,9 @@ export class RoleUsage {
   }
 }
 
-/** @throws Error when it is not told */
+/** @throws Error when the metric is missing */
 function gauge(text: string, name: string): number {
   const value = new RegExp(`^${name} (\\S+)$`, 'm').exec(text)?.[1];
-  if (value === undefined) throw new Error(`/metrics does not tell ${name}`);
+  if (value === undefined) throw new Error(`/metrics does not contain ${name}`);
   return Number(value);
 }

@@ -1,4 +1,4 @@
-/** What something held at a moment. */
+/** A measurement at one moment. */
 export interface Sample {
   /** Seconds, from wherever they are counted. */
   readonly at: number;
@@ -6,8 +6,8 @@ export interface Sample {
 }
 
 /**
- * How much more is held each hour: least squares with one slope for all lives of a process and a level for each, since one
- * that is killed begins anew. Null: no life has two samples at different moments.
+ * Growth per hour, by least squares with one slope for all runs of a process and one intercept for each, because a
+ * restart resets the value. Null if no run has two samples at different times.
  */
 export function hourlySlope(lives: readonly (readonly Sample[])[]): number | null {
   let together = 0;
@@ -23,7 +23,7 @@ export function hourlySlope(lives: readonly (readonly Sample[])[]): number | nul
   return spread === 0 ? null : (together / spread) * 3600;
 }
 
-/** Those parts of lives from which growth can be told: without the warming up, and long enough that noise is not taken for it. */
+/** The samples after warm-up, of runs that are long enough to tell growth from noise. */
 export function settledLives(
   lives: readonly (readonly Sample[])[],
   { warmSeconds, leastSeconds }: { readonly warmSeconds: number; readonly leastSeconds: number },

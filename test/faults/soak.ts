@@ -12,7 +12,7 @@ const SIZES = { chains: 3, nodes: 6, upgradeMs: 4_000 };
 const BATCH = 3;
 /** Longest quiet time between two strikes, milliseconds. */
 const QUIET_MS = 8_000;
-/** What has not come by then, with everything back, is lost: channels pause up to five minutes after failures. */
+/** An event that has not arrived this long after recovery is lost. Channels back off for up to five minutes. */
 const LOST_AFTER_MS = 300_000;
 /** A round takes half a minute at least, so there are releases for more of them than there is time for. */
 const ROUNDS_A_MINUTE = 4;
@@ -21,7 +21,7 @@ export interface SoakOptions {
   readonly minutes: number;
   /** Draws who is killed and when. */
   readonly seed: string;
-  /** Left out: yes. Without, the roles live through all of it, and their slopes say whether they leak. */
+  /** Defaults to true. Without kills the roles run throughout, so their slopes show leaks. */
   readonly kills?: boolean;
 }
 
@@ -31,7 +31,7 @@ export interface Soaked extends Usage {
   readonly doubleCommands: number;
   /** Events of the outbox that a receiver did not have, of all three. */
   readonly lostEvents: number;
-  /** Nodes whose rows say otherwise than their agents. */
+  /** Nodes whose stored state differs from what their agents run. */
   readonly disagreeing: number;
   readonly rollouts: number;
   readonly upgrades: number;
@@ -42,7 +42,7 @@ export interface Soaked extends Usage {
   readonly tables: { readonly begin: TableSizes; readonly middle: TableSizes; readonly end: TableSizes };
 }
 
-/** Rollout after rollout over a simulated fleet for so long, while roles and stores are killed at random, and the judgement of what is left. */
+/** Runs rollouts on a simulated fleet while roles and stores are killed at random, then checks the result. */
 export function soak(options: SoakOptions): Promise<Soaked> {
   const rounds = Math.ceil(options.minutes * ROUNDS_A_MINUTE) + 1;
   return withFaultStand({ ...SIZES, rounds }, (stand) => run(stand, options));
@@ -80,7 +80,7 @@ async function run(stand: FaultStand, { minutes, seed, kills = true }: SoakOptio
   return { ...(await judge(stand, round)), lostEvents, kills: struck, peakConnections, tables, ...usage.seen() };
 }
 
-/** The API may be killed in the middle of it: what it had made by then is gone on with. */
+/** The API may be killed at any point, so this continues with the rollouts that were already created. */
 async function started({ fleet, plane }: FaultStand, round: number): Promise<string[]> {
   return until(`the rollouts of round ${round} to be started`, async () => {
     const { version } = releaseOf(round);

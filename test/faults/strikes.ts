@@ -9,7 +9,7 @@ export interface Struck {
   readonly roles: Readonly<Record<Role, number>>;
 }
 
-/** So long something is away: long enough that others notice, shorter than a node may be unheard. */
+/** The length of an outage: long enough to be noticed, too short for a node to count as offline. */
 const AWAY_MS = 4_000;
 const BETWEEN_MS = 3_000;
 export const STRUCK = ['worker', 'postgres', 'gateway', 'reconciler', 'temporal', 'api'] as const;
@@ -35,7 +35,7 @@ export class Strikes {
     return { postgres: of('postgres'), temporal: of('temporal'), roles };
   }
 
-  /** Goes on until `isOver`, which is asked between two strikes; at least one whole round. */
+  /** Continues until `isOver`, for at least one full round. */
   async goOnUntil(isOver: () => Promise<boolean>): Promise<void> {
     do {
       for (const name of STRUCK) {
@@ -70,7 +70,7 @@ export class Strikes {
   }
 }
 
-/** NATS goes away, and comes back after so long and so many events at the earliest. @returns events written meanwhile */
+/** Kills NATS and restarts it after at least this much time and this many events. @returns events written meanwhile */
 export async function natsOutage(
   nats: NatsServer,
   least: { readonly ms: number; readonly events: number },

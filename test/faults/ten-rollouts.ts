@@ -15,7 +15,10 @@ const countEvents = async (db: Database) => {
   return Number(count);
 };
 
-/** Ten rollouts on ten chains at once, while everything that they need is killed and comes back. @throws when a rule is broken */
+/**
+ * Ten rollouts on ten chains at once, while everything that they need is killed and comes back.
+ * @throws when a rule is broken
+ */
 async function run({ plane, stores, nats, fleet, receivers }: FaultStand): Promise<void> {
   const began = Date.now();
   const ids = await fleet.startRollouts();

@@ -14,9 +14,9 @@ import { HISTORY_SCENES } from './scenes.ts';
 const FOLDER = fileURLToPath(new URL('./recorded/', import.meta.url));
 
 /**
- * Plays scenes on the real engine and keeps the histories of their workflows in `recorded/`, one file a run. Done anew
- * only on purpose (docs/guides): the old histories are what runs under way look like.
- * @param names of the scenes; all of them when empty
+ * Runs scenarios on a real Temporal server and saves their workflow histories in `recorded/`, one file per run. Record
+ * again only deliberately: the old histories stand for workflows that are already running.
+ * @param names the scenarios to record; all of them when empty
  */
 async function record(names: readonly string[]): Promise<void> {
   const scenes = Object.entries(allScenes()).filter(([name]) => names.length === 0 || names.includes(name));

@@ -30,11 +30,11 @@ it('there are recorded histories of every scene of a group, one for each compone
   }
 });
 
-it.each(files)('replays %s: runs of this kind that are under way go on under the code of today', async (file) => {
+it.each(files)('replays %s: running workflows of this kind continue under the current code', async (file) => {
   await expect(replay(workflowBundle, read(file))).resolves.toBeUndefined();
 });
 
-it('notices a history that the code of today would not make', async () => {
+it('detects a history that the current code would not produce', async () => {
   const file = files.find((name) => name.startsWith('agent-undid-it.') && name.endsWith('.node.json'));
   const recorded = read(file ?? '');
   for (const event of recorded.history.events ?? []) {

@@ -19,7 +19,7 @@ async function firstCommandOpen(lab: RolloutLab, size: number): Promise<Scene> {
   return scene;
 }
 
-/** By file name; every path that a change of workflow code could break for runs that are under way. */
+/** By file name; every path that a change of workflow code could break for running workflows. */
 export const HISTORY_SCENES: Readonly<Record<string, HistoryScene>> = {
   'rolling-in-two-batches': async (lab) => run(lab, await lab.scene(2, { batch_size: 1 }), 'completed'),
   'canary-with-observation': async (lab) =>

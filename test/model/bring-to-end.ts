@@ -6,8 +6,8 @@ import type { RolloutUnderTest } from './rollout-under-test.ts';
 const MOST_TURNS = 60;
 
 /**
- * Lets all go well and answers whatever the rollout waits for, until it is over: wherever the commands left it, it can end.
- * @throws when it comes to no end
+ * Lets every node succeed and sends whatever control the rollout waits for, to show that it can always finish.
+ * @throws when it does not finish
  */
 export async function bringToEnd(real: RolloutUnderTest, from: RolloutWorld): Promise<RolloutWorld> {
   let world = from;

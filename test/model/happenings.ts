@@ -6,7 +6,7 @@ import type { HowItGoes, RolloutUnderTest } from './rollout-under-test.ts';
 /** Something that happens to a rollout, in the model and in reality. */
 export interface Happening {
   readonly name: string;
-  /** What can't happen in this world is left out. */
+  /** Events that are impossible in this state are skipped. */
   readonly possible: (world: RolloutWorld) => boolean;
   /** @returns what the API must answer; null for what nobody answers */
   readonly inModel: (world: RolloutWorld) => 200 | 409 | null;
@@ -35,7 +35,7 @@ export function order(kind: RolloutControlKind, at: number): Happening {
 /** A signal that somebody sends straight to the workflow. */
 export function signal(kind: (typeof BY_HAND)[number]): Happening {
   return {
-    name: `${kind} by hand`,
+    name: `${kind} signal`,
     possible: isActive,
     inModel: (world) => {
       if (CONTROL_LEGAL_IN[kind].includes(world.rollout.status)) world.order(kind, null, true);
@@ -48,14 +48,14 @@ export function signal(kind: (typeof BY_HAND)[number]): Happening {
   };
 }
 
-/** An attempt under way goes on: its agent answers, or its health is judged. */
+/** Advances an attempt in progress: its agent responds, or its health check finishes. */
 export function goOn(at: number, how: HowItGoes): Happening {
   const rowIn = (world: RolloutWorld): RolloutNodeFacts | undefined => {
     const flying = world.inFlight();
     return flying[at % Math.max(flying.length, 1)];
   };
   return {
-    name: `node ${at} ${how.well ? 'goes well' : how.undone ? 'is undone' : 'fails'}`,
+    name: `node ${at} ${how.well ? 'goes well' : how.undone ? 'is rolled back' : 'fails'}`,
     possible: (world) => world.inFlight().length > 0,
     inModel: (world) => {
       const row = rowIn(world);
@@ -70,7 +70,7 @@ export function goOn(at: number, how: HowItGoes): Happening {
   };
 }
 
-/** What befalls the control plane or an agent: nothing may come of it for the rollout. */
+/** A fault in the control plane or an agent, which must not affect the rollout. */
 function befalls(name: string, happen: (real: RolloutUnderTest) => Promise<void>): Happening {
   return {
     name,

@@ -4,15 +4,15 @@ import { isEndedRollout, type RolloutStatus } from '@hoodcloud/domain/rollout-st
 import { expect } from 'vitest';
 import type { RolloutUnderTest } from './rollout-under-test.ts';
 
-/** Control and status change of a rollout, or the begin of an attempt, as its event tells it. */
+/** An event for a control, a status change or the start of an attempt. */
 interface Entry {
   readonly kind: string;
   readonly data: { readonly control?: RolloutControlKind; readonly from?: string; readonly to?: string };
 }
 
 /**
- * What must be true of everything that ever happened to a rollout: after a cancel nobody was commanded, an ended rollout
- * stayed ended but for a rollback, each attempt was commanded once, and no deadline ran out while people were waited for.
+ * Checks a rollout's whole history: no command after a cancel, no status change after the end except by a rollback, one
+ * command per attempt, and no timeout while waiting for an operator.
  */
 export async function checkJournal(db: Database, real: RolloutUnderTest): Promise<void> {
   const entries = await db

@@ -12,8 +12,8 @@ export type RolloutOptions = NonNullable<Parameters<typeof insertRollout>[1]>;
 export type OrderAnswer = Answer<Partial<Omit<RolloutDetail, 'status'> & Omit<Problem, 'status'>>>;
 
 /**
- * The control plane's own parts on one database: API, gateway, relay, worker and Temporal, as in production. Simulated are
- * the agents, which speak the real protocol, and the judge of health, which a test tells what to find.
+ * The real API, gateway, relay, worker and Temporal on one database. The agents are simulated over the real protocol,
+ * and the test scripts the results of health checks.
  */
 export class ModelBench {
   readonly lab: RolloutLab;

@@ -8,7 +8,7 @@ import { pictureOf, toldDecision } from './picture.ts';
 import { untilModelQuiet } from './prediction.ts';
 import type { RolloutUnderTest } from './rollout-under-test.ts';
 
-/** What the model knows: the world as it was when everything stood still. */
+/** The state when the system was last idle. */
 export interface Model {
   world: RolloutWorld;
 }
@@ -45,8 +45,8 @@ class One implements ModelCommand {
 }
 
 /**
- * Several things happen at once, or one after another while no worker runs, so that there is no one right end. The rules
- * hold at every look, and afterwards the rollout stands where its rows say.
+ * Several events happen concurrently, or in sequence while no worker runs, so several outcomes are valid. The
+ * invariants must hold at every poll, and the final state must match the rows.
  */
 class Several implements ModelCommand {
   readonly #all: readonly Happening[];

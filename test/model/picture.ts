@@ -3,13 +3,13 @@ import type { RolloutNodeFacts } from '@hoodcloud/domain/rollout-snapshot';
 import { isEndedRollout } from '@hoodcloud/domain/rollout-status';
 import type { RolloutWorld } from '@hoodcloud/domain/testing/rollout-world';
 
-/** What model and reality must agree about; clock readings are left out. */
+/** What model and reality must agree about; times are excluded. */
 export interface Picture {
   readonly status: string;
   /** Of a pause or an end. */
   readonly why: string | null;
   readonly direction: string;
-  /** By node: batch, status, attempts begun and wanted, direction. */
+  /** By node: batch, status, attempts started and requested, direction. */
   readonly nodes: Readonly<Record<string, string>>;
 }
 
@@ -26,7 +26,9 @@ export function pictureOf({ rollout, rows }: Pick<RolloutWorld, 'rollout' | 'row
   };
 }
 
-/** A decision, or what was stored of it, without what passes by itself: an offer becomes an attempt without a question. */
+/**
+ * A decision, or what was stored of it, without what passes by itself: an offer becomes an attempt without a question.
+ */
 export function toldDecision(decision: Pick<RolloutDecision, 'kind'> & object): string {
   const { reasons, reason } = decision as { reasons?: { code: string }[]; reason?: { code: string } };
   const codes = (reasons ?? (reason ? [reason] : [])).map(({ code }) =>

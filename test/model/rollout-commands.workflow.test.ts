@@ -9,11 +9,11 @@ import { ModelBench } from './model-bench.ts';
 import { COMMANDS, type Model, START } from './model-commands.ts';
 import type { RolloutUnderTest } from './rollout-under-test.ts';
 
-/** Begins no further run after so long. More by hand: `HOODCLOUD_MODEL_SECONDS=3600`. */
+/** No new run starts after this time. For a longer test, set `HOODCLOUD_MODEL_SECONDS=3600`. */
 const SECONDS = Number(process.env.HOODCLOUD_MODEL_SECONDS ?? 25);
-/** Of the first rollout; the next has the next. By hand: what a failure printed, or where nobody has looked yet. */
+/** The seed of the first rollout; each later one adds 1. Set it to reproduce a failure or to try new cases. */
 const SEED = Number(process.env.HOODCLOUD_MODEL_SEED ?? 1);
-/** Looks for a shorter way to a failure, which takes minutes. */
+/** Shrinks a failing case, which takes minutes. */
 const SHRINK = process.env.HOODCLOUD_MODEL_SHRINK !== undefined;
 /** Keeps the figures for docs/guarantees.md. */
 const KEEP = process.env.HOODCLOUD_MODEL_KEEP !== undefined;
@@ -60,7 +60,7 @@ async function play(seed: number, coverage: Coverage): Promise<void> {
 }
 
 it(
-  'whatever people order, signal, answer and lose, model, API, rows and workflow agree, and no rule is broken',
+  'under random controls, signals, results and faults, the model, API, rows and workflow agree and invariants hold',
   async () => {
     const coverage = new Coverage();
     const began = Date.now();

@@ -23,7 +23,7 @@ import type { SimulatedAgent } from './simulated-agent.ts';
 
 const NO_LIMIT = { maxBlockIntervalMs: async () => null, trustRules: async () => null };
 const QUIET_MS = 120_000;
-/** Where the API names a control otherwise than the rows do. */
+/** Controls whose name in the API differs from the stored one. */
 const PATHS: Readonly<Partial<Record<RolloutControlKind, string>>> = { approve_canary: 'approve' };
 
 const LONGER_THAN_ANY_RUN_MS = 600_000;
@@ -34,14 +34,14 @@ const TIMES = {
   rollout_controls: ['created_at'],
 } as const;
 
-/** How a running attempt goes on. */
+/** The outcome of an attempt's next step. */
 export interface HowItGoes {
   readonly well: boolean;
-  /** The agent put back what was there. */
+  /** The agent rolled the node back. */
   readonly undone: boolean;
 }
 
-/** Where a rollout stands when nothing happens any more by itself. */
+/** The state of a rollout once it is idle. */
 export interface Standstill {
   readonly world: RolloutWorld;
   /** What the workflow decided last, and decides again, by `toldDecision`. */
@@ -54,7 +54,7 @@ export class RolloutUnderTest {
   readonly agents: readonly SimulatedAgent[];
   readonly bench: ModelBench;
   readonly #coverage: Coverage;
-  /** What the judge of health finds when it looks next, by node. */
+  /** The result of each node's next health check. */
   readonly #health = new Map<string, boolean>();
 
   constructor(parts: { bench: ModelBench; id: string; agents: readonly SimulatedAgent[]; coverage: Coverage }) {
@@ -74,7 +74,7 @@ export class RolloutUnderTest {
     return agent;
   }
 
-  /** Orders a control at the API. */
+  /** Sends a control to the API. */
   order(kind: RolloutControlKind, nodeId: string | null): Promise<OrderAnswer> {
     const name = PATHS[kind] ?? kind;
     const path = nodeId ? `/rollouts/${this.id}/nodes/${nodeId}/${name}` : `/rollouts/${this.id}/${name}`;
@@ -86,7 +86,7 @@ export class RolloutUnderTest {
     await this.bench.lab.client.workflow.getHandle(rolloutWorkflowId(this.id)).signal(kind);
   }
 
-  /** Ends the workflow as a lost engine would; what wakes it afterwards starts it anew. */
+  /** Terminates the workflow as if Temporal had lost it. The next wake-up starts it again. */
   async loseWorkflow(): Promise<void> {
     await this.bench.lab.client.workflow.getHandle(rolloutWorkflowId(this.id)).terminate('lost');
     await sweep(this.bench.lab.db, LONGER_THAN_ANY_RUN_MS);
@@ -103,13 +103,13 @@ export class RolloutUnderTest {
     }
   }
 
-  /** Lets a running attempt go on: the agent answers, or its health is judged. */
+  /** Advances a running attempt: the agent responds, or the health check finishes. */
   async goOn(row: RolloutNodeFacts, { well, undone }: HowItGoes): Promise<void> {
     if (row.status === 'validating') {
       this.#health.set(row.nodeId, well);
       return;
     }
-    // what is told to an agent that was told already counts for nothing
+    // An agent ignores a second result for the same attempt.
     const answer = well ? 'completed' : undone ? 'rolled_back' : 'refused';
     const attempt = attemptId(this.id, row.nodeId, row.attemptCount);
     await until(`the command of ${attempt}`, async () => this.agentOf(row.nodeId).answer(attempt, answer), QUIET_MS);
@@ -135,7 +135,7 @@ export class RolloutUnderTest {
     return world;
   }
 
-  /** Waits until everything that was ordered and answered has been obeyed. */
+  /** Waits until every control and result has been processed. */
   async untilQuiet(): Promise<Standstill> {
     const standstill = await until('the rollout to stand still', () => this.#quiet().catch(toldAtOnce), QUIET_MS);
     if (standstill instanceof InvariantViolation) throw standstill;
@@ -159,7 +159,7 @@ export class RolloutUnderTest {
     if (due.kind === 'wait' && due.until !== null) throw new Error(`${told} until ${due.until}`);
     if (told.includes('targets_unresolved')) throw new Error('its targets are about to be resolved');
     if (due.status !== snapshot.rollout.status) throw new Error(`${snapshot.rollout.status} is about to change`);
-    // runs while there is anything to wait for, has ended when there is not, and has heard every signal
+    // The workflow must have handled every signal, and must be running exactly when there is something to wait for.
     const wanted = due.kind === 'finish' ? 'COMPLETED' : 'RUNNING';
     const after = await this.#workflow();
     if (after.status !== wanted) throw new Error(`the workflow is ${after.status}, not ${wanted}`);
@@ -167,7 +167,7 @@ export class RolloutUnderTest {
     return { world, told };
   }
 
-  /** Where the workflow stands. */
+  /** The workflow's status and position in its history. */
   async #workflow(): Promise<{ readonly status: string; readonly at: string; readonly works: boolean }> {
     const handle = this.bench.lab.client.workflow.getHandle(rolloutWorkflowId(this.id));
     try {
@@ -237,7 +237,7 @@ export class RolloutUnderTest {
   }
 }
 
-/** What no waiting makes good again. @throws everything else, so that it is looked again */
+/** Returns an invariant violation, which waiting cannot fix. @throws any other error, so that polling continues */
 function toldAtOnce(error: unknown): InvariantViolation {
   if (error instanceof InvariantViolation) return error;
   throw error;

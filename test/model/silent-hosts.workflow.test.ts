@@ -24,7 +24,7 @@ import {
 beforeAll(openControlPlane);
 afterAll(closeControlPlane);
 
-describe.concurrent('a host that goes silent in its attempt', () => {
+describe.concurrent('a host that goes offline during its attempt', () => {
   it('does not block a cancel, and its upgrade is checked and recorded when it returns', async () => {
     const run = await scene();
     const agent = await run.connect();
@@ -35,7 +35,7 @@ describe.concurrent('a host that goes silent in its attempt', () => {
     await lab.waitFor('the cancel to wait', async () => (await run.shown()).waiting?.reasons[0]?.code === 'canceling');
     await run.cut(agent);
     await lab.until(run.id, 'canceled');
-    await run.untilSaid(new RegExp(`Outcome unknown, agent silent: ${run.name}`));
+    await run.untilSaid(new RegExp(`Outcome unknown, agent unreachable: ${run.name}`));
 
     const back = await run.connect();
     const asked = await back.command();
@@ -81,7 +81,7 @@ describe.concurrent('a host that goes silent in its attempt', () => {
     await lab.until(next, 'completed');
   });
 
-  it('does not block the rollback of the others, is named, and goes back with the next order', async () => {
+  it('does not block the rollback of the others, is named, and is rolled back by the next request', async () => {
     const run = await silentInUpgrade();
     await run.order('rollback');
     await lab.until(run.id, 'failed');
@@ -110,7 +110,7 @@ describe.concurrent('a host that goes silent in its attempt', () => {
     expect(commands).toMatchObject([{ status: 'expired', deliveries: 0 }]);
   });
 
-  it('is not undone for a health check that was cut short: the check starts again', async () => {
+  it('is not rolled back for a health check that was cut short: the check starts again', async () => {
     const run = await scene();
     health.set(run.nodeId, null);
     await run.order('start');
@@ -125,7 +125,7 @@ describe.concurrent('a host that goes silent in its attempt', () => {
     expect(lab.commandsOf(run.id, 'COMPENSATE')).toEqual([]);
   });
 
-  it('still gets the undo that it had missed', async () => {
+  it('still gets the rollback command that it had missed', async () => {
     const run = await scene({ failure_threshold: 1 });
     health.set(run.nodeId, null);
     await run.order('start');
@@ -157,7 +157,7 @@ describe.concurrent('a succeeded host that is offline when its rollback is due',
     return run;
   }
 
-  it('is named, and goes back by a retry', async () => {
+  it('is named, and is rolled back by a retry', async () => {
     const run = await rolledBackWithout('skip');
     await lab.until(run.id, 'failed');
     await run.untilSaid(new RegExp(`Still on the new version: ${run.name}`));
@@ -212,7 +212,7 @@ describe.concurrent('a node that was skipped as offline', () => {
     await lab.setSilent(run.nodeId, false);
     expect((await run.shown()).legal_controls).toContain('retry');
     expect(await run.ofNode('retry')).toBe(200);
-    await run.untilSaid(/^All nodes have ended: 3 succeeded, 0 failed, 0 skipped\.$/);
+    await run.untilSaid(/^All nodes have finished: 3 succeeded, 0 failed, 0 skipped\.$/);
     expect(await run.shown()).toMatchObject({ status: 'completed', succeeded_nodes: 3 });
   });
 

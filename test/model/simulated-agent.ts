@@ -12,8 +12,8 @@ const OUTCOMES: Readonly<Record<AgentAnswer, Outcome>> = {
 };
 
 /**
- * An agent over the real protocol that upgrades nothing: it answers an UPGRADE when a test says how it went, and undoes
- * and confirms at once. What was ever delivered to it is kept over reconnects.
+ * An agent that speaks the real protocol but upgrades nothing. The test supplies the result of each UPGRADE; other
+ * commands complete at once. Deliveries are remembered across reconnects.
  */
 export class SimulatedAgent {
   readonly nodeId: string;
@@ -66,7 +66,7 @@ export class SimulatedAgent {
     return this.#isAcknowledged(command);
   }
 
-  /** Undoes what it was told to undo, confirms what it was told to confirm. */
+  /** Completes every rollback and confirmation command. */
   doTheRest(): void {
     for (const command of this.deliveries()) {
       if (command.upgrade?.operation !== Operation.UPGRADE) this.#reply(command, 'completed');

@@ -8,7 +8,7 @@ const ROOT = resolve(import.meta.dirname, '../..');
 const read = (path: string) => readFileSync(join(ROOT, 'deploy/monitoring', path), 'utf8');
 const known = metricLabels();
 
-/** Series of a histogram are told under its name and one of these. */
+/** A histogram's series have its name plus one of these suffixes. */
 const baseOf = (name: string) => (known.has(name) ? name : name.replace(/_(bucket|sum|count)$/, ''));
 
 interface Dashboard {
@@ -21,7 +21,7 @@ const expressions = [
   ...dashboard.panels.flatMap(({ targets }) => targets.map(({ expr }) => [expr, expr] as const)),
 ];
 
-it.each(expressions)('%s asks only for metrics and labels that the control plane tells', (_, expr) => {
+it.each(expressions)('%s uses only metrics and labels that the control plane exports', (_, expr) => {
   const selectors = [...expr.matchAll(/\b(hoodcloud_\w+)(?:\{([^}]*)\})?/g)];
   expect(selectors.length).toBeGreaterThan(0);
   for (const [, name = '', labels = ''] of selectors) {
@@ -40,7 +40,7 @@ it('every metric of the control plane is on the dashboard or in an alert', () =>
   expect([...new Set(asked)]).toEqual(expect.arrayContaining([...known.keys()]));
 });
 
-it('no label is one that grows without end: ids are of active rollouts only, whose series end with them', () => {
+it('no label has unbounded cardinality: ids appear only for active rollouts', () => {
   const ids = [...known].filter(([, labels]) => labels.some((label) => /(^|_)id$/.test(label))).map(([name]) => name);
   expect(ids.sort()).toEqual(['hoodcloud_rollout_node_phase', 'hoodcloud_rollout_progress']);
 });

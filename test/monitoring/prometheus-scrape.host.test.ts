@@ -79,7 +79,7 @@ it('Prometheus scrapes every role of a running control plane', async () => {
   expect(told.sort()).toEqual(ROLES.map((role) => `${role}: up`).sort());
 });
 
-it('Prometheus evaluates every alert rule on what they tell, without an error', async () => {
+it('Prometheus evaluates every alert rule on the scraped metrics without an error', async () => {
   const rules = await until('an evaluation of each rule', async () => {
     const { groups } = await ask<{ groups: { rules: Rule[] }[] }>('rules?type=alert');
     const all = groups.flatMap((group) => group.rules);
@@ -91,7 +91,7 @@ it('Prometheus evaluates every alert rule on what they tell, without an error', 
   expect(rules.length).toBeGreaterThan(5);
 });
 
-it('each role tells of its own process, in names that promtool accepts', async () => {
+it('each role exports process metrics, with names that promtool accepts', async () => {
   const roles = controlPlane;
   if (!roles) throw new Error('no control plane');
   for (const role of ROLES) {

@@ -12,7 +12,7 @@ function promtool(args: readonly string[], input = ''): { status: number | null;
   return { status, output: `${stdout}${stderr}` };
 }
 
-it('promtool check metrics finds nothing in what the control plane tells', async () => {
+it('promtool check metrics finds no problem in the control plane’s metrics', async () => {
   const { status, output } = promtool(['check', 'metrics'], await allMetrics().metrics());
   expect(output).toBe('');
   expect(status).toBe(0);

@@ -8,13 +8,13 @@ import { keepFigures } from '../proofs/keep-figures.ts';
 
 const USAGE = `npm run sim -- [--seed N] [--steps N] [--nodes N]
 npm run sim -- --walk [--orders N] [--faults N]    each with [--keep]
-  --seed N    the same seed and steps give the same run; left out: drawn and printed
-  --steps N   ends after so many steps (default 10000)
+  --seed N    the same seed and steps give the same run; default: random, and printed
+  --steps N   stop after N steps (default 10000)
   --nodes N   nodes of the largest fleet (default 3000)
-  --walk      instead, go to every state of small worlds
-  --orders N  how many orders of people may come on one way (default: as in the tests)
-  --faults N  how many faults may happen on one way (default: as in the tests)
-  --keep      keeps the figures for docs/guarantees.md`;
+  --walk      instead, explore every state of small fleets
+  --orders N  most operator requests on one path (default: as in the tests)
+  --faults N  most faults on one path (default: as in the tests)
+  --keep      save the figures for docs/guarantees.md`;
 
 const options = {
   seed: { type: 'string' },

@@ -14,7 +14,7 @@ export type Behaviour =
   | { readonly kind: 'cut_short'; readonly afterBytes: number; readonly etag?: string }
   /** What a broken proxy answers to a range: a part of the right length and total with other bytes in it. */
   | { readonly kind: 'wrong_part'; readonly etag?: string }
-  /** The length is not told; the body ends with the connection's last chunk. */
+  /** No Content-Length; the body ends with the connection's last chunk. */
   | { readonly kind: 'chunked' }
   /** The right length, one byte in the middle flipped. */
   | { readonly kind: 'wrong_bytes' }

@@ -19,8 +19,8 @@ export const READ_BY_65533 = Buffer.from(
 );
 
 /**
- * Sets extended attributes of a file for a test, by GNU `tar` and `cp`, as Node can't and `setfattr` is on few machines.
- * `system.posix_acl_access` changes the mode too, as everywhere.
+ * Sets extended attributes of a file for a test, by GNU `tar` and `cp`, as Node can't and `setfattr` is on few
+ * machines. `system.posix_acl_access` changes the mode too, as everywhere.
  */
 export async function setExtendedAttributes(path: string, attributes: Readonly<Record<string, Buffer>>): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'hoodcloud-xattr-'));

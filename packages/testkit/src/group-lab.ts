@@ -35,8 +35,9 @@ export class GroupLab {
   }
 
   /**
-   * A group of two nodes whose execution clients are upgraded and proved well, so that the companions have their turn.
-   * @param companion answers the upgrade of a companion, the how many-th it is; `wayBack` their other commands
+   * A group of two nodes whose execution clients are upgraded and healthy, so the companions are next.
+   * @param companion returns the result of a companion's upgrade, given how many came before; `wayBack` handles their
+   * other commands
    */
   async companionsTurn(
     policy: FailurePolicy,
@@ -60,7 +61,7 @@ export class GroupLab {
     return scene;
   }
 
-  /** Orders a control as the API does. */
+  /** Requests a control as the API does. */
   async order(groupId: string, kind: RolloutGroupControlKind, componentIndex?: number): Promise<void> {
     const sources = this.#lab.sources();
     await this.#lab.db
@@ -74,7 +75,7 @@ export class GroupLab {
     return this.#lab.db.selectFrom('rollout_groups').selectAll().where('id', '=', groupId).executeTakeFirstOrThrow();
   }
 
-  /** Rollouts of the components that have begun, in their order. */
+  /** Rollouts of the components that have started, in their order. */
   rollouts(groupId: string) {
     return this.#lab.db
       .selectFrom('rollouts')

@@ -61,7 +61,7 @@ export interface GroupRowParts extends Partial<Insertable<RolloutGroupsTable>> {
   readonly binaries?: readonly string[];
 }
 
-/** A pending group of an execution client and its companion that owns its chain, unless told otherwise. */
+/** A pending group of an execution client and its companion that owns its chain, by default. */
 export async function insertGroup(db: Database, parts: GroupRowParts): Promise<string> {
   const { request = {}, binaries = GROUP_BINARIES, ...columns } = parts;
   const components = binaries.map((name, index) => aComponent(columns.chain_profile_id, index, name, request));

@@ -37,7 +37,7 @@ it('gives each caller a database of its own, migrated once', async () => {
   expect(migrations).toBe(1);
 });
 
-it('makes the template anew when its migration failed half-way', async () => {
+it('recreates the template when its migration failed halfway', async () => {
   const template = 'testkit_half_way';
   const failing = async (url: string) => {
     await query(url, 'create table half (id int)');
@@ -73,7 +73,7 @@ it('keeps every committed row when the server is killed and started again', asyn
   }
 });
 
-it('asks for a password where people’s data is, and keeps it over restarts', async () => {
+it('requires a password on a durable server, and keeps it across restarts', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'hoodcloud-durable-'));
   await chmod(folder, 0o755);
   const server = await PostgresServer.start({ folder, durable: true });

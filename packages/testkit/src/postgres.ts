@@ -16,8 +16,8 @@ export interface TestPostgres {
 }
 
 /**
- * A Postgres of the caller's own, for tests that crash it: `server.kill()`, `server.start()`. What only needs a database
- * takes createTestDatabase, which shares one server.
+ * A Postgres of the caller's own, for tests that crash it: `server.kill()`, `server.start()`. What only needs a
+ * database takes createTestDatabase, which shares one server.
  */
 export async function startTestPostgres(): Promise<TestPostgres> {
   const folder = mkdtempSync(join(tmpdir(), 'hoodcloud-postgres-'));

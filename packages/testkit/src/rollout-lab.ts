@@ -60,7 +60,7 @@ export interface LabScript {
   agent?: (command: LabCommand) => ScriptedAnswer;
   /** Rendered configs of a node; throwing is a template that can't be rendered. Default: none. */
   configs?: (nodeId: string) => readonly RenderedConfig[];
-  /** Reasons for which a proof of health fails; empty passes, null leaves it open. Default: passes. */
+  /** The reasons why a health check fails. An empty list passes (the default), and null leaves it open. */
   health?: (nodeId: string) => readonly Reason[] | null;
 }
 
@@ -75,8 +75,8 @@ const HEARTBEAT_MS = 5_000;
 const SILENT_SINCE = new Date('2020-01-01T00:00:00Z');
 
 /**
- * Workflows, worker, relay and Postgres as in production, with agents and health proofs that a test scripts. What they
- * answer is written to the rows as the gateway and the health reconciler write it.
+ * The real workflows, worker, relay and Postgres, with scripted agents and health checks. Their results are written to
+ * the database as the gateway and the health reconciler would write them.
  */
 export class RolloutLab {
   readonly database: MigratedDatabase;
@@ -107,8 +107,8 @@ export class RolloutLab {
   }
 
   /**
-   * @param options.temporalAddress a server of the caller's own; the shared one when left out
-   * @param options.log what worker and reconcilers write; nowhere when left out
+   * @param options.temporalAddress a server of the caller's own; defaults to the shared one
+   * @param options.log what worker and reconcilers write; discarded by default
    */
   static async open(options: { readonly temporalAddress?: string; readonly log?: Logger } = {}): Promise<RolloutLab> {
     const { log = SILENT_LOG } = options;
@@ -154,7 +154,7 @@ export class RolloutLab {
     };
   }
 
-  /** @param buildId of a versioned worker; unversioned when left out */
+  /** @param buildId of a versioned worker; unversioned by default */
   async startWorker(buildId: string | null = null): Promise<void> {
     const sources = this.sources();
     const worker = await startEngineWorker({
@@ -217,7 +217,7 @@ export class RolloutLab {
     });
   }
 
-  /** Orders a control as the API does. */
+  /** Requests a control as the API does. */
   async order(
     rolloutId: string,
     kind: 'pause' | 'resume' | 'cancel' | 'force' | 'approve_canary' | 'rollback',
@@ -228,7 +228,7 @@ export class RolloutLab {
     });
   }
 
-  /** Orders another attempt on a node as the API does. */
+  /** Requests another attempt on a node as the API does. */
   async retry(rolloutId: string, nodeId: string): Promise<void> {
     await this.db.transaction().execute(async (tx) => {
       await insertControl(tx, rolloutId, 'retry', nodeId);
@@ -302,7 +302,7 @@ export class RolloutLab {
       const found = await look();
       if (found) return found;
       if (Date.now() > end) {
-        throw new Error(`waited ${withinMs} ms in vain for ${typeof what === 'string' ? what : what()}`);
+        throw new Error(`timed out after ${withinMs} ms waiting for ${typeof what === 'string' ? what : what()}`);
       }
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     }
@@ -326,7 +326,7 @@ export class RolloutLab {
     }
   }
 
-  /** Agents send heartbeats all the time; one that doesn't is left out as offline. */
+  /** Agents send heartbeats all the time; one that doesn't is skipped as offline. */
   async #keepOnline(): Promise<void> {
     if (Date.now() - this.#heartbeatsAt < HEARTBEAT_MS) return;
     this.#heartbeatsAt = Date.now();

@@ -17,7 +17,7 @@ export interface NodeRow extends Partial<Insertable<NodesTable>> {
   readonly version?: string;
 }
 
-/** A joined, healthy node with one component `cometbft` and a heartbeat of this moment, unless told otherwise. */
+/** A joined, healthy node with one component `cometbft` and a heartbeat of this moment, by default. */
 export async function insertNode(db: Database, row: NodeRow = {}): Promise<string> {
   const { runningChecksum = checksumOf('a'), runtimeType = 'process', version = 'v1.0.0', ...columns } = row;
   const now = new Date();
@@ -89,7 +89,7 @@ export async function insertRollout(db: Database, row: Partial<Insertable<Rollou
   return id;
 }
 
-/** A node's row in a rollout, pending in batch 0 unless told otherwise. */
+/** A node's row in a rollout, pending in batch 0 by default. */
 export async function insertRolloutNode(
   db: Database,
   rolloutId: string,
@@ -104,7 +104,7 @@ export async function insertRolloutNode(
   return id;
 }
 
-/** A policy that stands, as PUT /policies/KIND/NAME stores it. */
+/** An active policy, as PUT /policies/KIND/NAME stores it. */
 export async function insertPolicy(db: Database, kind: PolicyKind, name: string, spec: object): Promise<void> {
   const whole = json(POLICY_SPECS[kind].parse(spec));
   await db

@@ -5,25 +5,26 @@ const POLL_MS = 50;
 const WITHIN_MS = 300_000;
 
 /**
- * Waits for a condition, never for a duration.
- * @param look answers what was waited for, or null, undefined or false while it isn't there; what it throws is shown at the end
- * @throws Error naming what was waited for
+ * Polls until a condition holds.
+ * @param probe returns the result, or null, undefined or false to keep waiting; its last error becomes the cause
+ * @throws Error that names the condition, on a timeout
  */
 export async function until<T>(
   what: string,
-  look: () => Promise<T | null | undefined | false>,
+  probe: () => Promise<T | null | undefined | false>,
   withinMs = WITHIN_MS,
 ): Promise<T> {
   const end = Date.now() + withinMs;
   for (let trouble: unknown; ; ) {
     try {
-      const found = await look();
+      const found = await probe();
       if (found) return found;
       trouble = undefined;
     } catch (error) {
       trouble = error;
     }
-    if (Date.now() > end) throw new Error(`waited ${withinMs / 1000} s in vain for ${what}`, { cause: trouble });
+    if (Date.now() > end)
+      throw new Error(`timed out after ${withinMs / 1000} s waiting for ${what}`, { cause: trouble });
     await sleep(POLL_MS);
   }
 }

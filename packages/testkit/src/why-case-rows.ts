@@ -13,7 +13,7 @@ import { insertGroup, insertGroupComponents } from './group-rows.ts';
 import { placeHealthHolds } from './health-hold-rows.ts';
 import { checksumOf, insertNode, insertPolicy, insertRollout, insertRolloutNode } from './rows.ts';
 
-/** A case of `WHY_CASES` as it stands in the database. */
+/** A case of `WHY_CASES` as stored in the database. */
 export interface PlacedCase {
   readonly chain: string;
   /** The rollout, node or group that is asked. */
@@ -198,7 +198,7 @@ async function placeBudget({ db, chain }: Placing, budget: BudgetFacts): Promise
   return { id: name, name };
 }
 
-/** A code that the agent tells of a failure of each class. */
+/** An agent error code for each failure class. */
 const ERROR_CODES: Readonly<Record<FailureClass, string>> = {
   artifact: 'artifact_unavailable',
   infrastructure: 'engine_unreachable',
@@ -279,14 +279,14 @@ function commandRow(of: CommandOf, command: CommandFacts) {
   };
 }
 
-/** Another rollout whose attempt is under way on the node. */
+/** Another rollout whose attempt is in progress on the node. */
 async function placeOther({ db, chain }: Placing, nodeId: string): Promise<string> {
   const id = await insertRollout(db, { chain_profile_id: `${chain}-other`, status: 'running' });
   await insertRolloutNode(db, id, nodeId, { status: 'in_progress', attempt_count: 1 });
   return id;
 }
 
-/** A rollout of the same chain that is over, whose agent told how long its steps took. */
+/** A rollout of the same chain that is over, whose agent reported how long its steps took. */
 async function placeEarlierRun(placing: Placing, durations: RolloutWhyCase['earlier']): Promise<void> {
   if (Object.keys(durations).length === 0) return;
   const { db, chain, now } = placing;

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import type { SystemCall } from './strace-log.ts';
 
-/** What a system call did, or tried to do, to files: the kinds that issue and specification name. */
+/** What a system call did, or tried to do, to a file. */
 export type ChangeKind =
   | 'open_for_write'
   | 'write'

@@ -10,10 +10,10 @@ interface Options {
 }
 
 /**
- * The rule that a power cut leaves the old or the new, judged by the order of system calls, since a test host
+ * The rule that a power cut leaves the old or the new, checked from the order of system calls, since a test host
  * keeps its page cache: no file gets its name by a rename before everything in it, and everything below its new folder,
  * is fsynced; and the new name is fsynced by its folder before anything else is renamed or removed.
- * @returns a sentence per violation, in the order of the calls
+ * @returns one message per violation, in the order of the calls
  */
 export function lostByPowerCut(changes: readonly DiskChange[], { isKept }: Options): string[] {
   const disk = new Disk();
@@ -65,7 +65,7 @@ class Disk {
 
   #rename(from: string, to: string): string[] {
     const found = this.unsyncedRenames(`the rename to ${to}`);
-    this.#awaitingFolder.clear(); // each is told once
+    this.#awaitingFolder.clear(); // report each only once
     if (this.#dirty.has(from)) found.push(`${from} was renamed to ${to} before it was fsynced`);
     for (const path of this.#dirty) {
       if (path !== from && isBelow(path, dirname(to))) found.push(`${path} was not fsynced before ${to} got its name`);

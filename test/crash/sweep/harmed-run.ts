@@ -11,7 +11,7 @@ export interface KnownState {
 
 interface Run {
   readonly from: KnownState;
-  /** Null: a release that ends at once, so that the agent goes back. */
+  /** Null for a release that exits at once, so that the agent rolls back. */
   readonly to: KnownState | null;
   readonly order: Release;
 }
@@ -21,7 +21,7 @@ export interface HarmedOutcome {
   readonly installed: KnownState;
   /** The harm was done; otherwise the call did not come in this run, and nothing was tried. */
   readonly happened: boolean;
-  /** Broken rules, a sentence each; none is what a test wants. */
+  /** One message per violated invariant. */
   readonly violations: readonly string[];
 }
 
@@ -29,9 +29,8 @@ export interface HarmedOutcome {
 const MAX_LIVES = 4;
 
 /**
- * Harms one system call of a run, lets the agent come back as its service manager and its control plane do (it is started
- * again, and a command without a result is given again), and judges what the host shows: one release whole, one process,
- * nothing left over, and an outcome that says just that.
+ * Injects a fault into one system call. Then restarts the agent and redelivers any unfinished command, as systemd and
+ * the control plane would. The host must end up on one release, with one process, no leftovers and a matching result.
  */
 export async function runHarmed(host: SweepHost, run: Run, harmed: HarmedCall): Promise<HarmedOutcome> {
   await host.forgetRuns();
@@ -45,7 +44,7 @@ export async function runHarmed(host: SweepHost, run: Run, harmed: HarmedCall): 
   }
   const told = outcomesOf(lives);
   if (result?.outcome === 'OUTCOME_FAILED_ROLLBACK') {
-    // a disk that refuses an undo needs a person; told so, and given the order again, the agent finishes it
+    // A rollback that failed on a disk error needs an operator. The agent finishes it on the next request.
     lives.push(await host.drive(host.order(run.order, 'COMPENSATE')));
     result = resultOf(lives, 'COMPENSATE');
   }
@@ -71,7 +70,7 @@ async function judge(
   const wanted = result?.outcome === 'OUTCOME_COMPLETED' && to !== null ? to : from;
   const endings = to === null ? ['OUTCOME_ROLLED_BACK'] : ['OUTCOME_COMPLETED', 'OUTCOME_ROLLED_BACK'];
   if (!endings.includes(result?.outcome ?? '')) violations.push(`it ended ${result?.outcome ?? 'without a result'}`);
-  if (told.length > 1) violations.push(`it told different outcomes: ${told.join(', ')}`);
+  if (told.length > 1) violations.push(`it reported different outcomes: ${told.join(', ')}`);
   const last = lives.at(-1);
   if (last?.code !== 0) violations.push(`the agent ended with ${last?.code} when it came back`);
   violations.push(...(await host.openOperations()).map((open) => `${open} is open still`));

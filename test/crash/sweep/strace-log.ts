@@ -15,7 +15,7 @@ const CALL = /^(\w+)\((.*)\) += (.+)$/;
 
 /**
  * Reads the log of `strace -f -y -o FILE`. A call that another thread's line interrupted is put together again and
- * stands where it ended; signals and exits are left out.
+ * is listed where it returned. Signals and exits are ignored.
  */
 export function parseStraceLog(log: string): SystemCall[] {
   const begun = new Map<number, string>();

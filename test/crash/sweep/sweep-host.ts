@@ -28,7 +28,7 @@ export interface DriveOutcome {
   readonly code: number;
 }
 
-/** The part of a `CommandResult` that is judged. */
+/** The fields of a `CommandResult` that are checked. */
 export interface ToldResult {
   readonly commandId: string;
   readonly outcome: string;
@@ -127,7 +127,7 @@ export class SweepHost {
     return { results: results.map((line) => JSON.parse(line)), said: `${stderr}${stdout}`, code };
   }
 
-  /** Runs the agent's process once, harmed as `strace` is told; `happened`: the call that was meant did come. */
+  /** Runs the agent once with a fault injected by `strace`. `happened` says whether the call occurred. */
   async harm(command: JsonValue, strace: readonly string[]): Promise<DriveOutcome & { readonly happened: boolean }> {
     const outcome = await this.drive(command, strace);
     const log = await readFile(join(this.host.root, LOG), 'utf8');

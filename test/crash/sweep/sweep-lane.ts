@@ -17,8 +17,8 @@ const TRIES = 5;
 const matters = (path: string) =>
   /^\/(etc|opt|var|run\/systemd)\//.test(path) && !/^\/var\/log\/|\/\.?images\.json/.test(path);
 /**
- * What a power cut must not lose: not what the kernel keeps in memory anyway, and not a backup that is being removed. One
- * that is half removed is none.
+ * What a power cut must not lose: not what the kernel keeps in memory anyway, and not a backup that is being removed.
+ * One that is half removed is none.
  */
 const isNeeded = (path: string) => !/^\/(proc|dev|sys|run)\/|\/\.upgrade-backup\/kept-/.test(path);
 
@@ -32,7 +32,7 @@ export interface SweepReport {
   readonly harms: number;
   readonly runs: number;
   readonly seconds: number;
-  /** What a power cut would lose, a sentence each. */
+  /** What a power cut would lose, one message each. */
   readonly lost: readonly string[];
   /** Harms after which a rule was broken, each with what was seen. */
   readonly broken: readonly string[];

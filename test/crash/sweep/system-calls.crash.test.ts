@@ -91,7 +91,7 @@ describe.skipIf(!dockerAvailable())('every mutating system call of the agent', (
     };
 
     it.each(DIRECTIONS)(
-      'of an %s is in an order that survives a power cut: fsync, rename, fsync of the folder',
+      'of an %s is in an order that survives a power cut: fsync, rename, fsync of the directory',
       {
         timeout,
       },
@@ -103,7 +103,7 @@ describe.skipIf(!dockerAvailable())('every mutating system call of the agent', (
     );
 
     it.each(DIRECTIONS)(
-      'of an %s may be its last, or be refused: all old or all new, nothing left over, told as it is',
+      'of an %s may be its last, or be refused: all old or all new, no leftovers, reported correctly',
       {
         timeout,
       },

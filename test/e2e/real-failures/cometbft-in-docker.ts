@@ -47,8 +47,8 @@ export async function cometbftInDocker(
     },
   });
   await until('the validator to make blocks', async () => (await height(rpcUrl)) >= 2);
-  // Data that were never opened again have no table, as no old validator's: v1.0.1 takes them for its own and ruins them
-  // before it panics. It refuses those with a table and leaves them byte for byte as they are; one restart writes one.
+  // A database that was never reopened has no table file, unlike that of any real validator. v1.0.1 corrupts such a
+  // database before it panics, but leaves one with a table file untouched. One restart writes the table file.
   await place.engine.getContainer('cometbft').restart();
   await until('the validator to make blocks again', async () => (await height(rpcUrl)) >= 5);
   await until('its application to have a table', async () =>

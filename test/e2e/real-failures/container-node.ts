@@ -4,7 +4,7 @@ import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
 import type Docker from 'dockerode';
 import type { RealNode } from './real-node.ts';
 
-/** A lab host and its engine. */
+/** A lab host and its Docker daemon. */
 export interface DockerHost {
   readonly host: Host;
   readonly engine: Docker;
@@ -29,11 +29,13 @@ interface ContainerPlan {
     readonly stopSignal: string;
   };
   readonly metricsUrl: (host: Host) => string;
-  /** Fills the volume before the first start; `folder` is its place on the host. */
+  /** Fills the volume before the first start; `folder` is its path on the host. */
   readonly fill?: (host: Host, folder: string) => Promise<void>;
 }
 
-/** A host with an engine of its own and the node's container, started as `docker run -d --restart unless-stopped` does. */
+/**
+ * A host with its own Docker daemon and the node's container, started as `docker run -d --restart unless-stopped` does.
+ */
 export async function containerNode(
   { host, engine }: DockerHost,
   plan: ContainerPlan,

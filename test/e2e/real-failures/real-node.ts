@@ -2,7 +2,7 @@ import type { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
 import type { OfferedVersion, RealChain, RealVersion } from '../stack/real-chain.ts';
 
-/** What a chain's data show from outside: must be kept, whatever is done to the node. */
+/** The chain data that must survive whatever happens to the node. */
 export interface ChainState {
   readonly height: number;
   /** The state that a rewound or wiped database would lose: balances, the hash of an old block. */
@@ -22,7 +22,7 @@ export interface RealNode {
   readonly component: object;
   /** Reads height and state; `atBlock` says of which old block. @throws while the node doesn't answer */
   look(atBlock?: number): Promise<ChainState>;
-  /** What the refused release writes before it ends: the operator must read it. */
+  /** What the failing release logs before it exits, which must reach the operator. */
   readonly refusal: RegExp;
   /** SHA-256 of what runs, or digest of the image that the container runs. */
   runs(): Promise<string>;

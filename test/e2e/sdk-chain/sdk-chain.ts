@@ -82,8 +82,8 @@ export class SdkChain {
   }
 
   /**
-   * Seconds from the vote for the fork's block, on which the old binary halts, to the vote for the next block. They are read
-   * from the chain: a block's time is the median time of the votes for the block before it.
+   * Seconds from the vote for the fork's block, on which the old binary halts, to the vote for the next block. They are
+   * read from the chain: a block's time is the median time of the votes for the block before it.
    */
   async secondsHalted(fork: number): Promise<number> {
     await this.untilHeight(fork + 2);

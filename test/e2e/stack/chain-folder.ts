@@ -13,7 +13,7 @@ export interface ChainOptions {
   readonly runtimeType?: 'process' | 'docker';
 }
 
-/** Writes a chain's profile and runtime file into the folder of chains. */
+/** Writes a chain's profile and runtime file into the config directory. */
 export function writeChain(configDir: string, chain: string, options: ChainOptions): void {
   const folder = join(configDir, chain);
   mkdirSync(join(folder, 'templates'), { recursive: true });
@@ -43,7 +43,7 @@ export function writeChain(configDir: string, chain: string, options: ChainOptio
   );
 }
 
-/** Fields of a manifest that a test wants otherwise; a value of undefined leaves the field out. */
+/** Manifest fields that a test overrides. An undefined value omits the field. */
 export type ManifestFields = Readonly<Record<string, unknown>>;
 
 /** The manifest that offers a release at an address. */

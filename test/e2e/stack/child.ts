@@ -4,7 +4,7 @@ import { closeSync, openSync, readFileSync } from 'node:fs';
 const STOP_MS = 60_000;
 const LOG_LINES = 25;
 
-/** A program of the product as a child process: started, killed and started again as a test wants. Its log is kept. */
+/** A child process that a test can start, kill and restart. Its log is kept. */
 export class Child {
   readonly name: string;
   readonly #command: readonly [string, ...string[]];
@@ -40,7 +40,7 @@ export class Child {
   }
 
   start(): void {
-    if (this.#process) throw new Error(`${this.name} runs already`);
+    if (this.#process) throw new Error(`${this.name} is already running`);
     const log = openSync(this.#logFile, 'a');
     const [program, ...args] = this.#command;
     const child = spawn(program, args, { env: this.#env, stdio: ['ignore', log, log] });
@@ -56,13 +56,13 @@ export class Child {
     });
   }
 
-  /** As a crash: nothing is said, nothing is given back. */
+  /** Sends SIGKILL, as in a crash. */
   async kill(): Promise<void> {
     this.#process?.kill('SIGKILL');
     await this.#ended;
   }
 
-  /** In order; by force when it takes longer than a minute. */
+  /** Stops it gracefully, or kills it after a minute. */
   async stop(): Promise<void> {
     this.#process?.kill('SIGTERM');
     const timer = setTimeout(() => this.#process?.kill('SIGKILL'), STOP_MS);

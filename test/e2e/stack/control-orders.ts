@@ -2,20 +2,20 @@ import { CONTROL_LEGAL_IN, ROLLOUT_CONTROLS, type RolloutControlKind } from '@ho
 import type { RolloutStatus } from '@hoodcloud/domain/rollout-status';
 import type { Stack } from './stack.ts';
 
-/** Where hoodctl and the API name a control otherwise than the rows do. */
+/** Controls whose name in hoodctl and the API differs from the stored one. */
 const NAMES: Readonly<Partial<Record<RolloutControlKind, string>>> = { approve_canary: 'approve' };
 const OF_A_NODE: readonly RolloutControlKind[] = ['retry', 'skip'];
 
-/** What came of ordering a control in a status. */
+/** The result of sending a control in a status. */
 export interface Ordered {
   readonly control: RolloutControlKind;
   readonly status: RolloutStatus;
   readonly taken: boolean;
-  /** Code of the refusal; null when it was taken. */
+  /** The error code, or null if the control was accepted. */
   readonly code: string | null;
 }
 
-/** Orders controls through hoodctl and remembers every answer. */
+/** Sends controls through hoodctl and records every result. */
 export class ControlOrders {
   readonly seen: Ordered[] = [];
   readonly #stack: Stack;
@@ -24,7 +24,7 @@ export class ControlOrders {
     this.#stack = stack;
   }
 
-  /** Orders a control that must be taken. @throws HoodctlFailed with what the operator saw */
+  /** Sends a control that must be accepted. @throws HoodctlFailed with the output */
   async order(id: string, control: RolloutControlKind, node?: string): Promise<void> {
     const { status } = await this.#stack.rollout(id);
     await this.#stack.plane.hoodctl.does(...wordsFor(id, control, node), '--reason', 'the test says so');
@@ -32,8 +32,8 @@ export class ControlOrders {
   }
 
   /**
-   * Asks by hoodctl for every control whether it would be taken now (`start`, which has no dry run, only where it must be
-   * refused), and the API itself: what hoodctl says and the status 409 must agree.
+   * Dry-runs every control through both hoodctl and the API, and checks that they agree. `start` has no dry run, so it
+   * is tried only where it must be rejected.
    */
   async probe(id: string, node: { readonly name: string; readonly id: string }): Promise<Ordered[]> {
     const { status } = await this.#stack.rollout(id);

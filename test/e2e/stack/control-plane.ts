@@ -21,15 +21,15 @@ export interface ControlPlaneOptions {
   readonly temporalAddress: string;
   /** Where api and gateway listen: loopback, or an address that a lab's hosts reach. */
   readonly bind?: string;
-  /** How often agents report; 5 when left out, as in production. */
+  /** The heartbeat interval. Defaults to 5, as in production. */
   readonly heartbeatSeconds?: number;
   /** Further settings of every role. */
   readonly env?: NodeJS.ProcessEnv;
-  /** Another one of the same database and Temporal: a second instance of each role beside its own, with its chains. */
+  /** Another control plane whose database, Temporal and chains this one shares, as a second instance of each role. */
   readonly beside?: ControlPlane;
 }
 
-/** The four roles as child processes, with a folder of chains and an operator's key. */
+/** The four roles as child processes, with a config directory and an operator's key. */
 export class ControlPlane {
   readonly url: string;
   /** host:port for agents. */
@@ -145,7 +145,7 @@ export class ControlPlane {
       if (!child.running) return true;
       return (await fetch(readyUrl)).ok;
     });
-    if (!child.running) throw new Error(`the ${name} ended at its start:\n${child.logTail()}`);
+    if (!child.running) throw new Error(`the ${name} exited at startup:\n${child.logTail()}`);
   }
 
   #of(name: Role): { readonly child: Child; readonly readyUrl: string } {

@@ -10,7 +10,7 @@ export interface FileFootprint {
   readonly modified: string;
 }
 
-/** Every file below the folders: content, mode, owner and time. A left-over of an upgrade shows as one file too many. */
+/** The content, mode, owner and time of every file in the directories. A leftover shows as an extra file. */
 export function footprintOf(...folders: string[]): Record<string, FileFootprint> {
   const entries = folders.flatMap((folder) =>
     readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => join(folder, name)),

@@ -7,10 +7,10 @@ export interface CliAnswer {
   readonly stderr: string;
 }
 
-/** A command line ended otherwise than the test needs; the message carries what the operator saw. */
+/** A command exited unexpectedly. The message includes its output. */
 export class HoodctlFailed extends Error {
   constructor(words: readonly string[], { code, stdout, stderr }: CliAnswer) {
-    super(`hoodctl ${words.join(' ')} ended with ${code}:\n${stdout}${stderr}`);
+    super(`hoodctl ${words.join(' ')} exited with ${code}:\n${stdout}${stderr}`);
   }
 }
 
@@ -26,7 +26,7 @@ export class Hoodctl {
     this.#env = { ...process.env, HOODCLOUD_URL: to.url, HOODCLOUD_API_KEY: to.apiKey, NO_COLOR: '1' };
   }
 
-  /** Runs a command line and answers what it showed, whatever its exit code. */
+  /** Runs a command and returns its output, whatever its exit code. */
   run(...words: string[]): Promise<CliAnswer> {
     const [program, script] = this.#command;
     return new Promise((resolve, reject) => {
@@ -47,14 +47,14 @@ export class Hoodctl {
     return answer.stdout;
   }
 
-  /** The answer as data; 3 (a person is needed) and 1 (a rollout failed) are answers too. @throws HoodctlFailed */
+  /** Returns the JSON output, which exit codes 3 (needs an operator) and 1 (failed) also have. @throws HoodctlFailed */
   async asks<Answer>(...words: string[]): Promise<Answer> {
     const answer = await this.run(...words, '--output', 'json');
     if (answer.stdout === '') throw new HoodctlFailed(words, answer);
     return JSON.parse(answer.stdout) as Answer;
   }
 
-  /** What hoodctl would ask, without a process for each of a test's many looks. @throws Error with the problem */
+  /** Calls the API directly, to avoid a process for every poll. @throws Error with the problem body */
   async get<Answer>(path: string): Promise<Answer> {
     const response = await fetch(`${this.#to.url}/api/v1${path}`, {
       headers: { authorization: `Bearer ${this.#to.apiKey}` },

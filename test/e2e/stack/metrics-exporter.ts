@@ -4,13 +4,10 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 
-/** A node that has written no block for so long answers nothing, as one that is down. */
+/** A node that has written no block for this long is treated as down. */
 const SILENT_MS = 30_000;
 
-/**
- * What exporters do for real nodes that have no metrics page of their own: answers each tiny node's height in
- * Prometheus' format from what the node itself wrote last.
- */
+/** A Prometheus exporter for tiny nodes. It serves the height that each node last wrote. */
 export class MetricsExporter {
   readonly #server: Server;
 

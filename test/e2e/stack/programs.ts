@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { bundledProgram } from '@hoodcloud/testkit/bundled-program';
 import { controlPlaneProgram } from '../../../tools/build/build-controlplane.mjs';
 
-/** The product's programs as they are shipped: what is tested is what operators run, and it starts faster than from source. */
+/** The bundled programs, as shipped: the tests run what operators run, and they start faster than from source. */
 export interface Programs {
   readonly hoodcloud: readonly [string, string];
   readonly hoodctl: readonly [string, string];

@@ -7,7 +7,7 @@ export interface RealChain {
   readonly binary: string;
   readonly runtimeType: 'systemd' | 'docker';
   readonly health: Readonly<Record<string, string | number>>;
-  /** The profile's `quorum`; left out: none is guarded. */
+  /** The profile's `quorum`. Without it there is no quorum guard. */
   readonly quorum?: Readonly<Record<string, string>>;
 }
 
@@ -21,11 +21,11 @@ export interface RealVersion {
 /** A version that nodes can be upgraded to: a file at an address, or an image by `name@sha256:…`. */
 export interface OfferedVersion extends RealVersion {
   readonly url: string;
-  /** The version is inside an archive, whose checksum is then the one above; told by platform, as one manifest for all. */
+  /** The binary's path in an archive. The checksum is then the archive's, and the manifest lists it by platform. */
   readonly member?: string;
   /** By default its version. */
   readonly upgradeId?: string;
-  /** Steps of the vendor, as a manifest says them. */
+  /** The manifest's hooks. */
   readonly hooks?: readonly object[];
 }
 
@@ -48,7 +48,7 @@ export async function writeRealChain(
   }
 }
 
-/** Writes the chain's runtime file anew: `budgets` are those that differ from the specification's. */
+/** Rewrites the chain's runtime file. `budgets` holds the timeouts that differ from the defaults. */
 export async function writeRuntime(
   configDir: string,
   { id, runtimeType }: Pick<RealChain, 'id' | 'runtimeType'>,
@@ -64,7 +64,7 @@ function profile({ id, binary, runtimeType, health, quorum }: RealChain, running
     chain_profile_id: id,
     node_types: [NODE_TYPE],
     binaries: [{ name: binary, artifact_kind: artifactKind, known_versions: [known] }],
-    // life signs wanted of a node before it counts, short enough for a test (D4c wants ten seconds in production)
+    // Short enough for a test. Production should use at least ten seconds.
     health: { health_wait_seconds: 6, stable_seconds: 3, ...health },
     ...(quorum && { quorum }),
   };

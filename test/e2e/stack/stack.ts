@@ -13,7 +13,9 @@ import type { Stores } from './stores.ts';
 import { NODE_TYPE, TinyHost } from './tiny-host.ts';
 import type { TinyRelease } from './tiny-release.ts';
 
-/** Everything that runs in an end-to-end test on loopback: the four roles, real agents with tiny nodes, release files. */
+/**
+ * Everything that runs in an end-to-end test on loopback: the four roles, real agents with tiny nodes, release files.
+ */
 export class Stack {
   readonly plane: ControlPlane;
   readonly artifacts: ArtifactServer;
@@ -37,11 +39,11 @@ export class Stack {
     this.#stores = parts.stores;
   }
 
-  /** @param stores given to the stack, which ends them */
+  /** @param stores the stack takes ownership and disposes of them */
   static async open(stores: Stores): Promise<Stack> {
     const programs = await bundlePrograms();
     const [plane, artifacts, exporter] = await Promise.all([
-      ControlPlane.start({ programs, ...stores, heartbeatSeconds: 2 }), // a tiny node has nothing to say that takes longer
+      ControlPlane.start({ programs, ...stores, heartbeatSeconds: 2 }), // keeps the tests short
       ArtifactServer.listen(),
       MetricsExporter.listen(),
     ]);
@@ -56,7 +58,7 @@ export class Stack {
     return host;
   }
 
-  /** Hosts that have joined, run the release, and are known to: online, healthy, with a version. */
+  /** Starts hosts on the release and waits until each is online and healthy, with a known version. */
   async fleet(chain: string, size: number, release: TinyRelease): Promise<TinyHost[]> {
     const hosts = Array.from({ length: size }, () => this.bareHost(chain));
     await Promise.all(
@@ -92,7 +94,7 @@ export class Stack {
     return (JSON.parse(await this.plane.hoodctl.does('rollout', 'create', ...words)) as RolloutDetail).id;
   }
 
-  /** Asks the API itself, for the many looks of a test; what a person orders goes through hoodctl. */
+  /** Calls the API directly, for polling. Operator actions go through hoodctl. */
   async get<Answer>(path: string): Promise<Answer> {
     return this.plane.hoodctl.get<Answer>(path);
   }

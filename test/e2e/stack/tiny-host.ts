@@ -15,7 +15,7 @@ export const BINARY = 'tinynode';
 export const NODE_TYPE = 'validator';
 
 export interface TinyHostParts {
-  /** Where agents join, by TLS when `authority` names the PEM file that they trust, and how operators ask. */
+  /** The gateway and the CLI. Agents use TLS when `authority` names a CA file. */
   readonly plane: { readonly gateway: string; readonly hoodctl: Hoodctl; readonly authority?: string };
   readonly programs: Programs;
   readonly exporter: MetricsExporter;
@@ -23,7 +23,9 @@ export interface TinyHostParts {
   readonly folder: string;
 }
 
-/** A folder that stands for a host: the node's program, config and data, the agent's file and state, and a real agent. */
+/**
+ * A directory that simulates a host: the node's binary, config and data, and a real agent with its config and state.
+ */
 export class TinyHost {
   readonly name: string;
   readonly chain: string;
@@ -119,7 +121,7 @@ export class TinyHost {
     writeFileSync(join(this.dataDir, 'slow'), '');
   }
 
-  /** The node was told to stop and hasn't ended yet. */
+  /** The node is stopping and has not exited yet. */
   isClosing(): boolean {
     return existsSync(join(this.dataDir, 'closing'));
   }
@@ -128,7 +130,7 @@ export class TinyHost {
     writeFileSync(join(this.dataDir, 'may-stop'), '');
   }
 
-  /** Ends agent, node and supervisor, and waits for each. */
+  /** Stops the agent, the node and its supervisor, and waits for each. */
   async dispose(): Promise<void> {
     await this.agent.stop();
     this.stopAtLast();
@@ -137,7 +139,7 @@ export class TinyHost {
     }
   }
 
-  /** What is held down by an unsettled attempt refuses an operator's stop. */
+  /** `stop-node` is rejected while an unfinished attempt holds the node, so signal the processes directly. */
   #endSupervisor(): void {
     const state = JSON.parse(readFileSync(join(this.root, 'state', 'process', BINARY, 'state.json'), 'utf8'));
     for (const pid of [state.supervisor?.pid, state.child?.pid]) {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 
-/** How a release of the tiny node behaves: it ends at once, or three blocks after each start, or makes no block at all. */
+/** A release runs normally, exits at once, exits three blocks after each start, or produces no blocks. */
 export type TinyBehaviour = 'runs' | 'crashes' | 'loops' | 'stalls';
 
 export interface TinyRelease {
@@ -13,7 +13,8 @@ export interface TinyRelease {
 
 /**
  * A real executable of some hundred kilobytes with a hash of its own: the machine's shell with a last line that names
- * version and behaviour, so that `/proc/<pid>/exe` is the release itself. Nothing is compiled. It runs TINY_NODE_SCRIPT.
+ * version and behaviour, so that `/proc/<pid>/exe` is the release itself. Nothing is compiled. It runs
+ * TINY_NODE_SCRIPT.
  */
 export function tinyRelease(version: string, behaviour: TinyBehaviour = 'runs'): TinyRelease {
   return releaseOf(version, Buffer.concat([readFileSync('/bin/sh'), Buffer.from(`\n${version} ${behaviour}\n`)]));
@@ -24,9 +25,9 @@ export function releaseOf(version: string, content: Buffer): TinyRelease {
 }
 
 /**
- * A node of an imaginary chain. Its arguments are its data folder and its config. It makes a block a second
- * (`height`), notes each of its starts and stops with the version that ran (`starts`, `stops`: the host's own journal),
- * refuses a config with the word `refused`, and, while a file `slow` lies there, stops only when a file `may-stop` does.
+ * A node of an imaginary chain. Its arguments are its data folder and its config. It makes a block a second (`height`),
+ * notes each of its starts and stops with the version that ran (`starts`, `stops`: the host's own journal), refuses a
+ * config with the word `refused`, and, while a file `slow` lies there, stops only when a file `may-stop` does.
  */
 export const TINY_NODE_SCRIPT = `
 data=$1

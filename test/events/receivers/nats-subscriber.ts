@@ -1,4 +1,6 @@
-/** A program of its own: prints every event of a JetStream stream as a line, across restarts of the server. `URL STREAM` */
+/**
+ * A program of its own: prints every event of a JetStream stream as a line, across restarts of the server. `URL STREAM`
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AckPolicy, jetstream, jetstreamManager } from '@nats-io/jetstream';
 import { connect } from '@nats-io/transport-node';

@@ -2,8 +2,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * Writes the file of channels with one webhook for all events, to a receiver at this port of loopback. Its secret is in the
- * variable HOOK_SECRET of the control plane.
+ * Writes the file of channels with one webhook for all events, to a receiver at this port of loopback. Its secret is in
+ * the variable HOOK_SECRET of the control plane.
  * @returns where the file is
  */
 export function writeWebhookChannel(folder: string, port: number): string {

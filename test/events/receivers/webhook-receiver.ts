@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage } from 'node:http';
 import { printEvent } from './print-event.ts';
 
 const TOLERANCE_S = 300;
-/** So many requests it is overloaded: what it refuses must come again, before anything else. */
+/** This request gets a 503. Its event must be delivered again before any other. */
 const OVERLOADED_AT = 60;
 
 const [port = '', secret = ''] = process.argv.slice(2);

@@ -12,12 +12,12 @@ export type CometbftRelease = (typeof COMETBFT_RELEASES)[number];
 /** v0.38.21 itself reports 0.38.19. */
 export type CometbftBinary = ChainBinary<CometbftRelease>;
 
-/** Makes sure of one release. @throws BuildError when Go is missing or the build fails */
+/** Builds one release unless it is cached. @throws BuildError when Go is missing or the build fails */
 export function ensureCometbft(release: CometbftRelease, options?: EnsureOptions): Promise<CometbftBinary> {
   return ensureBinary(COMETBFT, release, options);
 }
 
-/** Makes sure of several releases. @throws BuildError when Go is missing or a build fails */
+/** Builds the releases that are not cached. @throws BuildError when Go is missing or a build fails */
 export function ensureCometbftReleases<Release extends CometbftRelease>(
   releases: readonly Release[],
   options?: EnsureOptions,

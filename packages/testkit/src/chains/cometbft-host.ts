@@ -32,7 +32,9 @@ KillSignal=SIGTERM
 WantedBy=multi-user.target
 `;
 
-/** Installs a validator as operators do: a user of its own, an enabled unit, keys readable by that user. Not started. */
+/**
+ * Installs a validator as operators do: a user of its own, an enabled unit, keys readable by that user. Not started.
+ */
 export async function installCometbft(host: Host, validator: Validator, binary: string): Promise<void> {
   const { home, user, unit } = COMETBFT_ON_HOST;
   await host.sh(`useradd --system --home-dir ${home} --shell /usr/sbin/nologin ${user}`);

@@ -1,7 +1,7 @@
 /** What a CometBFT node says of itself. */
 export interface CometbftStatus {
   readonly height: number;
-  /** False says little: it turns false before the tip (decision D4a). */
+  /** False means little, because it turns false before the node reaches the tip. */
   readonly catchingUp: boolean;
   readonly votingPower: number;
   readonly address: string;

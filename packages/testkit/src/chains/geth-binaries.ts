@@ -6,12 +6,12 @@ const GETH: GoProgram = {
   buildSeconds: 140,
 };
 
-/** v1.17.10 can't open the database of v1.16.9 before a step by hand; v1.16.9 goes on with it untouched. */
+/** v1.17.10 cannot open a v1.16.9 database without a manual step. v1.16.9 can still use it after that failure. */
 export const GETH_RELEASES = ['v1.16.9', 'v1.17.10'] as const;
 export type GethRelease = (typeof GETH_RELEASES)[number];
 export type GethBinary = ChainBinary<GethRelease>;
 
-/** Makes sure of both releases. @throws BuildError when Go is missing or a build fails */
+/** Builds both releases unless they are cached. @throws BuildError when Go is missing or a build fails */
 export function ensureGethReleases(): Promise<Record<GethRelease, GethBinary>> {
   return ensureBinaries(GETH, GETH_RELEASES);
 }

@@ -40,7 +40,7 @@ export interface EnsureOptions {
   /** Called when a state begins, and every second of a build. */
   readonly onProgress?: (progress: BuildProgress) => void;
   readonly signal?: AbortSignal;
-  /** Leaves the processors to whoever wants them: for a build beside a chain that lives. */
+  /** Builds at low priority, so that a running chain is not slowed down. */
   readonly inBackground?: boolean;
 }
 
@@ -60,7 +60,7 @@ export async function goAvailable(): Promise<boolean> {
 }
 
 /**
- * Makes sure of one release: takes it from the cache when it runs, else builds it with `go install` and renames it in.
+ * Returns a release from the cache if it runs, or builds it with `go install`.
  * @throws BuildError when Go is missing or the build fails
  */
 export async function ensureBinary<Release extends string>(
@@ -85,7 +85,7 @@ export async function ensureBinary<Release extends string>(
   return { release, path, sha256: await sha256Of(path) };
 }
 
-/** Makes sure of several releases, one after the other: a build uses every core by itself. */
+/** Builds releases one at a time, because each build uses every core. */
 export async function ensureBinaries<Release extends string>(
   program: GoProgram,
   releases: readonly Release[],

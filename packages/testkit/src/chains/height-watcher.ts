@@ -10,8 +10,8 @@ export interface HeightReport {
   /** The smallest number of nodes that answered at one moment. */
   readonly fewestUp: number;
   /**
-   * The longest time without a new height that began when fewer nodes than make blocks answered; 0 when it never came to that.
-   * Counted from the moment that was seen, so never too long.
+   * The longest time without a new height that began when fewer nodes than make blocks answered; 0 when it never came
+   * to that. Counted from the moment that was seen, so never too long.
    */
   readonly longestHaltMs: number;
 }
@@ -38,8 +38,8 @@ export class TipRecord {
   }
 
   /**
-   * One node's answer, `undefined` when it gave none. Nodes count as down only once one of them has answered, and none whose
-   * first answer is still awaited.
+   * One node's answer, `undefined` when it gave none. Nodes count as down only once one of them has answered, and none
+   * whose first answer is still awaited.
    */
   observe(node: number, height: number | undefined, atMs: number): void {
     if (height === undefined) this.#silent.add(node);

@@ -38,7 +38,8 @@ const FORKD: GoProgram = {
 };
 
 /**
- * Builds releases of the test chain, or takes them from the cache. Only the first one is compiled; each further one is linked.
+ * Builds releases of the test chain, or takes them from the cache. Only the first one is compiled; each further one is
+ * linked.
  * @throws BuildError when Go is missing or a build fails
  */
 export function ensureSdkReleases<Release extends SdkRelease>(

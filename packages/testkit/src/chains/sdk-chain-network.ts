@@ -39,8 +39,8 @@ export class SdkNetwork {
   }
 
   /**
-   * Broadcasts an upgrade proposal and every validator's vote for it. Voting lasts one second, so the chain has to be paused
-   * meanwhile: then one block takes all of these transactions, however slow the machine is.
+   * Broadcasts an upgrade proposal and every validator's vote for it. Voting lasts one second, so the chain has to be
+   * paused meanwhile: then one block takes all of these transactions, however slow the machine is.
    */
   async proposeUpgrade(name: string, height: number): Promise<void> {
     const plan = { name, height: String(height) };

@@ -5,15 +5,15 @@ import type { HostLab } from '../host-lab/host-lab.ts';
 import { HostLabError } from '../host-lab/lab-command.ts';
 import type { Host } from '../host-lab/lab-host.ts';
 
-/** Where the engine listens inside the host, as on any Debian. */
+/** Where Docker listens inside the host, as on any Debian. */
 export const ENGINE_SOCKET = '/run/docker.sock';
 
 /**
- * Gives a lab host a Docker engine of its own: Debian's docker.service and containerd under the host's systemd, with the
- * host's network, so that containers end with the host and nothing of them reaches the machine. Enabled: it comes back
- * with the host after a power cut, and then honours restart policies. Registries in the lab's network need no TLS.
- * @param options.limits on a machine with cgroups v1 too the engine enforces and remembers limits (memory, CPU, pids).
- *   Hosts have only the v2 tree, which holds no controllers there: without this the engine drops limits with a warning.
+ * Starts Debian's Docker and containerd under a lab host's systemd and in its network, so that containers stop with the
+ * host and never affect the machine. The unit is enabled, so it starts again after a power cut and applies restart
+ * policies. Registries in the lab's network need no TLS.
+ * @param options.limits makes Docker enforce memory, CPU and pid limits on a machine with cgroups v1. Lab hosts see
+ * only the v2 tree, which has no controllers there, so Docker would drop the limits with a warning.
  */
 export async function startEngine(
   lab: HostLab,
@@ -34,7 +34,7 @@ async function hasControllersV1(): Promise<boolean> {
 }
 
 /**
- * The engine and the containerd that it then starts itself see the machine's v1 controllers, in a mount namespace of
+ * Docker and the containerd that it then starts itself see the machine's v1 controllers, in a mount namespace of
  * their own; its groups are named after the host, so that the lab finds and removes them.
  */
 async function giveControllers(lab: HostLab, host: Host): Promise<void> {
@@ -55,14 +55,14 @@ done </proc/cgroups`;
 }
 
 /**
- * A client of the host's engine for use on the machine; resolves when the engine answers. Ask anew after a boot.
+ * A client of the host's Docker, for use on the machine. Resolves when Docker responds. Call it again after a boot.
  * @throws HostLabError when it doesn't answer within a minute
  */
 export async function engineOf(host: Host): Promise<Docker> {
   return answering(host, new Docker({ socketPath: await engineSocketOnMachine(host) }));
 }
 
-/** The engine, once it answers. */
+/** Waits until Docker responds. */
 export async function answering(host: Host, engine: Docker): Promise<Docker> {
   let cause: unknown;
   for (const until = Date.now() + 60_000; Date.now() < until; await sleep(20)) {
@@ -73,12 +73,12 @@ export async function answering(host: Host, engine: Docker): Promise<Docker> {
       cause = error;
     }
   }
-  throw new HostLabError(`${host.name}: its engine does not answer: ${String(cause)}`);
+  throw new HostLabError(`${host.name}: Docker does not respond: ${String(cause)}`);
 }
 
-/** The engine's socket as a path of the machine; it changes with each boot of the host. */
+/** Docker's socket as a path of the machine; it changes with each boot of the host. */
 export async function engineSocketOnMachine(host: Host): Promise<string> {
   const pid = await host.pid();
-  if (pid === undefined) throw new HostLabError(`${host.name} has no power, so no engine runs there`);
+  if (pid === undefined) throw new HostLabError(`${host.name} has no power, so Docker is not running`);
   return `/proc/${pid}/root${ENGINE_SOCKET}`;
 }

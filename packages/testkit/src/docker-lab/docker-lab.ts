@@ -20,7 +20,7 @@ interface EngineHostOptions {
 }
 
 /**
- * Real Docker for tests: hosts of a host lab with an engine each, and one registry that they pull from.
+ * Real Docker for tests: hosts of a host lab with a Docker daemon each, and one registry that they pull from.
  * What a killed run left is removed by the next lab, as with every host lab.
  */
 export class DockerLab {
@@ -33,7 +33,7 @@ export class DockerLab {
   }
 
   /**
-   * Boots a host with an engine and answers both. Published ports are at `host.ip`; inside the host the engine listens
+   * Boots a host with Docker and returns both. Published ports are at `host.ip`; inside the host Docker listens
    * at `/run/docker.sock`.
    * @param name as for `HostLab.up`
    * @param options.limits as for `startEngine`
@@ -52,7 +52,7 @@ export class DockerLab {
 }
 
 /**
- * A registry and the first host with its engine (the lab's network comes with it); more hosts by `lab.up`.
+ * A registry and the first host with Docker (the lab's network comes with it); more hosts by `lab.up`.
  * @param options.credentials the registry asks for `REGISTRY_ACCOUNT`
  */
 export async function createDockerLab(
@@ -77,7 +77,8 @@ export async function createDockerLab(
 }
 
 /**
- * Whether tests with a real Docker engine can run here. Says in one line why not, and refuses to let them be skipped in CI.
+ * Whether tests with a real Docker engine can run here. Says in one line why not, and refuses to let them be skipped in
+ * CI.
  * @throws HostLabError in CI (`CI` set) on a machine without the means
  */
 export function dockerAvailable(): boolean {

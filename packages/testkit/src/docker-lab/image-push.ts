@@ -20,7 +20,7 @@ export interface TestImage {
   /** Uncompressed tar archives, lowest first. */
   readonly layers: readonly Buffer[];
   readonly config: ImageConfig;
-  /** As in an image's platform; this machine's when left out. */
+  /** As in an image's platform; defaults to this machine's. */
   readonly architecture?: string;
 }
 
@@ -46,7 +46,7 @@ interface Descriptor {
 const compressed = new Map<Buffer, Buffer>();
 
 /**
- * Makes an image and pushes it, with neither an engine nor a client: the same content has the same digest in each run.
+ * Makes an image and pushes it, without Docker: the same content has the same digest in each run.
  * @param name repository and tag, such as `app:v1`
  * @returns `registry/repository@sha256:…`
  */

@@ -7,9 +7,9 @@ import { answering } from './docker-host.ts';
 export const PODMAN_SOCKET = '/run/podman/podman.sock';
 
 /**
- * Gives a lab host Debian's Podman behind its socket, and answers a client of it. The host must have no Docker engine:
+ * Gives a lab host Debian's Podman behind its socket, and returns a client of it. The host must have no Docker engine:
  * that one's packet filter drops what goes to Podman's networks. A lab host holds no control groups with limits, so
- * Podman is told to set none.
+ * Podman is configured to set none.
  */
 export async function startPodman(lab: HostLab, host: Host): Promise<Docker> {
   const registry = `[[registry]]\nprefix = "${lab.controlAddress}"\nlocation = "${lab.controlAddress}"\ninsecure = true\n`;

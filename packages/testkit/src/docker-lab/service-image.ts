@@ -12,7 +12,7 @@ export interface ServiceVersion {
   readonly version: string;
   /** It says what is wrong and ends with 3 as soon as it starts. */
   readonly crash?: boolean;
-  /** Laid over the image's own configuration. */
+  /** Overrides for the image's configuration. */
   readonly config?: ImageConfig;
   readonly architecture?: string;
 }
@@ -45,7 +45,9 @@ function baseLayer(): Buffer {
   return base;
 }
 
-/** PID 1 of a container has no default action for TERM: without the trap a stop takes its whole limit and ends in 137. */
+/**
+ * PID 1 of a container has no default action for TERM: without the trap a stop takes its whole limit and ends in 137.
+ */
 function serviceLayer(version: string, crash: boolean): Buffer {
   const script = `#!/bin/sh
 if [ "$MODE" = crash ] || ${crash}; then echo "app ${version}: Error: cannot open database: version mismatch" >&2; exit 3; fi

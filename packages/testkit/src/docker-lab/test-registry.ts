@@ -19,7 +19,9 @@ interface RegistryOptions {
   readonly credentials?: boolean;
 }
 
-/** A real image registry (Debian's `docker-registry`) over plain HTTP, which ends with this process however that ends. */
+/**
+ * A real image registry (Debian's `docker-registry`) over plain HTTP, which ends with this process however that ends.
+ */
 export class TestRegistry {
   readonly #options: RegistryOptions;
   #process: ChildProcess | undefined;
@@ -29,7 +31,7 @@ export class TestRegistry {
     this.#options = options;
   }
 
-  /** `ip:port`, as it stands at the front of image references. */
+  /** `ip:port`, the prefix of image references. */
   get address(): string {
     return `${this.#options.listenAt}:${this.#port}`;
   }
@@ -88,7 +90,10 @@ export class TestRegistry {
   }
 }
 
-/** The port from the registry's own line `listening on 198.18.1.1:41234`; it may be the one we asked for or any free one. */
+/**
+ * The port from the registry's own line `listening on 198.18.1.1:41234`; it may be the one we asked for or any free
+ * one.
+ */
 async function listeningPort(child: ChildProcess): Promise<number> {
   let said = '';
   let failure: Error | undefined;

@@ -19,11 +19,17 @@ export interface AgentTls {
   readonly certificate: string;
 }
 
-/** Node's own first choice. Named, so that figures compare: where OpenSSL is set to prefer P-384 a handshake costs twice as much. */
+/**
+ * Node's own first choice. Named, so that figures compare: where OpenSSL is set to prefer P-384 a handshake costs twice
+ * as much.
+ */
 const KEY_EXCHANGE = 'X25519';
 const contexts = new WeakMap<AgentTls, SecureContext>();
 
-/** One for a whole fleet: reading the keys costs more than the handshake, and on real hosts not the gateway's processors. */
+/**
+ * One for a whole fleet: reading the keys costs more than the handshake, and on real hosts not the gateway's
+ * processors.
+ */
 function contextOf(tls: AgentTls): SecureContext {
   const context =
     contexts.get(tls) ??
@@ -44,8 +50,8 @@ export interface AgentSessionParts {
 }
 
 /**
- * One agent's connection and its one stream, over bare HTTP/2: a grpc-js channel of its own for each of ten thousand agents
- * would be measured instead of the gateway.
+ * One agent's connection and its one stream, over bare HTTP/2: a grpc-js channel of its own for each of ten thousand
+ * agents would be measured instead of the gateway.
  */
 export class AgentSession {
   readonly #session: ClientHttp2Session;

@@ -13,7 +13,10 @@ export type FleetRequest =
   /** `sha256:<hex>` by node id. */
   | { readonly ask: 'running' };
 
-/** A fleet in a process of its own: what it costs is not taken for what the control plane costs. A process has file handles for some 19,000 agents. */
+/**
+ * A fleet in a process of its own: what it costs is not taken for what the control plane costs. A process has file
+ * handles for some 19,000 agents.
+ */
 export class FleetProcess {
   readonly #child: ChildProcess;
   #last: Promise<unknown> = Promise.resolve();
@@ -22,7 +25,7 @@ export class FleetProcess {
     this.#child = child;
   }
 
-  /** Answers when every agent has begun to connect. */
+  /** Resolves when every agent has started to connect. */
   static async start(options: FleetOptions): Promise<FleetProcess> {
     const child = fork(PROGRAM, [], { execArgv: ['--import', 'tsx', '--max-old-space-size=6144'] });
     const fleet = new FleetProcess(child);

@@ -14,7 +14,10 @@ export interface FleetRows {
   readonly namePrefix: string;
 }
 
-/** Adds joined, healthy nodes with one component each, by a few statements for all. @returns who their agents are, in the order of the names */
+/**
+ * Adds joined, healthy nodes with one component each, by a few statements for all.
+ * @returns who their agents are, in the order of the names
+ */
 export async function insertFleet(pool: Pool, rows: FleetRows): Promise<SimulatedIdentity[]> {
   const { nodes, chainProfileId, nodeType, binaryName, version, running, namePrefix } = rows;
   const secrets = Array.from({ length: nodes }, () => newAgentCredential());

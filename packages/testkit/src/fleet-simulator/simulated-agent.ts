@@ -15,7 +15,7 @@ import {
 import { AgentSession, type AgentTls } from './agent-session.ts';
 import { scriptedUpgrade, type UpgradeScript } from './upgrade-script.ts';
 
-/** What it tells of an upgrade, at even times. */
+/** The progress that it reports, at even intervals. */
 const PROGRESS = [
   ['acquire_artifact', 'PREPARING'],
   ['stop_node', 'STOPPED'],
@@ -45,14 +45,14 @@ export interface SimulatedAgentParts {
   readonly watch: AgentWatch;
 }
 
-/** Hears what agents live through. */
+/** Callbacks for what happens to agents. */
 export interface AgentWatch {
   readonly connecting: () => void;
   readonly welcomed: () => void;
-  /** The gateway has told it to go. */
+  /** The gateway has asked it to disconnect. */
   readonly sentAway: () => void;
   readonly lost: () => void;
-  /** From a heartbeat until the gateway's sign of life behind it, milliseconds. */
+  /** Milliseconds from a heartbeat to the response to the ping that follows it. */
   readonly roundTrip: (ms: number) => void;
   readonly command: (nodeId: string, command: Command) => void;
   /** It says that a command's work has come to this phase. */
@@ -79,8 +79,8 @@ export interface Done {
 }
 
 /**
- * An agent over the real protocol without a node: it comes back by the real agent's rule whenever it is cut off, keeps what it
- * did as the real one keeps its records, and says its results until they are acknowledged.
+ * An agent that speaks the real protocol but has no node. Like the real agent, it reconnects with backoff, remembers
+ * its attempts and repeats results until they are acknowledged.
  */
 export class SimulatedAgent {
   readonly done = new Map<string, Done>();
@@ -221,7 +221,7 @@ export class SimulatedAgent {
     return outcome;
   }
 
-  /** Lets the time pass and tells of it. */
+  /** Waits for the duration of the upgrade and reports progress. */
   async #work(ms: number, commandId: string, attemptId: string): Promise<void> {
     const { reportEveryMs } = this.#parts.script;
     const reports =

@@ -6,9 +6,9 @@ export interface UpgradeScript {
   readonly seed: string;
   /** Shortest and longest time of an upgrade, milliseconds. */
   readonly upgradeMs: readonly [number, number];
-  /** Share of upgrades that the agent undoes by itself, 0 to 1. */
+  /** Share of upgrades that the agent rolls back by itself, 0 to 1. */
   readonly rolledBackShare: number;
-  /** Milliseconds between reports of progress; null: only the four phases are told. */
+  /** Milliseconds between reports of progress; null: only the four phases are reported. */
   readonly reportEveryMs: number | null;
 }
 

@@ -24,8 +24,8 @@ export interface HostOptions {
 }
 
 /**
- * Real systemd hosts with a network of their own, for as long as this process lives. Any number of labs can stand at
- * once; what a killed run left behind is removed by the next `createLab()`.
+ * Real systemd hosts on their own network, for the lifetime of this process. Several labs can exist at once. The next
+ * `createLab()` removes what a killed run left behind.
  */
 export class HostLab {
   readonly dir: string;

@@ -7,7 +7,9 @@ import type { Bind, Host } from './lab-host.ts';
 /** This checkout's folder; hosts see it under the same path, so that paths in failures can be followed. */
 export const CHECKOUT = fileURLToPath(new URL('../../../..', import.meta.url)).replace(/\/$/, '');
 
-/** Makes the checkout visible to a host, read-only; of a copy for mutants, whose libraries are links, the original too. */
+/**
+ * Makes the checkout visible to a host, read-only; of a copy for mutants, whose libraries are links, the original too.
+ */
 export const CHECKOUT_BINDS: readonly Bind[] = [CHECKOUT, checkoutOfLibraries()]
   .filter((folder, index, all) => all.indexOf(folder) === index)
   .map((folder) => ({ source: folder, target: folder }));
@@ -23,8 +25,8 @@ export interface InsideTest {
 }
 
 /**
- * Runs a file of tests (`*.inside.ts`) by vitest inside a host that has `CHECKOUT_BINDS`, for code that must itself be on
- * the host: it looks at /proc, at files and at systemd as the agent does.
+ * Runs a file of tests (`*.inside.ts`) by vitest inside a host that has `CHECKOUT_BINDS`, for code that must itself be
+ * on the host: it looks at /proc, at files and at systemd as the agent does.
  * @throws HostLabError when vitest itself could not run
  */
 export async function vitestInside(host: Host, file: string): Promise<InsideTest[]> {
