@@ -63,3 +63,6 @@ export function selectorText({ chains, node_types, labels }: PolicyScope): strin
   ];
   return words.length === 0 ? 'every node' : words.join(' ');
 }
+
+/** A plan's `batches[].of` for the remaining nodes. API clients can compare it, so it keeps the wording of 0.1.0. */
+export const UNNAMED_BATCH = 'what no batch names';

@@ -57,8 +57,8 @@ it('plans the named batches, warns about empty ones and remaining nodes, and res
   expect(plan.batches.map(({ of, nodes }) => `${of}: ${nodes.length}`)).toEqual([
     'zone=asia: 1',
     'zone=eu, 50 %: 2',
-    'remaining nodes: 1',
-    'remaining nodes: 2',
+    'what no batch names: 1',
+    'what no batch names: 2',
   ]);
   const created = (await api.call<RolloutDetail>('POST', '/rollouts', request)).body;
   expect(created.batch_order).toEqual({ batches: request.batches, ramp: request.ramp });

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { CreateRolloutBody, CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
-import { namedBatchText, selectorText } from '@hoodcloud/domain/batch-order';
+import { namedBatchText, selectorText, UNNAMED_BATCH } from '@hoodcloud/domain/batch-order';
 import { type BatchPlanInput, type BatchSource, plannedBatches } from '@hoodcloud/domain/batch-plan';
 import { estimateRollout } from '@hoodcloud/domain/plan-estimate';
 import { rollbackTier } from '@hoodcloud/domain/rollback-tier';
@@ -146,7 +146,7 @@ function batchOf({ batches: named, canary_selector }: CreateRolloutRequest, sour
   if (source.kind === 'canary') return canary_selector === undefined ? null : selectorText(canary_selector);
   if (named === undefined) return null;
   const batch = source.kind === 'named' ? named[source.position] : undefined;
-  return batch === undefined ? 'remaining nodes' : namedBatchText(batch);
+  return batch === undefined ? UNNAMED_BATCH : namedBatchText(batch);
 }
 
 function sourcesOf(nodes: readonly PlannedNode[]): RolloutPlanView['sources'] {

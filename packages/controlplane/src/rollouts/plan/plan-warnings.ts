@@ -1,6 +1,6 @@
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
-import { namedBatchText } from '@hoodcloud/domain/batch-order';
+import { namedBatchText, UNNAMED_BATCH } from '@hoodcloud/domain/batch-order';
 import { mayComeLate } from '@hoodcloud/domain/late-nodes';
 import { heldReason } from '@hoodcloud/domain/node-hold';
 import { endangersQuorum } from '@hoodcloud/domain/plan-share';
@@ -54,7 +54,7 @@ function orderWarnings({ batches: named = [] }: CreateRolloutRequest, planned: R
       `batches.${position} (${text}) is empty: no eligible node matches it that is not already in an earlier batch.`,
     ];
   });
-  const rest = planned.filter(({ of }) => of === 'remaining nodes').flatMap(({ nodes }) => nodes);
+  const rest = planned.filter(({ of }) => of === UNNAMED_BATCH).flatMap(({ nodes }) => nodes);
   if (rest.length === 0) return found;
   return [
     ...found,
