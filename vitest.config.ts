@@ -19,6 +19,7 @@ export default defineConfig({
         test: {
           name: 'unit',
           testTimeout: 30_000, // allows for a busy machine
+          hookTimeout: 60_000,
           ...patient,
           ...files('test', ['**/*.{db,workflow,host,crash,e2e,web}.test.ts']),
         },

@@ -27,7 +27,7 @@ beforeAll(async () => {
 }, SLOW_MS);
 afterAll(() => {
   for (const tree of trees) tree.dispose();
-});
+}, SLOW_MS);
 
 it('today’s interfaces break no user of 0.1.0', { timeout: SLOW_MS }, async () => {
   expect(await findBreaks(release, await readInterfaces(ROOT))).toEqual([]);
