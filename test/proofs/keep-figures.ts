@@ -5,7 +5,7 @@ import { machine } from '../bench/figures.ts';
 
 const FOLDER = fileURLToPath(new URL('./results/', import.meta.url));
 
-/** Keeps what a run by hand has shown, with day and machine: `npm run generate -- guarantees` writes it into the page. */
+/** Saves the figures of a manual run in test/proofs/results, with the date and the machine. */
 export function keepFigures(name: 'faults' | 'walk' | 'fleets' | 'model', figures: object): void {
   mkdirSync(FOLDER, { recursive: true });
   const kept = { date: new Date().toISOString().slice(0, 10), machine: machine(), ...figures };
