@@ -74,7 +74,7 @@ describe.skipIf(!dockerAvailable())('the local CLI on a host without control pla
       const history = await host.told<PastAttempt[]>('history');
       expect(history).toMatchObject([{ attempt_id: 'attempt-1', outcome: 'completed', from_version: 'v1' }]);
 
-      await goesBack(host, 'v2', 'v1', 'The running agent does it.');
+      await goesBack(host, 'v2', 'v1', 'The running agent performs the rollback.');
       const after = await host.told<PastAttempt[]>('history');
       expect(after.map(({ outcome, undoes }) => ({ outcome, undoes }))).toEqual([
         { outcome: 'completed', undoes: 'attempt-1' },
@@ -100,7 +100,7 @@ describe.skipIf(!dockerAvailable())('the local CLI on a host without control pla
     await node.closeReleases();
     await host.stopAgent();
 
-    await goesBack(host, 'v3', 'v2', 'so this command does it');
+    await goesBack(host, 'v3', 'v2', 'so this command performs the rollback');
     await host.reconnect();
     await expect.poll(() => host.reported(), { timeout: 240_000 }).toBe(node.releases.v2.checksum);
     expect((await host.told<Finding[]>('doctor')).filter(({ verdict }) => verdict === 'trouble')).toEqual([]);

@@ -80,7 +80,7 @@ class DeadlyEngine extends Engine {
   }
 
   override async call<T>(...args: Parameters<Engine['call']>): Promise<T> {
-    const changes = /^(make|rename|remove|start|stop|set) /.test(args[0]);
+    const changes = /^(create|rename|remove|start|stop|set) /.test(args[0]);
     if (this.orders >= this.#fatal) throw new Error('the agent was killed');
     const fatal = changes && ++this.orders === this.#fatal;
     if (fatal && this.#when === 'before') throw new Error('the agent was killed');
