@@ -56,7 +56,8 @@ describe.skipIf(!dockerAvailable())('the local CLI on a host without control pla
     async (runtime) => {
       const host = hosts[runtime];
       const { node } = host;
-      expect(await host.upgrade('attempt-1', 'v1', 'v2')).toMatchObject({ outcome: Outcome.COMPLETED });
+      const upgraded = await host.upgrade('attempt-1', 'v1', 'v2');
+      expect(upgraded, upgraded.errorMessage).toMatchObject({ outcome: Outcome.COMPLETED });
       await host.isolate();
 
       const version = { version: 'v2', checksum: node.releases.v2.checksum };

@@ -52,7 +52,10 @@ export class ApiClient {
   }
 
   async #json<Answer>(method: string, path: string, body?: unknown): Promise<Answer> {
-    const signal = AbortSignal.any([this.#interrupted, AbortSignal.timeout(TIMEOUT_MS)]);
+    const timeout = AbortSignal.timeout(TIMEOUT_MS);
+    // Without a listener, Node 20 garbage-collects a timeout signal that only `AbortSignal.any` refers to.
+    timeout.addEventListener('abort', () => undefined, { once: true });
+    const signal = AbortSignal.any([this.#interrupted, timeout]);
     const sent = body === undefined ? {} : { body: JSON.stringify(body) };
     const headers = {
       accept: 'application/json',

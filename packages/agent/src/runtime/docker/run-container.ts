@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CommandEnd } from '../../host/run-command.ts';
+import { timeoutSignal } from '../../host/timeout-signal.ts';
 import { containerLog } from './container-log.ts';
 import type { Engine } from './engine.ts';
 import { EngineError, hasStatus } from './engine-error.ts';
@@ -27,7 +28,7 @@ export async function runContainer(
     if (!(error instanceof EngineError) || error.status === null || error.status === 404) throw error;
     return { code: NOT_RUN, killedBy: null, timedOut: false, output: error.said };
   }
-  const until = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
+  const until = AbortSignal.any([signal, timeoutSignal(timeoutMs)]);
   let view = await engine.container(id);
   while (view?.State.Running && !until.aborted) {
     await sleep(POLL_MS);

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AgentError } from '../../agent-error.ts';
 import { ageMs } from '../../host/process-table.ts';
+import { timeoutSignal } from '../../host/timeout-signal.ts';
 import type { RuntimeStatus } from '../../runtime/runtime-adapter.ts';
 import { tellingLine } from '../../runtime/telling-line.ts';
 import type { ActionBudgets, ActionParams } from '../action.ts';
@@ -30,7 +31,7 @@ export function startTimeoutMs({ startMs, stableMs }: ActionBudgets): number {
  */
 export async function startAndWatch(start: Start, wanted: string | null): Promise<StartResult> {
   const { runtime, budgets } = start;
-  const signal = AbortSignal.any([start.signal, AbortSignal.timeout(budgets.startMs)]);
+  const signal = AbortSignal.any([start.signal, timeoutSignal(budgets.startMs)]);
   for (;;) {
     await runtime.start({ ...startOptions(budgets, signal), leaveActivating: true });
     const status = await watchNode(start, wanted);
