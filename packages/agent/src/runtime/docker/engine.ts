@@ -1,5 +1,4 @@
 import type Docker from 'dockerode';
-import { timeoutSignal } from '../../host/timeout-signal.ts';
 import type { ContainerInspect, ImageInspect } from './container-inspect.ts';
 import { type EngineError, engineError, hasStatus } from './engine-error.ts';
 
@@ -55,7 +54,7 @@ export class Engine {
     work: (docker: Docker, options: CallOptions) => Promise<T>,
     limitMs: number | null = ANSWER_MS,
   ): Promise<T> {
-    const limit = limitMs === null ? null : timeoutSignal(limitMs);
+    const limit = limitMs === null ? null : AbortSignal.timeout(limitMs);
     const signals = [signal, limit].filter((given) => given !== null);
     try {
       signal?.throwIfAborted();
