@@ -73,7 +73,14 @@ beforeAll(async () => {
     storeEnded('failing', 'crashes', 'paused', 'failed'),
   ]);
   stored = { old, new: next };
-  [answers, columns] = [await readAnswers(site.hoodctl), await site.plane.columns()];
+  // A node that has just been upgraded is `syncing` until its next heartbeat, and that change is an event too.
+  await poll('every node to be healthy and the answers to settle', async () => {
+    const { items } = await site.hoodctl.get<{ items: { state: string }[] }>('/nodes');
+    if (items.some(({ state }) => state !== 'healthy')) return false;
+    answers = await readAnswers(site.hoodctl);
+    return (await lostAnswers(answers, site.hoodctl)).length === 0;
+  });
+  columns = await site.plane.columns();
   await releases.gone.close();
   await site.upgradeControlPlane();
   await site.untilReporting([...hostsOf(old), ...hostsOf(next), ...failed.hosts], new Date());
