@@ -49,6 +49,8 @@ function comparable(answer: unknown): unknown {
     if (LIVE.has(key) && value !== FORK_HEIGHT) return 'any value';
     // Messages are rendered from a code and its parameters, which are compared. Their wording may improve.
     if (key === 'sentence' && typeof value === 'string') return /^[^{}]+$/.test(value) ? 'a complete message' : value;
+    // The restart itself is an outage, which a waiting rollout lists among its reasons for a while.
+    if (Array.isArray(value) && key !== 'items') return value.filter((one) => one?.code !== 'agent_reconnecting');
     // Lists grow, at either end.
     if (key === 'items')
       return Object.fromEntries(
