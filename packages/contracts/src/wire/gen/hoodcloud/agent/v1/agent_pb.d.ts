@@ -134,6 +134,12 @@ export declare type ConnectRequest = Message<"hoodcloud.agent.v1.ConnectRequest"
      */
     value: CommandResult;
     case: "commandResult";
+  } | {
+    /**
+     * @generated from field: hoodcloud.agent.v1.PreflightResult preflight_result = 6;
+     */
+    value: PreflightResult;
+    case: "preflightResult";
   } | { case: undefined; value?: undefined };
 };
 
@@ -180,6 +186,14 @@ export declare type ConnectResponse = Message<"hoodcloud.agent.v1.ConnectRespons
      */
     value: GoAway;
     case: "goAway";
+  } | {
+    /**
+     * Sent only to agents with the capability `preflight`.
+     *
+     * @generated from field: hoodcloud.agent.v1.Preflight preflight = 5;
+     */
+    value: Preflight;
+    case: "preflight";
   } | { case: undefined; value?: undefined };
 };
 
@@ -233,6 +247,21 @@ export declare type Hello = Message<"hoodcloud.agent.v1.Hello"> & {
    * @generated from field: repeated string open_attempt_ids = 7;
    */
   openAttemptIds: string[];
+
+  /**
+   * What this agent can do beyond release 0.1.0, which sends none. An agent ignores fields that it does not know, so
+   * it is never sent a command that needs a capability which is not listed here.
+   *
+   * @generated from field: repeated string capabilities = 8;
+   */
+  capabilities: string[];
+
+  /**
+   * Name of the host, shared by all nodes of one agent. Empty unless agent.yaml has `nodes` or `host`.
+   *
+   * @generated from field: string host = 9;
+   */
+  host: string;
 };
 
 /**
@@ -305,6 +334,20 @@ export declare type MetricsWanted = Message<"hoodcloud.agent.v1.MetricsWanted"> 
    * @generated from field: string height_metric = 4;
    */
   heightMetric: string;
+
+  /**
+   * JSON probes, whose values are reported as metrics.
+   *
+   * @generated from field: repeated hoodcloud.agent.v1.Probe probes = 5;
+   */
+  probes: Probe[];
+
+  /**
+   * Reads the chain's head from a reference endpoint, if the host has one. It has one value.
+   *
+   * @generated from field: hoodcloud.agent.v1.Probe reference = 6;
+   */
+  reference?: Probe | undefined;
 };
 
 /**
@@ -312,6 +355,145 @@ export declare type MetricsWanted = Message<"hoodcloud.agent.v1.MetricsWanted"> 
  * Use `create(MetricsWantedSchema)` to create a new message.
  */
 export declare const MetricsWantedSchema: GenMessage<MetricsWanted>;
+
+/**
+ * One request to an endpoint that the agent's own configuration names. The agent refuses methods and paths that it does
+ * not allow.
+ *
+ * @generated from message hoodcloud.agent.v1.Probe
+ */
+export declare type Probe = Message<"hoodcloud.agent.v1.Probe"> & {
+  /**
+   * The endpoint's name in agent.yaml.
+   *
+   * @generated from field: string endpoint = 1;
+   */
+  endpoint: string;
+
+  /**
+   * For a GET: the path and query below the endpoint's URL. Empty for JSON-RPC.
+   *
+   * @generated from field: string path = 2;
+   */
+  path: string;
+
+  /**
+   * The JSON-RPC method. Empty for a GET.
+   *
+   * @generated from field: string method = 3;
+   */
+  method: string;
+
+  /**
+   * The JSON-RPC parameters as JSON. Empty: none.
+   *
+   * @generated from field: string params_json = 4;
+   */
+  paramsJson: string;
+
+  /**
+   * @generated from field: repeated hoodcloud.agent.v1.ProbeValue values = 5;
+   */
+  values: ProbeValue[];
+
+  /**
+   * HTTP statuses besides 2xx that count as an answer.
+   *
+   * @generated from field: repeated uint32 accepted_statuses = 6;
+   */
+  acceptedStatuses: number[];
+
+  /**
+   * JSON-RPC error codes that count as an answer.
+   *
+   * @generated from field: repeated sint32 accepted_error_codes = 7;
+   */
+  acceptedErrorCodes: number[];
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.Probe.
+ * Use `create(ProbeSchema)` to create a new message.
+ */
+export declare const ProbeSchema: GenMessage<Probe>;
+
+/**
+ * A number taken from a probe's response, and reported as a metric of this name.
+ *
+ * @generated from message hoodcloud.agent.v1.ProbeValue
+ */
+export declare type ProbeValue = Message<"hoodcloud.agent.v1.ProbeValue"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * Where it is in the response, such as `result.sync_info.latest_block_height`.
+   *
+   * @generated from field: string path = 2;
+   */
+  path: string;
+
+  /**
+   * `number`, `flag`, `count` or `status`.
+   *
+   * @generated from field: string type = 3;
+   */
+  type: string;
+
+  /**
+   * Used when the response has nothing at the path.
+   *
+   * @generated from field: optional double fallback = 4;
+   */
+  fallback?: number | undefined;
+
+  /**
+   * Makes the value 1 if the response has this text at the path, and 0 otherwise.
+   *
+   * @generated from field: optional string equals = 5;
+   */
+  equals?: string | undefined;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.ProbeValue.
+ * Use `create(ProbeValueSchema)` to create a new message.
+ */
+export declare const ProbeValueSchema: GenMessage<ProbeValue>;
+
+/**
+ * How the health check will read a component.
+ *
+ * @generated from message hoodcloud.agent.v1.HealthProbes
+ */
+export declare type HealthProbes = Message<"hoodcloud.agent.v1.HealthProbes"> & {
+  /**
+   * @generated from field: repeated hoodcloud.agent.v1.Probe probes = 1;
+   */
+  probes: Probe[];
+
+  /**
+   * Series selectors without which the health check cannot pass. The agent refuses to stop a node that never had them.
+   *
+   * @generated from field: repeated string required_series = 2;
+   */
+  requiredSeries: string[];
+
+  /**
+   * 0: the agent's default.
+   *
+   * @generated from field: uint32 timeout_ms = 3;
+   */
+  timeoutMs: number;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.HealthProbes.
+ * Use `create(HealthProbesSchema)` to create a new message.
+ */
+export declare const HealthProbesSchema: GenMessage<HealthProbes>;
 
 /**
  * @generated from message hoodcloud.agent.v1.GoAway
@@ -532,6 +714,27 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
    * @generated from field: bool activating = 19;
    */
   activating: boolean;
+
+  /**
+   * Per probe value that is missing although its endpoint answered: the reason.
+   *
+   * @generated from field: map<string, string> value_errors = 20;
+   */
+  valueErrors: { [key: string]: string };
+
+  /**
+   * The last height that the reference endpoint reported.
+   *
+   * @generated from field: optional uint64 reference_height = 21;
+   */
+  referenceHeight?: bigint | undefined;
+
+  /**
+   * Why the last request to the reference endpoint failed; empty if it succeeded.
+   *
+   * @generated from field: string reference_error = 22;
+   */
+  referenceError: string;
 };
 
 /**
@@ -622,6 +825,13 @@ export declare type Command = Message<"hoodcloud.agent.v1.Command"> & {
    * @generated from field: hoodcloud.agent.v1.UpgradePayload upgrade = 4;
    */
   upgrade?: UpgradePayload | undefined;
+
+  /**
+   * Added by the gateway on delivery, for the URLs of this command. Never stored with the command.
+   *
+   * @generated from field: repeated hoodcloud.agent.v1.DownloadCredential download_credentials = 5;
+   */
+  downloadCredentials: DownloadCredential[];
 };
 
 /**
@@ -629,6 +839,34 @@ export declare type Command = Message<"hoodcloud.agent.v1.Command"> & {
  * Use `create(CommandSchema)` to create a new message.
  */
 export declare const CommandSchema: GenMessage<Command>;
+
+/**
+ * A header that the agent sends with requests for URLs below a prefix.
+ *
+ * @generated from message hoodcloud.agent.v1.DownloadCredential
+ */
+export declare type DownloadCredential = Message<"hoodcloud.agent.v1.DownloadCredential"> & {
+  /**
+   * @generated from field: string url_prefix = 1;
+   */
+  urlPrefix: string;
+
+  /**
+   * @generated from field: string header = 2;
+   */
+  header: string;
+
+  /**
+   * @generated from field: string value = 3;
+   */
+  value: string;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.DownloadCredential.
+ * Use `create(DownloadCredentialSchema)` to create a new message.
+ */
+export declare const DownloadCredentialSchema: GenMessage<DownloadCredential>;
 
 /**
  * References and rendered content only, no instructions.
@@ -746,6 +984,56 @@ export declare type UpgradePayload = Message<"hoodcloud.agent.v1.UpgradePayload"
    * @generated from field: hoodcloud.agent.v1.Fork fork = 18;
    */
   fork?: Fork | undefined;
+
+  /**
+   * The capabilities that an agent needs to carry out this command correctly.
+   *
+   * @generated from field: repeated string required_capabilities = 19;
+   */
+  requiredCapabilities: string[];
+
+  /**
+   * Checked before the stop, and read for the height of an activation. Absent for a rollback.
+   *
+   * @generated from field: hoodcloud.agent.v1.HealthProbes health_probes = 20;
+   */
+  healthProbes?: HealthProbes | undefined;
+
+  /**
+   * Keys to change in files on the host.
+   *
+   * @generated from field: repeated hoodcloud.agent.v1.ConfigEdit config_edits = 21;
+   */
+  configEdits: ConfigEdit[];
+
+  /**
+   * For a fork by halt height: sets the height. STAGE applies it and restarts the node, the UPGRADE sets its key to 0,
+   * and UNSTAGE reverts it.
+   *
+   * @generated from field: hoodcloud.agent.v1.ConfigEdit halt_config = 22;
+   */
+  haltConfig?: ConfigEdit | undefined;
+
+  /**
+   * Absent: the container keeps its arguments.
+   *
+   * @generated from field: hoodcloud.agent.v1.ArgsChange container_args = 23;
+   */
+  containerArgs?: ArgsChange | undefined;
+
+  /**
+   * Refuses to replace an existing config that no upgrade has written.
+   *
+   * @generated from field: bool refuse_first_write = 24;
+   */
+  refuseFirstWrite: boolean;
+
+  /**
+   * For a rollback: the attempt that it reverts. Its backup has what was there before.
+   *
+   * @generated from field: string undoes_attempt_id = 25;
+   */
+  undoesAttemptId: string;
 };
 
 /**
@@ -879,6 +1167,13 @@ export declare type Hook = Message<"hoodcloud.agent.v1.Hook"> & {
    * @generated from field: repeated uint32 accepted_exit_codes = 8;
    */
   acceptedExitCodes: number[];
+
+  /**
+   * Replaces `command` in a duty check.
+   *
+   * @generated from field: hoodcloud.agent.v1.BeaconDuty beacon = 9;
+   */
+  beacon?: BeaconDuty | undefined;
 };
 
 /**
@@ -886,6 +1181,40 @@ export declare type Hook = Message<"hoodcloud.agent.v1.Hook"> & {
  * Use `create(HookSchema)` to create a new message.
  */
 export declare const HookSchema: GenMessage<Hook>;
+
+/**
+ * A duty check that asks a beacon node about the duties of the host's Ethereum validators.
+ *
+ * @generated from message hoodcloud.agent.v1.BeaconDuty
+ */
+export declare type BeaconDuty = Message<"hoodcloud.agent.v1.BeaconDuty"> & {
+  /**
+   * The endpoint's name in agent.yaml.
+   *
+   * @generated from field: string endpoint = 1;
+   */
+  endpoint: string;
+
+  /**
+   * The node is not stopped if a duty starts within this time.
+   *
+   * @generated from field: uint32 margin_ms = 2;
+   */
+  marginMs: number;
+
+  /**
+   * Wait for sync committees too, not only for proposals.
+   *
+   * @generated from field: bool sync_committee = 3;
+   */
+  syncCommittee: boolean;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.BeaconDuty.
+ * Use `create(BeaconDutySchema)` to create a new message.
+ */
+export declare const BeaconDutySchema: GenMessage<BeaconDuty>;
 
 /**
  * How a duty check is retried while the node is busy.
@@ -906,6 +1235,13 @@ export declare type AskAgain = Message<"hoodcloud.agent.v1.AskAgain"> & {
    * @generated from field: uint32 longest_wait_ms = 2;
    */
   longestWaitMs: number;
+
+  /**
+   * Stop the node after the longest wait instead of failing. Only with `beacon`.
+   *
+   * @generated from field: bool then_proceed = 3;
+   */
+  thenProceed: boolean;
 };
 
 /**
@@ -955,6 +1291,18 @@ export declare type Artifact = Message<"hoodcloud.agent.v1.Artifact"> & {
    * @generated from field: hoodcloud.agent.v1.ArtifactSignature signature = 6;
    */
   signature?: ArtifactSignature | undefined;
+
+  /**
+   * @generated from field: hoodcloud.agent.v1.ReleaseLayout layout = 7;
+   */
+  layout: ReleaseLayout;
+
+  /**
+   * Further files that are replaced together with the binary.
+   *
+   * @generated from field: repeated hoodcloud.agent.v1.ReleaseFile files = 8;
+   */
+  files: ReleaseFile[];
 };
 
 /**
@@ -962,6 +1310,52 @@ export declare type Artifact = Message<"hoodcloud.agent.v1.Artifact"> & {
  * Use `create(ArtifactSchema)` to create a new message.
  */
 export declare const ArtifactSchema: GenMessage<Artifact>;
+
+/**
+ * @generated from message hoodcloud.agent.v1.ReleaseFile
+ */
+export declare type ReleaseFile = Message<"hoodcloud.agent.v1.ReleaseFile"> & {
+  /**
+   * Relative to the binary's directory, or an absolute path that the agent's configuration allows.
+   *
+   * @generated from field: string path = 1;
+   */
+  path: string;
+
+  /**
+   * Empty: the file is a member of the artifact's own archive.
+   *
+   * @generated from field: string url = 2;
+   */
+  url: string;
+
+  /**
+   * `sha256:<hex>` of the download at `url`; empty without one.
+   *
+   * @generated from field: string checksum = 3;
+   */
+  checksum: string;
+
+  /**
+   * Empty: the download is the file itself.
+   *
+   * @generated from field: string member = 4;
+   */
+  member: string;
+
+  /**
+   * Absent: the download is not signed.
+   *
+   * @generated from field: hoodcloud.agent.v1.ArtifactSignature signature = 5;
+   */
+  signature?: ArtifactSignature | undefined;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.ReleaseFile.
+ * Use `create(ReleaseFileSchema)` to create a new message.
+ */
+export declare const ReleaseFileSchema: GenMessage<ReleaseFile>;
 
 /**
  * A detached signature of the downloaded file.
@@ -978,6 +1372,13 @@ export declare type ArtifactSignature = Message<"hoodcloud.agent.v1.ArtifactSign
    * @generated from field: string url = 2;
    */
   url: string;
+
+  /**
+   * The checksum list that the signature covers. Empty: it covers the download, or is a clear-signed list.
+   *
+   * @generated from field: string checksums_url = 3;
+   */
+  checksumsUrl: string;
 };
 
 /**
@@ -998,11 +1399,18 @@ export declare type SignaturePolicy = Message<"hoodcloud.agent.v1.SignaturePolic
   required: boolean;
 
   /**
-   * A minisign key in base64, or a PEM public key.
+   * A minisign key in base64, a PEM public key, or an armored OpenPGP key.
    *
    * @generated from field: repeated string public_keys = 2;
    */
   publicKeys: string[];
+
+  /**
+   * How many different keys must have signed. 0 means 1.
+   *
+   * @generated from field: uint32 threshold = 3;
+   */
+  threshold: number;
 };
 
 /**
@@ -1071,6 +1479,126 @@ export declare type ConfigFile = Message<"hoodcloud.agent.v1.ConfigFile"> & {
  * Use `create(ConfigFileSchema)` to create a new message.
  */
 export declare const ConfigFileSchema: GenMessage<ConfigFile>;
+
+/**
+ * Changes to single keys of a file on the host. Every other byte is kept.
+ *
+ * @generated from message hoodcloud.agent.v1.ConfigEdit
+ */
+export declare type ConfigEdit = Message<"hoodcloud.agent.v1.ConfigEdit"> & {
+  /**
+   * @generated from field: string path = 1;
+   */
+  path: string;
+
+  /**
+   * toml, yaml, json, env or ini.
+   *
+   * @generated from field: string format = 2;
+   */
+  format: string;
+
+  /**
+   * @generated from field: repeated hoodcloud.agent.v1.KeyEdit keys = 3;
+   */
+  keys: KeyEdit[];
+
+  /**
+   * As in ConfigFile.
+   *
+   * @generated from field: string last_written_checksum = 4;
+   */
+  lastWrittenChecksum: string;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.ConfigEdit.
+ * Use `create(ConfigEditSchema)` to create a new message.
+ */
+export declare const ConfigEditSchema: GenMessage<ConfigEdit>;
+
+/**
+ * @generated from message hoodcloud.agent.v1.KeyEdit
+ */
+export declare type KeyEdit = Message<"hoodcloud.agent.v1.KeyEdit"> & {
+  /**
+   * Dotted path, as in the manifest.
+   *
+   * @generated from field: string key = 1;
+   */
+  key: string;
+
+  /**
+   * The new value as JSON. Empty: the key is removed.
+   *
+   * @generated from field: string value_json = 2;
+   */
+  valueJson: string;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.KeyEdit.
+ * Use `create(KeyEditSchema)` to create a new message.
+ */
+export declare const KeyEditSchema: GenMessage<KeyEdit>;
+
+/**
+ * Changes to a container's arguments.
+ *
+ * @generated from message hoodcloud.agent.v1.ArgsChange
+ */
+export declare type ArgsChange = Message<"hoodcloud.agent.v1.ArgsChange"> & {
+  /**
+   * `args` replaces all arguments.
+   *
+   * @generated from field: bool replace = 1;
+   */
+  replace: boolean;
+
+  /**
+   * @generated from field: repeated string args = 2;
+   */
+  args: string[];
+
+  /**
+   * @generated from field: repeated hoodcloud.agent.v1.Flag set = 3;
+   */
+  set: Flag[];
+
+  /**
+   * @generated from field: repeated string remove = 4;
+   */
+  remove: string[];
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.ArgsChange.
+ * Use `create(ArgsChangeSchema)` to create a new message.
+ */
+export declare const ArgsChangeSchema: GenMessage<ArgsChange>;
+
+/**
+ * @generated from message hoodcloud.agent.v1.Flag
+ */
+export declare type Flag = Message<"hoodcloud.agent.v1.Flag"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * Absent: the flag takes no value.
+   *
+   * @generated from field: optional string value = 2;
+   */
+  value?: string | undefined;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.Flag.
+ * Use `create(FlagSchema)` to create a new message.
+ */
+export declare const FlagSchema: GenMessage<Flag>;
 
 /**
  * Timeouts of the actions, in milliseconds; 0 means the action's default.
@@ -1310,6 +1838,13 @@ export declare type CommandResult = Message<"hoodcloud.agent.v1.CommandResult"> 
    * @generated from field: repeated hoodcloud.agent.v1.ConfigDrift config_drifts = 17;
    */
   configDrifts: ConfigDrift[];
+
+  /**
+   * Configs that a rollback returned to content that no upgrade wrote. Their last written checksum is forgotten.
+   *
+   * @generated from field: repeated string unmanaged_configs = 18;
+   */
+  unmanagedConfigs: string[];
 };
 
 /**
@@ -1347,6 +1882,13 @@ export declare type ConfigDrift = Message<"hoodcloud.agent.v1.ConfigDrift"> & {
    * @generated from field: bool overwritten = 4;
    */
   overwritten: boolean;
+
+  /**
+   * No upgrade had written the file, so `places` and `diff` compare it with the new content.
+   *
+   * @generated from field: bool first_write = 5;
+   */
+  firstWrite: boolean;
 };
 
 /**
@@ -1403,6 +1945,143 @@ export declare type ResultAck = Message<"hoodcloud.agent.v1.ResultAck"> & {
  * Use `create(ResultAckSchema)` to create a new message.
  */
 export declare const ResultAckSchema: GenMessage<ResultAck>;
+
+/**
+ * Asks whether the host would accept an upgrade. The agent runs the upgrade's own checks, and downloads and changes
+ * nothing. It is delivered at most once and is not recorded on the host.
+ *
+ * @generated from message hoodcloud.agent.v1.Preflight
+ */
+export declare type Preflight = Message<"hoodcloud.agent.v1.Preflight"> & {
+  /**
+   * @generated from field: string preflight_id = 1;
+   */
+  preflightId: string;
+
+  /**
+   * The UPGRADE as it would be sent. No attempt with its id is ever started.
+   *
+   * @generated from field: hoodcloud.agent.v1.UpgradePayload upgrade = 2;
+   */
+  upgrade?: UpgradePayload | undefined;
+
+  /**
+   * Nobody waits for an answer after this time, counted from delivery.
+   *
+   * @generated from field: uint32 expires_in_ms = 3;
+   */
+  expiresInMs: number;
+
+  /**
+   * Whether the answer should contain the lines of config diffs.
+   *
+   * @generated from field: bool with_diffs = 4;
+   */
+  withDiffs: boolean;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.Preflight.
+ * Use `create(PreflightSchema)` to create a new message.
+ */
+export declare const PreflightSchema: GenMessage<Preflight>;
+
+/**
+ * @generated from message hoodcloud.agent.v1.PreflightResult
+ */
+export declare type PreflightResult = Message<"hoodcloud.agent.v1.PreflightResult"> & {
+  /**
+   * @generated from field: string preflight_id = 1;
+   */
+  preflightId: string;
+
+  /**
+   * An attempt or staging of the component is in progress, so nothing was checked.
+   *
+   * @generated from field: bool busy = 2;
+   */
+  busy: boolean;
+
+  /**
+   * In the order in which the upgrade would meet them. The upgrade fails with the first.
+   *
+   * @generated from field: repeated hoodcloud.agent.v1.PreflightRefusal refusals = 3;
+   */
+  refusals: PreflightRefusal[];
+
+  /**
+   * What the operator should know, although it does not prevent the upgrade.
+   *
+   * @generated from field: repeated string notes = 4;
+   */
+  notes: string[];
+
+  /**
+   * @generated from field: repeated hoodcloud.agent.v1.ConfigPreview configs = 5;
+   */
+  configs: ConfigPreview[];
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.PreflightResult.
+ * Use `create(PreflightResultSchema)` to create a new message.
+ */
+export declare const PreflightResultSchema: GenMessage<PreflightResult>;
+
+/**
+ * @generated from message hoodcloud.agent.v1.PreflightRefusal
+ */
+export declare type PreflightRefusal = Message<"hoodcloud.agent.v1.PreflightRefusal"> & {
+  /**
+   * As `error_code` and `error_message` of a CommandResult.
+   *
+   * @generated from field: string code = 1;
+   */
+  code: string;
+
+  /**
+   * @generated from field: string message = 2;
+   */
+  message: string;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.PreflightRefusal.
+ * Use `create(PreflightRefusalSchema)` to create a new message.
+ */
+export declare const PreflightRefusalSchema: GenMessage<PreflightRefusal>;
+
+/**
+ * A change that an upgrade would make to a config file or to a container's arguments.
+ *
+ * @generated from message hoodcloud.agent.v1.ConfigPreview
+ */
+export declare type ConfigPreview = Message<"hoodcloud.agent.v1.ConfigPreview"> & {
+  /**
+   * @generated from field: string path = 1;
+   */
+  path: string;
+
+  /**
+   * `edit`, `first_write`, `compose` or `arguments`.
+   *
+   * @generated from field: string kind = 2;
+   */
+  kind: string;
+
+  /**
+   * Unified diff from what the host has now, with secrets masked. Empty if it is too large or was not asked for.
+   *
+   * @generated from field: string diff = 3;
+   */
+  diff: string;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.ConfigPreview.
+ * Use `create(ConfigPreviewSchema)` to create a new message.
+ */
+export declare const ConfigPreviewSchema: GenMessage<ConfigPreview>;
 
 /**
  * @generated from enum hoodcloud.agent.v1.RuntimeHealth
@@ -1619,6 +2298,46 @@ export enum HookPoint {
 export declare const HookPointSchema: GenEnum<HookPoint>;
 
 /**
+ * What a download installs.
+ *
+ * @generated from enum hoodcloud.agent.v1.ReleaseLayout
+ */
+export enum ReleaseLayout {
+  /**
+   * The agent decides from the download.
+   *
+   * @generated from enum value: RELEASE_LAYOUT_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * Only the binary and the listed files.
+   *
+   * @generated from enum value: RELEASE_LAYOUT_FILE = 1;
+   */
+  FILE = 1,
+
+  /**
+   * The whole archive replaces the directory that holds the binary.
+   *
+   * @generated from enum value: RELEASE_LAYOUT_DIRECTORY = 2;
+   */
+  DIRECTORY = 2,
+
+  /**
+   * A Debian package.
+   *
+   * @generated from enum value: RELEASE_LAYOUT_PACKAGE = 3;
+   */
+  PACKAGE = 3,
+}
+
+/**
+ * Describes the enum hoodcloud.agent.v1.ReleaseLayout.
+ */
+export declare const ReleaseLayoutSchema: GenEnum<ReleaseLayout>;
+
+/**
  * @generated from enum hoodcloud.agent.v1.SignatureFormat
  */
 export enum SignatureFormat {
@@ -1638,6 +2357,13 @@ export enum SignatureFormat {
    * @generated from enum value: SIGNATURE_FORMAT_COSIGN_BUNDLE = 2;
    */
   COSIGN_BUNDLE = 2,
+
+  /**
+   * Detached, armored or binary, or a clear-signed checksum list.
+   *
+   * @generated from enum value: SIGNATURE_FORMAT_OPENPGP = 3;
+   */
+  OPENPGP = 3,
 }
 
 /**
