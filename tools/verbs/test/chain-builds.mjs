@@ -33,8 +33,14 @@ export async function awaitChainBuilds(chains) {
   }
 }
 
+/**
+ * With autogroups, Linux shares the CPU between sessions first, and `nice` counts only within one. The build has a
+ * session of its own, so without the first command it would get as much CPU as all tests together.
+ */
+const AT_LOWEST_PRIORITY = '{ echo 19 > /proc/self/autogroup; } 2> /dev/null; exec nice -n 19 "$@"';
+
 async function build(chain) {
   const command = [process.execPath, '--import', 'tsx', 'tools/chains/build-chains.ts', chain];
-  const { code, output } = await runCollected('nice', ['-n', '19', ...command]);
+  const { code, output } = await runCollected('sh', ['-c', AT_LOWEST_PRIORITY, 'sh', ...command]);
   if (code !== 0) console.error(output);
 }
