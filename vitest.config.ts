@@ -1,5 +1,6 @@
 import { defineConfig } from 'vitest/config';
 import { isFullRun, leftOutFiles } from './tools/verbs/test/full-run.mjs';
+import { LongestFirst } from './tools/verbs/test/longest-first.ts';
 
 /** One project per tier. A file's name decides its tier (docs/testing.md). */
 const patient = { expect: { poll: { timeout: 20_000 } } }; // the default of 1 s is too short on a busy machine
@@ -7,30 +8,40 @@ const slow = { testTimeout: 120_000, hookTimeout: 180_000, ...patient };
 const source = ['packages/*/src/**', 'test/**', 'tools/**'];
 const postgres = './test/set-up/postgres.ts';
 const temporal = './test/set-up/temporal.ts';
+const controlPlane = './test/set-up/control-plane.ts';
 const files = (suffix: string, otherTiers: string[] = []) => ({
   include: source.map((glob) => `${glob}/*.${suffix}.ts`),
   exclude: ['**/node_modules/**', ...otherTiers, ...leftOutFiles(process.env)],
 });
 
+/**
+ * Files share a worker process, because loading the modules again for each file takes longer than most tests. There are
+ * more workers than cores, because many tests wait for a process or a server.
+ */
+const shared = { isolate: false, maxWorkers: 4 };
+
 export default defineConfig({
   test: {
+    experimental: { fsModuleCache: true }, // keeps transformed modules in node_modules, by their content
+    sequence: { sequencer: LongestFirst },
     projects: [
       {
         test: {
           name: 'unit',
-          testTimeout: 30_000, // allows for a busy machine
-          hookTimeout: 60_000,
+          testTimeout: 120_000, // allows for a busy machine
+          hookTimeout: 120_000,
           ...patient,
+          ...shared,
           ...files('test', ['**/*.{db,workflow,host,crash,e2e,web}.test.ts']),
         },
       },
-      { test: { name: 'db', ...files('db.test'), globalSetup: [postgres], ...slow } },
+      { test: { name: 'db', ...files('db.test'), globalSetup: [postgres], ...shared, ...slow } },
       {
         test: {
           name: 'workflow',
           ...files('workflow.test'),
           globalSetup: [postgres, temporal],
-          fileParallelism: false,
+          maxWorkers: 4, // isolated, because the Temporal SDK has one runtime and one logger per process
           ...slow,
         },
       },
@@ -39,7 +50,7 @@ export default defineConfig({
           name: 'host',
           ...files('host.test'),
           globalSetup: [postgres, temporal],
-          maxWorkers: 2, // each file has its own hosts and mostly waits for them
+          maxWorkers: 3, // each file has its own hosts and mostly waits for them
           testTimeout: 600_000, // booting hosts and starting Docker can take minutes on a busy machine
           hookTimeout: 600_000,
         },
@@ -49,7 +60,7 @@ export default defineConfig({
           name: 'crash',
           ...files('crash.test'),
           globalSetup: [postgres],
-          fileParallelism: false,
+          maxWorkers: 2,
           ...slow,
         },
       },
@@ -57,9 +68,9 @@ export default defineConfig({
         test: {
           name: 'e2e',
           ...files('e2e.test'),
-          globalSetup: [postgres, temporal],
-          // Each file has its own control plane and mostly waits. The long tests load both cores, so they run alone.
-          maxWorkers: isFullRun(process.env) ? 1 : 2,
+          globalSetup: [postgres, temporal, controlPlane],
+          // Each file has its own control plane and mostly waits. The long tests run larger chains.
+          maxWorkers: isFullRun(process.env) ? 3 : 4,
           ...slow,
           testTimeout: 1_800_000, // seven times the longest test was not enough at a load average of 40
         },
@@ -69,6 +80,7 @@ export default defineConfig({
           name: 'web',
           ...files('web.test'),
           globalSetup: [postgres, temporal, './test/set-up/dashboard.ts'],
+          maxWorkers: 3,
           ...slow,
         },
       },

@@ -3,12 +3,13 @@ import { ROOT } from '../bootstrap/paths.mjs';
 import { SetupError } from '../bootstrap/setup-error.mjs';
 import { findBreaks } from './find-breaks.ts';
 import { readInterfaces } from './interfaces.ts';
+import { readReleaseInterfaces } from './release-interfaces.ts';
 import { checkOutRelease, RELEASE } from './release-tree.ts';
 
 async function breaksSinceRelease(): Promise<string[]> {
   const release = await checkOutRelease();
   try {
-    return await findBreaks(...(await Promise.all([readInterfaces(release.root), readInterfaces(ROOT)])));
+    return await findBreaks(...(await Promise.all([readReleaseInterfaces(release), readInterfaces(ROOT)])));
   } finally {
     release.dispose();
   }

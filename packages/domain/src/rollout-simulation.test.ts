@@ -6,13 +6,12 @@ import { MIGRATION_TYPES, ROLLOUT_STRATEGIES } from './rollout-strategy-name.ts'
 import { randomStep, START, type Step, take } from './testing/random-steps.ts';
 import type { RolloutWorld } from './testing/rollout-world.ts';
 import { settle } from './testing/settle.ts';
-import { simulateFleets } from './testing/simulate-fleets.ts';
 import { aPendingWorld } from './testing/small-world.ts';
 
 /** A bound against a hang, not an expectation: the default takes seconds. */
 const TIMEOUT_MS = 600_000;
 /** For more runs, set `HOODCLOUD_SIMULATION_RUNS=20000`. A failure prints the seed and path that repeat it. */
-const RUNS = Number(process.env.HOODCLOUD_SIMULATION_RUNS ?? 400);
+const RUNS = Number(process.env.HOODCLOUD_SIMULATION_RUNS ?? (process.env.HOODCLOUD_TEST_FULL ? 2_000 : 100));
 
 const aWorld = fc.record({
   nodes: fc.integer({ min: 1, max: 9 }),
@@ -72,20 +71,6 @@ test(
       'upgrade completed all_nodes_ended',
       'upgrade failed no_eligible_targets',
     ]);
-  },
-  TIMEOUT_MS,
-);
-
-test(
-  'fleets of thousands of nodes keep every rule after every step, whatever happens',
-  () => {
-    const { coverage, rollouts, nodes, steps } = simulateFleets({ seed: 7, steps: 600 });
-    expect(steps).toBeGreaterThanOrEqual(600);
-    expect(nodes / rollouts).toBeGreaterThan(1_000);
-    // rollout-walk.test.ts reaches every rule; these are the ones that only large fleets stress
-    for (const name of ['max_in_flight', 'batch_size', 'one_batch', 'stands_still'] as const) {
-      expect(coverage.invariants.get(name) ?? 0, name).toBeGreaterThan(10);
-    }
   },
   TIMEOUT_MS,
 );

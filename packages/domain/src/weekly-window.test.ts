@@ -203,6 +203,6 @@ test('the state matches brute-force sampling of the local clock, at any time of 
         for (let between = ms; between < turns; between += 15 * MINUTE) expect(looked(between)).toBe(open);
       }
     }),
-    { numRuns: 50 },
+    { numRuns: process.env.HOODCLOUD_TEST_FULL ? 50 : 12 },
   );
 });

@@ -7,12 +7,20 @@ import { isFullRun } from './full-run.mjs';
 /** Debian packages that the browser tests need, including a font. */
 const WEB_PACKAGES = { chromium: 'chromium', 'fonts-dejavu-core': '/usr/share/fonts/truetype/dejavu/DejaVuSans.ttf' };
 
+/** The tests of signatures use the real tools. */
+const SIGNING_PACKAGES = { gpg: 'gpg', 'gpg-agent': 'gpg-agent', gpgv: 'gpgv', openssl: 'openssl' };
+
 /**
  * The tiers in the order they run; vitest.config.ts has a project of the same name for each (docs/testing.md).
  * Tiers that run real chains come last, so that those are built meanwhile.
  */
 export const TIERS = {
-  unit: { what: 'pure rules and everything that needs no server', stores: false, hosts: false },
+  unit: {
+    what: 'pure rules and everything that needs no server',
+    stores: false,
+    hosts: false,
+    packages: SIGNING_PACKAGES,
+  },
   db: { what: 'real Postgres', stores: true, hosts: false },
   workflow: { what: 'real Temporal server and Postgres', stores: true, hosts: false },
   web: { what: 'the dashboard in a real browser', stores: true, hosts: false, packages: WEB_PACKAGES },
@@ -52,13 +60,13 @@ const SERVER_PACKAGES = { 'nats-server': 'nats-server' };
  * @returns {Promise<string | undefined>} why the tier can't run on this machine, or undefined when it can
  */
 export async function prepareTier(tier) {
-  const { hosts, stores, packages = SERVER_PACKAGES } = TIERS[tier];
-  if (!hosts) return stores ? prepareServers(packages) : undefined;
+  const { hosts, packages = SERVER_PACKAGES } = TIERS[tier];
+  if (!hosts) return preparePackages(packages);
   if (process.platform !== 'linux')
     return 'it boots real systemd hosts, which needs Linux; run it in a Debian VM or container.';
   if (process.getuid() !== 0)
     return 'it boots real systemd hosts, which needs root; run it as root on a Debian machine kept for tests.';
-  const missing = missingPackages({ ...DEBIAN_PACKAGES, ...SERVER_PACKAGES });
+  const missing = missingPackages({ ...DEBIAN_PACKAGES, ...SERVER_PACKAGES, ...SIGNING_PACKAGES });
   const canInstall = findOnPath('apt-get') !== undefined;
   if (missing.length > 0 && !canInstall)
     return `these packages are missing, and apt-get is not available: ${missing.join(', ')}.`;
@@ -75,8 +83,8 @@ export function chainsOf(tier) {
   return isFullRun(process.env) ? [...chains, ...chainsOfFullRun] : chains;
 }
 
-/** Installs the servers if we are allowed to. Otherwise a test that needs one fails with its own message. */
-async function prepareServers(packages) {
+/** Installs the packages if we are allowed to. Otherwise a test that needs one fails with its own message. */
+async function preparePackages(packages) {
   const missing = missingPackages(packages);
   const mayInstall = process.platform === 'linux' && process.getuid() === 0 && findOnPath('apt-get') !== undefined;
   if (missing.length === 0 || !mayInstall) return undefined;

@@ -2,7 +2,8 @@ import { randomUUID } from 'node:crypto';
 import { create } from '@bufbuild/protobuf';
 import { ComponentReportSchema, RuntimeType } from '@hoodcloud/contracts/wire/agent-v1';
 import { RolloutLab } from '@hoodcloud/testkit/rollout-lab';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { ReconcilerRunner } from '../reconciler-runner.ts';
 import { catchUpWatch } from './catch-up.ts';
 import { ChainJudges } from './chain-judges.ts';
 import { healthValidation } from './health-validation.ts';
@@ -12,12 +13,20 @@ import { chainHealth } from './testing/health-fixture.ts';
 const log = { info: () => undefined, warn: () => undefined, error: () => undefined };
 const rules = chainHealth({ startup_timeout_seconds: 0.1, stable_seconds: 0 });
 const judges = new ChainJudges(async () => rules, log);
+const HEARTBEAT_MS = 200;
 let lab: RolloutLab;
+let checks: ReconcilerRunner;
 beforeAll(async () => {
   lab = await RolloutLab.open();
   lab.script.health = () => null;
+  const reconcilers = [healthValidation({ db: lab.db, log }, judges), catchUpWatch({ db: lab.db, log })];
+  checks = new ReconcilerRunner({ databaseUrl: lab.database.url, log, reconcilers });
+  await checks.start();
 });
-afterAll(() => lab.close());
+afterAll(async () => {
+  await checks.stop();
+  await lab.close();
+});
 
 let height = 100;
 const PAGES = {
@@ -60,7 +69,6 @@ async function twoNodes(migration_type) {
     .insertInto('agent_sessions')
     .values([...sessions].map(([node_id, id]) => ({ id, node_id, ...agent })))
     .execute();
-  const reconcilers = [healthValidation({ db: lab.db, log }, judges), catchUpWatch({ db: lab.db, log })];
   const upgraded = () => lab.commandsOf(rolloutId, 'UPGRADE').map(({ nodeId }) => nodeId);
   const beat = (page) => {
     const heartbeats = nodes.map((nodeId) => {
@@ -77,13 +85,14 @@ async function twoNodes(migration_type) {
   };
   /** The upgraded nodes keep showing this page until the rollout's row is as wanted. */
   const until = (page, holds) =>
-    lab.waitFor(`${holds}`, async () => {
-      await beat(page);
-      for (const reconciler of reconcilers) await reconciler.run(new Date());
-      await new Promise((resolve) => setTimeout(resolve, 100));
-      const rollout = await lab.rollout(rolloutId);
-      return holds(rollout) && rollout;
-    });
+    vi.waitUntil(
+      async () => {
+        await beat(page);
+        const rollout = await lab.rollout(rolloutId);
+        return holds(rollout) && rollout;
+      },
+      { interval: HEARTBEAT_MS, timeout: 90_000 },
+    );
   await beat('synced');
   await lab.start(rolloutId);
   const incidents = () =>

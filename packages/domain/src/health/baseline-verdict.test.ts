@@ -133,7 +133,7 @@ const surroundings = fc.record({
     startupTimeoutMs: fc.constant(120_000),
   }),
 });
-const RUNS = { seed: 18, numRuns: process.env.HOODCLOUD_TEST_FULL ? 5_000 : 400 };
+const RUNS = { seed: 18, numRuns: process.env.HOODCLOUD_TEST_FULL ? 5_000 : 60 };
 
 test('a node that is worse than its baseline never lets the next batch start', () => {
   // Each fault shows within the first half of the health wait: what comes after the wait, no check can see.

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { bundledProgram } from '@hoodcloud/testkit/bundled-program';
-import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it, type TestContext, vi } from 'vitest';
 import { FileHashes } from '../../host/file-hash.ts';
 import { ageMs } from '../../host/process-table.ts';
 import { runUpgrade } from '../../upgrade/actions/testing/run-upgrade.ts';
@@ -28,7 +28,7 @@ afterAll(async () => {
 });
 
 /** A started service whose main process is a shell. `$NODE` runs the installed binary, and `$COPY` a copy of it. */
-async function wrappedBy(wrapper: string) {
+async function wrappedBy({ onTestFinished }: TestContext, wrapper: string) {
   const folder = await mkdtemp(join(root, 'service-'));
   const { installPath, script, offer, installedChecksum } = await layFileReleases(folder, server);
   const dataDir = join(folder, 'data');
@@ -71,8 +71,8 @@ async function wrappedBy(wrapper: string) {
   return { adapter, folder, installedChecksum, upgrade, settled };
 }
 
-it('waits for the node behind a slow script, in the undo and in the upgrade', async () => {
-  const { adapter, installedChecksum, upgrade, settled } = await wrappedBy('sleep 2; $NODE');
+it.concurrent('waits for the node behind a slow script, in the undo and in the upgrade', async (context) => {
+  const { adapter, installedChecksum, upgrade, settled } = await wrappedBy(context, 'sleep 2; $NODE');
   await settled();
   expect(await upgrade('crashes')).toMatchObject({ outcome: 'rolled_back', failure: { code: 'start_failed' } });
   expect((await adapter.status()).runningChecksum).toBe(installedChecksum);
@@ -83,25 +83,28 @@ it('waits for the node behind a slow script, in the undo and in the upgrade', as
   expect(nodeProcess && (await ageMs(nodeProcess))).toBeGreaterThanOrEqual(STABLE_MS);
 });
 
-it('reports no checksum while only the wrapper runs, and a node that dies behind it', async () => {
+it.concurrent('reports no checksum while only the wrapper runs, and a node that dies behind it', async (context) => {
   const { adapter, folder, settled } = await wrappedBy(
+    context,
     'while true; do until rm go 2>/dev/null; do sleep 0.05; done; $NODE; done',
   );
-  await expect.poll(() => adapter.status(), PATIENT).toMatchObject({ state: 'running' });
+  await context.expect.poll(() => adapter.status(), PATIENT).toMatchObject({ state: 'running' });
   expect(await adapter.status()).toMatchObject({ runningChecksum: null, nodeProcess: null, crashed: false });
 
   await writeFile(join(folder, 'go'), '');
   const { nodeProcess, mainPid } = await settled();
   if (!nodeProcess) throw new Error('the node has exited');
   process.kill(nodeProcess.pid, 'SIGTERM');
-  await expect.poll(() => adapter.status(), PATIENT).toMatchObject({ runningChecksum: null, crashed: true, mainPid });
+  await context.expect
+    .poll(() => adapter.status(), PATIENT)
+    .toMatchObject({ runningChecksum: null, crashed: true, mainPid });
 
   await writeFile(join(folder, 'go'), '');
   expect(await settled()).toMatchObject({ restarts: 1, crashed: false, mainPid });
 });
 
-it('undoes a release that dies behind a wrapper that lives on', async () => {
-  const { upgrade, settled } = await wrappedBy('$NODE; sleep 3600');
+it.concurrent('undoes a release that dies behind a wrapper that lives on', async (context) => {
+  const { upgrade, settled } = await wrappedBy(context, '$NODE; sleep 3600');
   await settled();
   expect(await upgrade('crashes', 6_000)).toMatchObject({
     outcome: 'rolled_back',
@@ -109,15 +112,15 @@ it('undoes a release that dies behind a wrapper that lives on', async () => {
   });
 });
 
-it('counts the stable time from the exec of a script, not from its start', async () => {
-  const { upgrade, settled, folder } = await wrappedBy('sleep 4; touch about-to-exec; exec $NODE');
+it.concurrent('counts the stable time from the exec of a script, not from its start', async (context) => {
+  const { upgrade, settled, folder } = await wrappedBy(context, 'sleep 4; touch about-to-exec; exec $NODE');
   await settled();
   expect(await upgrade('runs')).toMatchObject({ outcome: 'completed' });
   expect(Date.now() - (await stat(join(folder, 'about-to-exec'))).mtimeMs).toBeGreaterThanOrEqual(STABLE_MS);
 });
 
-it('says that a script runs another copy of the node', async () => {
-  const { installedChecksum, upgrade, settled } = await wrappedBy('$COPY');
+it.concurrent('says that a script runs another copy of the node', async (context) => {
+  const { installedChecksum, upgrade, settled } = await wrappedBy(context, '$COPY');
   expect((await settled()).runningChecksum).toBe(installedChecksum);
   expect(await upgrade('runs')).toMatchObject({ outcome: 'rolled_back', failure: { code: 'wrong_artifact_running' } });
 });

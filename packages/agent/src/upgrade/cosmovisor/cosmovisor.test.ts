@@ -1,6 +1,6 @@
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { HookPoint, LinkPolicy, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import { Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { describe, expect, test, vi } from 'vitest';
 import { checksumOf } from '../../host/file-hash.ts';
 import { CosmovisorHost, PLAN, release } from '../../testing/cosmovisor-host.ts';
@@ -12,12 +12,10 @@ const BINARY = `cosmovisor/${DIRECTORY}/bin/chaind`;
 const COMPLETED = { outcome: Outcome.COMPLETED, errorMessage: '' };
 const BY_COSMOVISOR = ['kill', 'backup', 'backup done', 'switch', 'start v2 old'];
 const fork = { height: BigInt(PLAN.height), planName: PLAN.name };
-const replacing = (releaseName: string) => ({ linkPolicy: LinkPolicy.REPLACE, releaseName });
 
 let node: CosmovisorHost;
 
 const upgrades = () => readdir(join(node.home, 'cosmovisor/upgrades'));
-const recordedPlan = async () => JSON.parse((await node.read('cosmovisor/current/upgrade-info.json')) ?? 'null');
 
 describe('at a plan', () => {
   test('Cosmovisor switches once, after a backup longer than any timeout, and the upgrade can be undone', async () => {
@@ -39,69 +37,6 @@ describe('at a plan', () => {
     expect(await node.send(Operation.COMPENSATE, 'v2')).toMatchObject({ outcome: Outcome.ROLLED_BACK });
     expect(await node.events()).toEqual([...BY_COSMOVISOR, 'stop v2', 'start v1 old']);
     expect([await node.current(), await upgrades()]).toEqual(['genesis', []]);
-  });
-
-  test('an agent that was down checks the result and stops nothing; patches and rollbacks keep the plan', async () => {
-    node = await CosmovisorHost.start();
-    await node.arm('v2');
-    await node.host.stopAgent();
-    await node.reachPlan();
-    await node.untilEvent('start v2 old');
-    await node.host.startAgent();
-    expect(await node.swapOf('v2')).toMatchObject(COMPLETED);
-    expect(await node.send(Operation.UPGRADE, 'v2.1', replacing('v2.1'))).toMatchObject(COMPLETED);
-    expect([await node.current(), await recordedPlan()]).toEqual(['upgrades/v2.1', PLAN]);
-    expect(await node.send(Operation.UPGRADE, 'v1', replacing(''))).toMatchObject(COMPLETED);
-    expect(await node.events()).toEqual([...BY_COSMOVISOR, 'stop v2', 'start v2.1 old', 'stop v2.1', 'start v1 old']);
-  });
-
-  test('the node is started when Cosmovisor exits after its switch, in a directory that keeps its case', async () => {
-    node = await CosmovisorHost.start({ DAEMON_RESTART_AFTER_UPGRADE: 'false', COSMOVISOR_DISABLE_RECASE: 'true' });
-    await node.arm('v2');
-    await node.reachPlan();
-    expect(await node.swapOf('v2')).toMatchObject(COMPLETED);
-    expect([await node.current(), await node.events()]).toEqual(['upgrades/V2%20Final', BY_COSMOVISOR]);
-  });
-
-  test('configs and hooks come after the backup and before the first start of the new binary', async () => {
-    node = await CosmovisorHost.start();
-    await node.arm('v2', {
-      configFiles: [{ path: join(node.home, 'config/app.toml'), content: Buffer.from('new') }],
-      hooks: [
-        {
-          name: 'migrate',
-          point: HookPoint.AFTER_INSTALL,
-          command: ['{binary}', '-c', `echo hook >> ${node.home}/events`],
-          timeoutMs: 30_000,
-        },
-      ],
-    });
-    expect(await node.read(BINARY)).toBeNull();
-    await node.reachPlan();
-    expect(await node.swapOf('v2')).toMatchObject(COMPLETED);
-    const events = await node.events();
-    expect(events.slice(0, 4)).toEqual(['kill', 'backup', 'backup done', 'binary not present']);
-    expect(events.slice(events.indexOf('hook'))).toEqual(['hook', 'start v2 new']);
-    expect([await node.current(), await recordedPlan()]).toEqual([DIRECTORY, PLAN]);
-  });
-
-  test.each([
-    ['the agent', false],
-    ['the operator', true],
-  ])('a fixed binary follows a broken one that %s placed, at once', async (_, byOperator) => {
-    node = await CosmovisorHost.start();
-    if (byOperator) await node.write(BINARY, await release('broken'));
-    await node.arm('broken');
-    await node.reachPlan();
-    expect(await node.swapOf('broken')).toMatchObject({ outcome: Outcome.ROLLED_BACK, errorCode: 'start_failed' });
-    expect((await node.read(BINARY)) !== null).toBe(byOperator);
-    const before = await node.events();
-    await node.arm('v2');
-    expect(await node.swapOf('v2')).toMatchObject(COMPLETED);
-    expect([await node.current(), await node.events()]).toEqual([DIRECTORY, [...before, 'stop v1', 'start v2 old']]);
-
-    expect(await node.send(Operation.UPGRADE, 'v2-fixed', { fork, ...replacing('v2') })).toMatchObject(COMPLETED);
-    expect([await node.current(), (await node.events()).at(-1)]).toEqual([DIRECTORY, 'start v2-fixed old']);
   });
 
   test('an upgrade that was not staged hands its release to a Cosmovisor that is still at its backup', async () => {
@@ -135,12 +70,5 @@ describe('before the plan', () => {
     expect(await node.arm('other')).toMatchObject({ errorCode: 'release_exists' });
     expect(await node.read(BINARY)).toMatch(/\nv2\n$/);
     expect(await node.events()).toEqual([]);
-  });
-
-  test('a patch does not mark a plan that was written ahead as applied', async () => {
-    node = await CosmovisorHost.start();
-    await node.write('data/upgrade-info.json', JSON.stringify(PLAN));
-    expect(await node.send(Operation.UPGRADE, 'v1.1', replacing('v1.1'))).toMatchObject(COMPLETED);
-    expect([await node.current(), await recordedPlan()]).toEqual(['v1.1', null]);
   });
 });

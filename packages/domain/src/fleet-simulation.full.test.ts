@@ -1,0 +1,19 @@
+import { expect, test } from 'vitest';
+import { simulateFleets } from './testing/simulate-fleets.ts';
+
+/** A bound against a hang, not an expectation. */
+const TIMEOUT_MS = 600_000;
+
+test(
+  'fleets of thousands of nodes keep every rule after every step, whatever happens',
+  () => {
+    const { coverage, rollouts, nodes, steps } = simulateFleets({ seed: 7, steps: 600 });
+    expect(steps).toBeGreaterThanOrEqual(600);
+    expect(nodes / rollouts).toBeGreaterThan(1_000);
+    // rollout-walk.test.ts reaches every rule; these are the ones that only large fleets stress
+    for (const name of ['max_in_flight', 'batch_size', 'one_batch', 'stands_still'] as const) {
+      expect(coverage.invariants.get(name) ?? 0, name).toBeGreaterThan(10);
+    }
+  },
+  TIMEOUT_MS,
+);

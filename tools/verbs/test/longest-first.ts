@@ -1,0 +1,27 @@
+import { basename } from 'node:path';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
+
+/** The files that take longest in their tier, by the part of the name before the first dot. */
+const LONGEST = [
+  ...['sdk-forks', 'quorum', 'sdk-fork', 'live-chain', 'upgrade-from-release', 'controls'],
+  ...['docker-adapter', 'systemd-adapter'],
+  ...['live-rollout', 'dashboard'],
+  ...['rollout-group', 'engine-losses', 'large-batch', 'rollout-commands'],
+  'nats-outage',
+  ...['cosmovisor', 'process-adapter', 'wrapped-node', 'interfaces', 'agent', 'rollback-command', 'terminal'],
+];
+
+function rank({ moduleId }: TestSpecification): number {
+  const index = LONGEST.indexOf(basename(moduleId).split('.')[0] ?? '');
+  return index === -1 ? LONGEST.length : index;
+}
+
+/**
+ * Starts the longest files first, so that no tier ends with one file running alone. In a fresh clone vitest knows only
+ * the sizes of the files, and the longest tests are in small ones.
+ */
+export class LongestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    return (await super.sort(files)).sort((one, other) => rank(one) - rank(other));
+  }
+}
