@@ -39,9 +39,17 @@ it.each([
     `import type { X } from '@hoodcloud/contracts/http/rollouts';`,
     'a package imports only the packages below it',
   ],
-  ['contracts', `import { x } from '@hoodcloud/controlplane/config';`, 'a package imports only the packages below it'],
+  [
+    'contracts',
+    `import { x } from '@hoodcloud/controlplane/config/config';`,
+    'a package imports only the packages below it',
+  ],
   ['agent', `import { x } from '@hoodcloud/contracts/http/rollouts';`, 'a package imports only the packages below it'],
-  ['agent', `export { x } from '@hoodcloud/controlplane/config';`, 'a package imports only the packages below it'],
+  [
+    'agent',
+    `export { x } from '@hoodcloud/controlplane/config/config';`,
+    'a package imports only the packages below it',
+  ],
   [
     'cli',
     `const x = await import('@hoodcloud/contracts/wire/agent-v1');`,
@@ -55,7 +63,7 @@ it.each([
   ],
   [
     'cli',
-    `import { x } from '../../domain/src/errors.ts';`,
+    `import { x } from '../../domain/src/state/errors.ts';`,
     'packages are imported by subpath, never across by a relative path',
   ],
   [
@@ -77,7 +85,7 @@ it.each([
 it.each([
   [
     'controlplane/src/workflows/planted.ts',
-    `import { decideNext } from '@hoodcloud/domain/decide-next';`,
+    `import { decideNext } from '@hoodcloud/domain/rollout/decide/decide-next';`,
     'workflow code loads @temporalio/workflow only',
   ],
   [
@@ -91,7 +99,7 @@ it.each([
     'workflow code loads @temporalio/workflow only',
   ],
   [
-    'agent/src/upgrade/executor.ts',
+    'agent/src/upgrade/executor/executor.ts',
     `import { stopNode } from './actions/stop-node.ts';`,
     'upgrade code imports no adapter, and the executor no action',
   ],
@@ -117,7 +125,10 @@ it.each([
 
 it('allowed imports break no rule', () => {
   expect(
-    plant('packages/controlplane/src/workflows/planted.ts', `import type { X } from '@hoodcloud/domain/reasons';`),
+    plant(
+      'packages/controlplane/src/workflows/planted.ts',
+      `import type { X } from '@hoodcloud/domain/reasons/reasons';`,
+    ),
   ).toEqual([]);
   expect(
     plant('packages/controlplane/src/workflows/planted.ts', `import { sleep } from '@temporalio/workflow';`),

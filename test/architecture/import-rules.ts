@@ -53,7 +53,7 @@ const subpaths: ImportRule = {
   broken(it) {
     const wanted = ownPackage(it);
     if (wanted && wanted.path === '')
-      return 'there are no barrel files; import a subpath such as @hoodcloud/domain/rollout-status';
+      return 'there are no barrel files; import a subpath such as @hoodcloud/domain/state/rollout-status';
     const to = target(it);
     const from = packageOf(it.file);
     if (!to || !from || packageOf(to) === from) return undefined;

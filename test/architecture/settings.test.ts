@@ -12,8 +12,8 @@ const plain = (name: string) => name.replace(/_FILE$/, '');
 
 it('docs/reference/configuration.md and docs/operations name exactly the settings that the control plane reads', () => {
   const inCode = new Set([
-    ...inDocument('packages/controlplane/src/config-schema.ts'),
-    ...inDocument('packages/controlplane/src/config-sources.ts'),
+    ...inDocument('packages/controlplane/src/config/config-schema.ts'),
+    ...inDocument('packages/controlplane/src/config/config-sources.ts'),
     ...inDocument('packages/controlplane/src/auth/jwt-settings.ts'),
     ...inDocument('packages/controlplane/src/dev/postgres-binaries.ts'),
     ...inDocument('packages/controlplane/src/dev/temporal-server.ts'),

@@ -1,10 +1,10 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ReconcilerRunner } from '@hoodcloud/controlplane/app/reconciler-runner';
 import { eventRelay } from '@hoodcloud/controlplane/events/event-relay';
-import { ProgressBuffer } from '@hoodcloud/controlplane/gateway/command-progress';
-import { ApiFixture } from '@hoodcloud/controlplane/http/testing/api-fixture';
-import { ReconcilerRunner } from '@hoodcloud/controlplane/reconciler-runner';
+import { ProgressBuffer } from '@hoodcloud/controlplane/gateway/messages/command-progress';
+import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
 import { startTestPostgres } from '@hoodcloud/testkit/postgres';
 import type { Page } from 'playwright-core';
 import { buildDashboard } from '../../tools/build/build-dashboard.mjs';

@@ -16,7 +16,7 @@ const COMMANDS_PER_SECOND = Number(process.argv[3] ?? 100);
 /** Duration of an upgrade. At one report a second, there are ten reports for each command. */
 const UPGRADE_S = 10;
 const AGENTS = COMMANDS_PER_SECOND * UPGRADE_S;
-const LOOK_MS = 5;
+const POLL_MS = 5;
 /** Time until the intended number of nodes is in flight. */
 const WARM_UP_S = UPGRADE_S;
 const GOAL_MS = 50;
@@ -69,7 +69,7 @@ async function watchProgress(forMs: number): Promise<number[]> {
       took.push(now - Number(/^said at (\d+)$/.exec(note)?.[1]));
       since = at;
     }
-    await sleep(LOOK_MS);
+    await sleep(POLL_MS);
   }
   return took;
 }

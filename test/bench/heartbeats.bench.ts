@@ -2,10 +2,10 @@ import { create } from '@bufbuild/protobuf';
 import { ComponentReportSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { openDatabase, openPool } from '@hoodcloud/controlplane/db/database';
 import { migrate } from '@hoodcloud/controlplane/db/migrate';
-import { componentReport } from '@hoodcloud/controlplane/gateway/testing/wire-agent';
-import { ChainJudges } from '@hoodcloud/controlplane/health/chain-judges';
+import { ChainEvaluators } from '@hoodcloud/controlplane/health/chain-evaluators';
 import { type ReceivedHeartbeat, storeHeartbeats } from '@hoodcloud/controlplane/health/heartbeat-ingest';
-import { chainHealth } from '@hoodcloud/controlplane/health/testing/health-fixture';
+import { componentReport } from '@hoodcloud/controlplane/testing/gateway/wire-agent';
+import { chainHealth } from '@hoodcloud/controlplane/testing/health/health-fixture';
 import { insertFleet } from '@hoodcloud/testkit/fleet-simulator/insert-fleet';
 import { startTestPostgres } from '@hoodcloud/testkit/postgres';
 import { checksumOf } from '@hoodcloud/testkit/rows';
@@ -41,11 +41,11 @@ try {
      select id, 'bench', id::text, '', '0.1.0', '', 'linux', 'amd64' from nodes returning id, node_id`,
   );
   await pool.query('analyze');
-  const judges = new ChainJudges(() => Promise.resolve(chainHealth()), SILENT);
+  const evaluators = new ChainEvaluators(() => Promise.resolve(chainHealth()), SILENT);
   const [ours, bare]: [number[], number[]] = [[], []];
   for (let round = 0; round < ROUNDS; round += 1) {
     const beats = sessions.map(({ id, node_id }) => heartbeat(node_id, id, round));
-    ours.push(await rateOf(async () => void (await storeHeartbeats(db, judges, beats))));
+    ours.push(await rateOf(async () => void (await storeHeartbeats(db, evaluators, beats))));
     bare.push(await rateOf(() => writeBare(sessions)));
   }
   const of = { unit: 'rows/s', better: 'higher', agents: AGENTS, runs: ROUNDS } as const;

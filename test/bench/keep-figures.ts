@@ -26,9 +26,13 @@ export function keepFigures(bench: string, figures: readonly Figure[], machine: 
 
 /** Merges new figures into the saved ones. */
 export function withFigures(kept: readonly KeptFigure[], figures: readonly Figure[], machine: string): KeptFigure[] {
-  const told = { taken_on: new Date().toISOString().slice(0, 10), machine, load_at_start: round(LOAD_AT_START ?? 0) };
+  const reported = {
+    taken_on: new Date().toISOString().slice(0, 10),
+    machine,
+    load_at_start: round(LOAD_AT_START ?? 0),
+  };
   const names = new Set(figures.map(({ name }) => name));
-  const taken = figures.map((figure) => ({ ...figure, value: round(figure.value), ...told }));
+  const taken = figures.map((figure) => ({ ...figure, value: round(figure.value), ...reported }));
   return [...kept.filter(({ name }) => !names.has(name)), ...taken].sort((one, other) =>
     one.name < other.name ? -1 : 1,
   );

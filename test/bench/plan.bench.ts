@@ -1,9 +1,9 @@
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import { GoTemplateRenderer } from '@hoodcloud/controlplane/config-rendering/go-template-renderer';
 import { renderForNodes } from '@hoodcloud/controlplane/config-rendering/render-for-nodes';
-import { ApiFixture, TEST_PROFILE } from '@hoodcloud/controlplane/http/testing/api-fixture';
 import { ChainFiles } from '@hoodcloud/controlplane/manifests/chain-files';
-import { resolveTargets } from '@hoodcloud/controlplane/rollouts/resolve-targets';
+import { resolveTargets } from '@hoodcloud/controlplane/rollouts/targets/resolve-targets';
+import { ApiFixture, TEST_PROFILE } from '@hoodcloud/controlplane/testing/http/api-fixture';
 import { insertFleet } from '@hoodcloud/testkit/fleet-simulator/insert-fleet';
 import { startTestPostgres } from '@hoodcloud/testkit/postgres';
 import { checksumOf } from '@hoodcloud/testkit/rows';

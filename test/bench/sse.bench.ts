@@ -80,10 +80,10 @@ function addresses() {
 
 async function measure(agents: FleetProcess, key: string, queue: RolloutNode[], watchers: number): Promise<Figure[]> {
   const stop = new AbortController();
-  const heardAt = new Map<string, number>();
+  const seenAt = new Map<string, number>();
   const after = (await pool.query('select coalesce(max(published_seq), 0) as newest from events')).rows[0].newest;
   for (let watcher = 0; watcher < watchers; watcher += 1) {
-    const hear = watcher === 0 ? (event: EventView) => note(heardAt, event) : null; // the others only read
+    const hear = watcher === 0 ? (event: EventView) => note(seenAt, event) : null; // the others only read
     watch(`${plane.url}/api/v1/events?after=${after}`, key, hear, stop.signal);
   }
   const writing = writeCommands(rows, queue, { perSecond: PER_SECOND, writtenAt: new Map(), signal: stop.signal });
@@ -95,11 +95,11 @@ async function measure(agents: FleetProcess, key: string, queue: RolloutNode[], 
   const { phasesAt } = await agents.takeSamples();
   const cpu = ((cpuSeconds(pid) - before) / SECONDS) * 100;
   const said = phasesAt.filter(({ phase }) => !phase.endsWith(' PREPARING')); // the initial phase has no event
-  await until('every phase to be heard', async () => said.every(({ phase }) => heardAt.has(phase)), 10_000).finally(
-    () => stop.abort(),
+  await until('every phase to be heard', async () => said.every(({ phase }) => seenAt.has(phase)), 10_000).finally(() =>
+    stop.abort(),
   );
   await writing;
-  const took = said.map(({ phase, at }) => Number(heardAt.get(phase)) - at);
+  const took = said.map(({ phase, at }) => Number(seenAt.get(phase)) - at);
   const of = { unit: 'ms', better: 'lower', samples: took.length, nodes: NODES, watchers } as const;
   const name = watchers === 1 ? 'progress_to_watcher' : `progress_to_${watchers}_watchers`;
   return [
@@ -110,8 +110,8 @@ async function measure(agents: FleetProcess, key: string, queue: RolloutNode[], 
   ];
 }
 
-function note(heardAt: Map<string, number>, { kind, data }: EventView): void {
-  if (kind === 'node_upgrade_phase_changed') heardAt.set(`${data.command_id} ${data.to}`, Date.now());
+function note(seenAt: Map<string, number>, { kind, data }: EventView): void {
+  if (kind === 'node_upgrade_phase_changed') seenAt.set(`${data.command_id} ${data.to}`, Date.now());
 }
 
 /** Follows until the signal aborts. */

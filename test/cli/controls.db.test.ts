@@ -1,6 +1,6 @@
 import { runAgainst } from '@hoodcloud/cli/testing/cli-run';
-import { ApiFixture } from '@hoodcloud/controlplane/http/testing/api-fixture';
-import { ROLLOUT_STATUSES, type RolloutStatus } from '@hoodcloud/domain/rollout-status';
+import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
+import { ROLLOUT_STATUSES, type RolloutStatus } from '@hoodcloud/domain/state/rollout-status';
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 

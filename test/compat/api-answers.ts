@@ -1,4 +1,4 @@
-import type { Page } from '@hoodcloud/contracts/http/common';
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import { lostValues } from '../../tools/compat/differences.ts';
 import type { Hoodctl } from '../e2e/stack/hoodctl.ts';
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { DevState } from '@hoodcloud/controlplane/app/dev-role';
 import { openPool } from '@hoodcloud/controlplane/db/database';
-import type { DevState } from '@hoodcloud/controlplane/roles/dev-role';
 import { until } from '@hoodcloud/testkit/until';
 import { Child } from '../e2e/stack/child.ts';
 

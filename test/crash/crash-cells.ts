@@ -1,4 +1,4 @@
-import { UPGRADE_ACTIONS } from '@hoodcloud/agent/upgrade/action-list';
+import { UPGRADE_ACTIONS } from '@hoodcloud/agent/upgrade/actions/action-list';
 import type { Adapter } from './runtimes.ts';
 
 /** The faults that can hit the agent or its host during an upgrade. */

@@ -1,7 +1,7 @@
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { GatewayFixture } from '@hoodcloud/controlplane/gateway/testing/gateway-fixture';
+import { GatewayFixture } from '@hoodcloud/controlplane/testing/gateway/gateway-fixture';
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { TestRegistry } from '@hoodcloud/testkit/docker-lab/test-registry';
 import { createLab, type HostLab } from '@hoodcloud/testkit/host-lab/host-lab';

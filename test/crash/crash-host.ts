@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { engineOf } from '@hoodcloud/testkit/docker-lab/docker-host';
+import { dockerApiOf } from '@hoodcloud/testkit/docker-lab/docker-host';
 import { AGENT_ON_HOST } from '@hoodcloud/testkit/host-lab/agent-on-host';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
 import { snapshotOf } from './host-containers.ts';
@@ -108,7 +108,7 @@ systemctl start ${AGENT_ON_HOST.unit}`);
   /** Something keeps the service from starting by itself. */
   async isHeld(): Promise<boolean> {
     if (this.#adapter !== 'docker') return (await this.leftovers()).some((path) => path.includes('/hold'));
-    const engine = await engineOf(this.host);
+    const engine = await dockerApiOf(this.host);
     const all = await engine.listContainers({ all: true, filters: { name: [`^/${SERVICE.name}`] } });
     const policies = all.map(async ({ Id }) => (await engine.getContainer(Id).inspect()).HostConfig.RestartPolicy);
     // During a swap no container has the exact name, and Docker starts any whose restart policy allows it.
@@ -138,8 +138,8 @@ systemctl start ${AGENT_ON_HOST.unit}`);
   async logSince(since: string): Promise<string> {
     await this.host.must('journalctl', '--sync');
     const units = ['-u', AGENT_ON_HOST.unit, '-u', SERVICE.unit, '-u', 'docker.service'];
-    const told = ['journalctl', '--no-pager', '-q', `--since=@${since}`, '-o', 'short-precise', ...units];
-    return `${await readFile(join(this.host.root, SERVICE.log), 'utf8')}\n${await this.host.must(...told)}`;
+    const reported = ['journalctl', '--no-pager', '-q', `--since=@${since}`, '-o', 'short-precise', ...units];
+    return `${await readFile(join(this.host.root, SERVICE.log), 'utf8')}\n${await this.host.must(...reported)}`;
   }
 }
 

@@ -147,7 +147,7 @@ export class CrashLane {
       seconds: (performance.now() - began) / 1000,
       log: join(this.#ground.logs, `${nameOf(cell)}.log`),
     };
-    const violations = [...this.#judge(cell, outcome), ...(await this.#judgeHost())];
+    const violations = [...this.#evaluate(cell, outcome), ...(await this.#judgeHost())];
     if (violations.length > 0) await this.#keepLog(outcome.log, violations, upgrade, since);
     return { ...outcome, violations };
   }
@@ -173,7 +173,7 @@ export class CrashLane {
   }
 
   /** Checks that the reported outcome fits the fault. */
-  #judge({ fault, release, point }: CrashCell, outcome: Omit<CrashOutcome, 'violations'>): string[] {
+  #evaluate({ fault, release, point }: CrashCell, outcome: Omit<CrashOutcome, 'violations'>): string[] {
     const { reported, stops, atBoot } = outcome;
     const undone = ['rolled_back', 'failed_rollback, then rolled back by hand'];
     const goesOn = UNHARMED.includes(fault);
@@ -201,7 +201,7 @@ export class CrashLane {
     if (instances.length !== 1) found.push(`${instances.length} instances run`);
     for (const instance of instances) {
       if (instance.executable !== executable) found.push(`${instance.executable} runs, which is not of ${version}`);
-      if (RUNTIMES[this.adapter].tellsVersion && instance.version !== version) {
+      if (RUNTIMES[this.adapter].reportsVersion && instance.version !== version) {
         found.push(`it was started with the definition of ${instance.version}, not of ${version}`);
       }
     }

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { GatewayFixture } from '@hoodcloud/controlplane/gateway/testing/gateway-fixture';
+import type { GatewayFixture } from '@hoodcloud/controlplane/testing/gateway/gateway-fixture';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
 import { until } from '@hoodcloud/testkit/until';
 import type { Fault } from './crash-cells.ts';

@@ -1,4 +1,4 @@
-import { engineOf } from '@hoodcloud/testkit/docker-lab/docker-host';
+import { dockerApiOf } from '@hoodcloud/testkit/docker-lab/docker-host';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
 import type Docker from 'dockerode';
 import type { HostView, Snapshot } from './host-view.ts';
@@ -9,7 +9,7 @@ const OURS = /^(io\.)?hoodcloud/;
 /** The whole host: its files and, under Docker, its containers. */
 export async function snapshotOf(host: Host, view: HostView, adapter: Adapter): Promise<Snapshot> {
   const files = await view.snapshot();
-  return adapter === 'docker' ? { ...files, ...(await containersOf(await engineOf(host))) } : files;
+  return adapter === 'docker' ? { ...files, ...(await containersOf(await dockerApiOf(host))) } : files;
 }
 
 /** A line per container, with what an upgrade must keep of it: all but ids, times and the labels of the swap itself. */

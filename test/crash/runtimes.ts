@@ -1,4 +1,4 @@
-import { engineOf, startEngine } from '@hoodcloud/testkit/docker-lab/docker-host';
+import { dockerApiOf, startEngine } from '@hoodcloud/testkit/docker-lab/docker-host';
 import { BINDS_LOW_PORTS, setExtendedAttributes } from '@hoodcloud/testkit/extended-attributes';
 import type { HostLab } from '@hoodcloud/testkit/host-lab/host-lab';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
@@ -18,7 +18,7 @@ interface CrashRuntime {
   /** The config files that belong to a version. */
   readonly configsOf: (version: string) => ConfigFile[];
   /** Processes of a release carry its version in their environment. */
-  readonly tellsVersion: boolean;
+  readonly reportsVersion: boolean;
   /** Puts a release in place; it runs then, or the agent starts it. */
   readonly install: (lab: HostLab, host: Host, first: Release) => Promise<void>;
   /** Takes away what an earlier cell left of the release, so that it is fetched again. */
@@ -51,7 +51,7 @@ export const RUNTIMES: Readonly<Record<Adapter, CrashRuntime>> = {
   systemd: {
     component: `${FILES}\n    runtime: { type: systemd, unit: ${SERVICE.unit} }`,
     configsOf: (version) => [config(version), dropIn(version)],
-    tellsVersion: true,
+    reportsVersion: true,
     install: async (_, host, first) => {
       await installFiles(host, first, 'systemd');
       await host.writeFile(`/etc/systemd/system/${SERVICE.unit}`, UNIT_FILE);
@@ -63,11 +63,11 @@ export const RUNTIMES: Readonly<Record<Adapter, CrashRuntime>> = {
   docker: {
     component: `config_roots: [/etc/app]\n    runtime: { type: docker, container: ${SERVICE.name} }`,
     configsOf: (version) => [config(version)],
-    tellsVersion: true,
+    reportsVersion: true,
     install: async (lab, host, first) => {
       await installFiles(host, first, 'docker');
       await startEngine(lab, host);
-      const engine = await engineOf(host);
+      const engine = await dockerApiOf(host);
       const pulled = await engine.createImage({ fromImage: first.url });
       await new Promise((resolve, reject) => {
         engine.modem.followProgress(pulled, (error, done) => (error ? reject(error) : resolve(done)));
@@ -84,20 +84,20 @@ export const RUNTIMES: Readonly<Record<Adapter, CrashRuntime>> = {
       await container.start();
     },
     forget: async (host, { url }) => {
-      const engine = await engineOf(host);
+      const engine = await dockerApiOf(host);
       const images = await engine.listImages({ digests: true });
       const known = images.filter(({ RepoDigests }) => RepoDigests?.includes(url) === true);
       for (const { Id } of known) await engine.getImage(Id).remove({ force: true });
     },
     settleAfterBoot: async (host) => {
-      await engineOf(host);
+      await dockerApiOf(host);
     },
   },
   process: {
     component: `${FILES}
     runtime: { type: process, command: [${SERVICE.binary}, ${SERVICE.script}], restart_delay_ms: 250 }`,
     configsOf: (version) => [config(version)],
-    tellsVersion: false,
+    reportsVersion: false,
     install: (_, host, first) => installFiles(host, first, 'process'),
     forget: nothing,
     settleAfterBoot: nothing,

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import type { RolloutStatus } from '@hoodcloud/domain/rollout-status';
+import type { RolloutStatus } from '@hoodcloud/domain/state/rollout-status';
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { until } from '@hoodcloud/testkit/until';
 import { manifestFor, writeChain, writeManifest } from '../e2e/stack/chain-folder.ts';

@@ -1,4 +1,4 @@
-import { buildProgram } from '@hoodcloud/cli/program';
+import { buildProgram } from '@hoodcloud/cli/app/program';
 import { expect, it } from 'vitest';
 import { blocksOf, pages, proseOf } from './documents.ts';
 

@@ -1,12 +1,12 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { loadAgentConfig } from '@hoodcloud/agent/agent-config';
+import { loadAgentConfig } from '@hoodcloud/agent/config/agent-config';
 import { runWith } from '@hoodcloud/cli/testing/cli-run';
 import { notificationChannelsSchema } from '@hoodcloud/contracts/files/notification-channels';
 import { parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
 import { createRolloutGroupSchema } from '@hoodcloud/contracts/http/rollout-groups';
-import { SETTINGS } from '@hoodcloud/controlplane/config-schema';
+import { SETTINGS } from '@hoodcloud/controlplane/config/config-schema';
 import { ChainFiles } from '@hoodcloud/controlplane/manifests/chain-files';
 import { afterAll, expect, it } from 'vitest';
 import { parse } from 'yaml';

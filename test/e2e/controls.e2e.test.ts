@@ -1,8 +1,8 @@
 import { mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
-import { CONTROL_LEGAL_IN, ROLLOUT_CONTROLS } from '@hoodcloud/domain/rollout-control';
-import { ROLLOUT_STATUSES } from '@hoodcloud/domain/rollout-status';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import { CONTROL_LEGAL_IN, ROLLOUT_CONTROLS } from '@hoodcloud/domain/state/rollout-control';
+import { ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
 import { until } from '@hoodcloud/testkit/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type ManifestFields, manifestFor, writeChain, writeManifest } from './stack/chain-folder.ts';

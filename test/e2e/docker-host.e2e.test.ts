@@ -1,5 +1,6 @@
 import type { JoinTokenView, NodeView } from '@hoodcloud/contracts/http/nodes';
-import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { createDockerLab, type DockerLab, dockerAvailable } from '@hoodcloud/testkit/docker-lab/docker-lab';
 import { imageHere } from '@hoodcloud/testkit/docker-lab/image-pull';
 import { serviceImage } from '@hoodcloud/testkit/docker-lab/service-image';

@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import { until } from '@hoodcloud/testkit/until';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { writeChain } from './stack/chain-folder.ts';

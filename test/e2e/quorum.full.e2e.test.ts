@@ -1,6 +1,7 @@
-import type { Page } from '@hoodcloud/contracts/http/common';
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { EventView } from '@hoodcloud/contracts/http/events';
-import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { createApiKey } from '@hoodcloud/controlplane/auth/api-keys';
 import { COMETBFT_ON_HOST } from '@hoodcloud/testkit/chains/cometbft-host';
 import { height } from '@hoodcloud/testkit/chains/cometbft-rpc';

@@ -1,5 +1,6 @@
 import type { JoinTokenView, NodeView } from '@hoodcloud/contracts/http/nodes';
-import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { ensureCometbftReleases } from '@hoodcloud/testkit/chains/cometbft-binaries';
 import { ensureGethReleases } from '@hoodcloud/testkit/chains/geth-binaries';

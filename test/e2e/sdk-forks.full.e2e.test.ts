@@ -1,4 +1,4 @@
-import type { Page } from '@hoodcloud/contracts/http/common';
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { IncidentView } from '@hoodcloud/contracts/http/incidents';
 import { setMigrationSeconds } from '@hoodcloud/testkit/chains/sdk-chain-host';
 import { hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';

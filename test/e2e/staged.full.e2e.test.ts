@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
-import type { Page } from '@hoodcloud/contracts/http/common';
-import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
+import type { Page } from '@hoodcloud/contracts/common/fields';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { COMETBFT_ON_HOST } from '@hoodcloud/testkit/chains/cometbft-host';
 import { height } from '@hoodcloud/testkit/chains/cometbft-rpc';
 import { hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
@@ -9,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CHAIN } from './cometbft-chain-files.ts';
 import { runningSha256 } from './cometbft-fleet.ts';
 import { type LiveFleet, startLiveFleet } from './live-fleet.ts';
-import { clockSwap, toldVersion } from './swap-clock.ts';
+import { clockSwap, reportedVersion } from './swap-clock.ts';
 
 const MINUTE = 60_000;
 /** Blocks until the height. Each takes about a second, and staging takes a few. */
@@ -53,7 +54,7 @@ describe.skipIf(!hostsAvailable())('a live chain that is swapped at a height', (
     'is staged, swapped by each agent once its node passes the height, and produces blocks again',
     async () => {
       const { id, at } = await arm('v0.38.21');
-      const times = await clockSwap(fleet.nodes, { height: at, version: await toldVersion(fleet.next) });
+      const times = await clockSwap(fleet.nodes, { height: at, version: await reportedVersion(fleet.next) });
       console.log('by the agents:', JSON.stringify(times));
       expect(times.tooEarly).toEqual([]);
       await untilCompleted(id);
@@ -74,7 +75,7 @@ describe.skipIf(!hostsAvailable())('a live chain that is swapped at a height', (
         await host.writeFile(`${COMETBFT_ON_HOST.binary}.other`, file, 0o755);
         await host.sh(swapByHand(validator.metricsUrl, at));
       }
-      const times = await clockSwap(fleet.nodes, { height: at, version: await toldVersion(fleet.old) });
+      const times = await clockSwap(fleet.nodes, { height: at, version: await reportedVersion(fleet.old) });
       console.log('by a script:', JSON.stringify(times));
       await expectAllOn(fleet.old);
     },
@@ -90,7 +91,7 @@ describe.skipIf(!hostsAvailable())('a live chain that is swapped at a height', (
       });
       const { id, at } = await arm('v0.38.21');
       await fleet.plane.killRoles('api', 'gateway', 'worker', 'reconciler');
-      const times = await clockSwap(fleet.nodes, { height: at, version: await toldVersion(fleet.next) });
+      const times = await clockSwap(fleet.nodes, { height: at, version: await reportedVersion(fleet.next) });
       console.log('without a control plane:', JSON.stringify(times));
       expect(times.tooEarly).toEqual([]);
       await fleet.plane.startRoles('api', 'gateway', 'worker', 'reconciler');

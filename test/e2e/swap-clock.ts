@@ -16,17 +16,17 @@ export interface SwapTimes {
   readonly tooEarly: readonly string[];
 }
 
-const LOOK_MS = 25;
+const POLL_MS = 25;
 const LIMIT_MS = 180_000;
 
 /** The version that a binary reports, also over RPC: v0.38.21 reports 0.38.19. */
-export async function toldVersion({ path }: { readonly path: string }): Promise<string> {
+export async function reportedVersion({ path }: { readonly path: string }): Promise<string> {
   return (await promisify(execFile)(path, ['version'])).stdout.trim();
 }
 
 /**
  * Watches from outside, by each node's own RPC, until all of them run `version` and the chain makes blocks again.
- * @param version by `toldVersion`
+ * @param version by `reportedVersion`
  * @throws Error when it takes longer than three minutes
  */
 export async function clockSwap(
@@ -57,7 +57,7 @@ export async function clockSwap(
     if (allBackAt > 0 && highest > lastOfOld) {
       return { allBackMs: allBackAt - pastAt, nextBlockMs: now - pastAt, lastOfOld, tooEarly: [...tooEarly] };
     }
-    await sleep(LOOK_MS);
+    await sleep(POLL_MS);
   }
   throw new Error(`not every node runs ${version} ${LIMIT_MS / 1000} s later: only ${[...back].join(', ')}`);
 }

@@ -52,8 +52,8 @@ async function listen({ url, key }: OperatorApi): Promise<{ readonly heard: Even
 
 /** Agents that a gateway holds now, by its own count. */
 async function connectedAt(plane: ControlPlane): Promise<number> {
-  const told = await (await fetch(`http://${plane.metricsAddress('gateway')}/metrics`)).text();
-  return Number(/^hoodcloud_gateway_connected_agents (\d+)$/m.exec(told)?.[1]);
+  const reported = await (await fetch(`http://${plane.metricsAddress('gateway')}/metrics`)).text();
+  return Number(/^hoodcloud_gateway_connected_agents (\d+)$/m.exec(reported)?.[1]);
 }
 
 it('with two of each role, one of each is killed mid-batch: agents and loops fail over, with no duplicate work or lost event', async () => {

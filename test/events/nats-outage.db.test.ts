@@ -6,7 +6,7 @@ import { createApiKey } from '@hoodcloud/controlplane/auth/api-keys';
 import { freePorts } from '@hoodcloud/controlplane/dev/child-server';
 import { natsProgram } from '@hoodcloud/controlplane/dev/nats-server';
 import { appendEvent } from '@hoodcloud/controlplane/events/append-event';
-import { progressEvent } from '@hoodcloud/controlplane/events/testing/progress-event';
+import { progressEvent } from '@hoodcloud/controlplane/testing/events/progress-event';
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
 import { startTestNats, type TestNats } from '@hoodcloud/testkit/nats';
 import { insertRollout } from '@hoodcloud/testkit/rows';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { JoinTokenView, NodeView } from '@hoodcloud/contracts/http/nodes';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import { joinAt } from '@hoodcloud/controlplane/gateway/testing/wire-agent';
+import { joinAt } from '@hoodcloud/controlplane/testing/gateway/wire-agent';
 import { SimulatedAgent, UNWATCHED } from '@hoodcloud/testkit/fleet-simulator/simulated-agent';
 import { ALL_GOOD } from '@hoodcloud/testkit/fleet-simulator/upgrade-script';
 import { until } from '@hoodcloud/testkit/until';

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { seededRandom } from '@hoodcloud/domain/seeded-random';
+import { seededRandom } from '@hoodcloud/domain/rollout/batching/seeded-random';
 import { type TableSizes, tableSizes } from '@hoodcloud/testkit/table-sizes';
 import { until } from '@hoodcloud/testkit/until';
 import { ROLES } from '../e2e/stack/control-plane.ts';
@@ -77,7 +77,7 @@ async function run(stand: FaultStand, { minutes, seed, kills = true }: SoakOptio
   const lostEvents = await lost(stand);
   const last = await tableSizes(db);
   const tables = { begin, middle: middle ?? last, end: last };
-  return { ...(await judge(stand, round)), lostEvents, kills: struck, peakConnections, tables, ...usage.seen() };
+  return { ...(await evaluate(stand, round)), lostEvents, kills: struck, peakConnections, tables, ...usage.seen() };
 }
 
 /** The API may be killed at any point, so this continues with the rollouts that were already created. */
@@ -134,7 +134,7 @@ async function lost({ plane, receivers }: FaultStand): Promise<number> {
   return missing;
 }
 
-async function judge({ plane, fleet }: FaultStand, rounds: number) {
+async function evaluate({ plane, fleet }: FaultStand, rounds: number) {
   const done = fleet.agents.flatMap((agent) => [...agent.done.values()]);
   const doubleCommands = done.filter(({ times, commandIds }) => times > 1 || commandIds.size > 1).length;
   const rows = await until('heartbeats of all', async () => {

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { loadWorkflowBundle, type WorkflowBundle } from '@hoodcloud/controlplane/engine/workflow-bundle';
+import { loadWorkflowBundle, type WorkflowBundle } from '@hoodcloud/controlplane/temporal/workflow-bundle';
 import { historyFromText, replay } from '@hoodcloud/testkit/workflow-history';
 import { beforeAll, expect, it } from 'vitest';
 import { GROUP_HISTORY_SCENES } from './group-scenes.ts';

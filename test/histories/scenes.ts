@@ -1,4 +1,4 @@
-import { reason } from '@hoodcloud/domain/reasons';
+import { reason } from '@hoodcloud/domain/reasons/reasons';
 import type { RolloutLab, Scene } from '@hoodcloud/testkit/rollout-lab';
 
 /** One interesting path through the workflows; answers the rollout and nodes whose histories are kept. */

@@ -1,4 +1,4 @@
-import { isEndedRollout } from '@hoodcloud/domain/rollout-status';
+import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { RolloutWorld } from '@hoodcloud/domain/testing/rollout-world';
 import type { RolloutUnderTest } from './rollout-under-test.ts';
 

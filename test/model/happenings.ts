@@ -1,5 +1,5 @@
-import { CONTROL_LEGAL_IN, type RolloutControlKind } from '@hoodcloud/domain/rollout-control';
-import type { RolloutNodeFacts } from '@hoodcloud/domain/rollout-snapshot';
+import type { RolloutNodeFacts } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
+import { CONTROL_LEGAL_IN, type RolloutControlKind } from '@hoodcloud/domain/state/rollout-control';
 import type { RolloutWorld } from '@hoodcloud/domain/testing/rollout-world';
 import type { HowItGoes, RolloutUnderTest } from './rollout-under-test.ts';
 
@@ -15,7 +15,7 @@ export interface Happening {
 }
 
 const OF_A_NODE: readonly RolloutControlKind[] = ['retry', 'skip'];
-export const BY_HAND = ['pause', 'resume', 'cancel', 'force', 'approve_canary'] as const;
+export const ROLLED_BACK_LOCALLY = ['pause', 'resume', 'cancel', 'force', 'approve_canary'] as const;
 
 /** Whether a workflow runs that signals reach. */
 const isActive = ({ rollout }: RolloutWorld) => rollout.status === 'running' || rollout.status === 'paused';
@@ -33,7 +33,7 @@ export function order(kind: RolloutControlKind, at: number): Happening {
 }
 
 /** A signal that somebody sends straight to the workflow. */
-export function signal(kind: (typeof BY_HAND)[number]): Happening {
+export function signal(kind: (typeof ROLLED_BACK_LOCALLY)[number]): Happening {
   return {
     name: `${kind} signal`,
     possible: isActive,

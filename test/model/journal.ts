@@ -1,6 +1,6 @@
 import type { Database } from '@hoodcloud/controlplane/db/database';
-import type { RolloutControlKind } from '@hoodcloud/domain/rollout-control';
-import { isEndedRollout, type RolloutStatus } from '@hoodcloud/domain/rollout-status';
+import type { RolloutControlKind } from '@hoodcloud/domain/state/rollout-control';
+import { isEndedRollout, type RolloutStatus } from '@hoodcloud/domain/state/rollout-status';
 import { expect } from 'vitest';
 import type { RolloutUnderTest } from './rollout-under-test.ts';
 

@@ -1,7 +1,7 @@
 import type { Problem } from '@hoodcloud/contracts/http/problem';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import { GatewayFixture } from '@hoodcloud/controlplane/gateway/testing/gateway-fixture';
-import { type Answer, ApiFixture, TEST_PROFILE } from '@hoodcloud/controlplane/http/testing/api-fixture';
+import { GatewayFixture } from '@hoodcloud/controlplane/testing/gateway/gateway-fixture';
+import { type Answer, ApiFixture, TEST_PROFILE } from '@hoodcloud/controlplane/testing/http/api-fixture';
 import type { Coverage } from '@hoodcloud/domain/testing/coverage';
 import { RolloutLab } from '@hoodcloud/testkit/rollout-lab';
 import { insertRollout } from '@hoodcloud/testkit/rows';

@@ -1,10 +1,10 @@
-import { ROLLOUT_CONTROLS } from '@hoodcloud/domain/rollout-control';
+import { ROLLOUT_CONTROLS } from '@hoodcloud/domain/state/rollout-control';
 import type { RolloutWorld } from '@hoodcloud/domain/testing/rollout-world';
 import fc from 'fast-check';
 import { expect } from 'vitest';
 import type { Happening } from './happenings.ts';
 import * as happenings from './happenings.ts';
-import { pictureOf, toldDecision } from './picture.ts';
+import { pictureOf, storedDecision } from './picture.ts';
 import { untilModelQuiet } from './prediction.ts';
 import type { RolloutUnderTest } from './rollout-under-test.ts';
 
@@ -34,8 +34,11 @@ class One implements ModelCommand {
     const answer = this.#what.inModel(predicted);
     const decision = untilModelQuiet(predicted);
     expect(await this.#what.inReality(real, model.world), `${this}`).toBe(answer);
-    const { world, told } = await real.untilQuiet();
-    expect({ told, ...pictureOf(world) }, `${this}`).toEqual({ told: toldDecision(decision), ...pictureOf(predicted) });
+    const { world, reported } = await real.untilQuiet();
+    expect({ reported, ...pictureOf(world) }, `${this}`).toEqual({
+      reported: storedDecision(decision),
+      ...pictureOf(predicted),
+    });
     model.world = world;
   }
 
@@ -99,7 +102,7 @@ const kind = fc.oneof(
 const well = fc.integer({ min: 0, max: 3 }).map((die) => die > 0);
 const goesOn = fc.record({ at, well, undone: fc.boolean() });
 const anOrder = fc.tuple(kind, at).map(([name, node]) => happenings.order(name, node));
-const aSignal = fc.constantFrom(...happenings.BY_HAND).map(happenings.signal);
+const aSignal = fc.constantFrom(...happenings.ROLLED_BACK_LOCALLY).map(happenings.signal);
 const anOutcome = goesOn.map((how) => happenings.goOn(how.at, how));
 const aFault = fc.oneof(
   fc.constantFrom(happenings.RESTARTED_RELAY, happenings.LOST_WORKFLOW, happenings.RESTARTED_WORKER),

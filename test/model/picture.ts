@@ -1,6 +1,6 @@
-import type { RolloutDecision } from '@hoodcloud/domain/rollout-decision';
-import type { RolloutNodeFacts } from '@hoodcloud/domain/rollout-snapshot';
-import { isEndedRollout } from '@hoodcloud/domain/rollout-status';
+import type { RolloutDecision } from '@hoodcloud/domain/rollout/snapshot/rollout-decision';
+import type { RolloutNodeFacts } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
+import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { RolloutWorld } from '@hoodcloud/domain/testing/rollout-world';
 
 /** What model and reality must agree about; times are excluded. */
@@ -29,7 +29,7 @@ export function pictureOf({ rollout, rows }: Pick<RolloutWorld, 'rollout' | 'row
 /**
  * A decision, or what was stored of it, without what passes by itself: an offer becomes an attempt without a question.
  */
-export function toldDecision(decision: Pick<RolloutDecision, 'kind'> & object): string {
+export function storedDecision(decision: Pick<RolloutDecision, 'kind'> & object): string {
   const { reasons, reason } = decision as { reasons?: { code: string }[]; reason?: { code: string } };
   const codes = (reasons ?? (reason ? [reason] : [])).map(({ code }) =>
     code === 'nodes_offered' ? 'nodes_in_flight' : code,

@@ -1,4 +1,4 @@
-import type { RolloutDecision } from '@hoodcloud/domain/rollout-decision';
+import type { RolloutDecision } from '@hoodcloud/domain/rollout/snapshot/rollout-decision';
 import { checkFirstStep, checkWorld } from '@hoodcloud/domain/testing/rollout-invariants';
 import type { RolloutWorld } from '@hoodcloud/domain/testing/rollout-world';
 import { askAndObey } from '@hoodcloud/domain/testing/settle';

@@ -1,4 +1,4 @@
-import { MIGRATION_TYPES } from '@hoodcloud/domain/rollout-strategy-name';
+import { MIGRATION_TYPES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { Coverage } from '@hoodcloud/domain/testing/coverage';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';

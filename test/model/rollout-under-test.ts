@@ -1,16 +1,21 @@
-import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
-import { sweep } from '@hoodcloud/controlplane/engine/engine-sweep';
-import { databaseNow } from '@hoodcloud/controlplane/rollouts/database-clock';
-import { loadRolloutSnapshot } from '@hoodcloud/controlplane/rollouts/load-rollout-snapshot';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
+import { databaseNow } from '@hoodcloud/controlplane/db/database-clock';
+import { loadRolloutSnapshot } from '@hoodcloud/controlplane/rollouts/snapshot/load-rollout-snapshot';
+import { sweep } from '@hoodcloud/controlplane/temporal/temporal-sweep';
 import { rolloutWorkflowId } from '@hoodcloud/controlplane/workflows/workflow-ids';
-import { attemptId } from '@hoodcloud/domain/agent-operation';
-import { planBatches } from '@hoodcloud/domain/batch-plan';
-import { decideNext } from '@hoodcloud/domain/decide-next';
-import { isInFlight } from '@hoodcloud/domain/node-upgrade-status';
-import { reason } from '@hoodcloud/domain/reasons';
-import type { RolloutControlKind } from '@hoodcloud/domain/rollout-control';
-import type { RolloutDecision } from '@hoodcloud/domain/rollout-decision';
-import type { RolloutFacts, RolloutNodeFacts, RolloutSnapshot } from '@hoodcloud/domain/rollout-snapshot';
+import { reason } from '@hoodcloud/domain/reasons/reasons';
+import { planBatches } from '@hoodcloud/domain/rollout/batching/batch-plan';
+import { decideNext } from '@hoodcloud/domain/rollout/decide/decide-next';
+import type { RolloutDecision } from '@hoodcloud/domain/rollout/snapshot/rollout-decision';
+import type {
+  RolloutFacts,
+  RolloutNodeFacts,
+  RolloutSnapshot,
+} from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
+import { attemptId } from '@hoodcloud/domain/state/agent-operation';
+import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
+import type { RolloutControlKind } from '@hoodcloud/domain/state/rollout-control';
 import { type Coverage, InvariantViolation } from '@hoodcloud/domain/testing/coverage';
 import { checkWorld } from '@hoodcloud/domain/testing/rollout-invariants';
 import { RolloutWorld } from '@hoodcloud/domain/testing/rollout-world';
@@ -18,7 +23,7 @@ import { aRow } from '@hoodcloud/domain/testing/snapshot-builder';
 import { until } from '@hoodcloud/testkit/until';
 import { expect } from 'vitest';
 import type { ModelBench, OrderAnswer } from './model-bench.ts';
-import { toldDecision } from './picture.ts';
+import { storedDecision } from './picture.ts';
 import type { SimulatedAgent } from './simulated-agent.ts';
 
 const NO_LIMIT = { maxBlockIntervalMs: async () => null, trustRules: async () => null };
@@ -44,8 +49,8 @@ export interface HowItGoes {
 /** The state of a rollout once it is idle. */
 export interface Standstill {
   readonly world: RolloutWorld;
-  /** What the workflow decided last, and decides again, by `toldDecision`. */
-  readonly told: string;
+  /** What the workflow decided last, and decides again, by `storedDecision`. */
+  readonly reported: string;
 }
 
 /** A rollout of the real control plane, with what a test does to it and sees of it. */
@@ -124,9 +129,9 @@ export class RolloutUnderTest {
     });
     if (!world.rollout.targetsResolved || world.rollout.status === 'pending') return;
     const { body: page } = await this.bench.api.call<{ items: RolloutNodeView[] }>('GET', `/rollouts/${this.id}/nodes`);
-    const told = page.items.map((node) => [node.node_id, node.status, node.attempt_count]);
+    const reported = page.items.map((node) => [node.node_id, node.status, node.attempt_count]);
     const known = world.rows.map((row) => [row.nodeId, row.status, row.attemptCount]);
-    expect(told.sort()).toEqual(known.sort());
+    expect(reported.sort()).toEqual(known.sort());
   }
 
   /** The world as the rows have it now, its rules checked. */
@@ -149,22 +154,22 @@ export class RolloutUnderTest {
     const before = await this.#workflow();
     const { world, snapshot, stored, open, messages } = await this.#look();
     const due = decideNext(snapshot, world.now);
-    const told = toldDecision(due);
+    const reported = storedDecision(due);
     if (messages > 0) throw new Error(`${messages} messages to the engine wait`);
-    if (stored === null && snapshot.controls.length === 0) return { world, told }; // nobody has asked yet
+    if (stored === null && snapshot.controls.length === 0) return { world, reported }; // nobody has asked yet
     const busy = snapshot.nodes.filter((row) => isInFlight(row.status) && !open.has(row.nodeId));
     if (busy.length > 0) throw new Error(`${busy.map((row) => `${row.nodeId} ${row.status}`).join(', ')} go on`);
-    if (told !== stored) throw new Error(`the rows say ${told}, the workflow obeyed ${stored}`);
-    if (due.kind === 'run' || due.kind === 'roll_back') throw new Error(`${told} is about to be obeyed`);
-    if (due.kind === 'wait' && due.until !== null) throw new Error(`${told} until ${due.until}`);
-    if (told.includes('targets_unresolved')) throw new Error('its targets are about to be resolved');
+    if (reported !== stored) throw new Error(`the rows say ${reported}, the workflow obeyed ${stored}`);
+    if (due.kind === 'run' || due.kind === 'roll_back') throw new Error(`${reported} is about to be obeyed`);
+    if (due.kind === 'wait' && due.until !== null) throw new Error(`${reported} until ${due.until}`);
+    if (reported.includes('targets_unresolved')) throw new Error('its targets are about to be resolved');
     if (due.status !== snapshot.rollout.status) throw new Error(`${snapshot.rollout.status} is about to change`);
     // The workflow must have handled every signal, and must be running exactly when there is something to wait for.
     const wanted = due.kind === 'finish' ? 'COMPLETED' : 'RUNNING';
     const after = await this.#workflow();
     if (after.status !== wanted) throw new Error(`the workflow is ${after.status}, not ${wanted}`);
     if (before.at !== after.at || after.works) throw new Error('the workflow is about to do something');
-    return { world, told };
+    return { world, reported };
   }
 
   /** The workflow's status and position in its history. */
@@ -219,7 +224,7 @@ export class RolloutUnderTest {
           snapshot,
           open,
           messages,
-          stored: rollout.last_decision && toldDecision(rollout.last_decision as RolloutDecision),
+          stored: rollout.last_decision && storedDecision(rollout.last_decision as RolloutDecision),
         };
       });
   }

@@ -1,9 +1,9 @@
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { type Command, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
-import { GatewayFixture } from '@hoodcloud/controlplane/gateway/testing/gateway-fixture';
-import type { WireAgent } from '@hoodcloud/controlplane/gateway/testing/wire-agent';
-import { ApiFixture, TEST_PROFILE } from '@hoodcloud/controlplane/http/testing/api-fixture';
-import type { Reason } from '@hoodcloud/domain/reasons';
+import { GatewayFixture } from '@hoodcloud/controlplane/testing/gateway/gateway-fixture';
+import type { WireAgent } from '@hoodcloud/controlplane/testing/gateway/wire-agent';
+import { ApiFixture, TEST_PROFILE } from '@hoodcloud/controlplane/testing/http/api-fixture';
+import type { Reason } from '@hoodcloud/domain/reasons/reasons';
 import { RolloutLab } from '@hoodcloud/testkit/rollout-lab';
 import { insertRollout } from '@hoodcloud/testkit/rows';
 import { expect } from 'vitest';

@@ -1,10 +1,10 @@
 import type { EventView } from '@hoodcloud/contracts/http/events';
 import { Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
-import { wakeRollout } from '@hoodcloud/controlplane/engine/engine-outbox';
 import { publishEvents } from '@hoodcloud/controlplane/events/event-relay';
-import type { NotificationMessage } from '@hoodcloud/controlplane/notifications/notification-message';
-import { notificationText } from '@hoodcloud/controlplane/notifications/notification-text';
-import { reason } from '@hoodcloud/domain/reasons';
+import type { NotificationMessage } from '@hoodcloud/controlplane/notifications/message/notification-message';
+import { notificationText } from '@hoodcloud/controlplane/notifications/message/notification-text';
+import { wakeRollout } from '@hoodcloud/controlplane/temporal/temporal-outbox';
+import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { insertRollout } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 

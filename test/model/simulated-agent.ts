@@ -1,5 +1,5 @@
 import { type Command, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
-import type { WireAgent } from '@hoodcloud/controlplane/gateway/testing/wire-agent';
+import type { WireAgent } from '@hoodcloud/controlplane/testing/gateway/wire-agent';
 
 /** What an agent says of an upgrade. */
 export type AgentAnswer = 'completed' | 'rolled_back' | 'refused' | 'failed_rollback';

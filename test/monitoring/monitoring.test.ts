@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { metricLabels } from '@hoodcloud/controlplane/telemetry/testing/all-metrics';
+import { metricLabels } from '@hoodcloud/controlplane/testing/telemetry/all-metrics';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 

@@ -75,8 +75,8 @@ it('Prometheus scrapes every role of a running control plane', async () => {
     const { activeTargets } = await ask<{ activeTargets: Target[] }>('targets?state=active');
     return activeTargets.length > 0 && activeTargets.every(({ health }) => health !== 'unknown') && activeTargets;
   });
-  const told = scraped.map(({ labels, health, lastError }) => `${labels.role}: ${health} ${lastError}`.trim());
-  expect(told.sort()).toEqual(ROLES.map((role) => `${role}: up`).sort());
+  const reported = scraped.map(({ labels, health, lastError }) => `${labels.role}: ${health} ${lastError}`.trim());
+  expect(reported.sort()).toEqual(ROLES.map((role) => `${role}: up`).sort());
 });
 
 it('Prometheus evaluates every alert rule on the scraped metrics without an error', async () => {
@@ -95,11 +95,14 @@ it('each role exports process metrics, with names that promtool accepts', async 
   const roles = controlPlane;
   if (!roles) throw new Error('no control plane');
   for (const role of ROLES) {
-    const told = await (await fetch(`http://${roles.metricsAddress(role)}/metrics`)).text();
+    const reported = await (await fetch(`http://${roles.metricsAddress(role)}/metrics`)).text();
     for (const name of ['process_resident_memory_bytes', 'process_open_fds', 'nodejs_eventloop_lag_max_seconds']) {
-      expect(told).toMatch(new RegExp(`^${name} [0-9.e-]+$`, 'm'));
+      expect(reported).toMatch(new RegExp(`^${name} [0-9.e-]+$`, 'm'));
     }
-    const { status, stdout, stderr } = spawnSync('promtool', ['check', 'metrics'], { input: told, encoding: 'utf8' });
+    const { status, stdout, stderr } = spawnSync('promtool', ['check', 'metrics'], {
+      input: reported,
+      encoding: 'utf8',
+    });
     expect(`${stdout}${stderr}`).toBe('');
     expect(status).toBe(0);
   }

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { resolve } from 'node:path';
-import { allMetrics } from '@hoodcloud/controlplane/telemetry/testing/all-metrics';
+import { allMetrics } from '@hoodcloud/controlplane/testing/telemetry/all-metrics';
 import { expect, it } from 'vitest';
 
 const ALERTS = resolve(import.meta.dirname, '../../deploy/monitoring/alerts.yaml');

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { EVENT_KINDS } from '@hoodcloud/contracts/events/event-kinds';
-import { nodeUpgradeActivities } from '@hoodcloud/controlplane/rollouts/node-upgrade-activities';
-import { rolloutActivities } from '@hoodcloud/controlplane/rollouts/rollout-activities';
-import { allMetrics } from '@hoodcloud/controlplane/telemetry/testing/all-metrics';
-import { NODE_UPGRADE_TRANSITIONS } from '@hoodcloud/domain/node-upgrade-status';
-import { ROLLOUT_GROUP_TRANSITIONS } from '@hoodcloud/domain/rollout-group-status';
-import { ROLLOUT_TRANSITIONS } from '@hoodcloud/domain/rollout-status';
-import { UPGRADE_PHASE_TRANSITIONS } from '@hoodcloud/domain/upgrade-phase';
+import { EVENT_KINDS } from '@hoodcloud/contracts/common/event-kinds';
+import { nodeUpgradeActivities } from '@hoodcloud/controlplane/rollouts/attempt/node-upgrade-activities';
+import { rolloutActivities } from '@hoodcloud/controlplane/rollouts/progress/rollout-activities';
+import { allMetrics } from '@hoodcloud/controlplane/testing/telemetry/all-metrics';
+import { NODE_UPGRADE_TRANSITIONS } from '@hoodcloud/domain/state/node-upgrade-status';
+import { ROLLOUT_GROUP_TRANSITIONS } from '@hoodcloud/domain/state/rollout-group-status';
+import { ROLLOUT_TRANSITIONS } from '@hoodcloud/domain/state/rollout-status';
+import { UPGRADE_PHASE_TRANSITIONS } from '@hoodcloud/domain/state/upgrade-phase';
 import { expect, it } from 'vitest';
 import { ACTIVITIES, ENDPOINTS, EVENTS, EXTRA_STATES, METRICS, TABLES, TRANSITIONS } from './read-specification.ts';
 

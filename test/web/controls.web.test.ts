@@ -1,6 +1,6 @@
 import { createApiKey } from '@hoodcloud/controlplane/auth/api-keys';
 import { publishEvents } from '@hoodcloud/controlplane/events/event-relay';
-import { ApiFixture } from '@hoodcloud/controlplane/http/testing/api-fixture';
+import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { accessibilityViolations, DASHBOARD, DESKTOP, openBrowser, type SignedIn, signIn } from './browser.ts';

@@ -1,6 +1,6 @@
 import { appendEvent } from '@hoodcloud/controlplane/events/append-event';
 import { publishEvents } from '@hoodcloud/controlplane/events/event-relay';
-import { ApiFixture } from '@hoodcloud/controlplane/http/testing/api-fixture';
+import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { accessibilityViolations, DASHBOARD, DESKTOP, openBrowser, PHONE, type SignedIn, signIn } from './browser.ts';

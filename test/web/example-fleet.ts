@@ -3,7 +3,7 @@ import { json } from '@hoodcloud/controlplane/db/json';
 import { appendEvent } from '@hoodcloud/controlplane/events/append-event';
 import { publishEvents } from '@hoodcloud/controlplane/events/event-relay';
 import { openIncident } from '@hoodcloud/controlplane/incidents/open-incident';
-import { reason } from '@hoodcloud/domain/reasons';
+import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { insertGroup, insertGroupComponents } from '@hoodcloud/testkit/group-rows';
 import { checksumOf, insertNode, insertPolicy, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 
@@ -131,13 +131,13 @@ function rowOf(index: number): Parameters<typeof insertRolloutNode>[3] {
   if (index === 5) {
     const error_message = 'cometbft did not stay up: it exited with status 2: panic: unknown file type';
     const why = reason('upgrade_rolled_back', { error: error_message });
-    const told = { error_message, status_reason: why.code, status_reason_params: json(why.params) };
+    const reported = { error_message, status_reason: why.code, status_reason_params: json(why.params) };
     const log_tail = json(['opening the application database', 'panic: unknown file type', 'exit status 2']);
     return {
       batch_index,
       status: 'failed',
       upgrade_phase: 'ROLLED_BACK',
-      ...told,
+      ...reported,
       log_tail,
       previous_version: 'v0.20.4',
       ...ended,

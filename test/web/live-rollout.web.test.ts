@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
+import { ReconcilerRunner } from '@hoodcloud/controlplane/app/reconciler-runner';
 import { createApiKey } from '@hoodcloud/controlplane/auth/api-keys';
 import { eventRelay } from '@hoodcloud/controlplane/events/event-relay';
-import { ApiFixture, TEST_PROFILE } from '@hoodcloud/controlplane/http/testing/api-fixture';
-import { ReconcilerRunner } from '@hoodcloud/controlplane/reconciler-runner';
+import { ApiFixture, TEST_PROFILE } from '@hoodcloud/controlplane/testing/http/api-fixture';
 import { GroupLab, type GroupScene } from '@hoodcloud/testkit/group-lab';
 import { RolloutLab, type ScriptedAnswer } from '@hoodcloud/testkit/rollout-lab';
 import { insertNode, insertRollout } from '@hoodcloud/testkit/rows';
@@ -246,8 +246,8 @@ it('two people override a freeze from separate browsers, and the rollout continu
   await api.call('PUT', '/policies/freeze/payout', { spec: { ...spec, reason: 'payout week' } });
   await order(page, 'Start', 'the CVE is public');
   await says(page, 'Frozen until 2099-01-01 00:00:00 UTC (freeze/payout): payout week');
-  const aside = page.getByRole('button', { name: 'Override freeze/payout' });
-  expect(await aside.isDisabled()).toBe(true); // the key lacks the override scope
+  const override = page.getByRole('button', { name: 'Override freeze/payout' });
+  expect(await override.isDisabled()).toBe(true); // the key lacks the override scope
   for (const name of ['ann', 'bob']) {
     const key = await createApiKey(lab.db, { name, createdBy: `user:${name}`, scopes: ['override'] });
     const other = await signIn(browser, { url, key: key.key }, { scheme: 'light', size: DESKTOP });

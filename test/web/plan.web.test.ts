@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { ApiFixture, TEST_PROFILE } from '@hoodcloud/controlplane/http/testing/api-fixture';
+import { ApiFixture, TEST_PROFILE } from '@hoodcloud/controlplane/testing/http/api-fixture';
 import { checksumOf, insertNode } from '@hoodcloud/testkit/rows';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';

@@ -2,7 +2,7 @@ import { JwksSource } from '@hoodcloud/controlplane/auth/jwks-source';
 import { jwtAuthenticator } from '@hoodcloud/controlplane/auth/jwt';
 import { OidcDiscovery } from '@hoodcloud/controlplane/auth/oidc-discovery';
 import { grantsOf } from '@hoodcloud/controlplane/auth/scope-grants';
-import { ApiFixture } from '@hoodcloud/controlplane/http/testing/api-fixture';
+import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
 import { insertRollout } from '@hoodcloud/testkit/rows';
 import type { Browser, Page } from 'playwright-core';

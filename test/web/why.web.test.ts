@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
-import { placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
-import { ApiFixture } from '@hoodcloud/controlplane/http/testing/api-fixture';
-import { nextStepOf } from '@hoodcloud/domain/why/waiting-reasons';
+import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
+import { nextStepOf } from '@hoodcloud/domain/explain/waiting-reasons';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, it } from 'vitest';
 import { localTimes } from '../../packages/cli/src/output/local-time.ts';
@@ -31,7 +31,7 @@ const goTo = (path: string) =>
 
 it.each(WAITING_CODES)('the page of a rollout, node or group shows the reason %s', async (code) => {
   const { ask, sentences } = await placeCase(api, code);
-  await goTo(placeOf(ask.kind, ask.id));
+  await goTo(pathOf(ask.kind, ask.id));
   const why = tab.page.locator('.content .why').first();
   for (const sentence of sentences) await why.getByText(localTimes(sentence, 'UTC'), { exact: true }).first().waitFor();
   const steps = sentences.length === 1 ? [nextStepOf(code)] : [];
@@ -42,7 +42,7 @@ it.each(WAITING_CODES)('the page of a rollout, node or group shows the reason %s
 
 it('a row of the rollout says why its node waits', async () => {
   const { rolloutId, sentences } = await placeCase(api, 'batch_waits', '-row');
-  await goTo(placeOf('rollout', rolloutId ?? ''));
+  await goTo(pathOf('rollout', rolloutId ?? ''));
   await tab.page
     .getByRole('table', { name: 'Nodes of the rollout' })
     .getByText(localTimes(sentences.join(' '), 'UTC'))

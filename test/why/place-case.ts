@@ -1,10 +1,10 @@
 import { minisignKey } from '@hoodcloud/contracts/signature/minisign';
-import type { ApiFixture } from '@hoodcloud/controlplane/http/testing/api-fixture';
-import type { NodeDuty } from '@hoodcloud/domain/node-duty';
-import type { RolloutSnapshot } from '@hoodcloud/domain/rollout-snapshot';
+import type { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
+import { WAITING_REASONS, type WaitingReasonCode } from '@hoodcloud/domain/explain/waiting-reasons';
+import type { NodeDuty } from '@hoodcloud/domain/node/node-duty';
+import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { answerOf } from '@hoodcloud/domain/testing/why-case';
 import { WHY_CASES } from '@hoodcloud/domain/testing/why-cases';
-import { WAITING_REASONS, type WaitingReasonCode } from '@hoodcloud/domain/why/waiting-reasons';
 import { manifestSigner } from '@hoodcloud/testkit/manifest-signer';
 import { type PlacedCase, placeWhyCase } from '@hoodcloud/testkit/why-case-rows';
 
@@ -26,7 +26,7 @@ export async function placeCase(api: ApiFixture, code: WaitingReasonCode, suffix
   const chain = `why-${code.replaceAll('_', '-')}${suffix}`;
   if (it.kind === 'rollout') await writeFiles(api, chain, it.snapshot);
   const placed = await placeWhyCase(api.database.db, chain, it, now);
-  return { ...placed, sentences: placed.sentencesOf(answerOf(it, now)) };
+  return { ...placed, sentences: placed.messagesOf(answerOf(it, now)) };
 }
 
 /** Writes the chain's files if the case depends on them. */

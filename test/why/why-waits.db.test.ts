@@ -1,10 +1,11 @@
 import { runAgainst } from '@hoodcloud/cli/testing/cli-run';
-import type { Page, ReasonView } from '@hoodcloud/contracts/http/common';
+import type { Page, ReasonView } from '@hoodcloud/contracts/common/fields';
 import type { NodeDetail } from '@hoodcloud/contracts/http/nodes';
 import type { RolloutGroupDetail, RolloutGroupStatusView } from '@hoodcloud/contracts/http/rollout-groups';
-import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
-import { ApiFixture } from '@hoodcloud/controlplane/http/testing/api-fixture';
-import type { WaitingReasonCode } from '@hoodcloud/domain/why/waiting-reasons';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
+import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
+import type { WaitingReasonCode } from '@hoodcloud/domain/explain/waiting-reasons';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { localTimes } from '../../packages/cli/src/output/local-time.ts';
 import { CASE_KEYS, placeCase, type ReadableCase, WAITING_CODES } from './place-case.ts';

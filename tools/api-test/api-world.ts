@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { createApiKey } from '@hoodcloud/controlplane/auth/api-keys';
-import { ApiFixture } from '@hoodcloud/controlplane/http/testing/api-fixture';
 import { openIncident } from '@hoodcloud/controlplane/incidents/open-incident';
-import { reason } from '@hoodcloud/domain/reasons';
-import type { RolloutStatus } from '@hoodcloud/domain/rollout-status';
+import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
+import { reason } from '@hoodcloud/domain/reasons/reasons';
+import type { RolloutStatus } from '@hoodcloud/domain/state/rollout-status';
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { addGroups } from './world-groups.ts';
 import { addNotifications } from './world-notifications.ts';

@@ -1,5 +1,5 @@
-import type { ApiFixture } from '@hoodcloud/controlplane/http/testing/api-fixture';
-import type { RolloutGroupStatus } from '@hoodcloud/domain/rollout-group-status';
+import type { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
+import type { RolloutGroupStatus } from '@hoodcloud/domain/state/rollout-group-status';
 import { GROUP_BINARIES, insertGroup, insertGroupComponents } from '@hoodcloud/testkit/group-rows';
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 

@@ -1,5 +1,5 @@
 import { json } from '@hoodcloud/controlplane/db/json';
-import type { ApiFixture } from '@hoodcloud/controlplane/http/testing/api-fixture';
+import type { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
 
 /** A channel without a running reconciler, and a dead notification. */
 export async function addNotifications(

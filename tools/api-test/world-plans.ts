@@ -1,5 +1,5 @@
 import type { SavedPlanDetail, SaveRolloutPlanInput } from '@hoodcloud/contracts/http/rollout-plans';
-import type { ApiFixture } from '@hoodcloud/controlplane/http/testing/api-fixture';
+import type { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
 import { checksumOf, insertNode } from '@hoodcloud/testkit/rows';
 
 const CHAIN = 'planned';

@@ -1,7 +1,7 @@
 import { POLICY_SPECS, type PolicyKind } from '@hoodcloud/contracts/policies/policy-document';
 import type { Database } from '@hoodcloud/controlplane/db/database';
 import { json } from '@hoodcloud/controlplane/db/json';
-import type { ApiFixture } from '@hoodcloud/controlplane/http/testing/api-fixture';
+import type { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
 
 /** Prefix of the chains on which `overrideRule` is tested. The freeze in its example covers them. */
 const OVERRIDDEN = 'overriderule';

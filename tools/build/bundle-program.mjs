@@ -1,7 +1,7 @@
 import { join, resolve } from 'node:path';
 import { build } from 'esbuild';
 import { ROOT } from '../bootstrap/paths.mjs';
-import { engineClientOnly } from './engine-client.mjs';
+import { temporalClientOnly } from './engine-client.mjs';
 import { withoutInkTools } from './ink-tools.mjs';
 
 /** The entry point of each single-file bundle. */
@@ -21,7 +21,7 @@ await build({
   format: 'esm',
   legalComments: 'none',
   logLevel: 'warning',
-  plugins: [engineClientOnly, withoutInkTools],
+  plugins: [temporalClientOnly, withoutInkTools],
   // Selects React's production build for the terminal UI.
   ...(name === 'cli' && { define: { 'process.env.NODE_ENV': '"production"' } }),
   jsx: 'automatic',

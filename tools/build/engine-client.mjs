@@ -6,7 +6,7 @@ const DOCKERODE = /\/node_modules\/(dockerode|docker-modem)\//;
  * Bundles only the part of dockerode that the agent uses: Docker over a Unix socket.
  * @type {import('esbuild').Plugin}
  */
-export const engineClientOnly = {
+export const temporalClientOnly = {
   name: 'engine client only',
   setup: ({ onResolve, onLoad }) => {
     onResolve({ filter: NOT_OURS }, ({ path, importer }) =>

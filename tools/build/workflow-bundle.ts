@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs';
-import { loadWorkflowBundle } from '@hoodcloud/controlplane/engine/workflow-bundle';
+import { loadWorkflowBundle } from '@hoodcloud/controlplane/temporal/workflow-bundle';
 
 // Usage: node --import tsx tools/build/workflow-bundle.ts FILE
 const [file] = process.argv.slice(2);

@@ -13,11 +13,11 @@ const MODULES = {
   hoodctl: ['cli/src/bin/hoodctl.ts'],
   hoodcloud: ['controlplane/src/bin/hoodcloud.ts'],
   agent: ['agent/src/bin/hoodcloud-agent.ts'],
-  exitCodes: ['cli/src/exit-code.ts'],
-  settings: ['controlplane/src/config-schema.ts'],
-  metrics: ['controlplane/src/telemetry/testing/all-metrics.ts'],
-  reasons: ['domain/src/reasons.ts'],
-  agentConfig: ['agent/src/agent-config.ts'],
+  exitCodes: ['cli/src/core/exit-code.ts', 'cli/src/exit-code.ts'],
+  settings: ['controlplane/src/config/config-schema.ts', 'controlplane/src/config-schema.ts'],
+  metrics: ['controlplane/src/testing/telemetry/all-metrics.ts', 'controlplane/src/telemetry/testing/all-metrics.ts'],
+  reasons: ['domain/src/reasons/reasons.ts', 'domain/src/reasons.ts'],
+  agentConfig: ['agent/src/config/agent-config.ts', 'agent/src/agent-config.ts'],
 };
 
 interface ZodField {

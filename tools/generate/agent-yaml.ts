@@ -4,11 +4,11 @@ import {
   type ComponentConfig,
   type ControlPlaneConfig,
   type DockerRuntimeConfig,
-  type ProcessRuntimeConfig,
   parseAgentConfig,
   type SystemdRuntimeConfig,
   type TlsConfig,
-} from '@hoodcloud/agent/agent-config';
+} from '@hoodcloud/agent/config/agent-config';
+import type { ProcessRuntimeConfig } from '@hoodcloud/agent/runtime/process/process-config';
 import { stringify } from 'yaml';
 import { code, generatedBy, table, writePage } from './markdown.ts';
 
@@ -120,7 +120,7 @@ const runtimeTable = (fields: Fields<Record<string, unknown>>, index: number) =>
 
 writePage('reference/agent-yaml.md', [
   '# agent.yaml',
-  generatedBy('agent-yaml', 'tools/generate/agent-yaml.ts and packages/agent/src/agent-config.ts'),
+  generatedBy('agent-yaml', 'tools/generate/agent-yaml.ts and packages/agent/src/config/agent-config.ts'),
   'The agent reads `/etc/hoodcloud/agent.yaml`, or the file given with `--config`. All paths must be absolute.',
   fieldTable(AGENT, MINIMAL, parsed),
   '## control_plane',

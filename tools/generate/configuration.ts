@@ -1,4 +1,4 @@
 import { writeFileSync } from 'node:fs';
-import { configReference } from '@hoodcloud/controlplane/config-reference';
+import { configReference } from '@hoodcloud/controlplane/config/config-reference';
 
 writeFileSync('docs/reference/configuration.md', configReference());

@@ -1,5 +1,5 @@
 /** Writes docs/reference/import-defects.md: the problems that `hoodctl import` can find in a release announcement. */
-import { IMPORT_DEFECTS } from '@hoodcloud/domain/release-import/import-defects';
+import { IMPORT_DEFECTS } from '@hoodcloud/domain/release/import/import-defects';
 import { code, generatedBy, table, writePage } from './markdown.ts';
 
 const defects = (fatal: boolean) =>
@@ -12,7 +12,7 @@ const defects = (fatal: boolean) =>
 
 writePage('reference/import-defects.md', [
   '# Import defects',
-  generatedBy('import-defects', 'packages/domain/src/release-import/import-defects.ts'),
+  generatedBy('import-defects', 'packages/domain/src/release/import/import-defects.ts'),
   `\`hoodctl import\` builds a [manifest](../guides/manifests.md) from a project's release announcement and reports each
 problem with its file and field. The codes are stable; \`--output json\` lists them in \`defects[].code\`.`,
   '## Errors',

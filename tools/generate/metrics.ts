@@ -1,5 +1,5 @@
 /** Writes docs/reference/metrics.md from the metrics that the control plane registers. */
-import { allMetrics, metricLabels } from '@hoodcloud/controlplane/telemetry/testing/all-metrics';
+import { allMetrics, metricLabels } from '@hoodcloud/controlplane/testing/telemetry/all-metrics';
 import { code, generatedBy, table, writePage } from './markdown.ts';
 
 const labels = metricLabels();

@@ -1,9 +1,9 @@
 /** Writes packages/contracts/openapi.json from the route schemas. It opens no connections. */
 import { writeFile } from 'node:fs/promises';
-import { composeFeatures, type Parts } from '@hoodcloud/controlplane/compose';
-import { readConfig } from '@hoodcloud/controlplane/config';
+import { openApiDocument } from '@hoodcloud/controlplane/api/openapi-document';
+import { composeFeatures, type Parts } from '@hoodcloud/controlplane/app/compose';
+import { readConfig } from '@hoodcloud/controlplane/config/config';
 import { openDatabase, openPool } from '@hoodcloud/controlplane/db/database';
-import { openApiDocument } from '@hoodcloud/controlplane/http/openapi-document';
 import { ChainFiles } from '@hoodcloud/controlplane/manifests/chain-files';
 import { FileReader } from '@hoodcloud/controlplane/manifests/file-reader';
 

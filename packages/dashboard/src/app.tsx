@@ -3,9 +3,9 @@ import { MantineProvider } from '@mantine/core';
 import { QueryClient, QueryClientProvider } from '@tanstack/react-query';
 import { BrowserRouter, Navigate, Route, Routes } from 'react-router';
 import { ApiError } from './api/api-client.ts';
-import { ASK_AGAIN_MS } from './api/queries.ts';
-import { Orders } from './components/orders.tsx';
+import { Controls } from './components/controls.tsx';
 import { Live } from './live/live.tsx';
+import { ASK_AGAIN_MS } from './live/queries.ts';
 import { ApprovalsPage } from './pages/approvals-page.tsx';
 import { AuditPage } from './pages/audit-page.tsx';
 import { ChainPage } from './pages/chain-page.tsx';
@@ -49,7 +49,7 @@ export function App() {
         <SessionGate signIn={(entry) => <SignInPage {...entry} />}>
           <Live>
             <BrowserRouter>
-              <Orders>
+              <Controls>
                 <Shell>
                   <Routes>
                     <Route path={DASHBOARD_PATHS.rollouts} element={<RolloutsPage />} />
@@ -70,7 +70,7 @@ export function App() {
                     <Route path="*" element={<Navigate to={DASHBOARD_PATHS.rollouts} replace />} />
                   </Routes>
                 </Shell>
-              </Orders>
+              </Controls>
             </BrowserRouter>
           </Live>
         </SessionGate>

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import { orderGroupControl } from '@hoodcloud/controlplane/rollout-groups/order-group-control';
-import type { RolloutGroupControlKind } from '@hoodcloud/domain/rollout-group-control';
-import type { FailurePolicy } from '@hoodcloud/domain/rollout-group-status';
+import { requestGroupControl } from '@hoodcloud/controlplane/rollout-groups/request-group-control';
+import type { RolloutGroupControlKind } from '@hoodcloud/domain/state/rollout-group-control';
+import type { FailurePolicy } from '@hoodcloud/domain/state/rollout-group-status';
 import { sql } from 'kysely';
 import { type GroupRowParts, insertGroup, insertGroupComponents } from './group-rows.ts';
 import type { RolloutLab, ScriptedAnswer } from './rollout-lab.ts';
@@ -36,20 +36,20 @@ export class GroupLab {
 
   /**
    * A group of two nodes whose execution clients are upgraded and healthy, so the companions are next.
-   * @param companion returns the result of a companion's upgrade, given how many came before; `wayBack` handles their
+   * @param companion returns the result of a companion's upgrade, given how many came before; `rollbackPath` handles their
    * other commands
    */
   async companionsTurn(
     policy: FailurePolicy,
     companion: (earlier: number) => ScriptedAnswer,
-    differs: Omit<GroupRowParts, 'chain_profile_id'> & { readonly wayBack?: () => ScriptedAnswer } = {},
+    differs: Omit<GroupRowParts, 'chain_profile_id'> & { readonly rollbackPath?: () => ScriptedAnswer } = {},
   ): Promise<GroupScene> {
-    const { wayBack = () => ({ outcome: 'completed' }) as const, ...group } = differs;
+    const { rollbackPath = () => ({ outcome: 'completed' }) as const, ...group } = differs;
     const scene = await this.scene(2, { failure_policy: policy, ...group });
     let earlier = 0;
     this.#lab.script.agent = ({ operation, payload }) => {
       if (payload.binaryName !== 'companion') return { outcome: 'completed' };
-      if (operation !== 'UPGRADE' || payload.targetVersion !== 'v2.0.0') return wayBack();
+      if (operation !== 'UPGRADE' || payload.targetVersion !== 'v2.0.0') return rollbackPath();
       const answer = companion(earlier);
       if (answer !== 'silent') earlier += 1;
       return answer;
@@ -67,7 +67,7 @@ export class GroupLab {
     await this.#lab.db
       .transaction()
       .execute((tx) =>
-        orderGroupControl(tx, sources, { groupId, kind, componentIndex, actor: 'key:test', reason: 'a test' }),
+        requestGroupControl(tx, sources, { groupId, kind, componentIndex, actor: 'key:test', reason: 'a test' }),
       );
   }
 

@@ -1,8 +1,8 @@
 import type { Database } from '@hoodcloud/controlplane/db/database';
 import { json } from '@hoodcloud/controlplane/db/json';
-import { attemptId } from '@hoodcloud/domain/agent-operation';
-import { reason } from '@hoodcloud/domain/reasons';
-import type { RolloutSnapshot } from '@hoodcloud/domain/rollout-snapshot';
+import { reason } from '@hoodcloud/domain/reasons/reasons';
+import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
+import { attemptId } from '@hoodcloud/domain/state/agent-operation';
 import { checksumOf } from './rows.ts';
 
 /** Writes the health checks that a snapshot's holds come from. A stalled one waits because its health regressed. */

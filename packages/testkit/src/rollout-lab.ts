@@ -3,34 +3,34 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { UpgradePayload } from '@hoodcloud/contracts/wire/agent-v1';
 import { decodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-codec';
+import { ReconcilerRunner } from '@hoodcloud/controlplane/app/reconciler-runner';
+import { commandExpiry } from '@hoodcloud/controlplane/commands/command-expiry';
 import type { Database } from '@hoodcloud/controlplane/db/database';
 import { json } from '@hoodcloud/controlplane/db/json';
-import { activityHeartbeats } from '@hoodcloud/controlplane/engine/activity-heartbeats';
-import { commandExpiry } from '@hoodcloud/controlplane/engine/command-expiry';
-import { completeActivity, startNodeUpgrade, wakeRollout } from '@hoodcloud/controlplane/engine/engine-outbox';
-import { engineRelay } from '@hoodcloud/controlplane/engine/engine-relay';
-import { installEngineRuntime } from '@hoodcloud/controlplane/engine/engine-runtime';
-import { type EngineWorker, startEngineWorker } from '@hoodcloud/controlplane/engine/engine-worker';
-import { openEngineClient } from '@hoodcloud/controlplane/engine/temporal-connection';
-import { loadWorkflowBundle } from '@hoodcloud/controlplane/engine/workflow-bundle';
-import type { Logger } from '@hoodcloud/controlplane/feature';
-import { ReconcilerRunner } from '@hoodcloud/controlplane/reconciler-runner';
+import type { Logger } from '@hoodcloud/controlplane/feature/feature';
 import { groupActivities } from '@hoodcloud/controlplane/rollout-groups/group-activities';
-import type { RenderedConfig } from '@hoodcloud/controlplane/rollouts/chain-facts';
-import type { TargetSources } from '@hoodcloud/controlplane/rollouts/judge-targets';
-import { nodeUpgradeActivities } from '@hoodcloud/controlplane/rollouts/node-upgrade-activities';
-import { rolloutActivities } from '@hoodcloud/controlplane/rollouts/rollout-activities';
-import { transitionRollout } from '@hoodcloud/controlplane/rollouts/rollout-transition';
-import { silentHosts } from '@hoodcloud/controlplane/rollouts/silent/silent-hosts';
+import { nodeUpgradeActivities } from '@hoodcloud/controlplane/rollouts/attempt/node-upgrade-activities';
+import { silentHosts } from '@hoodcloud/controlplane/rollouts/attempt/silent-hosts';
+import { rolloutActivities } from '@hoodcloud/controlplane/rollouts/progress/rollout-activities';
+import type { RenderedConfig } from '@hoodcloud/controlplane/rollouts/snapshot/chain-facts';
+import { transitionRollout } from '@hoodcloud/controlplane/rollouts/store/rollout-transition';
+import type { TargetSources } from '@hoodcloud/controlplane/rollouts/targets/evaluate-targets';
 import { stagingLoop } from '@hoodcloud/controlplane/staging/staging-loop';
+import { activityHeartbeats } from '@hoodcloud/controlplane/temporal/activity-heartbeats';
+import { openTemporalClient } from '@hoodcloud/controlplane/temporal/temporal-connection';
+import { completeActivity, startNodeUpgrade, wakeRollout } from '@hoodcloud/controlplane/temporal/temporal-outbox';
+import { temporalRelay } from '@hoodcloud/controlplane/temporal/temporal-relay';
+import { installTemporalRuntime } from '@hoodcloud/controlplane/temporal/temporal-runtime';
+import { startTemporalWorker, type TemporalWorker } from '@hoodcloud/controlplane/temporal/temporal-worker';
+import { loadWorkflowBundle } from '@hoodcloud/controlplane/temporal/workflow-bundle';
+import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import {
   type AgentOperation,
   isOfAttempt,
   type OperationOutcome,
   type StagingOperation,
-} from '@hoodcloud/domain/agent-operation';
-import { type Reason, reason } from '@hoodcloud/domain/reasons';
-import type { RolloutControlKind } from '@hoodcloud/domain/rollout-control';
+} from '@hoodcloud/domain/state/agent-operation';
+import type { RolloutControlKind } from '@hoodcloud/domain/state/rollout-control';
 import type { Client } from '@temporalio/client';
 import { sql } from 'kysely';
 import { createMigratedDatabase, type MigratedDatabase } from './migrated-database.ts';
@@ -87,7 +87,7 @@ export class RolloutLab {
   script: LabScript = {};
   readonly commands: LabCommand[] = [];
   readonly #closeClient: () => Promise<void>;
-  readonly #workers: EngineWorker[] = [];
+  readonly #workers: TemporalWorker[] = [];
   #runner: ReconcilerRunner | null = null;
   #polling = true;
   #polled: Promise<void> = Promise.resolve();
@@ -101,7 +101,7 @@ export class RolloutLab {
     this.database = database;
     this.temporalAddress = temporalAddress;
     this.taskQueue = taskQueue;
-    const engine = openEngineClient(this.#address());
+    const engine = openTemporalClient(this.#address());
     this.client = engine.client;
     this.#closeClient = engine.close;
   }
@@ -112,7 +112,7 @@ export class RolloutLab {
    */
   static async open(options: { readonly temporalAddress?: string; readonly log?: Logger } = {}): Promise<RolloutLab> {
     const { log = SILENT_LOG } = options;
-    installEngineRuntime(log);
+    installTemporalRuntime(log);
     const lab = new RolloutLab(
       await createMigratedDatabase(),
       `lab-${randomUUID()}`,
@@ -157,7 +157,7 @@ export class RolloutLab {
   /** @param buildId of a versioned worker; unversioned by default */
   async startWorker(buildId: string | null = null): Promise<void> {
     const sources = this.sources();
-    const worker = await startEngineWorker({
+    const worker = await startTemporalWorker({
       ...this.#address(),
       bundle: await loadWorkflowBundle(join(tmpdir(), `hoodcloud-workflows-${process.getuid?.() ?? 0}`)),
       activities: {
@@ -181,7 +181,7 @@ export class RolloutLab {
       databaseUrl: this.database.url,
       log: this.#log,
       reconcilers: [
-        engineRelay({ db: this.db, log: this.#log }, this.client, this.taskQueue),
+        temporalRelay({ db: this.db, log: this.#log }, this.client, this.taskQueue),
         activityHeartbeats(this.db, this.client),
         commandExpiry(this.db),
         silentHosts(this.db),
@@ -317,7 +317,7 @@ export class RolloutLab {
       try {
         await this.#keepOnline();
         await this.#answerCommands();
-        await this.#judgeHealth();
+        await this.#evaluateHealth();
       } catch (error) {
         this.#pollError = error;
         return;
@@ -396,7 +396,7 @@ export class RolloutLab {
     });
   }
 
-  async #judgeHealth(): Promise<void> {
+  async #evaluateHealth(): Promise<void> {
     const open = await this.db.selectFrom('health_validations').selectAll().where('status', '=', 'open').execute();
     for (const validation of open) {
       const reasons = this.script.health ? this.script.health(validation.node_id) : [];

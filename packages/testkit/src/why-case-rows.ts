@@ -2,13 +2,13 @@ import { randomUUID } from 'node:crypto';
 import { disruptionBudgetSchema } from '@hoodcloud/contracts/policies/disruption-budget';
 import type { Database } from '@hoodcloud/controlplane/db/database';
 import { json } from '@hoodcloud/controlplane/db/json';
-import { attemptId } from '@hoodcloud/domain/agent-operation';
-import type { BudgetFacts } from '@hoodcloud/domain/disruption-budget-facts';
-import type { FailureClass } from '@hoodcloud/domain/failure-class';
-import { type Reason, sentenceOf } from '@hoodcloud/domain/reasons';
-import type { FleetNodeFacts, RolloutNodeFacts } from '@hoodcloud/domain/rollout-snapshot';
+import type { FailureClass } from '@hoodcloud/domain/attempt/failure-class';
+import type { AttemptFacts, CommandFacts } from '@hoodcloud/domain/explain/explain-attempt';
+import type { BudgetFacts } from '@hoodcloud/domain/policy/disruption-budget-facts';
+import { messageOf, type Reason } from '@hoodcloud/domain/reasons/reasons';
+import type { FleetNodeFacts, RolloutNodeFacts } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
+import { attemptId } from '@hoodcloud/domain/state/agent-operation';
 import type { GroupWhyCase, RolloutWhyCase, WhyCase } from '@hoodcloud/domain/testing/why-case';
-import type { AttemptFacts, CommandFacts } from '@hoodcloud/domain/why/attempt-why';
 import { insertGroup, insertGroupComponents } from './group-rows.ts';
 import { placeHealthHolds } from './health-hold-rows.ts';
 import { checksumOf, insertNode, insertPolicy, insertRollout, insertRolloutNode } from './rows.ts';
@@ -21,7 +21,7 @@ export interface PlacedCase {
   /** The rollout that has the node. */
   readonly rolloutId: string | null;
   /** The domain's answer with the names of the nodes that were made: what every view must show. */
-  readonly sentencesOf: (answer: readonly Reason[]) => string[];
+  readonly messagesOf: (answer: readonly Reason[]) => string[];
 }
 
 const at = (time: number | null) => (time === null ? null : new Date(time));
@@ -65,7 +65,7 @@ function placed({ chain }: Placing, ask: PlacedCase['ask'], rolloutId: string | 
     chain,
     ask,
     rolloutId,
-    sentencesOf: (answer) =>
+    messagesOf: (answer) =>
       answer.map(({ code, params }) => {
         const named = typeof params.node === 'string' ? { node: rename(params.node) } : {};
         const who = typeof params.who === 'string' ? { who: rename(params.who) } : {};
@@ -73,7 +73,7 @@ function placed({ chain }: Placing, ask: PlacedCase['ask'], rolloutId: string | 
         const of = params.chain === undefined ? {} : { chain };
         const other =
           typeof params.rollout === 'string' ? { rollout: names.get(params.rollout)?.id ?? params.rollout } : {};
-        return sentenceOf({ code, params: { ...params, ...named, ...who, ...budget, ...of, ...other } });
+        return messageOf({ code, params: { ...params, ...named, ...who, ...budget, ...of, ...other } });
       }),
   };
 }
@@ -113,8 +113,8 @@ async function placeRollout(placing: Placing, it: RolloutWhyCase): Promise<Place
   const rolloutId = await insertRollout(db, {
     chain_profile_id: chain,
     status: rollout.status,
-    status_reason: it.told?.code ?? null,
-    status_reason_params: json(it.told?.params ?? {}),
+    status_reason: it.reported?.code ?? null,
+    status_reason_params: json(it.reported?.params ?? {}),
     status_changed_at: new Date(rollout.statusChangedAt),
     direction: rollout.direction,
     strategy: rollout.strategy,

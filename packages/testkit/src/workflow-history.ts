@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import type { WorkflowBundle } from '@hoodcloud/controlplane/engine/workflow-bundle';
+import type { WorkflowBundle } from '@hoodcloud/controlplane/temporal/workflow-bundle';
 import type { temporal } from '@temporalio/proto';
 import proto from '@temporalio/proto';
 import { Worker } from '@temporalio/worker';

@@ -14,8 +14,10 @@ export function swapFigures(name: string, goal: number, seen: Downtimes): Figure
   const [way, values] = rival;
   const ratio = median(product.map((own, round) => own / (values[round] ?? Number.NaN)));
   const of = { runs: product.length, better: 'lower' } as const;
-  const told = { [way]: Math.round(median(values)), product_ms: Math.round(median(product)) };
-  return [{ ...of, name, value: ratio, unit: '×', goal, rival: `${way} ${Math.round(median(values))} ms`, ...told }];
+  const reported = { [way]: Math.round(median(values)), product_ms: Math.round(median(product)) };
+  return [
+    { ...of, name, value: ratio, unit: '×', goal, rival: `${way} ${Math.round(median(values))} ms`, ...reported },
+  ];
 }
 
 /**

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { openDatabase, openPool } from '@hoodcloud/controlplane/db/database';
 import { migrate } from '@hoodcloud/controlplane/db/migrate';
 import { freePorts } from '@hoodcloud/controlplane/dev/child-server';
-import { TestAuthority } from '@hoodcloud/controlplane/gateway/testing/certificates';
+import { TestAuthority } from '@hoodcloud/controlplane/testing/gateway/certificates';
 import { FleetProcess } from '@hoodcloud/testkit/fleet-simulator/fleet-process';
 import { insertFleet } from '@hoodcloud/testkit/fleet-simulator/insert-fleet';
 import type { SimulatedIdentity } from '@hoodcloud/testkit/fleet-simulator/simulated-agent';
@@ -145,8 +145,8 @@ export class GatewayStand {
 
   /** Longest stall of the gateway's event loop since the last call, in milliseconds. */
   async longestStallMs(): Promise<number> {
-    const told = await (await fetch(`http://${this.#metrics}/metrics`)).text();
-    return Number(/^nodejs_eventloop_lag_max_seconds (\S+)$/m.exec(told)?.[1]) * 1000;
+    const reported = await (await fetch(`http://${this.#metrics}/metrics`)).text();
+    return Number(/^nodejs_eventloop_lag_max_seconds (\S+)$/m.exec(reported)?.[1]) * 1000;
   }
 
   async dispose(): Promise<void> {

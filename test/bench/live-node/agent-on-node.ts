@@ -1,10 +1,10 @@
 import { fileURLToPath } from 'node:url';
-import type { UpgradeOrder } from '@hoodcloud/agent/upgrade/drive-upgrade';
+import type { DrivenUpgrade } from '@hoodcloud/agent/testing/upgrade/drive-upgrade';
 import { AGENT_ON_HOST } from '@hoodcloud/testkit/host-lab/agent-on-host';
 import { bundleForHost } from '@hoodcloud/testkit/host-lab/bundle-for-host';
 import type { LiveNode, Release } from './live-node.ts';
 
-const DRIVER = fileURLToPath(new URL('../../../packages/agent/src/upgrade/drive-upgrade.ts', import.meta.url));
+const DRIVER = fileURLToPath(new URL('../../../packages/agent/src/testing/upgrade/drive-upgrade.ts', import.meta.url));
 const PROGRAM = '/opt/hoodcloud/upgrade.mjs';
 /** How long the service must stay up for the upgrade to succeed. The port is open by then, so this adds no downtime. */
 export const STABLE_MS = 500;
@@ -41,7 +41,7 @@ export class AgentOnNode {
 
   async #drive(operation: 'UPGRADE' | 'CONFIRM', to: Release): Promise<void> {
     const attemptId = `attempt-${this.#attempts}`;
-    const order: UpgradeOrder = {
+    const order: DrivenUpgrade = {
       configFile: AGENT_ON_HOST.config,
       command: {
         commandId: `${attemptId}-${operation}`,

@@ -14,7 +14,7 @@ export interface Clocked {
   readonly openAfterMs: number;
 }
 
-const LOOK_EVERY_MS = 2;
+const POLL_EVERY_MS = 2;
 const GIVE_UP_MS = 120_000;
 const [host = '', port = '', command = ''] = process.argv.slice(2);
 
@@ -31,7 +31,7 @@ async function openAgain(): Promise<number> {
     const open = await isOpen();
     if (open && wasClosed) return performance.now() - began;
     wasClosed ||= !open;
-    await sleep(LOOK_EVERY_MS);
+    await sleep(POLL_EVERY_MS);
   }
   throw new Error(`port ${port} was ${wasClosed ? 'closed and never open again' : 'never closed'}`);
 }

@@ -15,7 +15,7 @@ const REPLACEMENT = {
   nextFolder: '10 fsync(21</var/lib/a>) = 0',
 } as const;
 
-const judge = (lines: readonly string[]) =>
+const evaluate = (lines: readonly string[]) =>
   lostByPowerCut(
     parseStraceLog(lines.join('\n')).flatMap((call) => diskChangeOf(call) ?? []),
     {
@@ -26,35 +26,35 @@ const without = (...left: (keyof typeof REPLACEMENT)[]) =>
   Object.entries(REPLACEMENT).flatMap(([name, line]) => (left.some((one) => one === name) ? [] : [line]));
 
 it('finds nothing in a replacement that is fsynced, renamed and followed by the fsync of its folder', () => {
-  expect(judge(without())).toEqual([]);
+  expect(evaluate(without())).toEqual([]);
 });
 
 it('finds a rename whose file was not fsynced before it', () => {
-  expect(judge(without('sync'))).toEqual([
+  expect(evaluate(without('sync'))).toEqual([
     '/etc/app/.app.conf.tmp was renamed to /etc/app/app.conf before it was fsynced',
   ]);
 });
 
 it('finds a mode that was given after the fsync', () => {
   const { open, write, sync, mode, rename, folder } = REPLACEMENT;
-  expect(judge([open, write, sync, mode, rename, folder])).toHaveLength(1);
+  expect(evaluate([open, write, sync, mode, rename, folder])).toHaveLength(1);
 });
 
 it('finds a rename whose folder was not fsynced before the next rename', () => {
-  expect(judge(without('folder'))).toEqual([
+  expect(evaluate(without('folder'))).toEqual([
     '/etc/app/.app.conf.tmp was renamed to /etc/app/app.conf, but /etc/app was not fsynced before the rename to /var/lib/a/r',
   ]);
 });
 
 it('finds a last rename whose folder is never fsynced', () => {
-  expect(judge(without('nextFolder'))).toEqual([
+  expect(evaluate(without('nextFolder'))).toEqual([
     '/var/lib/a/.r.tmp was renamed to /var/lib/a/r, but /var/lib/a was not fsynced before the end',
   ]);
 });
 
 it('finds a removal whose folder is not fsynced', () => {
-  expect(judge(['10 unlink("/var/lib/a/hold") = 0'])).toHaveLength(1);
-  expect(judge(['10 unlink("/var/lib/a/hold") = -1 ENOENT (No such file or directory)'])).toEqual([]);
+  expect(evaluate(['10 unlink("/var/lib/a/hold") = 0'])).toHaveLength(1);
+  expect(evaluate(['10 unlink("/var/lib/a/hold") = -1 ENOENT (No such file or directory)'])).toEqual([]);
 });
 
 it('finds a manifest that gets its name before the copies below it, or their folder, are on the disk', () => {
@@ -70,8 +70,8 @@ it('finds a manifest that gets its name before the copies below it, or their fol
     '10 rename("/data/b/.manifest.tmp", "/data/b/manifest.json") = 0',
     '10 fsync(21</data/b>) = 0',
   ];
-  expect(judge(backup)).toEqual([]);
-  const leaving = (text: string) => judge(backup.filter((line) => !line.includes(text)));
+  expect(evaluate(backup)).toEqual([]);
+  const leaving = (text: string) => evaluate(backup.filter((line) => !line.includes(text)));
   expect(leaving('fsync(19')).toEqual(['/data/b/configs/c was not fsynced before /data/b/manifest.json got its name']);
   expect(leaving('fsync(20')).toEqual([
     'the name /data/b/configs/c was not fsynced before /data/b/manifest.json got its name',

@@ -1,7 +1,7 @@
 import { differences, type Snapshot } from '../host-view.ts';
 import type { Release } from '../small-service.ts';
 import { type HarmedCall, straceArguments } from './injection.ts';
-import { ATTEMPT, type DriveOutcome, type SweepHost, type ToldResult } from './sweep-host.ts';
+import { ATTEMPT, type DriveOutcome, type ReportedResult, type SweepHost } from './sweep-host.ts';
 
 /** A release, and the whole host as it is when everything is of that release. */
 export interface KnownState {
@@ -42,35 +42,35 @@ export async function runHarmed(host: SweepHost, run: Run, harmed: HarmedCall): 
     lives.push(await host.drive(order));
     result = resultOf(lives);
   }
-  const told = outcomesOf(lives);
+  const reported = outcomesOf(lives);
   if (result?.outcome === 'OUTCOME_FAILED_ROLLBACK') {
     // A rollback that failed on a disk error needs an operator. The agent finishes it on the next request.
     lives.push(await host.drive(host.order(run.order, 'COMPENSATE')));
     result = resultOf(lives, 'COMPENSATE');
   }
   if (result?.outcome === 'OUTCOME_COMPLETED') await host.confirm(run.order);
-  return judge(host, run, { result, told, lives, happened });
+  return evaluate(host, run, { result, reported, lives, happened });
 }
 
-interface Told {
-  readonly result: ToldResult | undefined;
+interface Observed {
+  readonly result: ReportedResult | undefined;
   /** Different outcomes of the one command. */
-  readonly told: readonly string[];
+  readonly reported: readonly string[];
   readonly lives: readonly DriveOutcome[];
   /** The harm was done. */
   readonly happened: boolean;
 }
 
-async function judge(
+async function evaluate(
   host: SweepHost,
   { from, to }: Run,
-  { result, told, lives, happened }: Told,
+  { result, reported, lives, happened }: Observed,
 ): Promise<HarmedOutcome> {
   const violations: string[] = [];
   const wanted = result?.outcome === 'OUTCOME_COMPLETED' && to !== null ? to : from;
   const endings = to === null ? ['OUTCOME_ROLLED_BACK'] : ['OUTCOME_COMPLETED', 'OUTCOME_ROLLED_BACK'];
   if (!endings.includes(result?.outcome ?? '')) violations.push(`it ended ${result?.outcome ?? 'without a result'}`);
-  if (told.length > 1) violations.push(`it reported different outcomes: ${told.join(', ')}`);
+  if (reported.length > 1) violations.push(`it reported different outcomes: ${reported.join(', ')}`);
   const last = lives.at(-1);
   if (last?.code !== 0) violations.push(`the agent ended with ${last?.code} when it came back`);
   violations.push(...(await host.openOperations()).map((open) => `${open} is open still`));
@@ -95,7 +95,7 @@ async function judgeHost(host: SweepHost, { release, snapshot }: KnownState): Pr
   return [...found, ...differences(snapshot, await host.snapshot())];
 }
 
-function resultOf(lives: readonly DriveOutcome[], operation = 'UPGRADE'): ToldResult | undefined {
+function resultOf(lives: readonly DriveOutcome[], operation = 'UPGRADE'): ReportedResult | undefined {
   return lives
     .flatMap(({ results }) => results)
     .filter(({ commandId }) => commandId === `${ATTEMPT}-${operation}`)

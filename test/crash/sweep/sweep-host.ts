@@ -2,7 +2,7 @@ import { cp, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { JsonValue } from '@bufbuild/protobuf';
-import type { UpgradeOrder } from '@hoodcloud/agent/upgrade/drive-upgrade';
+import type { DrivenUpgrade } from '@hoodcloud/agent/testing/upgrade/drive-upgrade';
 import { bundleForHost } from '@hoodcloud/testkit/host-lab/bundle-for-host';
 import type { HostLab } from '@hoodcloud/testkit/host-lab/host-lab';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
@@ -13,7 +13,7 @@ import { type Release, SERVICE } from '../small-service.ts';
 import { MUTATING_CALLS } from './disk-change.ts';
 import { parseStraceLog, type SystemCall } from './strace-log.ts';
 
-const DRIVER = fileURLToPath(new URL('../../../packages/agent/src/upgrade/drive-upgrade.ts', import.meta.url));
+const DRIVER = fileURLToPath(new URL('../../../packages/agent/src/testing/upgrade/drive-upgrade.ts', import.meta.url));
 const PROGRAM = '/opt/hoodcloud/drive.mjs';
 const CONFIG = '/etc/hoodcloud/agent.yaml';
 const LOG = '/var/log/strace.log';
@@ -23,13 +23,13 @@ export const ATTEMPT = 'attempt-x';
 
 /** What one life of the agent's process said. */
 export interface DriveOutcome {
-  readonly results: readonly ToldResult[];
+  readonly results: readonly ReportedResult[];
   readonly said: string;
   readonly code: number;
 }
 
 /** The fields of a `CommandResult` that are checked. */
-export interface ToldResult {
+export interface ReportedResult {
   readonly commandId: string;
   readonly outcome: string;
   readonly errorCode?: string;
@@ -119,7 +119,7 @@ export class SweepHost {
 
   /** Runs the agent's process once, to its end. @param strace arguments of `strace`; none: it runs without it */
   async drive(command: JsonValue, strace: readonly string[] = []): Promise<DriveOutcome> {
-    const order: UpgradeOrder = { configFile: CONFIG, command };
+    const order: DrivenUpgrade = { configFile: CONFIG, command };
     const traced = strace.length === 0 ? [] : ['strace', '-f', '-qq', '-o', LOG, ...strace];
     const program = ['env', 'UV_THREADPOOL_SIZE=1', ...traced, 'node', PROGRAM, JSON.stringify(order)];
     const { stdout, stderr, code } = await this.host.exec(...program);

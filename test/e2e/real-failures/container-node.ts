@@ -1,4 +1,4 @@
-import { engineOf } from '@hoodcloud/testkit/docker-lab/docker-host';
+import { dockerApiOf } from '@hoodcloud/testkit/docker-lab/docker-host';
 import { imageHere } from '@hoodcloud/testkit/docker-lab/image-pull';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
 import type Docker from 'dockerode';
@@ -74,7 +74,7 @@ export async function containerNode(
       runtime: { type: 'docker', container: name },
     },
     runs: async () => {
-      const { State, Config } = await (await engineOf(host)).getContainer(name).inspect();
+      const { State, Config } = await (await dockerApiOf(host)).getContainer(name).inspect();
       if (!State.Running) throw new Error(`${name} is ${State.Status}`);
       return digestIn(Config.Image);
     },

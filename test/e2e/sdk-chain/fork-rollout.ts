@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Page } from '@hoodcloud/contracts/http/common';
-import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
+import type { Page } from '@hoodcloud/contracts/common/fields';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import type { SdkBinary } from '@hoodcloud/testkit/chains/sdk-chain-binaries';
 import { exitCount, FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
 import { until } from '@hoodcloud/testkit/until';

@@ -1,5 +1,5 @@
-import { CONTROL_LEGAL_IN, ROLLOUT_CONTROLS, type RolloutControlKind } from '@hoodcloud/domain/rollout-control';
-import type { RolloutStatus } from '@hoodcloud/domain/rollout-status';
+import { CONTROL_LEGAL_IN, ROLLOUT_CONTROLS, type RolloutControlKind } from '@hoodcloud/domain/state/rollout-control';
+import type { RolloutStatus } from '@hoodcloud/domain/state/rollout-status';
 import type { Stack } from './stack.ts';
 
 /** Controls whose name in hoodctl and the API differs from the stored one. */

@@ -1,8 +1,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
-import type { RolloutStatus } from '@hoodcloud/domain/rollout-status';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
+import type { RolloutStatus } from '@hoodcloud/domain/state/rollout-status';
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { until } from '@hoodcloud/testkit/until';
 import { type ManifestFields, manifestFor, writeManifest } from './chain-folder.ts';

@@ -1,4 +1,5 @@
-import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { expect, it } from 'vitest';
 import { makeReport } from './demo-report.ts';
 import type { ObservedNode } from './observe-nodes.ts';

@@ -1,5 +1,6 @@
 import { writeFile } from 'node:fs/promises';
-import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import type { HeightReport } from '@hoodcloud/testkit/chains/height-watcher';
 import type { ObservedNode } from './observe-nodes.ts';
 

@@ -1,5 +1,5 @@
 import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
-import { isEndedRollout } from '@hoodcloud/domain/rollout-status';
+import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { DemoRelease } from '../chain/demo-chain.ts';
 import type { ObservedNode } from '../report/observe-nodes.ts';
 import type { Operator } from '../stage/operator.ts';

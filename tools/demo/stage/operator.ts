@@ -1,4 +1,4 @@
-import { runCli } from '@hoodcloud/cli/run-cli';
+import { runCli } from '@hoodcloud/cli/app/run-cli';
 import type { Narrator } from './narrator.ts';
 
 /** A hoodctl command exited with an unexpected code. */

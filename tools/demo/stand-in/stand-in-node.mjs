@@ -5,7 +5,7 @@ import { closeSync, existsSync, fstatSync, openSync, readFileSync, readSync, ren
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 
-const LOOK_MS = 200;
+const POLL_MS = 200;
 const BLOCK_MS = 800;
 const MARK = '\nHOODCLOUD-STAND-IN ';
 
@@ -30,7 +30,7 @@ for (const signal of ['SIGTERM', 'SIGINT']) {
     process.exit(0);
   });
 }
-setInterval(() => void look(), LOOK_MS);
+setInterval(() => void look(), POLL_MS);
 
 /** Follows the best peer; with more than two thirds up, the first to see a new slot makes its block. */
 async function look() {
@@ -52,7 +52,7 @@ function keep(block) {
 
 async function ask(url) {
   try {
-    const response = await fetch(`${url}/status`, { signal: AbortSignal.timeout(LOOK_MS) });
+    const response = await fetch(`${url}/status`, { signal: AbortSignal.timeout(POLL_MS) });
     const { result } = await response.json();
     return { height: Number(result.sync_info.latest_block_height), slot: result.slot };
   } catch {

@@ -1,11 +1,11 @@
 #!/usr/bin/env node
 import { Command, CommanderError } from 'commander';
 import { type Logger, pino } from 'pino';
-import { AgentError, describeError, errnoOf } from '../agent-error.ts';
-import { AGENT_VERSION } from '../agent-version.ts';
+import { AGENT_VERSION } from '../connection/agent-version.ts';
+import { AgentError, describeError, errnoOf } from '../errors/agent-error.ts';
 import { SUPERVISE } from '../runtime/process/supervisor-command.ts';
-import { addHandCommands } from './hand-commands.ts';
 import { loadConfig } from './load-config.ts';
+import { addLocalCommands } from './local-commands.ts';
 
 process.noDeprecation = true; // operators can do nothing about deprecation warnings from libraries
 
@@ -58,7 +58,7 @@ const withConfig = (name: string, description: string) =>
 withConfig('join', 'exchange a one-time token for the credential of this host')
   .requiredOption('-t, --token <token>', 'a one-time token from `hoodctl node join-token`')
   .action(async (options: { config: string; token: string }) => {
-    const { joinHost } = await import('../membership.ts');
+    const { joinHost } = await import('../app/membership.ts');
     await joinHost(await loadConfig(options.config), options.token, (line) => console.log(line));
   });
 
@@ -67,7 +67,7 @@ withConfig('run', 'connect to the control plane, report node status and run upgr
     const config = await loadConfig(options.config);
     const ending = new AbortController();
     for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => ending.abort());
-    const { runAgent } = await import('../agent.ts');
+    const { runAgent } = await import('../app/agent.ts');
     await runAgent(config, agentLog(), ending.signal);
     process.exit(0); // the next start finishes an upgrade that is in progress
   },
@@ -76,7 +76,7 @@ withConfig('run', 'connect to the control plane, report node status and run upgr
 withConfig('start-node', 'start a component that an operator stopped')
   .argument('<binary_name>')
   .action(async (binaryName: string, options: { config: string }) => {
-    const { nodeStart } = await import('../node-commands.ts');
+    const { nodeStart } = await import('../app/node-commands.ts');
     await nodeStart(await loadConfig(options.config), binaryName);
   });
 
@@ -84,7 +84,7 @@ withConfig('stop-node', 'stop a component; it stays stopped, even after an upgra
   .argument('<binary_name>')
   .option('--supervisor', 'also stop its supervisor (runtime type process)', false)
   .action(async (binaryName: string, options: { config: string; supervisor: boolean }) => {
-    const { nodeStop } = await import('../node-commands.ts');
+    const { nodeStop } = await import('../app/node-commands.ts');
     await nodeStop(await loadConfig(options.config), binaryName, options.supervisor);
   });
 
@@ -92,17 +92,17 @@ withConfig('leave', 'leave the control plane: remove the credential and the hold
   .option('--force', 'leave even during an upgrade, which then stays unfinished', false)
   .option('--keep-credential', 'keep the credential, so that a reinstalled agent is the same node', false)
   .action(async ({ config, ...options }: { config: string; force: boolean; keepCredential: boolean }) => {
-    const { leaveHost } = await import('../membership.ts');
+    const { leaveHost } = await import('../app/membership.ts');
     await leaveHost(await loadConfig(config), options, (line) => console.log(line));
   });
 
-addHandCommands(withConfig);
+addLocalCommands(withConfig);
 
 program
   .command('self-upgrade', { hidden: true })
   .option('-c, --config <file>', "the agent's configuration", DEFAULT_CONFIG)
   .action(async (options: { config: string }) => {
-    const { upgradeAgent } = await import('../self-upgrade/upgrade-agent.ts');
+    const { upgradeAgent } = await import('../app/upgrade-agent.ts');
     await upgradeAgent(await loadConfig(options.config), agentLog());
   });
 

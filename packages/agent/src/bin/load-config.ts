@@ -1,4 +1,4 @@
-import type { AgentConfig } from '../agent-config.ts';
+import type { AgentConfig } from '../config/agent-config.ts';
 
 /**
  * Loads the agent's configuration. Like each subcommand's code, the parser is imported on demand, so that a supervisor
@@ -6,6 +6,6 @@ import type { AgentConfig } from '../agent-config.ts';
  * @throws AgentError `invalid_config`
  */
 export async function loadConfig(path: string): Promise<AgentConfig> {
-  const { loadAgentConfig } = await import('../agent-config.ts');
+  const { loadAgentConfig } = await import('../config/agent-config.ts');
   return loadAgentConfig(path);
 }

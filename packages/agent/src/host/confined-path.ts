@@ -1,6 +1,6 @@
 import { realpath } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, normalize, sep } from 'node:path';
-import { errnoOf } from '../agent-error.ts';
+import { errnoOf } from '../errors/agent-error.ts';
 import { followLinks } from './atomic-file.ts';
 import { HostError } from './host-error.ts';
 

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { backUpFiles } from '../runtime/file-backup.ts';
+import { backUpFiles } from '../runtime/backup/file-backup.ts';
 import { FileHashes } from './file-hash.ts';
 import { requireFreeSpace, requireRoom } from './free-space.ts';
 

@@ -1,5 +1,5 @@
-import type { AgentErrorCode } from '@hoodcloud/domain/failure-class';
-import { AgentError, errnoOf } from '../agent-error.ts';
+import type { AgentErrorCode } from '@hoodcloud/domain/attempt/failure-class';
+import { AgentError, errnoOf } from '../errors/agent-error.ts';
 
 /** A path, disk or file system operation failed. */
 export class HostError extends AgentError {}

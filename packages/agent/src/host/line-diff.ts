@@ -23,7 +23,7 @@ export function diffLines(old: string, now: string): LineDiff {
   const steps = stepsBetween(linesOf(old), linesOf(now));
   const blocks = blocksOf(steps);
   return {
-    places: blocks.map((block) => placeOf(steps.slice(block.from, block.to))).join(', '),
+    places: blocks.map((block) => pathOf(steps.slice(block.from, block.to))).join(', '),
     unified: hunksOf(steps, blocks),
   };
 }
@@ -101,7 +101,7 @@ function blocksOf(steps: readonly Step[]): { from: number; to: number }[] {
   return blocks;
 }
 
-function placeOf(block: readonly Step[]): string {
+function pathOf(block: readonly Step[]): string {
   const added = block.filter(({ kind }) => kind === '+');
   const first = added[0];
   if (first === undefined) return `after ${block[0]?.now ?? 0} (${block.length} gone)`;

@@ -1,5 +1,5 @@
 import { readFileSync, readlinkSync } from 'node:fs';
-import { errnoOf } from '../agent-error.ts';
+import { errnoOf } from '../errors/agent-error.ts';
 
 /** Identifies a process uniquely: a pid can be reused, but not with the same start time. */
 export interface ProcessIdentity {

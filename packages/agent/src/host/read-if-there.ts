@@ -1,5 +1,5 @@
 import { readdir, readFile } from 'node:fs/promises';
-import { errnoOf } from '../agent-error.ts';
+import { errnoOf } from '../errors/agent-error.ts';
 
 /** A file's text; null if it doesn't exist. @throws the system error if it exists but can't be read */
 export async function readTextIfThere(path: string): Promise<string | null> {

@@ -1,7 +1,7 @@
 import { constants } from 'node:fs';
 import { access, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { errnoOf } from '../agent-error.ts';
+import { errnoOf } from '../errors/agent-error.ts';
 import { explainingHostErrors, HostError } from './host-error.ts';
 
 /**

@@ -1,8 +1,8 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { DEFAULT_PROBE_TIMEOUT_MS, MAX_SERIES } from '@hoodcloud/domain/health/probe-limits';
-import { maskUrls } from '@hoodcloud/domain/masked-urls';
-import { errnoOf } from '../agent-error.ts';
+import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
+import { errnoOf } from '../errors/agent-error.ts';
 import { type MetricSample, parseSample } from './prometheus-text.ts';
 
 const MAX_PAGE_MIB = 128;

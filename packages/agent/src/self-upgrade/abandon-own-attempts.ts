@@ -1,5 +1,5 @@
-import { openOperations } from '../upgrade/attempt-record.ts';
-import type { AttemptStore } from '../upgrade/attempt-store.ts';
+import { openOperations } from '../upgrade/record/attempt-record.ts';
+import type { AttemptStore } from '../upgrade/record/attempt-store.ts';
 
 /**
  * Drops open attempts on the agent itself when it is uninstalled, so that a later installation does not resume them.

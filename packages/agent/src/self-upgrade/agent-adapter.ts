@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RuntimeError, type StartOptions } from '../runtime/runtime-adapter.ts';
+import { RuntimeError, type StartOptions } from '../runtime/contract/runtime-adapter.ts';
 import { SystemdAdapter, type SystemdComponent } from '../runtime/systemd/systemd-adapter.ts';
 import type { SystemdParts } from '../runtime/systemd/systemd-service.ts';
-import { AttemptStore } from '../upgrade/attempt-store.ts';
-import { HandedOrders } from './handed-order.ts';
+import { AttemptStore } from '../upgrade/record/attempt-store.ts';
+import { Handovers } from './handover.ts';
 import { hadSession } from './session-mark.ts';
 
 const POLL_MS = 200;
@@ -28,7 +28,7 @@ export class AgentAdapter extends SystemdAdapter {
 
   /** In a rollback the old agent only has to run. An unreachable control plane must not fail the rollback. */
   async #mustProveItself(): Promise<boolean> {
-    const attemptId = (await new HandedOrders(this.#stateDir).order())?.command.upgrade?.attemptId;
+    const attemptId = (await new Handovers(this.#stateDir).order())?.command.upgrade?.attemptId;
     if (attemptId === undefined) return false; // an operator's own start
     const store = await AttemptStore.open(this.#stateDir, () => undefined);
     return (await store.load(attemptId))?.progress.direction === 'forward';

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { AgentConfig, ComponentConfig } from '../agent-config.ts';
+import type { AgentConfig, ComponentConfig } from '../config/agent-config.ts';
 
 /** The agent's unit, as the package installs it. A component that runs in it is the agent itself. */
 const AGENT_UNIT = 'hoodcloud-agent.service';

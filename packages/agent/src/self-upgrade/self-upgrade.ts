@@ -1,17 +1,17 @@
 import { isSea } from 'node:sea';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Command, type CommandResult, Operation } from '@hoodcloud/contracts/wire/agent-v1';
-import { phaseOfStep, UPGRADE_ACTION_NAMES } from '@hoodcloud/domain/upgrade-phase';
+import { phaseOfStep, UPGRADE_ACTION_NAMES } from '@hoodcloud/domain/state/upgrade-phase';
 import type { Logger } from 'pino';
-import { AgentError, describeError } from '../agent-error.ts';
-import { copyDurably } from '../runtime/file-backup.ts';
+import { AgentError, describeError } from '../errors/agent-error.ts';
+import { copyDurably } from '../runtime/backup/file-backup.ts';
 import type { Systemctl } from '../runtime/systemd/systemctl.ts';
-import type { AttemptRecord } from '../upgrade/attempt-record.ts';
-import { refusal } from '../upgrade/attempt-result.ts';
-import type { AttemptStore } from '../upgrade/attempt-store.ts';
-import type { ExecutionProgress } from '../upgrade/executor.ts';
+import type { ExecutionProgress } from '../upgrade/executor/executor.ts';
+import type { AttemptRecord } from '../upgrade/record/attempt-record.ts';
+import { refusal } from '../upgrade/record/attempt-result.ts';
+import type { AttemptStore } from '../upgrade/record/attempt-store.ts';
 import type { HandlerReports } from '../upgrade/upgrade-handler.ts';
-import { HandedOrders } from './handed-order.ts';
+import { Handovers } from './handover.ts';
 import { UPGRADE_UNIT } from './own-component.ts';
 
 const POLL_MS = 500;
@@ -36,12 +36,12 @@ export interface SelfUpgradeParts {
  */
 export class SelfUpgrade {
   readonly #parts: SelfUpgradeParts;
-  readonly #orders: HandedOrders;
+  readonly #orders: Handovers;
   #watching: Promise<void> | null = null;
 
   constructor(parts: SelfUpgradeParts) {
     this.#parts = parts;
-    this.#orders = new HandedOrders(parts.stateDir);
+    this.#orders = new Handovers(parts.stateDir);
   }
 
   /** Whether a command is for the upgrade process. A CONFIRM stops nothing, so the agent handles it itself. */
@@ -132,7 +132,7 @@ export class SelfUpgrade {
     while (!signal.aborted) {
       try {
         const result = await this.#orders.result();
-        if (result !== null) return await this.#tell(result);
+        if (result !== null) return await this.#report(result);
         const order = await this.#orders.order();
         if (order === null) return;
         const { commandId, upgrade } = order.command;
@@ -147,7 +147,7 @@ export class SelfUpgrade {
   }
 
   /** The record keeps the result until it is acknowledged. A refusal has no record, but its command is redelivered. */
-  async #tell(result: CommandResult): Promise<void> {
+  async #report(result: CommandResult): Promise<void> {
     await this.#orders.clear();
     this.#parts.reports.onResult(result);
   }

@@ -15,7 +15,7 @@ import {
 import { onTestFinished, vi } from 'vitest';
 import { checksumOf } from '../host/file-hash.ts';
 import { readTextIfThere } from '../host/read-if-there.ts';
-import { writeWithFolders } from '../runtime/conformance.ts';
+import { writeWithFolders } from './conformance/conformance.ts';
 import { ProcessHost } from './process-host.ts';
 
 export const PLAN = { name: 'V2 Final', height: 500 } as const;

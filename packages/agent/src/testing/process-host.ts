@@ -5,13 +5,13 @@ import { ArtifactKind, type CommandResult, CommandType, Operation } from '@hoodc
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { pino } from 'pino';
 import { vi } from 'vitest';
-import { runAgent } from '../agent.ts';
-import { type AgentConfig, parseAgentConfig } from '../agent-config.ts';
+import { runAgent } from '../app/agent.ts';
+import { joinHost } from '../app/membership.ts';
+import { nodeStop } from '../app/node-commands.ts';
+import { type AgentConfig, parseAgentConfig } from '../config/agent-config.ts';
 import { checksumOf } from '../host/file-hash.ts';
-import { joinHost } from '../membership.ts';
-import { nodeStop } from '../node-commands.ts';
-import { writeWithFolders } from '../runtime/conformance.ts';
-import { TEST_NODE_SCRIPT, testArtifact } from '../runtime/test-artifacts.ts';
+import { writeWithFolders } from './conformance/conformance.ts';
+import { TEST_NODE_SCRIPT, testArtifact } from './runtime/test-artifacts.ts';
 import { TestGateway } from './test-gateway.ts';
 
 const PATIENT = { timeout: 60_000, interval: 50 };

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { checksumOf } from '../host/file-hash.ts';
-import { type FakeBehaviour, FakeHost } from '../runtime/fake/fake-host.ts';
-import { FakeRuntime } from '../runtime/fake/fake-runtime.ts';
-import { runUpgrade } from './actions/testing/run-upgrade.ts';
+import { type FakeBehaviour, FakeHost } from '../testing/fake/fake-host.ts';
+import { FakeRuntime } from '../testing/fake/fake-runtime.ts';
+import { runUpgrade } from '../testing/upgrade/run-upgrade.ts';
 
 const OLD = checksumOf('old binary');
 

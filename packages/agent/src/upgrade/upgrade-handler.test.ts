@@ -14,11 +14,11 @@ import {
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { checksumOf } from '../host/file-hash.ts';
-import { FakeHost } from '../runtime/fake/fake-host.ts';
-import { FakeRuntime, installedChecksumOf } from '../runtime/fake/fake-runtime.ts';
-import { checksumsOf } from './attempt-result.ts';
-import { AttemptStore } from './attempt-store.ts';
-import { writeBackupManifest } from './backup-manifest.ts';
+import { writeBackupManifest } from '../runtime/backup/backup-manifest.ts';
+import { FakeHost } from '../testing/fake/fake-host.ts';
+import { FakeRuntime, installedChecksumOf } from '../testing/fake/fake-runtime.ts';
+import { checksumsOf } from './record/attempt-result.ts';
+import { AttemptStore } from './record/attempt-store.ts';
 import { UpgradeHandler } from './upgrade-handler.ts';
 
 const URL = 'https://releases/new';

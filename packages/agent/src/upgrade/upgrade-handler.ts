@@ -1,16 +1,16 @@
 import { randomUUID } from 'node:crypto';
 import { create, fromJson, toJson } from '@bufbuild/protobuf';
 import { type Command, type CommandResult, Operation, UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
-import { AgentError, describeError } from '../agent-error.ts';
-import { AttemptOperations } from './attempt-operations.ts';
-import { type AttemptRecord, openOperations } from './attempt-record.ts';
-import { refusal } from './attempt-result.ts';
-import type { RunEnvironment } from './attempt-run.ts';
-import type { Component } from './component.ts';
-import type { ExecutionProgress } from './executor.ts';
-import type { StagedOrder } from './staged-orders.ts';
-import { type Staging, upgradeOf } from './staging.ts';
-import { readCommand, readPayload, recordedRequest, type UpgradeRequest } from './upgrade-request.ts';
+import { AgentError, describeError } from '../errors/agent-error.ts';
+import { AttemptOperations } from './attempt/attempt-operations.ts';
+import type { RunEnvironment } from './attempt/attempt-run.ts';
+import type { Component } from './executor/component.ts';
+import type { ExecutionProgress } from './executor/executor.ts';
+import { type AttemptRecord, openOperations } from './record/attempt-record.ts';
+import { refusal } from './record/attempt-result.ts';
+import { readCommand, readPayload, recordedRequest, type UpgradeRequest } from './record/upgrade-request.ts';
+import type { StagedCommand } from './staging/staged-commands.ts';
+import { type Staging, upgradeOf } from './staging/staging.ts';
 
 /** After this time, an interrupted swap at a height is undone instead of resumed. */
 const ACTIVATION_MS = 3_600_000;
@@ -72,7 +72,7 @@ export class UpgradeHandler {
    * Performs a staged upgrade whose height was reached, unless it was canceled. The result is reported although no
    * command asked for it, and a later UPGRADE finds the work done.
    */
-  async activate(order: StagedOrder): Promise<void> {
+  async activate(order: StagedCommand): Promise<void> {
     const component = this.component(order.binaryName);
     const staging = this.#staging;
     if (staging === null) return;

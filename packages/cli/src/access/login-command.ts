@@ -1,10 +1,10 @@
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
-import type { Page } from '@hoodcloud/contracts/http/common';
 import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import type { Command } from 'commander';
 import { ApiClient } from '../api/api-client.ts';
-import { UsageError } from '../cli-error.ts';
-import type { Act, CommandIo, GlobalOptions } from '../command-io.ts';
+import type { Act, CommandIo, GlobalOptions } from '../command/command-io.ts';
+import { UsageError } from '../core/cli-error.ts';
 import { normalUrl } from '../session/connection.ts';
 import { credentialsPath, writeCredentials } from '../session/credentials-file.ts';
 

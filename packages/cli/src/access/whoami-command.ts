@@ -1,7 +1,7 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { IdentityView } from '@hoodcloud/contracts/http/identity';
 import type { Command } from 'commander';
-import type { Act } from '../command-io.ts';
+import type { Act } from '../command/command-io.ts';
 import { renderPairs } from '../output/table.ts';
 
 /** `hoodctl whoami` */

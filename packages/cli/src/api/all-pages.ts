@@ -1,4 +1,4 @@
-import type { Page } from '@hoodcloud/contracts/http/common';
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { ApiClient, Query } from './api-client.ts';
 
 /** Reads every page of a list. */

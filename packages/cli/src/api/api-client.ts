@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { type ServerSentEvent, serverSentEvents } from '@hoodcloud/contracts/http/event-stream';
-import { CliError } from '../cli-error.ts';
+import { CliError } from '../core/cli-error.ts';
 import type { Credentials } from '../session/credentials-file.ts';
 import { apiError } from './problem.ts';
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { buildProgram } from '../app/program.ts';
 import { commandWords } from '../completion/command-words.ts';
-import { buildProgram } from '../program.ts';
 import { runWith } from '../testing/cli-run.ts';
 import { nextCommand } from './next-command.ts';
 

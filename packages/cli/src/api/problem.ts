@@ -1,4 +1,4 @@
-import { CliError } from '../cli-error.ts';
+import { CliError } from '../core/cli-error.ts';
 import { nextCommand } from './next-command.ts';
 
 /** The fields of a problem body (RFC 9457) that the CLI reads. */

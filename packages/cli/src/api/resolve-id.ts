@@ -1,10 +1,11 @@
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
-import type { Page } from '@hoodcloud/contracts/http/common';
 import type { NodeView } from '@hoodcloud/contracts/http/nodes';
 import type { RolloutGroupView } from '@hoodcloud/contracts/http/rollout-groups';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { SavedPlanView } from '@hoodcloud/contracts/http/rollout-plans';
-import type { RolloutNodeView, RolloutView } from '@hoodcloud/contracts/http/rollout-views';
-import { CliError } from '../cli-error.ts';
+import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
+import { CliError } from '../core/cli-error.ts';
 import { allPages } from './all-pages.ts';
 import type { ApiClient } from './api-client.ts';
 

@@ -1,4 +1,4 @@
-import type { CommandIo } from '../command-io.ts';
+import type { CommandIo } from '../command/command-io.ts';
 import type { DocumentChange } from './document-change.ts';
 import { differenceLines } from './field-differences.ts';
 
@@ -15,8 +15,8 @@ const SIGNS = { create: '+', change: '~', delete: '-', differs: '!', unchanged: 
 
 /** Shows what each document changes. */
 export function showChanges(io: CommandIo, changes: readonly DocumentChange[]): void {
-  const told = changes.map(({ what, kind, differences, remark }) => ({ what, change: kind, differences, remark }));
-  io.answer(told, () => changes.map(textOf).join(''));
+  const reported = changes.map(({ what, kind, differences, remark }) => ({ what, change: kind, differences, remark }));
+  io.answer(reported, () => changes.map(textOf).join(''));
 }
 
 function textOf({ what, kind, differences, remark }: DocumentChange): string {

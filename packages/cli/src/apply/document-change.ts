@@ -1,8 +1,8 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
+import type { AppliedDocument } from '@hoodcloud/contracts/http/applied-document';
 import type { ChainView } from '@hoodcloud/contracts/http/chains';
 import type { PolicyView, PutPolicyInput } from '@hoodcloud/contracts/http/policies';
 import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
-import type { AppliedDocument } from '@hoodcloud/contracts/policies/applied-document';
 import { allPages } from '../api/all-pages.ts';
 import type { ApiClient } from '../api/api-client.ts';
 import { manifestFork } from '../manifests/manifest-fork.ts';

@@ -1,8 +1,8 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { FileFormatError, parseYamlDocuments, type YamlPart } from '@hoodcloud/contracts/files/yaml-file';
-import { type AppliedDocument, appliedDocumentSchema } from '@hoodcloud/contracts/policies/applied-document';
-import { UsageError } from '../cli-error.ts';
+import { type AppliedDocument, appliedDocumentSchema } from '@hoodcloud/contracts/http/applied-document';
+import { UsageError } from '../core/cli-error.ts';
 
 /**
  * Reads every document from files and directories (their `*.yaml` and `*.yml` files, sorted by name).

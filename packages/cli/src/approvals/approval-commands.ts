@@ -1,8 +1,8 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { ApprovalView } from '@hoodcloud/contracts/http/approvals';
-import { renderAge } from '@hoodcloud/domain/duration-text';
+import { renderAge } from '@hoodcloud/domain/time/duration-text';
 import type { Command } from 'commander';
-import type { Act, CommandIo } from '../command-io.ts';
+import type { Act, CommandIo } from '../command/command-io.ts';
 import { renderTable } from '../output/table.ts';
 
 /** `hoodctl approval …` */

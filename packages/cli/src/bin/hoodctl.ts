@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-import { runCli } from '../run-cli.ts';
+import { runCli } from '../app/run-cli.ts';
 
 const interrupt = new AbortController();
 // All three signals end a watch the same way, so that it restores the terminal first. Our listener stays until the

@@ -1,9 +1,9 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { ChainView } from '@hoodcloud/contracts/http/chains';
 import { cooldownText, originsText, startApprovalText } from '@hoodcloud/contracts/http/view-text';
-import { renderAge } from '@hoodcloud/domain/duration-text';
+import { renderAge } from '@hoodcloud/domain/time/duration-text';
 import type { Command } from 'commander';
-import type { Act, CommandIo } from '../command-io.ts';
+import type { Act, CommandIo } from '../command/command-io.ts';
 import { renderPairs, renderTable } from '../output/table.ts';
 
 /** `hoodctl chain …` */

@@ -1,5 +1,5 @@
 import { Argument, type Command } from 'commander';
-import type { Act } from '../command-io.ts';
+import type { Act } from '../command/command-io.ts';
 import { commandWords } from './command-words.ts';
 import { completionScript, SHELLS, type Shell } from './completion-scripts.ts';
 

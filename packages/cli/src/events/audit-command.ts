@@ -1,11 +1,11 @@
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
-import type { Page } from '@hoodcloud/contracts/http/common';
 import type { EventView } from '@hoodcloud/contracts/http/events';
-import { happeningText, whyText } from '@hoodcloud/contracts/http/view-text';
+import { happeningText, reasonText } from '@hoodcloud/contracts/http/view-text';
 import { type Command, Option } from 'commander';
-import type { Act, CommandIo } from '../command-io.ts';
+import type { Act, CommandIo } from '../command/command-io.ts';
+import { duration } from '../command/duration-option.ts';
 import { renderTable } from '../output/table.ts';
-import { duration } from '../rollouts/rollout-request.ts';
 
 const AFTER = `
   $ hoodctl audit                                   operator actions, newest first
@@ -57,7 +57,7 @@ function renderAudit(events: readonly EventView[]): string {
     event.actor,
     happeningText(event),
     event.node_name ?? event.chain_profile_id ?? event.subject_type,
-    whyText(event),
+    reasonText(event),
   ]);
   return renderTable(['time', 'actor', 'event', 'subject', 'reason'], rows);
 }

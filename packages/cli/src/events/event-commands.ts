@@ -1,6 +1,6 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { Command } from 'commander';
-import type { Act } from '../command-io.ts';
+import type { Act } from '../command/command-io.ts';
 import { type EventsFlags, printEvents } from '../watch/print-events.ts';
 
 const AFTER = `

@@ -1,5 +1,5 @@
-import { isTimeZone } from '@hoodcloud/domain/time-zone';
-import { momentOf } from '@hoodcloud/domain/zone-time';
+import { isTimeZone } from '@hoodcloud/domain/time/time-zone';
+import { momentOf } from '@hoodcloud/domain/time/zone-time';
 import ICAL from 'ical.js';
 
 /** Uses the current IANA rules for a zone, even if the calendar has its own VTIMEZONE for it. */

@@ -1,4 +1,4 @@
-import { isTimeZone } from '@hoodcloud/domain/time-zone';
+import { isTimeZone } from '@hoodcloud/domain/time/time-zone';
 import ICAL from 'ical.js';
 import type { CalendarLines, ContentLine, EventLines } from './calendar-lines.ts';
 

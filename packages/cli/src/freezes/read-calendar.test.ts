@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { CliError } from '../cli-error.ts';
+import { CliError } from '../core/cli-error.ts';
 import { readCalendar } from './read-calendar.ts';
 
 const QUERY = {

@@ -1,7 +1,7 @@
-import { isTimeZone } from '@hoodcloud/domain/time-zone';
-import { momentOf } from '@hoodcloud/domain/zone-time';
+import { isTimeZone } from '@hoodcloud/domain/time/time-zone';
+import { momentOf } from '@hoodcloud/domain/time/zone-time';
 import ICAL from 'ical.js';
-import { CliError } from '../cli-error.ts';
+import { CliError } from '../core/cli-error.ts';
 import type { Source } from '../imports/read-source.ts';
 import { calendarEvents, type WholeEvent } from './calendar-events.ts';
 import { calendarLines } from './calendar-lines.ts';

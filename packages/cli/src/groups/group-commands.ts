@@ -5,13 +5,13 @@ import type {
   RolloutGroupStatusView,
   RolloutGroupView,
 } from '@hoodcloud/contracts/http/rollout-groups';
-import { ROLLOUT_GROUP_STATUSES } from '@hoodcloud/domain/rollout-group-status';
+import { ROLLOUT_GROUP_STATUSES } from '@hoodcloud/domain/state/rollout-group-status';
 import { type Command, Option } from 'commander';
 import { allPages } from '../api/all-pages.ts';
 import { resolveGroupId } from '../api/resolve-id.ts';
-import type { Act, CommandIo } from '../command-io.ts';
-import { EXIT, type ExitCode } from '../exit-code.ts';
-import { duration } from '../rollouts/rollout-request.ts';
+import type { Act, CommandIo } from '../command/command-io.ts';
+import { duration } from '../command/duration-option.ts';
+import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { type EventsFlags, printEvents } from '../watch/print-events.ts';
 import { addGroupControlCommands, startGroup } from './group-control-commands.ts';
 import { type GroupFlags, groupRequest, withGroupOptions } from './group-request.ts';

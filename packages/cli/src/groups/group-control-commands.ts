@@ -2,13 +2,13 @@ import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { RolloutGroupDetail } from '@hoodcloud/contracts/http/rollout-groups';
 import type { Command } from 'commander';
 import { resolveGroupId } from '../api/resolve-id.ts';
-import type { Act, CommandIo } from '../command-io.ts';
-import type { ExitCode } from '../exit-code.ts';
+import type { Act, CommandIo } from '../command/command-io.ts';
+import type { ExitCode } from '../core/exit-code.ts';
 import { wholeNumber } from '../rollouts/rollout-request.ts';
 import { renderGroup } from './group-text.ts';
 import { watchGroup } from './watch-group.ts';
 
-interface OrderFlags {
+interface ControlFlags {
   readonly reason?: string;
   readonly dryRun?: boolean;
   readonly watch?: boolean;
@@ -39,7 +39,7 @@ export function addGroupControlCommands(group: Command, act: Act): void {
       command.option('--component <n>', 'zero-based index of the component (default: the current one)', wholeNumber);
     }
     command.action(
-      act<OrderFlags>(async (io, [given = ''], flags) =>
+      act<ControlFlags>(async (io, [given = ''], flags) =>
         orderOf(io, name, await resolveGroupId(await io.api(), given), flags),
       ),
     );
@@ -55,7 +55,7 @@ async function orderOf(
   io: CommandIo,
   control: string,
   id: string,
-  { reason, dryRun, watch, component }: OrderFlags,
+  { reason, dryRun, watch, component }: ControlFlags,
 ): Promise<ExitCode | undefined> {
   const body = { ...(reason && { reason }), ...(component !== undefined && { component_index: component }) };
   const api = await io.api();

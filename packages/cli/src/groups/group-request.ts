@@ -1,12 +1,13 @@
 import { readFile } from 'node:fs/promises';
 import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
 import { type CreateRolloutGroupInput, createRolloutGroupSchema } from '@hoodcloud/contracts/http/rollout-groups';
-import { FAILURE_POLICIES, type FailurePolicy } from '@hoodcloud/domain/rollout-group-status';
-import { ROLLOUT_STRATEGIES, type RolloutStrategyName } from '@hoodcloud/domain/rollout-strategy-name';
+import { FAILURE_POLICIES, type FailurePolicy } from '@hoodcloud/domain/state/rollout-group-status';
+import { ROLLOUT_STRATEGIES, type RolloutStrategyName } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { type Command, Option } from 'commander';
 import { parse } from 'yaml';
-import { UsageError } from '../cli-error.ts';
-import { duration, wholeNumber } from '../rollouts/rollout-request.ts';
+import { duration } from '../command/duration-option.ts';
+import { UsageError } from '../core/cli-error.ts';
+import { wholeNumber } from '../rollouts/rollout-request.ts';
 
 /** What `group plan` and `group create` take; flags override the file. */
 export interface GroupFlags {

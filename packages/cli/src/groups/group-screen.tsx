@@ -1,8 +1,8 @@
 import type { RolloutGroupStatusView } from '@hoodcloud/contracts/http/rollout-groups';
 import { nextStep } from '@hoodcloud/contracts/http/view-text';
 import { type ReactNode, useSyncExternalStore } from 'react';
-import type { Terminal } from '../cli-context.ts';
-import type { CommandIo } from '../command-io.ts';
+import type { CommandIo } from '../command/command-io.ts';
+import type { Terminal } from '../core/cli-context.ts';
 import { openScreen, Screen, type ScreenParts } from '../screen/full-screen.tsx';
 import { line } from '../screen/screen-lines.ts';
 import { ScreenStore } from '../screen/screen-store.ts';

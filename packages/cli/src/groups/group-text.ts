@@ -5,10 +5,10 @@ import type {
   RolloutGroupStatusView,
   RolloutGroupView,
 } from '@hoodcloud/contracts/http/rollout-groups';
-import { renderAge, renderDuration } from '@hoodcloud/domain/duration-text';
-import { EXIT, type ExitCode } from '../exit-code.ts';
+import { renderAge, renderDuration } from '@hoodcloud/domain/time/duration-text';
+import { EXIT, type ExitCode } from '../core/exit-code.ts';
+import { reasonLines } from '../output/reason-lines.ts';
 import { renderPairs, renderTable } from '../output/table.ts';
-import { whyLines } from '../output/why-lines.ts';
 import { renderPlan } from '../rollouts/plan-text.ts';
 
 /** One group in full, for people. */
@@ -24,11 +24,11 @@ export function renderGroup(group: RolloutGroupDetail, now: Date): string {
     ['Created', `${renderAge(group.created_at, now)} by ${group.created_by}`],
     ['Actions', group.legal_controls.length > 0 ? group.legal_controls.join(', ') : undefined],
   ]);
-  return [pairs, ...whyLines(group)].join('');
+  return [pairs, ...reasonLines(group)].join('');
 }
 
 /** The status of a component for display. */
-function standingOf({ status, skipped, direction }: ComponentProgress): string {
+function progressOf({ status, skipped, direction }: ComponentProgress): string {
   if (status === null) return skipped ? 'skipped' : 'not started';
   if (skipped && status === 'canceled') return 'skipped';
   return direction === 'rollback' && status === 'running' ? 'rolling back' : status;
@@ -40,7 +40,7 @@ export function renderComponents(components: readonly ComponentProgress[]): stri
     component.component_index,
     component.binary_name,
     component.target_version,
-    standingOf(component),
+    progressOf(component),
     component.rollout_id === null ? null : `${component.succeeded_nodes}/${component.total_nodes}`,
     component.rollout_id === null ? null : component.failed_nodes,
     component.rollout_id,
@@ -55,7 +55,7 @@ export function renderGroupStatus(group: RolloutGroupStatusView): string {
     ['Status', `${group.status}${group.direction === 'rollback' ? ' (rollback)' : ''} (${group.failure_policy})`],
     ['Reason', group.status_reason?.sentence],
   ]);
-  return [head, ...whyLines(group), renderComponents(group.components)].join('');
+  return [head, ...reasonLines(group), renderComponents(group.components)].join('');
 }
 
 /** A list of groups. */

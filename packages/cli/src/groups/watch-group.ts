@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { RolloutGroupStatusView } from '@hoodcloud/contracts/http/rollout-groups';
-import { asksForApproval } from '@hoodcloud/domain/approval-reasons';
-import { renderDuration } from '@hoodcloud/domain/duration-text';
-import type { CommandIo } from '../command-io.ts';
-import { EXIT, type ExitCode } from '../exit-code.ts';
+import { asksForApproval } from '@hoodcloud/domain/reasons/approval-reasons';
+import { renderDuration } from '@hoodcloud/domain/time/duration-text';
+import type { CommandIo } from '../command/command-io.ts';
+import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { renderComponents, renderGroupStatus } from './group-text.ts';
 
 const POLL_INTERVAL_MS = 500;
@@ -59,15 +59,15 @@ interface GroupView {
 /** Prints each new line, or for JSON and YAML one object per poll that shows a change. */
 function linesView(io: CommandIo): GroupView {
   let before: readonly string[] = [];
-  let told = '';
+  let reported = '';
   return {
     look: (group) => {
       const lines = linesOf(group);
       if (io.format === 'table') for (const line of lines) if (!before.includes(line)) io.print(`${line}\n`);
       before = lines;
       const text = JSON.stringify(group);
-      if (text !== told) io.tell({ type: 'group', group });
-      told = text;
+      if (text !== reported) io.report({ type: 'group', group });
+      reported = text;
     },
     close: () => undefined,
   };
@@ -115,7 +115,7 @@ export async function watchGroup(io: CommandIo, id: string, timeoutMs?: number):
 
 function end(io: CommandIo, view: GroupView, group: RolloutGroupStatusView, code: ExitCode): ExitCode {
   view.close();
-  if (io.format !== 'table') io.tell({ type: 'end', exit_code: code });
+  if (io.format !== 'table') io.report({ type: 'end', exit_code: code });
   else if (io.terminal !== null) io.print(renderGroupStatus(group));
   else io.print(renderComponents(group.components));
   return code;

@@ -1,9 +1,9 @@
-import { asRecord } from '@hoodcloud/domain/release-import/announcement';
-import { entryNames, readCosmosRegistry } from '@hoodcloud/domain/release-import/cosmos-registry';
-import type { ImportDefect } from '@hoodcloud/domain/release-import/import-defects';
-import { judgeAnnouncement } from '@hoodcloud/domain/release-import/judge-announcement';
-import type { CommandIo } from '../command-io.ts';
-import { EXIT, type ExitCode } from '../exit-code.ts';
+import { asRecord } from '@hoodcloud/domain/release/import/announcement';
+import { entryNames, readCosmosRegistry } from '@hoodcloud/domain/release/import/cosmos-registry';
+import { evaluateAnnouncement } from '@hoodcloud/domain/release/import/evaluate-announcement';
+import type { ImportDefect } from '@hoodcloud/domain/release/import/import-defects';
+import type { CommandIo } from '../command/command-io.ts';
+import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { renderTable } from '../output/table.ts';
 import { parseJson, readSource } from './read-source.ts';
 
@@ -30,7 +30,7 @@ export async function checkRegistry(io: CommandIo, files: readonly string[]): Pr
 function checkEntry(document: unknown, file: string, name: string): CheckedEntry {
   const announcement = readCosmosRegistry(document, { file, version: name, targetVersion: null });
   const wishes = { platforms: [], members: {}, allowPrerelease: false, verify: false };
-  const { artifacts, defects } = judgeAnnouncement(announcement, wishes);
+  const { artifacts, defects } = evaluateAnnouncement(announcement, wishes);
   const chain = asRecord(document)?.chain_name;
   const unsafe = defects.some(({ stops }) => stops);
   return {

@@ -1,13 +1,13 @@
 import { writeFile } from 'node:fs/promises';
 import { upgradeManifestSchema } from '@hoodcloud/contracts/files/upgrade-manifest';
 import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
-import type { Announcement } from '@hoodcloud/domain/release-import/announcement';
-import { readChecksumList, withChecksums } from '@hoodcloud/domain/release-import/checksum-list';
-import { defectLine, type ImportDefect } from '@hoodcloud/domain/release-import/import-defects';
-import { judgeAnnouncement } from '@hoodcloud/domain/release-import/judge-announcement';
-import { UsageError } from '../cli-error.ts';
-import type { CommandIo } from '../command-io.ts';
-import { EXIT, type ExitCode } from '../exit-code.ts';
+import type { Announcement } from '@hoodcloud/domain/release/import/announcement';
+import { readChecksumList, withChecksums } from '@hoodcloud/domain/release/import/checksum-list';
+import { evaluateAnnouncement } from '@hoodcloud/domain/release/import/evaluate-announcement';
+import { defectLine, type ImportDefect } from '@hoodcloud/domain/release/import/import-defects';
+import type { CommandIo } from '../command/command-io.ts';
+import { UsageError } from '../core/cli-error.ts';
+import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { type ImportOptions, wishesOf } from './import-options.ts';
 import { manifestYaml } from './manifest-yaml.ts';
 import { readSource } from './read-source.ts';
@@ -27,7 +27,7 @@ export async function finishImport(
     announcement,
     lists.map(({ text, name }) => readChecksumList(text, name)),
   );
-  const { artifacts, defects: announced } = judgeAnnouncement(summed, wishesOf(options));
+  const { artifacts, defects: announced } = evaluateAnnouncement(summed, wishesOf(options));
   const found = options.verify ? await verifyArtifacts(io, artifacts) : [];
   const defects = [...announced, ...found];
   const safe = artifacts.length > 0 && !defects.some(({ stops }) => stops);

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { Act } from '../command-io.ts';
+import type { Act } from '../command/command-io.ts';
 import { checkRegistry } from './check-registry.ts';
 import { importCosmosRegistry } from './import-cosmos-registry.ts';
 import { importGithubRelease } from './import-github-release.ts';

@@ -1,6 +1,6 @@
-import { readCosmosRegistry } from '@hoodcloud/domain/release-import/cosmos-registry';
-import type { CommandIo } from '../command-io.ts';
-import type { ExitCode } from '../exit-code.ts';
+import { readCosmosRegistry } from '@hoodcloud/domain/release/import/cosmos-registry';
+import type { CommandIo } from '../command/command-io.ts';
+import type { ExitCode } from '../core/exit-code.ts';
 import { finishImport } from './finish-import.ts';
 import type { ImportOptions } from './import-options.ts';
 import { parseJson, readSource } from './read-source.ts';

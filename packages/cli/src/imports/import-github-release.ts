@@ -1,6 +1,6 @@
-import { readGithubRelease } from '@hoodcloud/domain/release-import/github-release';
-import type { CommandIo } from '../command-io.ts';
-import type { ExitCode } from '../exit-code.ts';
+import { readGithubRelease } from '@hoodcloud/domain/release/import/github-release';
+import type { CommandIo } from '../command/command-io.ts';
+import type { ExitCode } from '../core/exit-code.ts';
 import { finishImport } from './finish-import.ts';
 import { byPlatform, type ImportOptions } from './import-options.ts';
 import { parseJson, readSource } from './read-source.ts';

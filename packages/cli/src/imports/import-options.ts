@@ -1,6 +1,6 @@
-import type { ImportWishes } from '@hoodcloud/domain/release-import/judge-announcement';
+import type { ImportWishes } from '@hoodcloud/domain/release/import/evaluate-announcement';
 import type { Command } from 'commander';
-import { UsageError } from '../cli-error.ts';
+import { UsageError } from '../core/cli-error.ts';
 
 /** Options that every import has. */
 export interface ImportOptions {

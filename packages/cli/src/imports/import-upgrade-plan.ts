@@ -1,14 +1,14 @@
 import { createHash } from 'node:crypto';
-import { readAnnouncedChecksum } from '@hoodcloud/domain/release-import/announced-checksum';
-import { type AnnouncedPlace, importDefect } from '@hoodcloud/domain/release-import/import-defects';
+import { readAnnouncedChecksum } from '@hoodcloud/domain/release/import/announced-checksum';
+import { type AnnouncedLocation, importDefect } from '@hoodcloud/domain/release/import/import-defects';
 import {
   findUpgradePlan,
   type PlanBinaries,
   planAnnouncement,
   readPlanInfo,
-} from '@hoodcloud/domain/release-import/upgrade-plan';
-import type { CommandIo } from '../command-io.ts';
-import type { ExitCode } from '../exit-code.ts';
+} from '@hoodcloud/domain/release/import/upgrade-plan';
+import type { CommandIo } from '../command/command-io.ts';
+import type { ExitCode } from '../core/exit-code.ts';
 import { finishImport } from './finish-import.ts';
 import type { ImportOptions } from './import-options.ts';
 import { readSource } from './read-source.ts';
@@ -30,7 +30,7 @@ export async function importUpgradePlan(
 }
 
 /** Parses `info`. If it is a URL, fetches it only when the chain also voted on the checksum of its content. */
-async function followInfo(io: CommandIo, info: string, place: AnnouncedPlace): Promise<PlanBinaries> {
+async function followInfo(io: CommandIo, info: string, place: AnnouncedLocation): Promise<PlanBinaries> {
   const read = readPlanInfo(info, place);
   if (read.kind === 'binaries') return read;
   if (read.kind === 'unusable') return { files: [], defects: [read.defect] };

@@ -1,6 +1,6 @@
-import type { Announcement } from '@hoodcloud/domain/release-import/announcement';
-import type { AnnouncedPlace } from '@hoodcloud/domain/release-import/import-defects';
-import type { ImportedArtifact } from '@hoodcloud/domain/release-import/judge-announcement';
+import type { Announcement } from '@hoodcloud/domain/release/import/announcement';
+import type { ImportedArtifact } from '@hoodcloud/domain/release/import/evaluate-announcement';
+import type { AnnouncedLocation } from '@hoodcloud/domain/release/import/import-defects';
 import { stringify } from 'yaml';
 
 /** Values that an announcement does not contain, so the operator supplies them. */
@@ -62,7 +62,7 @@ function artifactLines({ platform, url, checksum, member, announced }: ImportedA
   ];
 }
 
-function where({ file, field }: AnnouncedPlace): string {
+function where({ file, field }: AnnouncedLocation): string {
   return field === '' ? file : `${file}: ${field}`;
 }
 

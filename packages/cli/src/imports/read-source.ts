@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
-import { CliError, UsageError } from '../cli-error.ts';
-import type { CommandIo } from '../command-io.ts';
+import type { CommandIo } from '../command/command-io.ts';
+import { CliError, UsageError } from '../core/cli-error.ts';
 
 /** A file that was read, and what it is called in messages. */
 export interface Source {

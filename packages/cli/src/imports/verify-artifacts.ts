@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { Readable, Transform } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { ReadableStream } from 'node:stream/web';
-import { type ImportDefect, importDefect } from '@hoodcloud/domain/release-import/import-defects';
-import type { ImportedArtifact } from '@hoodcloud/domain/release-import/judge-announcement';
-import { HEADER_BYTES, programPlatform } from '@hoodcloud/domain/release-import/program-header';
-import type { CommandIo } from '../command-io.ts';
+import type { ImportedArtifact } from '@hoodcloud/domain/release/import/evaluate-announcement';
+import { type ImportDefect, importDefect } from '@hoodcloud/domain/release/import/import-defects';
+import { HEADER_BYTES, programPlatform } from '@hoodcloud/domain/release/import/program-header';
+import type { CommandIo } from '../command/command-io.ts';
 
 /** Downloads each artifact in turn and reports where it differs from the announcement. The files are deleted. */
 export async function verifyArtifacts(io: CommandIo, artifacts: readonly ImportedArtifact[]): Promise<ImportDefect[]> {

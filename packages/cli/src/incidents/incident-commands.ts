@@ -1,11 +1,11 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import { INCIDENT_STATUSES, type IncidentView } from '@hoodcloud/contracts/http/incidents';
-import { renderAge } from '@hoodcloud/domain/duration-text';
+import { renderAge } from '@hoodcloud/domain/time/duration-text';
 import { type Command, Option } from 'commander';
 import { allPages } from '../api/all-pages.ts';
 import { UUID } from '../api/resolve-id.ts';
-import { CliError } from '../cli-error.ts';
-import type { Act, CommandIo } from '../command-io.ts';
+import type { Act, CommandIo } from '../command/command-io.ts';
+import { CliError } from '../core/cli-error.ts';
 import { renderPairs, renderTable } from '../output/table.ts';
 
 interface Why {

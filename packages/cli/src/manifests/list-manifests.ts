@@ -1,7 +1,7 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { ManifestView } from '@hoodcloud/contracts/http/chains';
 import { forkText } from '@hoodcloud/domain/fork/fork';
-import type { CommandIo } from '../command-io.ts';
+import type { CommandIo } from '../command/command-io.ts';
 import { renderTable } from '../output/table.ts';
 
 /** `hoodctl manifest list CHAIN`: the manifests that the control plane has, including invalid ones. */

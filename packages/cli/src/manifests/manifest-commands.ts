@@ -6,9 +6,9 @@ import { upgradeManifestSchema } from '@hoodcloud/contracts/files/upgrade-manife
 import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
 import { type MinisignKey, minisignKey, whyNotMinisigned } from '@hoodcloud/contracts/signature/minisign';
 import { Argument, type Command } from 'commander';
-import { UsageError } from '../cli-error.ts';
-import type { Act, CommandIo } from '../command-io.ts';
-import { EXIT, type ExitCode } from '../exit-code.ts';
+import type { Act, CommandIo } from '../command/command-io.ts';
+import { UsageError } from '../core/cli-error.ts';
+import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { listManifests } from './list-manifests.ts';
 
 const AFTER = `

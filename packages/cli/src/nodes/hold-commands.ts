@@ -3,8 +3,8 @@ import type { HoldNodeRequest, PinNodeRequest } from '@hoodcloud/contracts/http/
 import type { NodeView } from '@hoodcloud/contracts/http/nodes';
 import type { Command } from 'commander';
 import { resolveNodeId } from '../api/resolve-id.ts';
-import type { Act, CommandIo } from '../command-io.ts';
-import { duration } from '../rollouts/rollout-request.ts';
+import type { Act, CommandIo } from '../command/command-io.ts';
+import { duration } from '../command/duration-option.ts';
 import { renderNode } from './node-text.ts';
 
 interface HoldFlags {

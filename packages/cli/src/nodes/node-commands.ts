@@ -3,11 +3,11 @@ import type { CreateNodeInput, JoinTokenView, NodeDetail, NodeView } from '@hood
 import { type Command, InvalidArgumentError } from 'commander';
 import { allPages } from '../api/all-pages.ts';
 import { resolveNodeId } from '../api/resolve-id.ts';
-import type { Act, CommandIo } from '../command-io.ts';
-import { duration } from '../rollouts/rollout-request.ts';
+import type { Act, CommandIo } from '../command/command-io.ts';
+import { duration } from '../command/duration-option.ts';
 import { addHoldCommands } from './hold-commands.ts';
 import { nodeHistory, nodeSummary } from './node-history.ts';
-import { renderJoinToken, renderNode, renderNodes, renderWhy } from './node-text.ts';
+import { renderJoinToken, renderNode, renderNodes, renderReasons } from './node-text.ts';
 
 const AFTER = `
 Add a host to the fleet:
@@ -113,7 +113,7 @@ async function show(io: CommandIo, [given = '']: readonly string[]): Promise<voi
 async function why(io: CommandIo, [given = '']: readonly string[]): Promise<void> {
   const api = await io.api();
   const node = await api.get<NodeDetail>(PATHS.node(await resolveNodeId(api, given)));
-  io.answer({ node_id: node.id, node_name: node.name, why: node.why }, renderWhy);
+  io.answer({ node_id: node.id, node_name: node.name, why: node.why }, renderReasons);
 }
 
 async function add(io: CommandIo, [name = '']: readonly string[], flags: AddFlags): Promise<void> {

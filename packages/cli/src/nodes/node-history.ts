@@ -1,9 +1,9 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { FleetSummary, NodeUpgradeView } from '@hoodcloud/contracts/http/nodes';
-import { renderAge, renderDuration } from '@hoodcloud/domain/duration-text';
+import { renderAge, renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { allPages } from '../api/all-pages.ts';
 import { resolveNodeId } from '../api/resolve-id.ts';
-import type { CommandIo } from '../command-io.ts';
+import type { CommandIo } from '../command/command-io.ts';
 import { renderTable } from '../output/table.ts';
 
 /** `hoodctl node history NODE` */

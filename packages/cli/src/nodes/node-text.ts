@@ -1,9 +1,9 @@
 import { componentProblems, processText, stateText } from '@hoodcloud/contracts/http/component-text';
 import { holdText } from '@hoodcloud/contracts/http/node-holds';
 import type { JoinTokenView, NodeDetail, NodeView } from '@hoodcloud/contracts/http/nodes';
-import { renderAge } from '@hoodcloud/domain/duration-text';
+import { renderAge } from '@hoodcloud/domain/time/duration-text';
+import { reasonLines } from '../output/reason-lines.ts';
 import { renderPairs, renderTable } from '../output/table.ts';
-import { whyLines } from '../output/why-lines.ts';
 
 export function renderNodes(nodes: readonly NodeView[], now: Date): string {
   const rows = nodes.map((node) => [
@@ -32,13 +32,13 @@ export function renderNode(node: NodeView & Partial<Pick<NodeDetail, 'why'>>, no
     ['Labels', pairsOf(node.labels)],
     ...(node.holds ?? []).map((hold) => ['Hold', holdText(hold)] as const),
   ]);
-  const why = node.why ? renderWhy({ why: node.why }) : '';
+  const why = node.why ? renderReasons({ why: node.why }) : '';
   return node.components.length === 0 ? head + why : `${head}${why}\n${renderComponents(node)}`;
 }
 
 /** Why it waits, and what to do about it. */
-export function renderWhy({ why }: Pick<NodeDetail, 'why'>): string {
-  return whyLines({ why }).join('');
+export function renderReasons({ why }: Pick<NodeDetail, 'why'>): string {
+  return reasonLines({ why }).join('');
 }
 
 function agentOf(node: NodeView, now: Date): string {

@@ -2,8 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { NotificationDeliveryView } from '@hoodcloud/contracts/http/notifications';
 import type { ApiClient } from '../api/api-client.ts';
-import { CliError } from '../cli-error.ts';
-import { EXIT } from '../exit-code.ts';
+import { CliError } from '../core/cli-error.ts';
+import { EXIT } from '../core/exit-code.ts';
 
 const POLL_MS = 500;
 /** A receiver has 10 s to respond, and the channel may still be sending another message. */

@@ -4,11 +4,11 @@ import type {
   NotificationDeliveryView,
   ResendAnswer,
 } from '@hoodcloud/contracts/http/notifications';
-import { renderAge } from '@hoodcloud/domain/duration-text';
+import { renderAge } from '@hoodcloud/domain/time/duration-text';
 import type { Command } from 'commander';
 import { allPages } from '../api/all-pages.ts';
-import { CliError, UsageError } from '../cli-error.ts';
-import type { Act, CommandIo } from '../command-io.ts';
+import type { Act, CommandIo } from '../command/command-io.ts';
+import { CliError, UsageError } from '../core/cli-error.ts';
 import { renderTable } from '../output/table.ts';
 import { awaitDelivery } from './await-delivery.ts';
 

@@ -3,10 +3,10 @@ import { SAVED_PLAN_STATES, type SavedPlanDetail, type SavedPlanView } from '@ho
 import { type Command, Option } from 'commander';
 import { allPages } from '../api/all-pages.ts';
 import { resolvePlanId } from '../api/resolve-id.ts';
-import type { Act, CommandIo } from '../command-io.ts';
-import type { ExitCode } from '../exit-code.ts';
+import type { Act, CommandIo } from '../command/command-io.ts';
+import type { ExitCode } from '../core/exit-code.ts';
+import { renderSavedPlan, renderSavedPlans } from '../rollouts/saved-plan-text.ts';
 import { type StartFlags, startAt } from '../rollouts/start-rollout.ts';
-import { renderSavedPlan, renderSavedPlans } from './saved-plan-text.ts';
 
 const AFTER = `
 ID is a plan's id, a prefix of it, or "latest".

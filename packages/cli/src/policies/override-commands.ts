@@ -1,12 +1,12 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { OverrideRequest, RolloutOverrides } from '@hoodcloud/contracts/http/policies';
-import { agreedText, asideText } from '@hoodcloud/contracts/http/policy-text';
-import { renderAge } from '@hoodcloud/domain/duration-text';
+import { agreedText, overrideText } from '@hoodcloud/contracts/http/policy-text';
+import { renderAge } from '@hoodcloud/domain/time/duration-text';
 import type { Command } from 'commander';
 import { resolveRolloutId } from '../api/resolve-id.ts';
-import type { Act, CommandIo } from '../command-io.ts';
+import type { Act, CommandIo } from '../command/command-io.ts';
+import { duration } from '../command/duration-option.ts';
 import { renderTable } from '../output/table.ts';
-import { duration } from '../rollouts/rollout-request.ts';
 
 interface OverrideFlags {
   readonly reason: string;
@@ -60,7 +60,7 @@ function renderOverrides({ holding, items }: RolloutOverrides, now: Date): strin
   const said = items.map((one) => [
     one.rule,
     `${renderAge(one.created_at, now)} by ${one.actor}`,
-    asideText(one),
+    overrideText(one),
     one.reason,
   ]);
   const holds =

@@ -2,12 +2,12 @@ import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { PolicyView } from '@hoodcloud/contracts/http/policies';
 import { freezeStateText, managedByText, policyText } from '@hoodcloud/contracts/http/policy-text';
 import { POLICY_SPECS } from '@hoodcloud/contracts/policies/policy-document';
-import { renderAge } from '@hoodcloud/domain/duration-text';
+import { renderAge } from '@hoodcloud/domain/time/duration-text';
 import { type Command, Option } from 'commander';
 import { stringify } from 'yaml';
 import { allPages } from '../api/all-pages.ts';
-import { UsageError } from '../cli-error.ts';
-import type { Act, CommandIo } from '../command-io.ts';
+import type { Act, CommandIo } from '../command/command-io.ts';
+import { UsageError } from '../core/cli-error.ts';
 import { renderPairs, renderTable } from '../output/table.ts';
 
 const AFTER = `

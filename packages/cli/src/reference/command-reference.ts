@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import type { CliContext } from '../cli-context.ts';
-import { buildProgram } from '../program.ts';
+import { buildProgram } from '../app/program.ts';
+import type { CliContext } from '../core/cli-context.ts';
 
 const SILENT: CliContext = {
   env: {},

@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import { asksForApproval } from '@hoodcloud/domain/approval-reasons';
-import type { ReasonCode } from '@hoodcloud/domain/reasons';
-import { isEndedRollout } from '@hoodcloud/domain/rollout-status';
+import { asksForApproval } from '@hoodcloud/domain/reasons/approval-reasons';
+import type { ReasonCode } from '@hoodcloud/domain/reasons/reasons';
+import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { Command } from 'commander';
 import type { ApiClient } from '../api/api-client.ts';
 import { resolveRolloutId, resolveRolloutNodeId } from '../api/resolve-id.ts';
-import type { Act, CommandIo } from '../command-io.ts';
-import type { ExitCode } from '../exit-code.ts';
+import type { Act, CommandIo } from '../command/command-io.ts';
+import type { ExitCode } from '../core/exit-code.ts';
 import { watchRollout } from '../watch/watch-rollout.ts';
 import { renderRollout } from './rollout-text.ts';
 

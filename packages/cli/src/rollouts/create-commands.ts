@@ -3,12 +3,13 @@ import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import type { Command } from 'commander';
 import { resolveRolloutId } from '../api/resolve-id.ts';
-import type { Act, CommandIo } from '../command-io.ts';
-import type { ExitCode } from '../exit-code.ts';
-import { savePlan } from '../plans/save-plan.ts';
+import type { Act, CommandIo } from '../command/command-io.ts';
+import { duration } from '../command/duration-option.ts';
+import type { ExitCode } from '../core/exit-code.ts';
 import { planExitCode, renderPlan } from './plan-text.ts';
-import { duration, type RequestFlags, rolloutRequest, withRequestOptions } from './rollout-request.ts';
+import { type RequestFlags, rolloutRequest, withRequestOptions } from './rollout-request.ts';
 import { renderRollout } from './rollout-text.ts';
+import { savePlan } from './save-plan.ts';
 import { startAndShow } from './start-rollout.ts';
 
 interface StartFlags {

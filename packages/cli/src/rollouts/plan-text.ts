@@ -9,7 +9,7 @@ import {
 } from '@hoodcloud/contracts/http/plan-text';
 import type { ConfigDiffView, RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import { forkText } from '@hoodcloud/domain/fork/fork';
-import { EXIT, type ExitCode } from '../exit-code.ts';
+import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { renderPairs } from '../output/table.ts';
 
 /** The exit code for a plan: violations, changes to make, or nothing to do. */

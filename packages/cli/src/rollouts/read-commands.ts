@@ -1,21 +1,20 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type {
   RolloutBatchesView,
-  RolloutDetail,
   RolloutNodeLogs,
   RolloutNodeView,
-  RolloutView,
-} from '@hoodcloud/contracts/http/rollout-views';
-import { ROLLOUT_STATUSES } from '@hoodcloud/domain/rollout-status';
+} from '@hoodcloud/contracts/http/rollout-node-views';
+import type { RolloutDetail, RolloutView } from '@hoodcloud/contracts/http/rollout-views';
+import { ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
 import { type Command, Option } from 'commander';
 import { allPages } from '../api/all-pages.ts';
 import { resolveRolloutId, resolveRolloutNodeId } from '../api/resolve-id.ts';
-import type { Act, CommandIo } from '../command-io.ts';
-import { EXIT, type ExitCode } from '../exit-code.ts';
+import type { Act, CommandIo } from '../command/command-io.ts';
+import { duration } from '../command/duration-option.ts';
+import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { type EventsFlags, printEvents } from '../watch/print-events.ts';
 import { outcomeOf } from '../watch/rollout-outcome.ts';
 import { watchRollout } from '../watch/watch-rollout.ts';
-import { duration } from './rollout-request.ts';
 import { renderRollout, renderRolloutBatches, renderRolloutNodes, renderRollouts } from './rollout-text.ts';
 
 const STATUS_AFTER = `

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { Act } from '../command-io.ts';
+import type { Act } from '../command/command-io.ts';
 import { addOverrideCommands } from '../policies/override-commands.ts';
 import { addControlCommands } from './control-commands.ts';
 import { addCreateCommands } from './create-commands.ts';

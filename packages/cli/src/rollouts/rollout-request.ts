@@ -2,18 +2,18 @@ import { readFile } from 'node:fs/promises';
 import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
 import { type CreateRolloutInput, createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
 import { forkText } from '@hoodcloud/domain/fork/fork';
-import { isoTime } from '@hoodcloud/domain/iso-time';
-import { LATE_NODE_POLICIES, type LateNodePolicy } from '@hoodcloud/domain/late-nodes';
-import { ACTIVATION_MODES } from '@hoodcloud/domain/staging';
-import type { WeeklyWindow } from '@hoodcloud/domain/weekly-window';
-import { parseWeeklyWindow } from '@hoodcloud/domain/weekly-window-text';
+import { ACTIVATION_MODES } from '@hoodcloud/domain/fork/staging';
+import { LATE_NODE_POLICIES, type LateNodePolicy } from '@hoodcloud/domain/rollout/snapshot/late-node-policy';
+import { isoTime } from '@hoodcloud/domain/time/iso-time';
+import type { WeeklyWindow } from '@hoodcloud/domain/time/weekly-window';
+import { parseWeeklyWindow } from '@hoodcloud/domain/time/weekly-window-text';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parse } from 'yaml';
 import type { ApiClient } from '../api/api-client.ts';
 import { resolveNodeId } from '../api/resolve-id.ts';
-import { UsageError } from '../cli-error.ts';
+import { duration } from '../command/duration-option.ts';
+import { UsageError } from '../core/cli-error.ts';
 import { manifestFork } from '../manifests/manifest-fork.ts';
-import { parseDuration } from '../output/time.ts';
 import { failureLimit, labels, namedBatch, ramp } from './order-flags.ts';
 
 /** What `plan` and `create` take; flags override the file. */
@@ -242,11 +242,4 @@ function weeklyWindows(text: string, before: readonly WeeklyWindow[] = []): Week
 
 function toRequest({ time_zone, weekly }: WeeklyWindow): NonNullable<CreateRolloutInput['windows']>[number] {
   return { time_zone, weekly: weekly.map(({ days, from, to }) => ({ days: [...days], from, to })) };
-}
-
-/** @returns milliseconds */
-export function duration(text: string): number {
-  const ms = parseDuration(text);
-  if (ms !== null) return ms;
-  throw new InvalidArgumentError('It must be a number with its unit: 500ms, 90s, 5m or 2h.');
 }

@@ -1,22 +1,18 @@
-import type {
-  RolloutBatchesView,
-  RolloutDetail,
-  RolloutNodeView,
-  RolloutView,
-} from '@hoodcloud/contracts/http/rollout-views';
+import type { RolloutBatchesView, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { RolloutDetail, RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import {
   batchCountsText,
   batchRangeName,
+  messagesOf,
   nodeBatchName,
   progressOf,
-  sentencesOf,
   stagedText,
   versionsOf,
 } from '@hoodcloud/contracts/http/view-text';
-import { renderAge, renderDuration } from '@hoodcloud/domain/duration-text';
-import { weeklyWindowText } from '@hoodcloud/domain/weekly-window-text';
+import { renderAge, renderDuration } from '@hoodcloud/domain/time/duration-text';
+import { weeklyWindowText } from '@hoodcloud/domain/time/weekly-window-text';
+import { reasonLines } from '../output/reason-lines.ts';
 import { renderPairs, renderTable } from '../output/table.ts';
-import { whyLines } from '../output/why-lines.ts';
 
 /** One rollout in full, for people. */
 export function renderRollout(rollout: RolloutDetail, now: Date): string {
@@ -43,7 +39,7 @@ export function renderRollout(rollout: RolloutDetail, now: Date): string {
     ['Created', `${renderAge(rollout.created_at, now)} by ${rollout.created_by}`],
     ['Actions', rollout.legal_controls.length > 0 ? rollout.legal_controls.join(', ') : undefined],
   ]);
-  return text + whyLines(rollout).join('');
+  return text + reasonLines(rollout).join('');
 }
 
 function manifestOf({ upgrade_id, manifest_drift }: RolloutDetail): string {
@@ -76,7 +72,7 @@ export function renderRolloutNodes(rollout: RolloutView, nodes: readonly Rollout
     node.attempt_count,
     node.height,
     node.downtime_ms === null ? null : `${node.downtime_ms} ms`,
-    sentencesOf(node.why),
+    messagesOf(node.why),
   ]);
   const columns = ['node', 'batch', 'status', 'phase', 'attempt', 'height', 'downtime', 'reason'];
   if (!rollout.stage) return renderTable(columns, rows);

@@ -1,7 +1,7 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import type { CommandIo } from '../command-io.ts';
-import type { ExitCode } from '../exit-code.ts';
+import type { CommandIo } from '../command/command-io.ts';
+import type { ExitCode } from '../core/exit-code.ts';
 import { watchRollout } from '../watch/watch-rollout.ts';
 import { renderRollout } from './rollout-text.ts';
 

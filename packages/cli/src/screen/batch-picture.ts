@@ -1,5 +1,5 @@
-import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
-import { isInFlight } from '@hoodcloud/domain/node-upgrade-status';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
 
 /** Each status has its own character, so that the diagram works without colours. */
 function markOf({ status }: RolloutNodeView): string {

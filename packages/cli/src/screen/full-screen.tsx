@@ -1,6 +1,6 @@
 import { Box, render, Text, useInput, useStdout } from 'ink';
 import { type ReactNode, useEffect, useState } from 'react';
-import type { Terminal } from '../cli-context.ts';
+import type { Terminal } from '../core/cli-context.ts';
 import { localTimes } from '../output/local-time.ts';
 import { inSight, moveWindow, type RowWindow, windowText } from './row-window.ts';
 import type { Line, Tone } from './screen-lines.ts';

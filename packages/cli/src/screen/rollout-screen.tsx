@@ -1,8 +1,9 @@
 import type { EventView } from '@hoodcloud/contracts/http/events';
-import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { batchName, nextStep } from '@hoodcloud/contracts/http/view-text';
 import { type ReactNode, useMemo, useSyncExternalStore } from 'react';
-import { renderEvent } from '../watch/event-text.ts';
+import { renderEvent } from '../output/event-text.ts';
 import { batchPicture, PICTURE_LEGEND } from './batch-picture.ts';
 import { Screen, type ScreenParts } from './full-screen.tsx';
 import type { RowWindow } from './row-window.ts';
@@ -21,7 +22,7 @@ export interface RolloutScreenState {
 }
 
 const EVENTS_SHOWN = 6;
-const WHY_SHOWN = 3;
+const REASONS_SHOWN = 3;
 
 interface RolloutScreenProps {
   readonly store: ScreenStore<RolloutScreenState>;
@@ -69,7 +70,7 @@ function partsOf(state: RolloutScreenState, ordered: readonly RolloutNodeView[],
     line(batchPicture(nodes, (batch) => batchName(rollout, batch), width)),
     thresholdOf(rollout),
     ...rollout.why
-      .slice(0, WHY_SHOWN)
+      .slice(0, REASONS_SHOWN)
       .map(({ sentence, severity }) => line(sentence, severity === 'info' ? 'plain' : 'bad')),
     ...(next === null ? [] : [line(`What to do: ${next}`)]),
     ...(trouble === null ? [] : [line(`Connection lost: ${trouble}`, 'bad')]),

@@ -1,7 +1,8 @@
-import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
-import { nodeBatchName, progressOf, sentencesOf, versionsOf } from '@hoodcloud/contracts/http/view-text';
-import { renderDuration } from '@hoodcloud/domain/duration-text';
-import { isInFlight } from '@hoodcloud/domain/node-upgrade-status';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
+import { messagesOf, nodeBatchName, progressOf, versionsOf } from '@hoodcloud/contracts/http/view-text';
+import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
+import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 
 /** The style of a line. The text must convey the same without colours. */
 export type Tone = 'plain' | 'strong' | 'dim' | 'good' | 'busy' | 'bad';
@@ -63,7 +64,7 @@ export function nodeLine(rollout: RolloutDetail, node: RolloutNodeView, now: Dat
   const time = moving ? ` ${renderDuration(now.getTime() - Date.parse(since))}` : '';
   const phase = node.upgrade_phase === null ? '-' : `${node.upgrade_phase}${time}`;
   const batch = nodeBatchName(rollout, node);
-  return line(columns([node.node_name, batch, node.status, phase, sentencesOf(node.why)]), toneOf(node));
+  return line(columns([node.node_name, batch, node.status, phase, messagesOf(node.why)]), toneOf(node));
 }
 
 const WIDTHS = [22, 8, 13, 22] as const;

@@ -1,4 +1,4 @@
-import { UsageError } from '../cli-error.ts';
+import { UsageError } from '../core/cli-error.ts';
 import { type Credentials, credentialsPath, readCredentials } from './credentials-file.ts';
 
 /** What the command line says about the connection. */

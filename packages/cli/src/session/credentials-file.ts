@@ -1,7 +1,7 @@
 import { mkdir, open, readFile, rename, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { CliError } from '../cli-error.ts';
+import { CliError } from '../core/cli-error.ts';
 
 /** What `hoodctl login` stores. */
 export interface Credentials {

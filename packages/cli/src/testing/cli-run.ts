@@ -1,4 +1,4 @@
-import { runCli } from '../run-cli.ts';
+import { runCli } from '../app/run-cli.ts';
 
 /** The output and exit code of a command line. */
 export interface CliRun {

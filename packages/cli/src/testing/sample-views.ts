@@ -1,7 +1,8 @@
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { SavedPlanDetail } from '@hoodcloud/contracts/http/rollout-plans';
-import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
-import { REASONS, type ReasonCode, reason, sentenceOf } from '@hoodcloud/domain/reasons';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
+import { messageOf, REASONS, type ReasonCode, reason } from '@hoodcloud/domain/reasons/reasons';
 
 export const ROLLOUT_ID = '11111111-1111-4111-8111-111111111111';
 const NODE_ID = '22222222-2222-4222-8222-222222222222';
@@ -9,7 +10,7 @@ const NOW = '2026-01-01T00:00:00Z';
 
 /** A reason as the API shows it. */
 export function reasonView(code: ReasonCode, params: Record<string, string | number> = {}) {
-  return { code, params, severity: REASONS[code].severity, sentence: sentenceOf(reason(code, params)) };
+  return { code, params, severity: REASONS[code].severity, sentence: messageOf(reason(code, params)) };
 }
 
 export function rolloutView(differs: Partial<RolloutDetail> = {}): RolloutDetail {

@@ -1,7 +1,7 @@
 import type { EventPage, EventView } from '@hoodcloud/contracts/http/events';
 import type { ApiClient } from '../api/api-client.ts';
-import type { CommandIo } from '../command-io.ts';
-import { renderEvent } from './event-text.ts';
+import type { CommandIo } from '../command/command-io.ts';
+import { renderEvent } from '../output/event-text.ts';
 import { followEvents } from './follow-events.ts';
 
 export interface EventsFlags {
@@ -18,7 +18,7 @@ export async function printEvents(io: CommandIo, path: string, flags: EventsFlag
     return;
   }
   for await (const event of followEvents(api, path, io.context.interrupted)) {
-    io.tell(event);
+    io.report(event);
     if (io.format === 'table') io.print(`${renderEvent(event, io.context.timeZone)}\n`);
   }
 }

@@ -1,7 +1,8 @@
-import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { progressOf } from '@hoodcloud/contracts/http/view-text';
-import { isInFlight } from '@hoodcloud/domain/node-upgrade-status';
-import { isEndedRollout } from '@hoodcloud/domain/rollout-status';
+import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
+import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import { bestHeight } from '../screen/screen-lines.ts';
 
 /** A rollout's progress in one line, for logs and pipes. */

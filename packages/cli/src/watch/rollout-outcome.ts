@@ -1,6 +1,6 @@
 import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
-import { asksForApproval } from '@hoodcloud/domain/approval-reasons';
-import { EXIT, type ExitCode } from '../exit-code.ts';
+import { asksForApproval } from '@hoodcloud/domain/reasons/approval-reasons';
+import { EXIT, type ExitCode } from '../core/exit-code.ts';
 
 /** A state in which the rollout makes no progress on its own, and the operator's next step. */
 export interface RolloutOutcome {

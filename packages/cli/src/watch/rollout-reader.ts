@@ -1,7 +1,8 @@
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
-import type { Page } from '@hoodcloud/contracts/http/common';
-import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
-import { isInFlight } from '@hoodcloud/domain/node-upgrade-status';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
+import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
 import { allPages } from '../api/all-pages.ts';
 import type { ApiClient } from '../api/api-client.ts';
 

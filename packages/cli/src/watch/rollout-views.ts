@@ -1,8 +1,8 @@
 import type { EventView } from '@hoodcloud/contracts/http/events';
-import type { RolloutNodeLogs } from '@hoodcloud/contracts/http/rollout-views';
-import type { CommandIo } from '../command-io.ts';
-import type { ExitCode } from '../exit-code.ts';
-import { renderEvent } from './event-text.ts';
+import type { RolloutNodeLogs } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { CommandIo } from '../command/command-io.ts';
+import type { ExitCode } from '../core/exit-code.ts';
+import { renderEvent } from '../output/event-text.ts';
 import { renderProgressLine } from './progress-line.ts';
 import type { SeenRollout } from './rollout-reader.ts';
 
@@ -86,22 +86,22 @@ export class ObjectsView implements RolloutWatchView {
     const text = JSON.stringify(rollout);
     if (text === this.#last) return;
     this.#last = text;
-    this.#io.tell({ type: 'rollout', rollout });
+    this.#io.report({ type: 'rollout', rollout });
   }
 
   event(event: EventView): void {
-    this.#io.tell({ type: 'event', event });
+    this.#io.report({ type: 'event', event });
   }
 
   logs(logs: RolloutNodeLogs): void {
-    this.#io.tell({ type: 'logs', logs });
+    this.#io.report({ type: 'logs', logs });
   }
 
   trouble(text: string): void {
-    this.#io.tell({ type: 'trouble', sentence: text });
+    this.#io.report({ type: 'trouble', sentence: text });
   }
 
   end({ exitCode, sentence, next }: WatchEnd): void {
-    this.#io.tell({ type: 'end', exit_code: exitCode, sentence, next });
+    this.#io.report({ type: 'end', exit_code: exitCode, sentence, next });
   }
 }

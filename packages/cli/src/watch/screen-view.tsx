@@ -1,7 +1,7 @@
 import type { EventView } from '@hoodcloud/contracts/http/events';
-import type { RolloutNodeLogs } from '@hoodcloud/contracts/http/rollout-views';
-import type { Terminal } from '../cli-context.ts';
-import type { CommandIo } from '../command-io.ts';
+import type { RolloutNodeLogs } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { CommandIo } from '../command/command-io.ts';
+import type { Terminal } from '../core/cli-context.ts';
 import { openScreen } from '../screen/full-screen.tsx';
 import { RolloutScreen, type RolloutScreenState } from '../screen/rollout-screen.tsx';
 import { ScreenStore } from '../screen/screen-store.ts';

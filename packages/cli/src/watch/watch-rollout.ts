@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { EventView } from '@hoodcloud/contracts/http/events';
-import type { RolloutNodeLogs, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
-import { renderDuration } from '@hoodcloud/domain/duration-text';
+import type { RolloutNodeLogs, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import type { ApiClient } from '../api/api-client.ts';
 import { ApiError } from '../api/problem.ts';
-import { CliError } from '../cli-error.ts';
-import type { CommandIo } from '../command-io.ts';
-import { EXIT, type ExitCode } from '../exit-code.ts';
+import type { CommandIo } from '../command/command-io.ts';
+import { CliError } from '../core/cli-error.ts';
+import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { followEvents } from './follow-events.ts';
 import { outcomeOf } from './rollout-outcome.ts';
 import { RolloutReader, type SeenRollout } from './rollout-reader.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
+import { EVENT_KINDS, type EventKind } from '../common/event-kinds.ts';
 import { EVENT_DATA } from './event-data.ts';
-import { EVENT_KINDS, type EventKind } from './event-kinds.ts';
 import { eventMessageSchema } from './event-message.ts';
 import { EVENT_SUBJECTS } from './event-subjects.ts';
 

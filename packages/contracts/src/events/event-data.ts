@@ -1,15 +1,15 @@
-import { NODE_STATES } from '@hoodcloud/domain/node-state';
-import { NODE_UPGRADE_STATUSES } from '@hoodcloud/domain/node-upgrade-status';
-import { ROLLOUT_CONTROLS } from '@hoodcloud/domain/rollout-control';
-import { ROLLOUT_GROUP_CONTROLS } from '@hoodcloud/domain/rollout-group-control';
-import { FAILURE_POLICIES, ROLLOUT_GROUP_STATUSES } from '@hoodcloud/domain/rollout-group-status';
-import { ROLLOUT_DIRECTIONS, ROLLOUT_STATUSES } from '@hoodcloud/domain/rollout-status';
-import { ROLLOUT_STRATEGIES } from '@hoodcloud/domain/rollout-strategy-name';
-import { UPGRADE_PHASES } from '@hoodcloud/domain/upgrade-phase';
+import { NODE_STATES } from '@hoodcloud/domain/state/node-state';
+import { NODE_UPGRADE_STATUSES } from '@hoodcloud/domain/state/node-upgrade-status';
+import { ROLLOUT_CONTROLS } from '@hoodcloud/domain/state/rollout-control';
+import { ROLLOUT_GROUP_CONTROLS } from '@hoodcloud/domain/state/rollout-group-control';
+import { FAILURE_POLICIES, ROLLOUT_GROUP_STATUSES } from '@hoodcloud/domain/state/rollout-group-status';
+import { ROLLOUT_DIRECTIONS, ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
+import { ROLLOUT_STRATEGIES } from '@hoodcloud/domain/state/rollout-strategy-name';
+import { UPGRADE_PHASES } from '@hoodcloud/domain/state/upgrade-phase';
 import { z } from 'zod';
+import type { EventKind } from '../common/event-kinds.ts';
 import { INCIDENT_CATEGORIES } from '../http/incidents.ts';
 import { scopeSchema } from '../http/scopes.ts';
-import type { EventKind } from './event-kinds.ts';
 
 const count = z.number().int().nonnegative();
 const phase = z.enum(UPGRADE_PHASES);

@@ -1,4 +1,4 @@
-import type { EventKind } from './event-kinds.ts';
+import type { EventKind } from '../common/event-kinds.ts';
 
 /**
  * The NATS subject of each kind of event. Six come from the specification ("NATS Event Subjects"). The others have the

@@ -1,12 +1,10 @@
 import { MAX_PROBE_TIMEOUT_MS } from '@hoodcloud/domain/health/probe-limits';
 import { parseSeriesSelector, SELECTOR_SYNTAX } from '@hoodcloud/domain/health/series-selector';
-import { parseShare } from '@hoodcloud/domain/quorum-facts';
-import { parseAllowedOrigin } from '@hoodcloud/domain/trust/allowed-origin';
+import { parseShare } from '@hoodcloud/domain/policy/quorum-facts';
+import { parseAllowedOrigin } from '@hoodcloud/domain/release/allowed-origin';
 import { z } from 'zod';
 import { checksumSchema } from './upgrade-manifest.ts';
 import { hookCommandSchema } from './vendor-hook.ts';
-
-export * from './chain-runtime.ts';
 
 const cel = z.string().min(1);
 const seconds = z.number().positive();

@@ -1,4 +1,4 @@
-import { parseAllowedOrigin } from '@hoodcloud/domain/trust/allowed-origin';
+import { parseAllowedOrigin } from '@hoodcloud/domain/release/allowed-origin';
 import { z } from 'zod';
 import { secretSchema } from './secret-source.ts';
 

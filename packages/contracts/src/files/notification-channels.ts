@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { EVENT_KINDS } from '../events/event-kinds.ts';
-import { severitySchema } from '../http/common.ts';
+import { EVENT_KINDS } from '../common/event-kinds.ts';
+import { severitySchema } from '../common/fields.ts';
 
 /** A reference to a secret in an environment variable or a file. Secrets are never written inline. */
 const secretSchema = z.union(

@@ -1,4 +1,4 @@
-import { MIGRATION_TYPES } from '@hoodcloud/domain/rollout-strategy-name';
+import { MIGRATION_TYPES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { z } from 'zod';
 import { manifestForkSchema } from './manifest-fork.ts';
 import { vendorHooksSchema } from './vendor-hook.ts';

@@ -1,4 +1,4 @@
-import { HOOK_POINTS } from '@hoodcloud/domain/vendor-hook';
+import { HOOK_POINTS } from '@hoodcloud/domain/state/vendor-hook';
 import { z } from 'zod';
 
 export const MAX_HOOKS = 16;

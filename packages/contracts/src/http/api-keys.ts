@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { pageSchema, timestampSchema, uuidSchema, whySchema } from './common.ts';
+import { auditReasonSchema, pageSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 import { scopeSchema } from './scopes.ts';
 
 export const createApiKeySchema = z
@@ -14,7 +14,9 @@ export const createApiKeySchema = z
         'What the key may do. `admin` includes `operate`, which includes ' +
           '`read`; `override` includes only `read`. Default: `read`.',
       ),
-    reason: whySchema.optional().describe('Why you are making this request. Optional; recorded in the audit log.'),
+    reason: auditReasonSchema
+      .optional()
+      .describe('Why you are making this request. Optional; recorded in the audit log.'),
   })
   .meta({ id: 'CreateApiKey', examples: [{ name: 'on-call', scopes: ['operate'], reason: 'the pager of this week' }] });
 export type CreateApiKeyInput = z.input<typeof createApiKeySchema>;

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { reasonSchema, timestampSchema, uuidSchema } from './common.ts';
+import { reasonSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 
 /** What an operator must do before it continues: approve the canaries, decide about a pause, or start it. */
 export const APPROVAL_NEEDS = ['approve', 'decide', 'start'] as const;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
+import { uuidSchema } from '../common/fields.ts';
 import { policyScopeSchema } from '../policies/policy-scope.ts';
-import { uuidSchema } from './common.ts';
 
 const size = z.number().int().min(1).max(100_000);
 

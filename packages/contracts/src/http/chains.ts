@@ -1,8 +1,8 @@
-import { MIGRATION_TYPES } from '@hoodcloud/domain/rollout-strategy-name';
+import { MIGRATION_TYPES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { z } from 'zod';
+import { timestampSchema, uuidSchema } from '../common/fields.ts';
 import { chainHealthSchema } from '../files/chain-profile.ts';
 import { platformArtifactSchema } from '../files/upgrade-manifest.ts';
-import { timestampSchema, uuidSchema } from './common.ts';
 import { forkSchema } from './fork.ts';
 
 /** A chain that has a profile in the config directory, or has nodes: its definition and its current state. */

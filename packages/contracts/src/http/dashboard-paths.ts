@@ -19,7 +19,7 @@ export const DASHBOARD_PATHS = {
   signIn: '/sign-in',
 } as const;
 
-/** The path of one resource's page, e.g. `placeOf('node', id)`. */
-export function placeOf(page: 'rollout' | 'plan' | 'node' | 'group' | 'chain', id: string): string {
+/** The path of one resource's page, e.g. `pathOf('node', id)`. */
+export function pathOf(page: 'rollout' | 'plan' | 'node' | 'group' | 'chain', id: string): string {
   return DASHBOARD_PATHS[page].replace(':id', encodeURIComponent(id));
 }

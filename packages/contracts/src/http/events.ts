@@ -1,6 +1,13 @@
-import { EVENT_KINDS, SUBJECT_TYPES } from '@hoodcloud/contracts/events/event-kinds';
+import { EVENT_KINDS, SUBJECT_TYPES } from '@hoodcloud/contracts/common/event-kinds';
 import { z } from 'zod';
-import { pageQuerySchema, pageSchema, reasonSchema, severitySchema, timestampSchema, uuidSchema } from './common.ts';
+import {
+  pageQuerySchema,
+  pageSchema,
+  reasonSchema,
+  severitySchema,
+  timestampSchema,
+  uuidSchema,
+} from '../common/fields.ts';
 
 /** One entry in the event history. */
 export const eventSchema = z

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { pageQuerySchema, pageSchema, severitySchema, timestampSchema, uuidSchema } from './common.ts';
+import { pageQuerySchema, pageSchema, severitySchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 
 /** The categories of the specification ("Incident Categories") and our own. Each has a runbook. */
 export const INCIDENT_CATEGORIES = [

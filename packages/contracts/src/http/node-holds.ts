@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { timestampSchema, whySchema } from './common.ts';
+import { auditReasonSchema, timestampSchema } from '../common/fields.ts';
 
 const YEAR_SECONDS = 366 * 86_400;
 const expiresInSeconds = z.number().int().min(60).max(YEAR_SECONDS);
@@ -7,7 +7,9 @@ const expiresInSeconds = z.number().int().min(60).max(YEAR_SECONDS);
 /** Body of `POST /nodes/{id}/hold`: blocks changes to the node until the hold expires. */
 export const holdNodeSchema = z
   .strictObject({
-    reason: whySchema.describe('Why the node must not be changed. Shown with the hold and recorded in the audit log.'),
+    reason: auditReasonSchema.describe(
+      'Why the node must not be changed. Shown with the hold and recorded in the audit log.',
+    ),
     expires_in_seconds: expiresInSeconds.describe('How long the hold lasts, in seconds.'),
   })
   .meta({ id: 'HoldNode', examples: [{ reason: 'its disk is being moved', expires_in_seconds: 172_800 }] });
@@ -28,7 +30,7 @@ export const pinNodeSchema = z
       .max(50)
       .optional()
       .describe('The version to keep. Default: the version that the component is known to run.'),
-    reason: whySchema.describe('Why the version must stay. Shown with the pin and recorded in the audit log.'),
+    reason: auditReasonSchema.describe('Why the version must stay. Shown with the pin and recorded in the audit log.'),
     expires_in_seconds: expiresInSeconds
       .optional()
       .describe('How long the pin lasts, in seconds. If omitted, it lasts until it is released.'),

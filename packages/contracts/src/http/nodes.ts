@@ -1,18 +1,18 @@
 import { DRIFT_KINDS } from '@hoodcloud/domain/health/version-drift';
-import { APPLICATION_HEALTHS, NODE_STATES, SYNC_STATUSES } from '@hoodcloud/domain/node-state';
-import { NODE_UPGRADE_STATUSES } from '@hoodcloud/domain/node-upgrade-status';
-import { ROLLOUT_DIRECTIONS } from '@hoodcloud/domain/rollout-status';
-import { UPGRADE_PHASES } from '@hoodcloud/domain/upgrade-phase';
+import { APPLICATION_HEALTHS, NODE_STATES, SYNC_STATUSES } from '@hoodcloud/domain/state/node-state';
+import { NODE_UPGRADE_STATUSES } from '@hoodcloud/domain/state/node-upgrade-status';
+import { ROLLOUT_DIRECTIONS } from '@hoodcloud/domain/state/rollout-status';
+import { UPGRADE_PHASES } from '@hoodcloud/domain/state/upgrade-phase';
 import { z } from 'zod';
 import {
+  auditReasonSchema,
   idListSchema,
   pageQuerySchema,
   pageSchema,
   reasonSchema,
   timestampSchema,
   uuidSchema,
-  whySchema,
-} from './common.ts';
+} from '../common/fields.ts';
 import { nodeHoldSchema } from './node-holds.ts';
 
 export const createNodeSchema = z
@@ -35,7 +35,9 @@ export const createNodeSchema = z
       .record(z.string().max(100), z.string().max(10_000))
       .default({})
       .describe("Values for config templates, which take precedence over the chain's. Default: none."),
-    reason: whySchema.optional().describe('Why you are making this request. Optional; recorded in the audit log.'),
+    reason: auditReasonSchema
+      .optional()
+      .describe('Why you are making this request. Optional; recorded in the audit log.'),
   })
   .meta({
     id: 'CreateNode',
@@ -268,7 +270,9 @@ export const joinTokenRequestSchema = z
       .max(604_800)
       .default(3600)
       .describe('How long the token is valid, in seconds. Default: 3600.'),
-    reason: whySchema.optional().describe('Why you are making this request. Optional; recorded in the audit log.'),
+    reason: auditReasonSchema
+      .optional()
+      .describe('Why you are making this request. Optional; recorded in the audit log.'),
   })
   .meta({ id: 'CreateJoinToken', examples: [{ expires_in_seconds: 3600 }] });
 
@@ -287,7 +291,9 @@ export type JoinTokenView = z.infer<typeof joinTokenSchema>;
 export const nameVersionSchema = z
   .strictObject({
     version: z.string().min(1).max(50).describe('The version to record for what the component runs now.'),
-    reason: whySchema.optional().describe('Why you are making this request. Optional; recorded in the audit log.'),
+    reason: auditReasonSchema
+      .optional()
+      .describe('Why you are making this request. Optional; recorded in the audit log.'),
   })
   .meta({ id: 'NameVersion', examples: [{ version: 'v1.0.0' }] });
 export const nodeComponentParamsSchema = z.object({

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { EVENT_KINDS } from '../events/event-kinds.ts';
-import { pageQuerySchema, pageSchema, severitySchema, timestampSchema, uuidSchema } from './common.ts';
+import { EVENT_KINDS } from '../common/event-kinds.ts';
+import { pageQuerySchema, pageSchema, severitySchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 
 /** A channel as operators see it, without its address or secrets. */
 export const notificationChannelSchema = z

@@ -1,5 +1,5 @@
-import { renderDuration } from '@hoodcloud/domain/duration-text';
 import { forkText } from '@hoodcloud/domain/fork/fork';
+import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import type {
   ConfigDiffView,
   PlanHookView,

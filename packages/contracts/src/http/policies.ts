@@ -1,6 +1,13 @@
 import { z } from 'zod';
+import {
+  auditReasonSchema,
+  pageQuerySchema,
+  pageSchema,
+  reasonSchema,
+  timestampSchema,
+  uuidSchema,
+} from '../common/fields.ts';
 import { POLICY_SPECS, type PolicyKind, policyNameSchema } from '../policies/policy-document.ts';
-import { pageQuerySchema, pageSchema, reasonSchema, timestampSchema, uuidSchema, whySchema } from './common.ts';
 
 const POLICY_KINDS = Object.keys(POLICY_SPECS) as [PolicyKind, ...PolicyKind[]];
 const kindSchema = z.enum(POLICY_KINDS);
@@ -26,7 +33,9 @@ export function putPolicySchema<Kind extends PolicyKind>(kind: Kind) {
       .describe(
         'The source that manages the policy, such as a repository name. Null, the default, marks a manual change.',
       ),
-    reason: whySchema.optional().describe('Why you are making this request. Optional; recorded in the audit log.'),
+    reason: auditReasonSchema
+      .optional()
+      .describe('Why you are making this request. Optional; recorded in the audit log.'),
   });
 }
 export interface PutPolicyInput {

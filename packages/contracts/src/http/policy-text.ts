@@ -1,6 +1,6 @@
-import { renderDuration } from '@hoodcloud/domain/duration-text';
-import type { PolicyScope } from '@hoodcloud/domain/policy-scope';
-import { weeklyWindowText } from '@hoodcloud/domain/weekly-window-text';
+import type { PolicyScope } from '@hoodcloud/domain/policy/policy-scope';
+import { renderDuration } from '@hoodcloud/domain/time/duration-text';
+import { weeklyWindowText } from '@hoodcloud/domain/time/weekly-window-text';
 import type { DisruptionBudget } from '../policies/disruption-budget.ts';
 import type { Freeze } from '../policies/freeze.ts';
 import type { MaintenanceWindow } from '../policies/maintenance-window.ts';
@@ -87,7 +87,7 @@ export function agreedText({
 }
 
 /** How long an override lasts. */
-export function asideText({
+export function overrideText({
   expired,
   expires_at: at,
 }: Pick<RolloutOverrides['items'][number], 'expired' | 'expires_at'>) {

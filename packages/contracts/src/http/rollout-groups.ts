@@ -1,9 +1,9 @@
-import { ROLLOUT_GROUP_CONTROLS } from '@hoodcloud/domain/rollout-group-control';
-import { FAILURE_POLICIES, ROLLOUT_GROUP_STATUSES } from '@hoodcloud/domain/rollout-group-status';
-import { ROLLOUT_DIRECTIONS, ROLLOUT_STATUSES } from '@hoodcloud/domain/rollout-status';
-import { ROLLOUT_STRATEGIES } from '@hoodcloud/domain/rollout-strategy-name';
+import { ROLLOUT_GROUP_CONTROLS } from '@hoodcloud/domain/state/rollout-group-control';
+import { FAILURE_POLICIES, ROLLOUT_GROUP_STATUSES } from '@hoodcloud/domain/state/rollout-group-status';
+import { ROLLOUT_DIRECTIONS, ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
+import { ROLLOUT_STRATEGIES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { z } from 'zod';
-import { pageQuerySchema, pageSchema, reasonSchema, timestampSchema, uuidSchema } from './common.ts';
+import { pageQuerySchema, pageSchema, reasonSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 import { fieldErrorSchema } from './problem.ts';
 import { rolloutPlanSchema } from './rollout-plan.ts';
 import { controlRequestSchema, createRolloutSchema } from './rollout-requests.ts';

@@ -1,11 +1,18 @@
-import { FAILURE_CLASSES } from '@hoodcloud/domain/failure-class';
-import { NODE_STATES } from '@hoodcloud/domain/node-state';
-import { NODE_UPGRADE_STATUSES } from '@hoodcloud/domain/node-upgrade-status';
-import { ROLLOUT_DIRECTIONS } from '@hoodcloud/domain/rollout-status';
-import { STAGE_GOALS, STAGE_STATES } from '@hoodcloud/domain/staging';
-import { UPGRADE_PHASES } from '@hoodcloud/domain/upgrade-phase';
+import { FAILURE_CLASSES } from '@hoodcloud/domain/attempt/failure-class';
+import { STAGE_GOALS, STAGE_STATES } from '@hoodcloud/domain/fork/staging';
+import { NODE_STATES } from '@hoodcloud/domain/state/node-state';
+import { NODE_UPGRADE_STATUSES } from '@hoodcloud/domain/state/node-upgrade-status';
+import { ROLLOUT_DIRECTIONS } from '@hoodcloud/domain/state/rollout-status';
+import { UPGRADE_PHASES } from '@hoodcloud/domain/state/upgrade-phase';
 import { z } from 'zod';
-import { idListSchema, pageQuerySchema, pageSchema, reasonSchema, timestampSchema, uuidSchema } from './common.ts';
+import {
+  idListSchema,
+  pageQuerySchema,
+  pageSchema,
+  reasonSchema,
+  timestampSchema,
+  uuidSchema,
+} from '../common/fields.ts';
 
 /** The progress of the agent's current command. */
 export const commandProgressSchema = z.object({

@@ -1,7 +1,7 @@
-import { HOOK_POINTS } from '@hoodcloud/domain/vendor-hook';
+import { HOOK_POINTS } from '@hoodcloud/domain/state/vendor-hook';
 import { z } from 'zod';
+import { reasonSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 import { platformArtifactsSchema } from '../files/upgrade-manifest.ts';
-import { reasonSchema, timestampSchema, uuidSchema } from './common.ts';
 import { forkSchema } from './fork.ts';
 import { fieldErrorSchema } from './problem.ts';
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { pageQuerySchema, pageSchema, timestampSchema, uuidSchema, whySchema } from './common.ts';
+import { auditReasonSchema, pageQuerySchema, pageSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 import { fieldErrorSchema } from './problem.ts';
 import { rolloutPlanSchema } from './rollout-plan.ts';
 import { createRolloutSchema } from './rollout-requests.ts';
@@ -18,7 +18,9 @@ export const saveRolloutPlanSchema = z
       .max(30 * DAY_MS)
       .default(DAY_MS)
       .describe('How long the plan can be started, in milliseconds. Default: 86400000 (one day).'),
-    reason: whySchema.optional().describe('Why you are making this request. Optional; recorded in the audit log.'),
+    reason: auditReasonSchema
+      .optional()
+      .describe('Why you are making this request. Optional; recorded in the audit log.'),
   })
   .meta({
     id: 'SaveRolloutPlan',

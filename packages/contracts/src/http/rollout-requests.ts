@@ -4,14 +4,18 @@ import {
   configChangeSchema,
   platformArtifactsSchema,
 } from '@hoodcloud/contracts/files/upgrade-manifest';
-import { LATE_NODE_POLICIES } from '@hoodcloud/domain/late-nodes';
-import { MIGRATION_TYPES, ROLLOUT_STRATEGIES, type RolloutStrategyName } from '@hoodcloud/domain/rollout-strategy-name';
-import { ACTIVATION_MODES } from '@hoodcloud/domain/staging';
+import { ACTIVATION_MODES } from '@hoodcloud/domain/fork/staging';
+import { LATE_NODE_POLICIES } from '@hoodcloud/domain/rollout/snapshot/late-node-policy';
+import {
+  MIGRATION_TYPES,
+  ROLLOUT_STRATEGIES,
+  type RolloutStrategyName,
+} from '@hoodcloud/domain/state/rollout-strategy-name';
 import { z } from 'zod';
+import { auditReasonSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 import { weeklyWindowSchema } from '../policies/maintenance-window.ts';
 import { policyNameSchema } from '../policies/policy-document.ts';
 import { batchOrderFields } from './batch-order.ts';
-import { timestampSchema, uuidSchema, whySchema } from './common.ts';
 import { failureClassesSchema } from './failure-classes.ts';
 
 /**
@@ -286,7 +290,9 @@ export type CreateRolloutInput = z.input<typeof createRolloutSchema>;
 /** Body of every control: the credentials identify the actor, so it carries only the reason. */
 export const controlRequestSchema = z
   .strictObject({
-    reason: whySchema.optional().describe('Why you are making this request. Optional; recorded in the audit log.'),
+    reason: auditReasonSchema
+      .optional()
+      .describe('Why you are making this request. Optional; recorded in the audit log.'),
   })
   .meta({ id: 'Control', examples: [{ reason: 'the exchange asked us to wait' }] });
 export type ControlRequest = z.infer<typeof controlRequestSchema>;

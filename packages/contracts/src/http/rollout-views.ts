@@ -1,16 +1,14 @@
-import { LATE_NODE_POLICIES } from '@hoodcloud/domain/late-nodes';
-import { ROLLOUT_CONTROLS } from '@hoodcloud/domain/rollout-control';
-import { ROLLOUT_DIRECTIONS, ROLLOUT_STATUSES } from '@hoodcloud/domain/rollout-status';
-import { MIGRATION_TYPES, ROLLOUT_STRATEGIES } from '@hoodcloud/domain/rollout-strategy-name';
-import { ACTIVATION_MODES } from '@hoodcloud/domain/staging';
+import { ACTIVATION_MODES } from '@hoodcloud/domain/fork/staging';
+import { LATE_NODE_POLICIES } from '@hoodcloud/domain/rollout/snapshot/late-node-policy';
+import { ROLLOUT_CONTROLS } from '@hoodcloud/domain/state/rollout-control';
+import { ROLLOUT_DIRECTIONS, ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
+import { MIGRATION_TYPES, ROLLOUT_STRATEGIES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { z } from 'zod';
+import { pageQuerySchema, pageSchema, reasonSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 import { platformArtifactsSchema } from '../files/upgrade-manifest.ts';
 import { weeklyWindowSchema } from '../policies/maintenance-window.ts';
 import { batchOrderSchema } from './batch-order.ts';
-import { pageQuerySchema, pageSchema, reasonSchema, timestampSchema, uuidSchema } from './common.ts';
 import { failureClassesSchema } from './failure-classes.ts';
-
-export * from './rollout-node-views.ts';
 
 /** The latest decision of `decideNext`. */
 export const waitingSchema = z.object({

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { pageQuerySchema, pageSchema, timestampSchema, uuidSchema, whySchema } from './common.ts';
+import { auditReasonSchema, pageQuerySchema, pageSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 import { scopeSchema } from './scopes.ts';
 
 const subjectSchema = z.string().regex(/^[\x21-\x7e]{1,200}$/, 'must be a sub claim of 1 to 200 visible characters');
@@ -10,7 +10,9 @@ export const createScopeGrantSchema = z
     scope: scopeSchema.describe(
       'The scope to grant. `admin` includes `operate`, which includes `read`; `override` includes only `read`.',
     ),
-    reason: whySchema.optional().describe('Why you are making this request. Optional; recorded in the audit log.'),
+    reason: auditReasonSchema
+      .optional()
+      .describe('Why you are making this request. Optional; recorded in the audit log.'),
   })
   .meta({ id: 'CreateScopeGrant', examples: [{ subject: '9f3c-alice', scope: 'operate' }] });
 export type CreateScopeGrantInput = z.input<typeof createScopeGrantSchema>;

@@ -1,8 +1,9 @@
-import { nextStepOf } from '@hoodcloud/domain/why/waiting-reasons';
+import { nextStepOf } from '@hoodcloud/domain/explain/waiting-reasons';
+import type { ReasonView } from '../common/fields.ts';
 import type { ChainView } from './chains.ts';
-import type { ReasonView } from './common.ts';
 import type { EventView } from './events.ts';
-import type { RolloutBatchesView, RolloutNodeView, RolloutView } from './rollout-views.ts';
+import type { RolloutBatchesView, RolloutNodeView } from './rollout-node-views.ts';
+import type { RolloutView } from './rollout-views.ts';
 
 /** The version change, such as `v1 → v2`. A rollback returns each node to its previous version. */
 export function versionsOf(rollout: RolloutView): string {
@@ -63,7 +64,7 @@ export function stagedText({ staged, online }: Pick<RolloutNodeView, 'staged' | 
 }
 
 /** The messages of the reasons, on one line. */
-export function sentencesOf(reasons: readonly ReasonView[]): string {
+export function messagesOf(reasons: readonly ReasonView[]): string {
   return reasons.map(({ sentence }) => sentence).join(' ');
 }
 
@@ -79,7 +80,7 @@ export function eventText({ kind, data }: Pick<EventView, 'kind' | 'data'>): str
   return `${happeningText({ kind, data })}${said}`;
 }
 
-/** What happened, in a few words. `whyText` gives the reason. */
+/** What happened, in a few words. `reasonText` gives the reason. */
 export function happeningText({ kind, data }: Pick<EventView, 'kind' | 'data'>): string {
   const phase = typeof data.phase === 'string' ? data.phase : null;
   const to = typeof data.to === 'string' ? data.to.replaceAll('_', ' ') : null;
@@ -92,7 +93,7 @@ export function happeningText({ kind, data }: Pick<EventView, 'kind' | 'data'>):
 }
 
 /** The reason that the operator gave, or else the message of the event's reason; null if there is neither. */
-export function whyText({ reason, data }: EventView): string | null {
+export function reasonText({ reason, data }: EventView): string | null {
   const said = typeof data.reason === 'string' && data.reason !== '' ? data.reason : null;
   return said ?? reason?.sentence ?? null;
 }

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { timestampSchema } from '../http/common.ts';
+import { timestampSchema } from '../common/fields.ts';
 import { policyScopeSchema } from './policy-scope.ts';
 
 export const freezeSchema = z

@@ -1,4 +1,4 @@
-import { isTimeZone } from '@hoodcloud/domain/time-zone';
+import { isTimeZone } from '@hoodcloud/domain/time/time-zone';
 import { z } from 'zod';
 import { policyScopeSchema } from './policy-scope.ts';
 

@@ -1,13 +1,13 @@
 import type { ApprovalView } from '@hoodcloud/contracts/http/approvals';
 import { includesScope } from '@hoodcloud/contracts/http/scopes';
 import { sql } from 'kysely';
-import type { Identity } from '../auth/actor.ts';
 import { isSamePerson } from '../auth/same-person.ts';
 import type { Db } from '../db/database.ts';
+import type { Identity } from '../http/actor.ts';
 import { storedReason, storedReasons } from '../http/reason-view.ts';
 import { timestamp } from '../http/timestamps.ts';
 import { groupEtag } from '../rollout-groups/group-etag.ts';
-import { rolloutEtag } from '../rollouts/rollout-etag.ts';
+import { rolloutEtag } from '../rollouts/read/rollout-etag.ts';
 
 interface WaitingRow {
   readonly subject_type: ApprovalView['subject_type'];

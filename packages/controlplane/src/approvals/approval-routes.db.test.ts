@@ -1,12 +1,12 @@
 import type { ApprovalView } from '@hoodcloud/contracts/http/approvals';
 import type { IdentityView } from '@hoodcloud/contracts/http/identity';
-import { reason } from '@hoodcloud/domain/reasons';
+import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { insertGroup } from '@hoodcloud/testkit/group-rows';
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createApiKey } from '../auth/api-keys.ts';
 import { json } from '../db/json.ts';
-import { ApiFixture } from '../http/testing/api-fixture.ts';
+import { ApiFixture } from '../testing/http/api-fixture.ts';
 
 const WAITS = json({ kind: 'wait', until: null, reasons: [reason('waiting_for_approval')] });
 const CANARY_ENDED = new Date('2026-01-01T02:00:00Z');

@@ -1,8 +1,8 @@
 import { approvalListSchema } from '@hoodcloud/contracts/http/approvals';
 import type { FastifyInstance } from 'fastify';
-import { identityOf } from '../auth/actor.ts';
-import { needs } from '../auth/route-scope.ts';
 import type { Database } from '../db/database.ts';
+import { identityOf } from '../http/actor.ts';
+import { needs } from '../http/route-scope.ts';
 import { typedRoutes } from '../http/typed-routes.ts';
 import { listApprovals } from './approval-read-model.ts';
 

@@ -2,10 +2,10 @@ import { identitySchema } from '@hoodcloud/contracts/http/identity';
 import { includesScope, SCOPES } from '@hoodcloud/contracts/http/scopes';
 import type { FastifyInstance } from 'fastify';
 import type { Database } from '../db/database.ts';
+import { identityOf } from '../http/actor.ts';
+import { needs } from '../http/route-scope.ts';
 import { typedRoutes } from '../http/typed-routes.ts';
-import { identityOf } from './actor.ts';
 import { apiKeyRoutes } from './api-key-routes.ts';
-import { needs } from './route-scope.ts';
 import { scopeGrantRoutes } from './scope-grant-routes.ts';
 
 /** Routes for API keys, scope grants and the identity of the caller. */

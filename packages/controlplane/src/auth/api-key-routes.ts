@@ -1,3 +1,4 @@
+import { idParamsSchema, pageQuerySchema } from '@hoodcloud/contracts/common/fields';
 import {
   type ApiKeyView,
   apiKeyPageSchema,
@@ -6,19 +7,18 @@ import {
   createApiKeySchema,
   createdApiKeySchema,
 } from '@hoodcloud/contracts/http/api-keys';
-import { idParamsSchema, pageQuerySchema } from '@hoodcloud/contracts/http/common';
 import type { FastifyInstance } from 'fastify';
 import type { Selectable } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
 import type { ApiKeysTable } from '../db/generated/tables.ts';
+import { actorOf } from '../http/actor.ts';
 import { mutate, mutationSchema } from '../http/mutation.ts';
 import { decodeCursor, toPage } from '../http/page-cursor.ts';
 import { notFound } from '../http/problem-error.ts';
+import { needs } from '../http/route-scope.ts';
 import { timestamp, timestampOrNull } from '../http/timestamps.ts';
 import { typedRoutes } from '../http/typed-routes.ts';
-import { actorOf } from './actor.ts';
 import { createApiKey, knownScopes, revokeApiKey } from './api-keys.ts';
-import { needs } from './route-scope.ts';
 
 /** `GET|POST /api-keys`, `DELETE /api-keys/{id}`. */
 export function apiKeyRoutes(db: Database): (api: FastifyInstance) => void {

@@ -3,7 +3,7 @@ import { SCOPES, type Scope } from '@hoodcloud/contracts/http/scopes';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
 import { appendEvent } from '../events/append-event.ts';
-import type { Identity } from './actor.ts';
+import type { Identity } from '../http/actor.ts';
 import { type Authenticator, unauthorized } from './dual-auth-middleware.ts';
 
 const UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/;

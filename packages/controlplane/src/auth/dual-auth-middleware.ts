@@ -1,7 +1,7 @@
 import { includesScope, type Scope } from '@hoodcloud/contracts/http/scopes';
 import type { FastifyRequest } from 'fastify';
+import { type Identity, setIdentity } from '../http/actor.ts';
 import { ProblemError } from '../http/problem-error.ts';
-import { type Identity, setIdentity } from './actor.ts';
 
 /** An authentication method: API keys, or JWTs when an issuer is configured. */
 export interface Authenticator {

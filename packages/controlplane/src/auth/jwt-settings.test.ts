@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { readConfig } from '../config.ts';
+import { readConfig } from '../config/config.ts';
 
 const BASE = { DATABASE_URL: 'postgres://x@y/z', HOODCLOUD_CONFIG_DIR: '.' };
 const JWT = {

@@ -5,9 +5,9 @@ import type { Scope } from '@hoodcloud/contracts/http/scopes';
 import { SignJWT } from 'jose';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ProblemError } from '../http/problem-error.ts';
+import { TestIssuer } from '../testing/auth/test-issuer.ts';
 import { JwksSource } from './jwks-source.ts';
 import { type JwtSettings, jwtAuthenticator } from './jwt.ts';
-import { TestIssuer } from './testing/test-issuer.ts';
 
 const SETTINGS: JwtSettings = {
   issuer: TestIssuer.ISSUER,

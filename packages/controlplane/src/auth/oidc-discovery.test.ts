@@ -26,9 +26,9 @@ const metadata = () => ({
   token_endpoint: `${issuer}/token`,
 });
 
-function discovery(troubles: unknown[] = []): OidcDiscovery {
+function discovery(failedCriteria: unknown[] = []): OidcDiscovery {
   const settings = { issuer, clientId: 'dashboard', scopes: 'openid', resource: null };
-  return new OidcDiscovery(settings, (error) => troubles.push(error));
+  return new OidcDiscovery(settings, (error) => failedCriteria.push(error));
 }
 
 it('caches the metadata for ten minutes across all requests', async () => {
@@ -42,12 +42,12 @@ it('caches the metadata for ten minutes across all requests', async () => {
 });
 
 it('keeps the cached metadata while the provider is down, reports the error and retries soon', async () => {
-  const troubles: unknown[] = [];
-  const provider = discovery(troubles);
+  const failedCriteria: unknown[] = [];
+  const provider = discovery(failedCriteria);
   await provider.signIn(0);
   answer = () => null;
   expect(await provider.signIn(11 * 60_000)).not.toBeNull();
-  await expect.poll(() => troubles.length, { timeout: 30_000 }).toBe(1);
+  await expect.poll(() => failedCriteria.length, { timeout: 30_000 }).toBe(1);
   answer = () => metadata();
   await provider.signIn(12 * 60_000);
   await expect.poll(() => asked, { timeout: 30_000 }).toBe(3);
@@ -58,8 +58,8 @@ it.each([
   ['whose token endpoint has no TLS', () => ({ ...metadata(), token_endpoint: 'http://evil.example/token' })],
   ['that names no endpoint', () => ({ issuer })],
 ])('ignores a response %s and falls back to API keys', async (_, wrong) => {
-  const troubles: unknown[] = [];
+  const failedCriteria: unknown[] = [];
   answer = wrong;
-  expect(await discovery(troubles).signIn(0)).toBeNull();
-  expect(troubles).toHaveLength(1);
+  expect(await discovery(failedCriteria).signIn(0)).toBeNull();
+  expect(failedCriteria).toHaveLength(1);
 });

@@ -1,4 +1,4 @@
-import { idParamsSchema } from '@hoodcloud/contracts/http/common';
+import { idParamsSchema } from '@hoodcloud/contracts/common/fields';
 import {
   createScopeGrantSchema,
   type ScopeGrantView,
@@ -9,12 +9,12 @@ import {
 import type { FastifyInstance } from 'fastify';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
+import { actorOf } from '../http/actor.ts';
 import { mutate, mutationSchema } from '../http/mutation.ts';
 import { decodeCursor, toPage } from '../http/page-cursor.ts';
 import { notFound } from '../http/problem-error.ts';
+import { needs } from '../http/route-scope.ts';
 import { typedRoutes } from '../http/typed-routes.ts';
-import { actorOf } from './actor.ts';
-import { needs } from './route-scope.ts';
 import { grantScope, revokeScope, scopeGrantView } from './scope-grants.ts';
 
 const tags = ['access'];

@@ -1,11 +1,11 @@
 import type { Problem } from '@hoodcloud/contracts/http/problem';
 import type { ScopeGrantView } from '@hoodcloud/contracts/http/scope-grants';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { ApiFixture } from '../http/testing/api-fixture.ts';
+import { TestIssuer } from '../testing/auth/test-issuer.ts';
+import { ApiFixture } from '../testing/http/api-fixture.ts';
 import { JwksSource } from './jwks-source.ts';
 import { jwtAuthenticator } from './jwt.ts';
 import { grantsOf } from './scope-grants.ts';
-import { TestIssuer } from './testing/test-issuer.ts';
 
 let issuer: TestIssuer;
 let api: ApiFixture;

@@ -2,9 +2,9 @@ import type { Problem } from '@hoodcloud/contracts/http/problem';
 import { includesScope, SCOPES, type Scope } from '@hoodcloud/contracts/http/scopes';
 import Fastify from 'fastify';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ApiFixture } from '../http/testing/api-fixture.ts';
+import { demandScopes, needs } from '../http/route-scope.ts';
+import { ApiFixture } from '../testing/http/api-fixture.ts';
 import { createApiKey } from './api-keys.ts';
-import { demandScopes, needs } from './route-scope.ts';
 
 /** The scope of each operation, duplicated on purpose so that changing a route's scope needs a change here too. */
 const NEEDED: Readonly<Record<Scope, readonly string[]>> = {

@@ -2,15 +2,15 @@
 import { scopeSchema } from '@hoodcloud/contracts/http/scopes';
 import { Command } from 'commander';
 import manifest from '../../package.json' with { type: 'json' };
+import { type RoleName, runRole } from '../app/run-role.ts';
 import { createApiKey } from '../auth/api-keys.ts';
 import { grantScope } from '../auth/scope-grants.ts';
-import { type Config, ConfigError, readConfig, readDevConfig } from '../config.ts';
-import { configReference } from '../config-reference.ts';
-import { settingsFrom } from '../config-sources.ts';
-import { configSummary } from '../config-summary.ts';
+import { type Config, ConfigError, readConfig, readDevConfig } from '../config/config.ts';
+import { configReference } from '../config/config-reference.ts';
+import { settingsFrom } from '../config/config-sources.ts';
+import { configSummary } from '../config/config-summary.ts';
 import { type Database, openDatabase, openPool } from '../db/database.ts';
 import { migrate } from '../db/migrate.ts';
-import { type RoleName, runRole } from '../roles/run-role.ts';
 import { processLog } from '../telemetry/process-log.ts';
 import { countOwnProcess } from '../telemetry/process-metrics.ts';
 
@@ -92,7 +92,7 @@ program
       ...(flags.dataDir && { HOODCLOUD_DATA_DIR: flags.dataDir }),
       ...(flags.configDir && { HOODCLOUD_CONFIG_DIR: flags.configDir }),
     });
-    const { runDev } = await import('../roles/dev-role.ts');
+    const { runDev } = await import('../app/dev-role.ts');
     await runDev(dev, stopSignal());
   });
 

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { DomainError } from '@hoodcloud/domain/errors';
+import { DomainError } from '@hoodcloud/domain/state/errors';
 
 export interface TemplateRequest {
   /** Shown in errors. */

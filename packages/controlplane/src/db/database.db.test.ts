@@ -10,12 +10,12 @@ beforeAll(async () => {
 afterAll(() => database.dispose());
 
 it('a connection that is cut between two queries of a transaction fails the transaction, not the process', async () => {
-  const told: Error[] = [];
-  const db = openDatabase(openPool(database.url, { max: 1, onIdleError: (error) => void told.push(error) }));
+  const reported: Error[] = [];
+  const db = openDatabase(openPool(database.url, { max: 1, onIdleError: (error) => void reported.push(error) }));
   const cut = db.transaction().execute(async (tx) => {
     const { rows } = await sql<{ pid: number }>`select pg_backend_pid() as pid`.execute(tx);
     await sql`select pg_terminate_backend(${rows[0]?.pid})`.execute(database.db);
-    await vi.waitFor(() => expect(told.length).toBeGreaterThan(0), { timeout: 30_000 });
+    await vi.waitFor(() => expect(reported.length).toBeGreaterThan(0), { timeout: 30_000 });
     await sql`select 1`.execute(tx);
   });
   await expect(cut).rejects.toThrow();

@@ -1,7 +1,7 @@
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
 import { sql } from 'kysely';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { wakeRollout } from '../engine/engine-outbox.ts';
+import { wakeRollout } from '../temporal/temporal-outbox.ts';
 import { deliverBatch, type Outbox, retryDelayMs } from './outbox.ts';
 
 interface Row {

@@ -1,18 +1,18 @@
 import { readFile } from 'node:fs/promises';
+import { ACTIVATION_MODES, STAGE_GOALS, STAGE_STATES } from '@hoodcloud/domain/fork/staging';
 import {
   AGENT_OPERATIONS,
   COMMAND_STATUSES,
   OPERATION_OUTCOMES,
   STAGING_OPERATIONS,
-} from '@hoodcloud/domain/agent-operation';
-import { APPLICATION_HEALTHS, NODE_STATES, SYNC_STATUSES } from '@hoodcloud/domain/node-state';
-import { NODE_UPGRADE_STATUSES } from '@hoodcloud/domain/node-upgrade-status';
-import { ROLLOUT_CONTROLS } from '@hoodcloud/domain/rollout-control';
-import { ROLLOUT_GROUP_STATUSES } from '@hoodcloud/domain/rollout-group-status';
-import { ROLLOUT_DIRECTIONS, ROLLOUT_STATUSES } from '@hoodcloud/domain/rollout-status';
-import { MIGRATION_TYPES, ROLLOUT_STRATEGIES } from '@hoodcloud/domain/rollout-strategy-name';
-import { ACTIVATION_MODES, STAGE_GOALS, STAGE_STATES } from '@hoodcloud/domain/staging';
-import { UPGRADE_PHASES } from '@hoodcloud/domain/upgrade-phase';
+} from '@hoodcloud/domain/state/agent-operation';
+import { APPLICATION_HEALTHS, NODE_STATES, SYNC_STATUSES } from '@hoodcloud/domain/state/node-state';
+import { NODE_UPGRADE_STATUSES } from '@hoodcloud/domain/state/node-upgrade-status';
+import { ROLLOUT_CONTROLS } from '@hoodcloud/domain/state/rollout-control';
+import { ROLLOUT_GROUP_STATUSES } from '@hoodcloud/domain/state/rollout-group-status';
+import { ROLLOUT_DIRECTIONS, ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
+import { MIGRATION_TYPES, ROLLOUT_STRATEGIES } from '@hoodcloud/domain/state/rollout-strategy-name';
+import { UPGRADE_PHASES } from '@hoodcloud/domain/state/upgrade-phase';
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { migrate } from './migrate.ts';

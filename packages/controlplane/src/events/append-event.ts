@@ -1,6 +1,6 @@
+import type { EventKind, SubjectType } from '@hoodcloud/contracts/common/event-kinds';
 import type { EventData } from '@hoodcloud/contracts/events/event-data';
-import type { EventKind, SubjectType } from '@hoodcloud/contracts/events/event-kinds';
-import { type Reason, type ReasonSeverity, severityOf } from '@hoodcloud/domain/reasons';
+import { type Reason, type ReasonSeverity, severityOf } from '@hoodcloud/domain/reasons/reasons';
 import type { Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
 

@@ -1,10 +1,10 @@
-import type { Page } from '@hoodcloud/contracts/http/common';
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { EventView } from '@hoodcloud/contracts/http/events';
 import { insertGroup } from '@hoodcloud/testkit/group-rows';
 import { insertNode, insertRollout } from '@hoodcloud/testkit/rows';
 import { sql } from 'kysely';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ApiFixture } from '../http/testing/api-fixture.ts';
+import { ApiFixture } from '../testing/http/api-fixture.ts';
 import { appendEvent } from './append-event.ts';
 import { publishEvents } from './event-relay.ts';
 

@@ -132,7 +132,7 @@ interface FeedTidings {
 /** The state of the feed while it has followers. */
 export class OpenFeed {
   readonly #db: Database;
-  readonly #tell: FeedTidings;
+  readonly #report: FeedTidings;
   readonly #recent: PublishedEvent[] = [];
   /** Every event after this sequence number is in memory. */
   #from: number;
@@ -143,15 +143,15 @@ export class OpenFeed {
   #again = false;
   #closed = false;
 
-  private constructor(db: Database, newest: number, tell: FeedTidings) {
+  private constructor(db: Database, newest: number, report: FeedTidings) {
     this.#db = db;
     this.#from = newest;
     this.#newest = newest;
-    this.#tell = tell;
+    this.#report = report;
   }
 
-  static async open({ db, notifications }: FeedParts, tell: FeedTidings): Promise<OpenFeed> {
-    const feed = new OpenFeed(db, await newestSeq(db), tell);
+  static async open({ db, notifications }: FeedParts, report: FeedTidings): Promise<OpenFeed> {
+    const feed = new OpenFeed(db, await newestSeq(db), report);
     feed.#stopListening = await notifications.listen(EVENTS_PUBLISHED, () => feed.#look());
     feed.#poll = setInterval(() => feed.#look(), POLL_MS);
     feed.#look(); // catch events published before LISTEN took effect
@@ -189,7 +189,7 @@ export class OpenFeed {
     this.#reading = true;
     this.#read()
       .catch((error: unknown) => {
-        if (!this.#closed) this.#tell.failed(error);
+        if (!this.#closed) this.#report.failed(error);
       })
       .finally(() => {
         this.#reading = false;
@@ -205,7 +205,7 @@ export class OpenFeed {
       this.#newest = events.at(-1)?.view.seq ?? this.#newest;
       this.#forget();
       if (events.length === BATCH) this.#again = true;
-      this.#tell.news();
+      this.#report.news();
     }
   }
 

@@ -1,5 +1,5 @@
-import type { EventKind } from '@hoodcloud/contracts/events/event-kinds';
-import type { Page } from '@hoodcloud/contracts/http/common';
+import type { EventKind } from '@hoodcloud/contracts/common/event-kinds';
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { AuditQuery, EventPage, EventView } from '@hoodcloud/contracts/http/events';
 import { sql } from 'kysely';
 import { containsText } from '../db/contains-text.ts';

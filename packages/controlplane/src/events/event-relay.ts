@@ -1,6 +1,6 @@
 import { sql } from 'kysely';
 import type { Database } from '../db/database.ts';
-import type { Reconciler } from '../feature.ts';
+import type { Reconciler } from '../feature/feature.ts';
 
 /** The channel that is notified when events are published. */
 export const EVENTS_PUBLISHED = 'events_published';

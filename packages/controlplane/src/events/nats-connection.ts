@@ -14,7 +14,7 @@ import {
   type NatsConnection,
   nanos,
 } from '@nats-io/transport-node';
-import type { NatsSettings } from '../config.ts';
+import type { NatsSettings } from './nats-settings.ts';
 
 const CONNECT_MS = 5000;
 const STREAM_NOT_FOUND = 10_059;

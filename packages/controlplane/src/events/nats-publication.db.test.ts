@@ -7,11 +7,11 @@ import { connect } from '@nats-io/transport-node';
 import { it as always, beforeEach, expect } from 'vitest';
 import { natsProgram } from '../dev/nats-server.ts';
 import { degradations } from '../telemetry/degradations.ts';
+import { progressEvent } from '../testing/events/progress-event.ts';
 import { appendEvent } from './append-event.ts';
 import { publishEvents } from './event-relay.ts';
 import { natsPublication } from './nats-publication.ts';
 import { NatsPublisher } from './nats-publisher.ts';
-import { progressEvent } from './testing/progress-event.ts';
 
 const SETTINGS = { stream: 'TEST', credentialsFile: null, authorityFile: null };
 

@@ -1,6 +1,6 @@
 import { Gauge } from 'prom-client';
 import type { Database } from '../db/database.ts';
-import type { Reconciler } from '../feature.ts';
+import type { Reconciler } from '../feature/feature.ts';
 import { setDegradation } from '../telemetry/degradations.ts';
 import { metrics } from '../telemetry/registry.ts';
 import { countWaiting, moveCursor, readCursor } from './event-cursor.ts';
@@ -40,7 +40,7 @@ export function natsPublication(db: Database, publisher: Pick<NatsPublisher, 'co
         if (did < BATCH) waiting.set(0);
         return did;
       } catch (error) {
-        await tell(db, error);
+        await report(db, error);
         throw error;
       }
     },
@@ -63,7 +63,7 @@ async function publishBatch(db: Database, publisher: Pick<NatsPublisher, 'connec
   return items.length;
 }
 
-async function tell(db: Database, error: unknown): Promise<void> {
+async function report(db: Database, error: unknown): Promise<void> {
   const left = await countWaiting(db, await readCursor(db, CONSUMER));
   connected.set(0);
   waiting.set(left);

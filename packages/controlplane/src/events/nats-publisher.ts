@@ -1,8 +1,8 @@
 import { eventMessage, messageIdOf } from '@hoodcloud/contracts/events/event-message';
 import { subjectOf } from '@hoodcloud/contracts/events/event-subjects';
 import type { EventView } from '@hoodcloud/contracts/http/events';
-import type { NatsSettings } from '../config.ts';
 import { linkToNats, type NatsLink } from './nats-connection.ts';
+import type { NatsSettings } from './nats-settings.ts';
 
 const ACKNOWLEDGE_MS = 5000;
 

@@ -2,7 +2,7 @@ import type { EventPage } from '@hoodcloud/contracts/http/events';
 import type { Problem } from '@hoodcloud/contracts/http/problem';
 import { insertRollout } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { ApiFixture } from '../http/testing/api-fixture.ts';
+import { ApiFixture } from '../testing/http/api-fixture.ts';
 import { moveCursor } from './event-cursor.ts';
 import { PRUNED_EVENTS } from './pruned-events.ts';
 

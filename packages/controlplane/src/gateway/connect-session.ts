@@ -5,16 +5,16 @@ import {
   type Hello,
   WelcomeSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
-import type { KnownChain } from '../health/chain-judges.ts';
-import { AgentStream, type GrpcStream, QUARANTINED, SUPERSEDED, sendGoAway } from './agent-stream.ts';
-import { type AuthenticatedNode, revokedSentence } from './authenticate-agent.ts';
-import { recordResult } from './command-result.ts';
-import { acknowledgeCommand } from './command-store.ts';
-import { BadMessageError, NotAuthenticatedError } from './gateway-error.ts';
-import { connectedAgents, countResult } from './gateway-metrics.ts';
+import { recordResult } from '../commands/command-result.ts';
+import { acknowledgeCommand } from '../commands/command-store.ts';
+import { BadMessageError, NotAuthenticatedError } from '../commands/gateway-error.ts';
+import type { KnownChain } from '../health/chain-evaluators.ts';
 import type { GatewayParts } from './gateway-parts.ts';
-import { ChecksumWatch } from './heartbeat-buffer.ts';
-import { checkCommandId, checkComponents } from './message-checks.ts';
+import { connectedAgents, countResult } from './messages/gateway-metrics.ts';
+import { ChecksumWatch } from './messages/heartbeat-buffer.ts';
+import { checkCommandId, checkComponents } from './messages/message-checks.ts';
+import { AgentStream, type GrpcStream, QUARANTINED, SUPERSEDED, sendGoAway } from './sessions/agent-stream.ts';
+import { type AuthenticatedNode, revokedMessage } from './sessions/authenticate-agent.ts';
 
 /** One agent's session on this gateway, from its hello until its stream closes. */
 export class ConnectSession {
@@ -42,7 +42,7 @@ export class ConnectSession {
     hello: Hello,
   ): Promise<ConnectSession | null> {
     const opened = await parts.sessions.open({ node, hello });
-    if (opened === 'credential_revoked') throw new NotAuthenticatedError(revokedSentence(node.nodeName));
+    if (opened === 'credential_revoked') throw new NotAuthenticatedError(revokedMessage(node.nodeName));
     if (opened === 'quarantined') {
       sendGoAway(call, QUARANTINED, parts.fleet.reconnectWindowMs());
       return null;
@@ -118,8 +118,8 @@ export class ConnectSession {
 
   /** The welcome is sent again when the chain's profile changes, so that the agent reports the metrics it now reads. */
   async #sayWhatIsWanted(components: readonly ComponentReport[]): Promise<void> {
-    const { judges, fleet, heartbeatIntervalMs } = this.#parts;
-    const chain = await judges.of(this.#node.chainProfileId);
+    const { evaluators, fleet, heartbeatIntervalMs } = this.#parts;
+    const chain = await evaluators.of(this.#node.chainProfileId);
     if (chain === this.#welcomedWith) return;
     this.#welcomedWith = chain;
     this.#stream.welcome(
@@ -129,7 +129,7 @@ export class ConnectSession {
         reconnectWindowMs: fleet.reconnectWindowMs(),
         metricsWanted: components.map(({ binaryName }) => ({
           binaryName,
-          metricNames: [...(chain?.judge.metricNames ?? [])],
+          metricNames: [...(chain?.evaluate.metricNames ?? [])],
           heightMetric: chain?.health.height_metric ?? '',
           probeTimeoutMs: Math.ceil((chain?.health.probe_timeout_seconds ?? 0) * 1000),
         })),

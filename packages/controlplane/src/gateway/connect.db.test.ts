@@ -2,10 +2,10 @@ import { randomUUID } from 'node:crypto';
 import { status } from '@grpc/grpc-js';
 import { GoAway_Reason, RuntimeType } from '@hoodcloud/contracts/wire/agent-v1';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { eventually } from '../testing/gateway/eventually.ts';
+import { GatewayFixture } from '../testing/gateway/gateway-fixture.ts';
+import { componentReport, WireAgent } from '../testing/gateway/wire-agent.ts';
 import type { Gateway } from './gateway.ts';
-import { eventually } from './testing/eventually.ts';
-import { GatewayFixture } from './testing/gateway-fixture.ts';
-import { componentReport, WireAgent } from './testing/wire-agent.ts';
 
 let fixture: GatewayFixture;
 let gateway: Gateway;

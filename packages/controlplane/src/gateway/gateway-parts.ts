@@ -1,19 +1,19 @@
 import type { Database } from '../db/database.ts';
-import type { Logger } from '../feature.ts';
-import type { ChainJudges } from '../health/chain-judges.ts';
-import type { CommandDelivery } from './command-delivery.ts';
-import type { ProgressBuffer } from './command-progress.ts';
-import type { FleetSize } from './fleet-size.ts';
-import type { ChecksumSeen, HeartbeatBuffer } from './heartbeat-buffer.ts';
-import type { SessionBatches } from './session-batches.ts';
-import type { StreamRegistry } from './stream-registry.ts';
+import type { Logger } from '../feature/feature.ts';
+import type { ChainEvaluators } from '../health/chain-evaluators.ts';
+import type { CommandDelivery } from './messages/command-delivery.ts';
+import type { ProgressBuffer } from './messages/command-progress.ts';
+import type { ChecksumSeen, HeartbeatBuffer } from './messages/heartbeat-buffer.ts';
+import type { FleetSize } from './sessions/fleet-size.ts';
+import type { SessionBatches } from './sessions/session-batches.ts';
+import type { StreamRegistry } from './sessions/stream-registry.ts';
 
 /** What the sessions of one gateway share. */
 export interface GatewayParts {
   readonly gatewayId: string;
   readonly db: Database;
   readonly log: Logger;
-  readonly judges: ChainJudges;
+  readonly evaluators: ChainEvaluators;
   readonly sessions: SessionBatches;
   readonly streams: StreamRegistry;
   readonly delivery: CommandDelivery;

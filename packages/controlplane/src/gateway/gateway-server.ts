@@ -19,13 +19,13 @@ import {
   JoinResponseSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { MAX_MESSAGE_BYTES } from '@hoodcloud/contracts/wire/message-limits';
+import { GatewayError } from '../commands/gateway-error.ts';
 import { hostAndPort } from '../telemetry/status-server.ts';
-import { joinAgent } from './agent-join.ts';
 import { serveConnect } from './connect-handler.ts';
-import { GatewayError } from './gateway-error.ts';
 import type { GatewayParts } from './gateway-parts.ts';
-import { checkJoin } from './message-checks.ts';
+import { checkJoin } from './messages/message-checks.ts';
 import { ServerCertificates } from './server-certificates.ts';
+import { joinAgent } from './sessions/agent-join.ts';
 import { TokenBucket } from './token-bucket.ts';
 
 /** Keys as PEM text. */

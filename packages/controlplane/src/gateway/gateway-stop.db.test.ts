@@ -3,8 +3,8 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { GoAway_Reason } from '@hoodcloud/contracts/wire/agent-v1';
 import { until } from '@hoodcloud/testkit/until';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { GatewayFixture } from './testing/gateway-fixture.ts';
-import { WireAgent } from './testing/wire-agent.ts';
+import { GatewayFixture } from '../testing/gateway/gateway-fixture.ts';
+import { WireAgent } from '../testing/gateway/wire-agent.ts';
 
 /** A proxy between an agent and its gateway. Freezing it simulates a hung host whose TCP connection stays open. */
 class FrozenWay {

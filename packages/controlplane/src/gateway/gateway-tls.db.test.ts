@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { credentials, status } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { type Identity, TestAuthority } from '../testing/gateway/certificates.ts';
+import { GatewayFixture } from '../testing/gateway/gateway-fixture.ts';
+import { WireAgent } from '../testing/gateway/wire-agent.ts';
 import type { Gateway } from './gateway.ts';
-import { type Identity, TestAuthority } from './testing/certificates.ts';
-import { GatewayFixture } from './testing/gateway-fixture.ts';
-import { WireAgent } from './testing/wire-agent.ts';
 import { readTlsFiles, watchTlsFiles } from './tls-files.ts';
 
 let fixture: GatewayFixture;

@@ -2,20 +2,20 @@ import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import type { Database } from '../db/database.ts';
 import type { Notifications } from '../db/notifications.ts';
-import type { Logger } from '../feature.ts';
+import type { Logger } from '../feature/feature.ts';
+import { ChainEvaluators } from '../health/chain-evaluators.ts';
 import type { ChainHealthSource } from '../health/chain-health.ts';
-import { ChainJudges } from '../health/chain-judges.ts';
-import { endSessionsOfGateway, SESSION_CHANNEL, type StreamsMustEnd } from './agent-session-store.ts';
-import { CREDENTIAL_REVOKED, type Departure, QUARANTINED, SHUTTING_DOWN, SUPERSEDED } from './agent-stream.ts';
-import { CommandDelivery } from './command-delivery.ts';
-import { ProgressBuffer } from './command-progress.ts';
-import { FleetSize } from './fleet-size.ts';
+import { endSessionsOfGateway, SESSION_CHANNEL, type StreamsMustEnd } from '../nodes/agent-session-store.ts';
 import type { GatewayParts } from './gateway-parts.ts';
-import { PRESENCE_INTERVAL_MS, renewPresence } from './gateway-presence.ts';
 import { GatewayServer, type GatewayTls } from './gateway-server.ts';
-import { type ChecksumSeen, HeartbeatBuffer } from './heartbeat-buffer.ts';
-import { sessionBatches } from './session-batches.ts';
-import { StreamRegistry } from './stream-registry.ts';
+import { CommandDelivery } from './messages/command-delivery.ts';
+import { ProgressBuffer } from './messages/command-progress.ts';
+import { type ChecksumSeen, HeartbeatBuffer } from './messages/heartbeat-buffer.ts';
+import { CREDENTIAL_REVOKED, type Departure, QUARANTINED, SHUTTING_DOWN, SUPERSEDED } from './sessions/agent-stream.ts';
+import { FleetSize } from './sessions/fleet-size.ts';
+import { PRESENCE_INTERVAL_MS, renewPresence } from './sessions/gateway-presence.ts';
+import { sessionBatches } from './sessions/session-batches.ts';
+import { StreamRegistry } from './sessions/stream-registry.ts';
 
 export interface GatewayOptions {
   readonly db: Database;
@@ -102,13 +102,13 @@ function assemble(options: GatewayOptions): GatewayParts {
   const { db, log } = options;
   const gatewayId = `${hostname()}-${process.pid}-${randomBytes(4).toString('hex')}`;
   const streams = new StreamRegistry();
-  const judges = new ChainJudges(options.chainHealth, log);
+  const evaluators = new ChainEvaluators(options.chainHealth, log);
   const fleet = new FleetSize(db, log);
   return {
     gatewayId,
     db,
     log,
-    judges,
+    evaluators,
     streams,
     fleet,
     sessions: sessionBatches(db, gatewayId),
@@ -123,7 +123,7 @@ function assemble(options: GatewayOptions): GatewayParts {
     heartbeats: new HeartbeatBuffer({
       db,
       log,
-      judges,
+      evaluators,
       onClosedSession: (nodeId, sessionId) =>
         streams.ofSession(nodeId, sessionId)?.goAway(SUPERSEDED, fleet.reconnectWindowMs()),
     }),

@@ -3,12 +3,12 @@ import { type ComponentReportSchema, GoAway_Reason } from '@hoodcloud/contracts/
 import { checksumOf } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { Notifications } from '../db/notifications.ts';
-import { PROOF_READINGS } from '../health/heartbeat-ingest.ts';
-import { chainHealth } from '../health/testing/health-fixture.ts';
+import { READINGS_CHANNEL } from '../health/heartbeat-ingest.ts';
+import { eventually } from '../testing/gateway/eventually.ts';
+import { GatewayFixture } from '../testing/gateway/gateway-fixture.ts';
+import { componentReport, type WireAgent } from '../testing/gateway/wire-agent.ts';
+import { chainHealth } from '../testing/health/health-fixture.ts';
 import type { Gateway } from './gateway.ts';
-import { eventually } from './testing/eventually.ts';
-import { GatewayFixture } from './testing/gateway-fixture.ts';
-import { componentReport, type WireAgent } from './testing/wire-agent.ts';
 
 let fixture: GatewayFixture;
 let gateway: Gateway;
@@ -56,7 +56,7 @@ describe('a heartbeat', () => {
   it('wakes health checks only if its node is in maintenance', async () => {
     const heard: string[] = [];
     const news = await Notifications.open(fixture.database.url, () => undefined);
-    await news.listen(PROOF_READINGS, () => void heard.push('news'));
+    await news.listen(READINGS_CHANNEL, () => void heard.push('news'));
     const well = await connectedNode('proofs');
     well.agent.heartbeat(componentReport({}));
     await stored(well.nodeId, 1);
@@ -268,12 +268,12 @@ it('a heartbeat that the database rejects is dropped, so that it does not block 
   const { nodeId, credential } = await fixture.joinedNode();
   const agent = await fixture.agent(own.address, credential);
   agent.heartbeat(componentReport({ binaryName: 'refused' }));
-  const told = await eventually(() => {
+  const reported = await eventually(() => {
     const line = fixture.log.lines.find(({ fields }) => 'err' in fields && /check constraint/.test(String(fields.err)));
     expect(line).toBeDefined();
     return line;
   });
-  expect(told?.level).toBe('error');
+  expect(reported?.level).toBe('error');
   agent.heartbeat();
   await stored(nodeId, 1);
 });

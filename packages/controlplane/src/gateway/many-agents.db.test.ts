@@ -1,8 +1,8 @@
 import { GoAway_Reason } from '@hoodcloud/contracts/wire/agent-v1';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { eventually } from './testing/eventually.ts';
-import { GatewayFixture } from './testing/gateway-fixture.ts';
-import { WireAgent } from './testing/wire-agent.ts';
+import { eventually } from '../testing/gateway/eventually.ts';
+import { GatewayFixture } from '../testing/gateway/gateway-fixture.ts';
+import { WireAgent } from '../testing/gateway/wire-agent.ts';
 
 const AGENTS = 200;
 

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
-import type { Logger } from '../feature.ts';
+import type { Logger } from '../feature/feature.ts';
 import type { GatewayTls } from './gateway-server.ts';
 
 /** Where PEM files are. */
@@ -26,7 +26,7 @@ export async function readTlsFiles({ key, certificate, clientAuthority }: TlsFil
   return read;
 }
 
-const LOOK_EVERY_MS = 10_000;
+const POLL_EVERY_MS = 10_000;
 
 /**
  * Reloads the files every ten seconds, so that certificates rotate without a restart or a dropped stream. An unusable
@@ -55,7 +55,7 @@ export function watchTlsFiles(
       complained = message;
     }
   };
-  const timer = setInterval(() => void look(), parts.everyMs ?? LOOK_EVERY_MS);
+  const timer = setInterval(() => void look(), parts.everyMs ?? POLL_EVERY_MS);
   timer.unref();
   return () => clearInterval(timer);
 }

@@ -1,6 +1,6 @@
 import { sql } from 'kysely';
-import { wakeRollout } from '../engine/engine-outbox.ts';
-import type { Reconciler, Services } from '../feature.ts';
+import type { Reconciler, Services } from '../feature/feature.ts';
+import { wakeRollout } from '../temporal/temporal-outbox.ts';
 
 /** Lets the next batch start once a node that passed while it was still syncing reports that it is synced. */
 export function catchUpWatch({ db }: Services): Reconciler {

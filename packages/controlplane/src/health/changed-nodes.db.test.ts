@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { HealthFixture } from '../testing/health/health-fixture.ts';
 import { ChangedNodes } from './changed-nodes.ts';
-import { HealthFixture } from './testing/health-fixture.ts';
 
 let fixture: HealthFixture;
 beforeAll(async () => {

@@ -1,4 +1,4 @@
-import type { ApplicationHealth, NodeState, SyncStatus } from '@hoodcloud/domain/node-state';
+import type { ApplicationHealth, NodeState, SyncStatus } from '@hoodcloud/domain/state/node-state';
 import { sql } from 'kysely';
 import type { Database } from '../db/database.ts';
 import { OFFLINE_AFTER_MS } from '../nodes/liveness.ts';

@@ -1,8 +1,8 @@
 import { DRIFT_TEXTS, driftOf } from '@hoodcloud/domain/health/version-drift';
-import { reason, sentenceOf } from '@hoodcloud/domain/reasons';
+import { messageOf, reason } from '@hoodcloud/domain/reasons/reasons';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import type { Reconciler, Services } from '../feature.ts';
+import type { Reconciler, Services } from '../feature/feature.ts';
 import { resolveIncidentOf } from '../incidents/incident-service.ts';
 import { type NewIncident, openIncident } from '../incidents/open-incident.ts';
 
@@ -110,7 +110,7 @@ function duplicateIncident({ nodeId, node, binary, otherInstances }: Suspect): N
       nodeId,
       rolloutId: null,
       dedupeKey: `duplicate_instance:${nodeId}:${binary}`,
-      summary: `${node} (${binary}): ${sentenceOf(why)} Stop one of them now: a validator that runs twice can double sign.`,
+      summary: `${node} (${binary}): ${messageOf(why)} Stop one of them now: a validator that runs twice can double sign.`,
       reason: why,
       actor: ACTOR,
     },
@@ -129,7 +129,7 @@ function driftIncident(suspect: Suspect): NewIncident[] {
       nodeId,
       rolloutId: null,
       dedupeKey: `version_drift:${nodeId}:${binary}:${kind}:${kind === 'file_differs' ? installed : (running ?? installed)}`,
-      summary: `${sentenceOf(why)} Find out what changed it, then roll the version out again or resolve this incident to accept it.`,
+      summary: `${messageOf(why)} Find out what changed it, then roll the version out again or resolve this incident to accept it.`,
       reason: why,
       actor: ACTOR,
       details: { rolled_out_checksum: rolledOut, running_checksum: running, installed_checksum: installed },

@@ -1,7 +1,7 @@
 import { ArtifactKind, type ComponentReport, RuntimeType } from '@hoodcloud/contracts/wire/agent-v1';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { storableJson, storableText } from '../gateway/storable-json.ts';
+import { storableJson, storableText } from '../db/storable-json.ts';
 
 const MAX_INT4 = 2_147_483_647;
 

@@ -3,11 +3,11 @@ import { ComponentReportSchema, RuntimeType } from '@hoodcloud/contracts/wire/ag
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { resolveIncident } from '../incidents/incident-service.ts';
 import { findNode } from '../nodes/node-read-model.ts';
-import { ChainJudges } from './chain-judges.ts';
+import { chainHealth, HealthFixture, NEW, OLD } from '../testing/health/health-fixture.ts';
+import { ChainEvaluators } from './chain-evaluators.ts';
 import { componentIncidents } from './component-incidents.ts';
 import { heartbeatEvaluator } from './heartbeat-evaluator.ts';
 import { storeHeartbeats } from './heartbeat-ingest.ts';
-import { chainHealth, HealthFixture, NEW, OLD } from './testing/health-fixture.ts';
 
 let fixture: HealthFixture;
 beforeAll(async () => {
@@ -18,7 +18,7 @@ afterAll(() => fixture.dispose());
 /** A node on which a rollout left NEW. Each report is followed by the loops, whose clock moves 11 s each time. */
 async function watchedNode() {
   const { db, services } = fixture;
-  const judges = new ChainJudges(async () => chainHealth(), services.log);
+  const evaluators = new ChainEvaluators(async () => chainHealth(), services.log);
   const node = await fixture.node({ state: 'healthy' });
   const state = { node_id: node.nodeId, binary_name: 'cometbft', rolled_out_checksum: NEW };
   await db
@@ -26,7 +26,7 @@ async function watchedNode() {
     .values(state)
     .onConflict((conflict) => conflict.columns(['node_id', 'binary_name']).doUpdateSet(state))
     .execute();
-  const [evaluator, watch] = [heartbeatEvaluator(services, judges), componentIncidents(services)];
+  const [evaluator, watch] = [heartbeatEvaluator(services, evaluators), componentIncidents(services)];
   let ticks = 0;
   const report = async (over = {}) => {
     const metrics = [
@@ -40,7 +40,7 @@ async function watchedNode() {
       ...running,
       ...over,
     });
-    await storeHeartbeats(db, judges, [{ ...node, clockSkewMs: 0, components: [component] }]);
+    await storeHeartbeats(db, evaluators, [{ ...node, clockSkewMs: 0, components: [component] }]);
     await evaluator.run(new Date());
     await watch.run(new Date(Date.now() + 11_000 * ticks++));
     return findNode(db, node.nodeId);

@@ -1,12 +1,12 @@
-import type { HealthInput } from '@hoodcloud/domain/health-input';
-import type { HealthVerdict } from '@hoodcloud/domain/health-verdict';
-import { type Reason, reason, sentenceOf } from '@hoodcloud/domain/reasons';
+import type { HealthInput } from '@hoodcloud/domain/health/health-input';
+import type { HealthVerdict } from '@hoodcloud/domain/health/health-verdict';
+import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
-import { completeActivity, wakeRollout } from '../engine/engine-outbox.ts';
 import { resolveIncidentOf } from '../incidents/incident-service.ts';
 import { openIncident } from '../incidents/open-incident.ts';
+import { completeActivity, wakeRollout } from '../temporal/temporal-outbox.ts';
 import type { OpenValidation } from './open-validations.ts';
 
 const ACTOR = 'system:health-validation';
@@ -44,7 +44,7 @@ export async function endValidation(
       await openStalled(tx, validation, reasons, 'runs the new version but did not pass its health check in time');
     }
     if (verdict.kind === 'healthy' && validation.stalledAt !== null) {
-      await resolveIncidentOf(tx, incidentKey(validation), { actor: ACTOR, reason: sentenceOf(verdict.reason) });
+      await resolveIncidentOf(tx, incidentKey(validation), { actor: ACTOR, reason: messageOf(verdict.reason) });
     }
     await completeActivity(tx, validation.workflowId, validation.id);
     return true;
@@ -85,7 +85,7 @@ async function openStalled(
   what: string,
   whatToDo = '',
 ): Promise<void> {
-  const why = reasons.map(sentenceOf).join(' ');
+  const why = reasons.map(messageOf).join(' ');
   await openIncident(tx, {
     category: 'upgrade_stalled',
     severity: 'warning',

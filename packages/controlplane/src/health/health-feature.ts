@@ -1,19 +1,19 @@
-import type { Feature, Services } from '../feature.ts';
+import type { Feature, Services } from '../feature/feature.ts';
 import { catchUpWatch } from './catch-up.ts';
+import { ChainEvaluators } from './chain-evaluators.ts';
 import type { ChainHealthSource } from './chain-health.ts';
-import { ChainJudges } from './chain-judges.ts';
 import { componentIncidents } from './component-incidents.ts';
 import { healthValidation } from './health-validation.ts';
 import { heartbeatEvaluator } from './heartbeat-evaluator.ts';
 
 /** Derives node states and health check results from heartbeats. */
 export function healthFeature(services: Services, chainHealth: ChainHealthSource): Feature {
-  const judges = new ChainJudges(chainHealth, services.log);
+  const evaluators = new ChainEvaluators(chainHealth, services.log);
   return {
     name: 'health',
     reconcilers: [
-      healthValidation(services, judges),
-      heartbeatEvaluator(services, judges),
+      healthValidation(services, evaluators),
+      heartbeatEvaluator(services, evaluators),
       catchUpWatch(services),
       componentIncidents(services),
     ],

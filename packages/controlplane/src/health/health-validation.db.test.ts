@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
-import type { Reconciler } from '../feature.ts';
+import type { Reconciler } from '../feature/feature.ts';
+import { chainHealth, HealthFixture, OLD } from '../testing/health/health-fixture.ts';
+import { ChainEvaluators } from './chain-evaluators.ts';
 import type { ChainHealth } from './chain-health.ts';
-import { ChainJudges } from './chain-judges.ts';
 import { healthValidation } from './health-validation.ts';
-import { chainHealth, HealthFixture, OLD } from './testing/health-fixture.ts';
 
 let fixture: HealthFixture;
 let validator: Reconciler;
@@ -19,7 +19,7 @@ beforeEach(async () => {
 afterAll(() => fixture.dispose());
 
 function validatorFor(health: ChainHealth | null): Reconciler {
-  return healthValidation(fixture.services, new ChainJudges(() => Promise.resolve(health), fixture.services.log));
+  return healthValidation(fixture.services, new ChainEvaluators(() => Promise.resolve(health), fixture.services.log));
 }
 
 async function upgradedNode() {
@@ -71,8 +71,8 @@ it('finishes a validation once when two instances evaluate it at the same moment
       arrived.push(resolve);
       if (arrived.length === 3) for (const goOn of arrived) goOn();
     });
-  const judges = () => new ChainJudges(() => meet().then(() => chainHealth()), fixture.services.log);
-  const runs = [1, 2, 3].map(() => healthValidation(fixture.services, judges()));
+  const evaluators = () => new ChainEvaluators(() => meet().then(() => chainHealth()), fixture.services.log);
+  const runs = [1, 2, 3].map(() => healthValidation(fixture.services, evaluators()));
   const ended = await Promise.all(runs.map((one) => one.run(fixture.at(31))));
   expect(ended.reduce((sum, one) => sum + one, 0)).toBe(1);
   expect(await messagesTo(id)).toHaveLength(1);

@@ -1,16 +1,16 @@
-import { answerToStall } from '@hoodcloud/domain/health/stalled-answer';
-import type { HealthInput, PeerHeights } from '@hoodcloud/domain/health-input';
-import { type HealthVerdict, judgeHealth } from '@hoodcloud/domain/health-verdict';
-import { type Reason, sentenceOf } from '@hoodcloud/domain/reasons';
+import type { HealthInput, PeerHeights } from '@hoodcloud/domain/health/health-input';
+import { evaluateHealth, type HealthVerdict } from '@hoodcloud/domain/health/health-verdict';
+import { messageOf, type Reason } from '@hoodcloud/domain/reasons/reasons';
+import { answerToStall } from '@hoodcloud/domain/rollout/decide/stalled-answer';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
-import type { Reconciler, Services } from '../feature.ts';
-import { storableJson } from '../gateway/storable-json.ts';
+import { storableJson } from '../db/storable-json.ts';
+import type { Reconciler, Services } from '../feature/feature.ts';
 import { silenceCountsFrom } from '../nodes/liveness.ts';
-import { loadControls } from '../rollouts/load-rollout-snapshot.ts';
-import type { ChainJudges } from './chain-judges.ts';
+import { loadControls } from '../rollouts/snapshot/load-rollout-snapshot.ts';
+import type { ChainEvaluators } from './chain-evaluators.ts';
 import { endValidation, markStalled } from './end-validation.ts';
-import { PROOF_READINGS } from './heartbeat-ingest.ts';
+import { READINGS_CHANNEL } from './heartbeat-ingest.ts';
 import { type OpenValidation, openValidations } from './open-validations.ts';
 import { loadPeerHeights } from './peer-heights.ts';
 import { recordBaselines } from './record-baselines.ts';
@@ -26,7 +26,7 @@ const REST_TO_WORK = 4;
  * Evaluates every open health check on each run and completes the waiting activities, so that losing a worker does not
  * fail a healthy node. While a check is open, its row records what is still missing.
  */
-export function healthValidation({ db, log }: Services, judges: ChainJudges): Reconciler {
+export function healthValidation({ db, log }: Services, evaluators: ChainEvaluators): Reconciler {
   let nextMs = INTERVAL_MS;
   let workedMs = 0;
   return {
@@ -35,7 +35,7 @@ export function healthValidation({ db, log }: Services, judges: ChainJudges): Re
     get intervalMs() {
       return nextMs;
     },
-    wokenBy: PROOF_READINGS,
+    wokenBy: READINGS_CHANNEL,
     get restMs() {
       return Math.max(REST_MS, REST_TO_WORK * workedMs);
     },
@@ -45,13 +45,13 @@ export function healthValidation({ db, log }: Services, judges: ChainJudges): Re
       const waiting: { id: string; reasons: readonly Reason[] }[] = [];
       let ended = 0;
       nextMs = INTERVAL_MS;
-      await recordBaselines(db, judges);
+      await recordBaselines(db, evaluators);
       const shared = { now: now.getTime(), silenceCountsFrom: await silenceCountsFrom(db, now) };
       const peers = new Map<string, PeerHeights | null>();
       for await (const validation of openValidations(db, now)) {
         const { rolloutId } = validation;
         if (!peers.has(rolloutId)) peers.set(rolloutId, await loadPeerHeights(db, rolloutId, now));
-        const chain = await judges.of(validation.chainProfileId);
+        const chain = await evaluators.of(validation.chainProfileId);
         const input = inputOf(validation, chain, { ...shared, peers: peers.get(rolloutId) ?? null });
         const verdict = await verdictOf(db, validation, input);
         if (verdict.kind === 'wait' || verdict.kind === 'stalled') {
@@ -63,7 +63,7 @@ export function healthValidation({ db, log }: Services, judges: ChainJudges): Re
         const catchUpMs = (chain?.health.catch_up_timeout_seconds ?? DEFAULT_CATCH_UP_SECONDS) * 1000;
         if (!(await endValidation(db, validation, verdict, { input, catchUpMs }))) continue;
         ended += 1;
-        const sentences = verdict.kind === 'failed' ? verdict.reasons.map(sentenceOf) : [];
+        const sentences = verdict.kind === 'failed' ? verdict.reasons.map(messageOf) : [];
         log.info(
           { validation_id: validation.id, node_id: validation.nodeId, verdict: verdict.kind, reasons: sentences },
           `health of ${validation.nodeName}: ${verdict.kind}`,
@@ -78,7 +78,7 @@ export function healthValidation({ db, log }: Services, judges: ChainJudges): Re
 
 /** A stalled check stays stalled until it passes or fails. Its rollout has paused, and an operator may resolve it. */
 async function verdictOf(db: Database, validation: OpenValidation, input: HealthInput): Promise<HealthVerdict> {
-  const verdict = judgeHealth(input);
+  const verdict = evaluateHealth(input);
   if (verdict.kind === 'healthy' || verdict.kind === 'failed') return verdict;
   const { stalledAt } = validation;
   if (stalledAt === null) {

@@ -1,9 +1,9 @@
 import { sql } from 'kysely';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { Reconciler } from '../feature.ts';
-import { ChainJudges } from './chain-judges.ts';
+import type { Reconciler } from '../feature/feature.ts';
+import { chainHealth, HealthFixture } from '../testing/health/health-fixture.ts';
+import { ChainEvaluators } from './chain-evaluators.ts';
 import { heartbeatEvaluator } from './heartbeat-evaluator.ts';
-import { chainHealth, HealthFixture } from './testing/health-fixture.ts';
 
 let fixture: HealthFixture;
 let evaluator: Reconciler;
@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 beforeEach(async () => {
   const { services } = fixture;
-  evaluator = heartbeatEvaluator(services, new ChainJudges(() => Promise.resolve(chainHealth()), services.log));
+  evaluator = heartbeatEvaluator(services, new ChainEvaluators(() => Promise.resolve(chainHealth()), services.log));
   // Marks the nodes of earlier tests as gone, so that the evaluator ignores them.
   await fixture.db
     .updateTable('nodes')

@@ -1,14 +1,14 @@
 import { isCrashLooping } from '@hoodcloud/domain/health/crash-loop';
-import { judgeNodeState, type NodeHealthFacts } from '@hoodcloud/domain/node-health';
-import type { NodeState } from '@hoodcloud/domain/node-state';
-import { type Reason, reason } from '@hoodcloud/domain/reasons';
-import { isRecovering } from '@hoodcloud/domain/silence';
+import { evaluateNodeState, type NodeHealthFacts } from '@hoodcloud/domain/node/node-health';
+import { isRecovering } from '@hoodcloud/domain/node/silence';
+import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
+import type { NodeState } from '@hoodcloud/domain/state/node-state';
 import type { Database } from '../db/database.ts';
-import type { Reconciler, Services } from '../feature.ts';
-import { endSessions } from '../gateway/agent-session-store.ts';
+import type { Reconciler, Services } from '../feature/feature.ts';
+import { endSessions } from '../nodes/agent-session-store.ts';
 import { OFFLINE_AFTER_MS, silenceCountsFrom } from '../nodes/liveness.ts';
 import { transitionNode } from '../nodes/node-transition.ts';
-import type { ChainJudges } from './chain-judges.ts';
+import type { ChainEvaluators } from './chain-evaluators.ts';
 import { rewindRestartedChains } from './chain-restart.ts';
 import { ChangedNodes, type EvaluatedNode } from './changed-nodes.ts';
 
@@ -26,7 +26,7 @@ interface Suspicion {
  * Derives each node's state from its heartbeats or their absence. Nodes in maintenance are exempt because the rollout
  * controls their state (spec "Maintenance State Exemption").
  */
-export function heartbeatEvaluator({ db, log }: Services, judges: ChainJudges): Reconciler {
+export function heartbeatEvaluator({ db, log }: Services, evaluators: ChainEvaluators): Reconciler {
   const suspicions = new Map<string, Suspicion>();
   const changedNodes = new ChangedNodes(db);
   return {
@@ -41,8 +41,8 @@ export function heartbeatEvaluator({ db, log }: Services, judges: ChainJudges): 
       const silent = nodes.flatMap(({ silentSessionId }) => silentSessionId ?? []);
       if (silent.length > 0 && !recovering) await endSessions(db, silent, 'heartbeat_timeout');
       for (const node of nodes) {
-        const facts = factsOf(node, now, (await judges.of(node.chainProfileId)) !== null);
-        const next = judgeNodeState(facts);
+        const facts = factsOf(node, now, (await evaluators.of(node.chainProfileId)) !== null);
+        const next = evaluateNodeState(facts);
         const offline = isOffline(facts);
         // Keep the state until the node reports again or has had time to; `ChangedNodes` keeps returning it.
         if (offline && recovering) continue;
@@ -65,8 +65,8 @@ function factsOf(node: EvaluatedNode, now: Date, judged: boolean): NodeHealthFac
     crashLooping: node.restartTimes.some((times) => isCrashLooping(times, now.getTime())),
     applicationHealth: node.applicationHealth,
     syncStatus: node.syncStatus,
-    judgesApplication: judged,
-    judgesSync: judged,
+    checksApplication: judged,
+    checksSync: judged,
   };
 }
 
@@ -104,11 +104,11 @@ function isCertain(
 }
 
 function move(db: Database, node: EvaluatedNode, next: NodeState, offline: boolean): Promise<boolean> {
-  const change = { nodeId: node.id, from: node.state, to: next, reason: whyOf(node, next, offline), actor: ACTOR };
+  const change = { nodeId: node.id, from: node.state, to: next, reason: reasonsFor(node, next, offline), actor: ACTOR };
   return db.transaction().execute((tx) => transitionNode(tx, change));
 }
 
-function whyOf(node: EvaluatedNode, next: NodeState, offline: boolean): Reason {
+function reasonsFor(node: EvaluatedNode, next: NodeState, offline: boolean): Reason {
   if (offline) {
     const since = node.lastHeartbeatAt === null ? 'its join' : new Date(node.lastHeartbeatAt).toISOString();
     return reason('agent_offline', { node: node.name, since });

@@ -1,13 +1,13 @@
 import { toJson } from '@bufbuild/protobuf';
 import { type ComponentReport, ComponentReportSchema } from '@hoodcloud/contracts/wire/agent-v1';
-import { blockIntervalAfter } from '@hoodcloud/domain/block-rate';
-import { advanceChainHeight, isStalled } from '@hoodcloud/domain/chain-height';
 import { STALL_TOLERANCE_MS } from '@hoodcloud/domain/health/baseline';
+import { blockIntervalAfter } from '@hoodcloud/domain/health/block-rate';
+import { advanceChainHeight, isStalled } from '@hoodcloud/domain/health/chain-height';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
-import { storableJson } from '../gateway/storable-json.ts';
-import { type Judgement, UNJUDGED } from './chain-judge.ts';
-import type { ChainJudges, KnownChain } from './chain-judges.ts';
+import { storableJson } from '../db/storable-json.ts';
+import { type Evaluation, UNJUDGED } from './chain-evaluator.ts';
+import type { ChainEvaluators, KnownChain } from './chain-evaluators.ts';
 import { upsertComponents } from './component-store.ts';
 import {
   type ChainPace,
@@ -28,7 +28,7 @@ export interface ReceivedHeartbeat {
 }
 
 /** Notified when heartbeats of nodes in maintenance are stored, since they may complete a health check. */
-export const PROOF_READINGS = 'proof_readings';
+export const READINGS_CHANNEL = 'proof_readings';
 
 /**
  * Stores heartbeats, evaluates them with their chains' expressions, and updates nodes and chain heights. It uses one
@@ -38,7 +38,7 @@ export const PROOF_READINGS = 'proof_readings';
  */
 export async function storeHeartbeats(
   db: Database,
-  judges: ChainJudges,
+  evaluators: ChainEvaluators,
   batch: readonly ReceivedHeartbeat[],
 ): Promise<Set<string>> {
   return db.transaction().execute(async (tx) => {
@@ -47,9 +47,9 @@ export async function storeHeartbeats(
     if (current.length === 0) return new Set();
     const chainIds = [...new Set([...nodes.values()].map((node) => node.chainProfileId))].sort();
     const chains = new Map<string, KnownChain | null>();
-    for (const id of chainIds) chains.set(id, await judges.of(id));
+    for (const id of chainIds) chains.set(id, await evaluators.of(id));
     const heights = await lockChainHeights(tx, chainIds);
-    const judged = current.map((heartbeat) => judgeOne(heartbeat, nodes, chains, heights));
+    const judged = current.map((heartbeat) => evaluateOne(heartbeat, nodes, chains, heights));
     await insertHeartbeats(tx, judged);
     await upsertComponents(
       tx,
@@ -58,27 +58,27 @@ export async function storeHeartbeats(
     await writeNodes(tx, [...nodes.values()]);
     await writeChainHeights(tx, heights);
     if ([...nodes.values()].some((node) => node.inMaintenance)) {
-      await sql`select pg_notify(${PROOF_READINGS}, '')`.execute(tx);
+      await sql`select pg_notify(${READINGS_CHANNEL}, '')`.execute(tx);
     }
     return new Set(nodes.keys());
   });
 }
 
-type JudgedHeartbeat = ReceivedHeartbeat & { readonly judgement: Judgement };
+type EvaluatedHeartbeat = ReceivedHeartbeat & { readonly evaluation: Evaluation };
 
 /** Evaluates one heartbeat and updates the heights of the node and its chain. */
-function judgeOne(
+function evaluateOne(
   heartbeat: ReceivedHeartbeat,
   nodes: ReadonlyMap<string, NodeRow>,
   chains: ReadonlyMap<string, KnownChain | null>,
   heights: Map<string, ChainPace>,
-): JudgedHeartbeat {
+): EvaluatedHeartbeat {
   const node = nodes.get(heartbeat.sessionId);
   if (!node) throw new Error(`session ${heartbeat.sessionId} is not among the locked sessions`);
   const chain = chains.get(node.chainProfileId) ?? null;
-  const seen = chain?.judge.judge(heartbeat.components) ?? UNJUDGED;
+  const seen = chain?.evaluate.evaluate(heartbeat.components) ?? UNJUDGED;
   node.applyHeight(seen.height);
-  node.power = chain?.judge.power(heartbeat.components) ?? node.power;
+  node.power = chain?.evaluate.power(heartbeat.components) ?? node.power;
   const before = heights.get(node.chainProfileId) ?? { bestHeight: null, grewAt: null, blockIntervalMs: null };
   const grown = advanceChainHeight(before, [{ height: seen.height, receivedAt: node.now }]);
   heights.set(node.chainProfileId, {
@@ -93,21 +93,22 @@ function judgeOne(
   };
   const tolerance = Math.max(STALL_TOLERANCE_MS, facts.maxBlockIntervalMs ?? 0);
   const stalled = isStalled({ height: node.height, grewAt: node.heightGrewAt }, facts, node.now, tolerance);
-  const judgement: Judgement = stalled ? asStalled(seen) : seen;
-  node.applyJudgement(judgement, heartbeat.clockSkewMs);
-  return { ...heartbeat, judgement };
+  const evaluation: Evaluation = stalled ? asStalled(seen) : seen;
+  node.applyEvaluation(evaluation, heartbeat.clockSkewMs);
+  return { ...heartbeat, evaluation };
 }
 
 /** The node's height is that of the components that report it. */
-function asStalled(seen: Judgement): Judgement {
+function asStalled(seen: Evaluation): Evaluation {
   const components = seen.components?.map((one) =>
     one.height === seen.height ? { ...one, sync_status: 'stalled' as const } : one,
   );
   return { ...seen, sync_status: 'stalled', ...(components && { components }) };
 }
 
-function errorsOf({ components, judgement }: JudgedHeartbeat): Map<string, string> {
-  const each = judgement.components ?? components.map(({ binaryName }) => ({ ...judgement, binary_name: binaryName }));
+function errorsOf({ components, evaluation }: EvaluatedHeartbeat): Map<string, string> {
+  const each =
+    evaluation.components ?? components.map(({ binaryName }) => ({ ...evaluation, binary_name: binaryName }));
   return new Map(each.map(({ binary_name, error = '' }) => [binary_name, error]));
 }
 
@@ -117,14 +118,14 @@ export function maxBlockIntervalMs(chain: KnownChain | null): number | null {
   return seconds === undefined ? null : seconds * 1000;
 }
 
-async function insertHeartbeats(tx: Db, judged: readonly JudgedHeartbeat[]): Promise<void> {
-  const rows = judged.map(({ nodeId, sessionId, components, judgement }) => ({
+async function insertHeartbeats(tx: Db, judged: readonly EvaluatedHeartbeat[]): Promise<void> {
+  const rows = judged.map(({ nodeId, sessionId, components, evaluation }) => ({
     node_id: nodeId,
     session_id: sessionId,
     components: components.map((component) =>
       toJson(ComponentReportSchema, component, { useProtoFieldName: true, alwaysEmitImplicit: true }),
     ),
-    judged: judgement,
+    judged: evaluation,
   }));
   await sql`
     insert into node_heartbeats (node_id, session_id, components, judged)

@@ -1,8 +1,8 @@
-import type { ChainHeight } from '@hoodcloud/domain/chain-height';
+import type { ChainHeight } from '@hoodcloud/domain/health/chain-height';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { storableJson } from '../gateway/storable-json.ts';
-import type { Judgement, ToldPower } from './chain-judge.ts';
+import { storableJson } from '../db/storable-json.ts';
+import type { Evaluation, ReportedPower } from './chain-evaluator.ts';
 
 const MAX_INT4 = 2_147_483_647;
 
@@ -25,9 +25,9 @@ export class NodeRow {
   readonly inMaintenance: boolean;
   height: number | null;
   heightGrewAt: number | null;
-  judgement: Judgement | null = null;
+  evaluation: Evaluation | null = null;
   clockSkewMs: number | null = null;
-  power: ToldPower = { own: null, total: null };
+  power: ReportedPower = { own: null, total: null };
 
   constructor(row: Omit<LockedNode, 'session_id'>) {
     this.id = row.id;
@@ -45,8 +45,8 @@ export class NodeRow {
     this.height = height;
   }
 
-  applyJudgement(judgement: Judgement, clockSkewMs: number | null): void {
-    this.judgement = judgement;
+  applyEvaluation(evaluation: Evaluation, clockSkewMs: number | null): void {
+    this.evaluation = evaluation;
     if (clockSkewMs !== null) this.clockSkewMs = Math.max(-MAX_INT4, Math.min(MAX_INT4, Math.round(clockSkewMs)));
   }
 }
@@ -82,8 +82,8 @@ export async function lockChainHeights(tx: Db, chainIds: readonly string[]): Pro
 export async function writeNodes(tx: Db, nodes: readonly NodeRow[]): Promise<void> {
   const rows = nodes.map((node) => ({
     id: node.id,
-    application_health: node.judgement?.application_health ?? 'unknown',
-    sync_status: node.judgement?.sync_status ?? 'unknown',
+    application_health: node.evaluation?.application_health ?? 'unknown',
+    sync_status: node.evaluation?.sync_status ?? 'unknown',
     height: node.height,
     height_grew_at: node.heightGrewAt,
     clock_skew_ms: node.clockSkewMs,

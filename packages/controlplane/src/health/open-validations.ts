@@ -1,8 +1,8 @@
-import type { HealthReading } from '@hoodcloud/domain/health-input';
-import type { NodeState } from '@hoodcloud/domain/node-state';
-import type { RolloutDirection, RolloutStatus } from '@hoodcloud/domain/rollout-status';
-import type { MigrationType, RolloutStrategyName } from '@hoodcloud/domain/rollout-strategy-name';
-import type { ActivationMode } from '@hoodcloud/domain/staging';
+import type { ActivationMode } from '@hoodcloud/domain/fork/staging';
+import type { HealthReading } from '@hoodcloud/domain/health/health-input';
+import type { NodeState } from '@hoodcloud/domain/state/node-state';
+import type { RolloutDirection, RolloutStatus } from '@hoodcloud/domain/state/rollout-status';
+import type { MigrationType, RolloutStrategyName } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { StoredBaseline } from './record-baselines.ts';

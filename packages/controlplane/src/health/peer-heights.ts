@@ -1,4 +1,4 @@
-import type { PeerHeights } from '@hoodcloud/domain/health-input';
+import type { PeerHeights } from '@hoodcloud/domain/health/health-input';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { OFFLINE_AFTER_MS } from '../nodes/liveness.ts';

@@ -2,8 +2,8 @@ import { hasHalted } from '@hoodcloud/domain/fork/fork-position';
 import { type Baseline, baselineOf } from '@hoodcloud/domain/health/baseline';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { storableJson } from '../gateway/storable-json.ts';
-import type { ChainJudges } from './chain-judges.ts';
+import { storableJson } from '../db/storable-json.ts';
+import type { ChainEvaluators } from './chain-evaluators.ts';
 import { maxBlockIntervalMs } from './heartbeat-ingest.ts';
 import { readingsOf, type StoredReading, toReading } from './stored-readings.ts';
 
@@ -29,12 +29,12 @@ const PAGE = 200;
  * Computes a baseline for every open health check from the heartbeats before its command. If another attempt ran
  * minutes earlier, the heartbeats before that one are used, because a just-restarted node would set too low a bar.
  */
-export async function recordBaselines(db: Db, judges: ChainJudges): Promise<void> {
+export async function recordBaselines(db: Db, evaluators: ChainEvaluators): Promise<void> {
   for (let rows = await withoutBaseline(db); rows.length > 0; rows = await withoutBaseline(db)) {
     const baselines: { id: string; baseline: StoredBaseline }[] = [];
     for (const { id, chainProfileId, startedEarly, lastHeight, readings } of rows) {
       const before = (readings ?? []).filter(({ report }) => report.running_checksum !== startedEarly);
-      const baseline = baselineOf(before.map(toReading), maxBlockIntervalMs(await judges.of(chainProfileId)));
+      const baseline = baselineOf(before.map(toReading), maxBlockIntervalMs(await evaluators.of(chainProfileId)));
       const haltHeight = haltedAt(before, lastHeight);
       baselines.push({ id, baseline: { ...baseline, ...(haltHeight !== null && { haltHeight }) } });
     }

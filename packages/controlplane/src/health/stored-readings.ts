@@ -1,6 +1,6 @@
-import type { HealthReading } from '@hoodcloud/domain/health-input';
+import type { HealthReading } from '@hoodcloud/domain/health/health-input';
 import { type RawBuilder, sql } from 'kysely';
-import type { Judgement } from './chain-judge.ts';
+import type { Evaluation } from './chain-evaluator.ts';
 
 /** One component's part of a stored heartbeat. Fields that 0.1.0 did not store are null. */
 export interface StoredReading {
@@ -20,7 +20,7 @@ export interface StoredReading {
     readonly start_period_ms?: number;
     readonly halt_notice?: { readonly height: string; readonly plan_name: string };
   };
-  readonly judged: Partial<Judgement>;
+  readonly judged: Partial<Evaluation>;
 }
 
 const RUNTIME_HEALTHS: Readonly<Record<string, HealthReading['runtimeHealth']>> = {

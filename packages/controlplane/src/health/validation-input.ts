@@ -1,6 +1,6 @@
+import { DEFAULT_HEALTH_POLICY, type HealthInput, type HealthPolicy } from '@hoodcloud/domain/health/health-input';
 import type { UpgradeKind } from '@hoodcloud/domain/health/startup';
-import { DEFAULT_HEALTH_POLICY, type HealthInput, type HealthPolicy } from '@hoodcloud/domain/health-input';
-import type { KnownChain } from './chain-judges.ts';
+import type { KnownChain } from './chain-evaluators.ts';
 import { maxBlockIntervalMs } from './heartbeat-ingest.ts';
 import type { OpenValidation } from './open-validations.ts';
 
@@ -16,10 +16,10 @@ function policyOf({ healthWaitMs, binaryName, kind }: PolicyFacts, chain: KnownC
     ...base,
     minStableMs: health.stable_seconds * 1000,
     maxRestarts: health.max_restarts,
-    judgesApplication: true,
-    judgesSync: true,
-    judgesReady: rules.ready_expression !== undefined,
-    judgesHeight: Boolean(rules.height_metric),
+    checksApplication: true,
+    checksSync: true,
+    checksReady: rules.ready_expression !== undefined,
+    checksHeight: Boolean(rules.height_metric),
     toleratesDegraded: health.tolerate_degraded ?? false,
     startupTimeoutMs: health.startup_timeout_seconds === undefined ? null : health.startup_timeout_seconds * 1000,
   };

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import type { FastifyRequest } from 'fastify';
 import { sql, type Transaction } from 'kysely';
-import { actorOf } from '../auth/actor.ts';
 import type { Database } from '../db/database.ts';
 import type { Tables } from '../db/generated/tables.ts';
 import { json } from '../db/json.ts';
+import { actorOf } from './actor.ts';
 import type { Mutation } from './mutation.ts';
 import { ProblemError } from './problem-error.ts';
 

@@ -1,10 +1,10 @@
 import type { IncidentView } from '@hoodcloud/contracts/http/incidents';
 import type { Problem } from '@hoodcloud/contracts/http/problem';
-import { reason } from '@hoodcloud/domain/reasons';
+import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { insertNode, insertRollout } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openIncident } from '../incidents/open-incident.ts';
-import { ApiFixture, TEST_PROFILE } from './testing/api-fixture.ts';
+import { ApiFixture, TEST_PROFILE } from '../testing/http/api-fixture.ts';
 
 let api: ApiFixture;
 beforeAll(async () => {

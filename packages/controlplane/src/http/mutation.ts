@@ -1,4 +1,4 @@
-import { dryRunQuerySchema } from '@hoodcloud/contracts/http/common';
+import { dryRunQuerySchema } from '@hoodcloud/contracts/common/fields';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Transaction } from 'kysely';
 import { z } from 'zod';

@@ -1,4 +1,4 @@
-import type { Page } from '@hoodcloud/contracts/http/common';
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import { type RawBuilder, sql } from 'kysely';
 import { ProblemError } from './problem-error.ts';
 

@@ -1,12 +1,12 @@
-import type { ReasonView } from '@hoodcloud/contracts/http/common';
-import { REASONS, type Reason, type ReasonCode, sentenceOf, severityOf } from '@hoodcloud/domain/reasons';
+import type { ReasonView } from '@hoodcloud/contracts/common/fields';
+import { messageOf, REASONS, type Reason, type ReasonCode, severityOf } from '@hoodcloud/domain/reasons/reasons';
 
 /** A reason in API form, with its message and severity. */
 export function reasonView({ code, params }: Pick<Reason, 'code' | 'params'>): ReasonView {
   return {
     code,
     params: { ...params },
-    sentence: sentenceOf({ code, params }),
+    sentence: messageOf({ code, params }),
     severity: severityOf({ code, params }),
   };
 }

@@ -1,4 +1,4 @@
-import type { Page, PageQuery } from '@hoodcloud/contracts/http/common';
+import type { Page, PageQuery } from '@hoodcloud/contracts/common/fields';
 import { type IncidentView, runbookOf } from '@hoodcloud/contracts/http/incidents';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';

@@ -1,10 +1,10 @@
-import type { Page } from '@hoodcloud/contracts/http/common';
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { IncidentView } from '@hoodcloud/contracts/http/incidents';
 import type { Problem } from '@hoodcloud/contracts/http/problem';
-import { reason } from '@hoodcloud/domain/reasons';
+import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { insertNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { ApiFixture } from '../http/testing/api-fixture.ts';
+import { ApiFixture } from '../testing/http/api-fixture.ts';
 import { openIncident } from './open-incident.ts';
 
 let api: ApiFixture;

@@ -1,4 +1,4 @@
-import { idParamsSchema } from '@hoodcloud/contracts/http/common';
+import { idParamsSchema } from '@hoodcloud/contracts/common/fields';
 import {
   DEFAULT_RUNBOOKS,
   type IncidentView,
@@ -8,12 +8,12 @@ import {
 } from '@hoodcloud/contracts/http/incidents';
 import { controlRequestSchema } from '@hoodcloud/contracts/http/rollout-requests';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import { actorOf } from '../auth/actor.ts';
-import { needs } from '../auth/route-scope.ts';
 import type { Database } from '../db/database.ts';
+import { actorOf } from '../http/actor.ts';
 import { etagOf, requireMatch } from '../http/etag.ts';
 import { conditionalMutationSchema, mutate } from '../http/mutation.ts';
 import { notFound, ProblemError } from '../http/problem-error.ts';
+import { needs } from '../http/route-scope.ts';
 import { typedRoutes } from '../http/typed-routes.ts';
 import { findIncident, type IncidentReads, listIncidents } from './incident-read-model.ts';
 import { acknowledgeIncident, resolveIncident } from './incident-service.ts';

@@ -2,7 +2,7 @@ import type { Db } from '../db/database.ts';
 import { appendEvent } from '../events/append-event.ts';
 
 /** A request to acknowledge or resolve an incident. */
-export interface IncidentOrder {
+export interface IncidentRequest {
   readonly id: string;
   readonly actor: string;
   readonly reason?: string | undefined;
@@ -12,7 +12,7 @@ export interface IncidentOrder {
  * Records that an operator has seen the incident. Idempotent.
  * @returns whether this call acknowledged it
  */
-export async function acknowledgeIncident(db: Db, order: IncidentOrder): Promise<boolean> {
+export async function acknowledgeIncident(db: Db, order: IncidentRequest): Promise<boolean> {
   const row = await db
     .updateTable('incidents')
     .set({ status: 'acknowledged', acknowledged_at: new Date(), acknowledged_by: order.actor })
@@ -29,7 +29,7 @@ export async function acknowledgeIncident(db: Db, order: IncidentOrder): Promise
  * Resolves the incident, after which the same cause can open a new one. Idempotent.
  * @returns whether this call resolved it
  */
-export async function resolveIncident(db: Db, order: IncidentOrder): Promise<boolean> {
+export async function resolveIncident(db: Db, order: IncidentRequest): Promise<boolean> {
   const row = await db
     .updateTable('incidents')
     .set({ status: 'resolved', resolved_at: new Date(), resolved_by: order.actor })
@@ -43,7 +43,7 @@ export async function resolveIncident(db: Db, order: IncidentOrder): Promise<boo
 }
 
 /** Resolves the incident that is open for a cause, if there is one. */
-export async function resolveIncidentOf(db: Db, dedupeKey: string, order: Omit<IncidentOrder, 'id'>): Promise<void> {
+export async function resolveIncidentOf(db: Db, dedupeKey: string, order: Omit<IncidentRequest, 'id'>): Promise<void> {
   const open = await db
     .selectFrom('incidents')
     .select('id')
@@ -57,7 +57,7 @@ async function appendChange(
   db: Db,
   kind: 'incident_acknowledged' | 'incident_resolved',
   row: { node_id: string | null; rollout_id: string | null },
-  { id, actor, reason }: IncidentOrder,
+  { id, actor, reason }: IncidentRequest,
 ): Promise<void> {
   const { node_id: nodeId, rollout_id: rolloutId } = row;
   const data = { reason: reason ?? null };

@@ -1,4 +1,4 @@
-import { reason } from '@hoodcloud/domain/reasons';
+import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
 import { insertNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';

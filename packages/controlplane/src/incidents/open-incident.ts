@@ -1,5 +1,5 @@
 import type { INCIDENT_CATEGORIES } from '@hoodcloud/contracts/http/incidents';
-import type { Reason, ReasonSeverity } from '@hoodcloud/domain/reasons';
+import type { Reason, ReasonSeverity } from '@hoodcloud/domain/reasons/reasons';
 import type { Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
 import { appendEvent } from '../events/append-event.ts';

@@ -1,15 +1,10 @@
-import {
-  type ChainDuty,
-  type ChainProfile,
-  type ChainRuntime,
-  chainProfileSchema,
-  chainRuntimeSchema,
-} from '@hoodcloud/contracts/files/chain-profile';
+import { type ChainDuty, type ChainProfile, chainProfileSchema } from '@hoodcloud/contracts/files/chain-profile';
+import { type ChainRuntime, chainRuntimeSchema } from '@hoodcloud/contracts/files/chain-runtime';
 import { parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
 import type { MinisignKey } from '@hoodcloud/contracts/signature/minisign';
-import { parseShare, type QuorumRule } from '@hoodcloud/domain/quorum-facts';
-import type { TrustRules } from '@hoodcloud/domain/trust/trust-rules';
-import { trustRulesOf } from '../rollouts/chain-start.ts';
+import { parseShare, type QuorumRule } from '@hoodcloud/domain/policy/quorum-facts';
+import type { TrustRules } from '@hoodcloud/domain/release/trust-rules';
+import { trustRulesOf } from './chain-start.ts';
 import {
   assertSafeName,
   type ConfigDirProvider,

@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { DomainError } from '@hoodcloud/domain/errors';
+import { DomainError } from '@hoodcloud/domain/state/errors';
 
 /** Returns the config directory. Called on every read, because a sync may move it (spec "Manifest Loader"). */
 export type ConfigDirProvider = () => string;

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { type UpgradeManifest, upgradeManifestSchema } from '@hoodcloud/contracts/files/upgrade-manifest';
 import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
 import { type MinisignKey, minisignSigner, whyNotMinisigned } from '@hoodcloud/contracts/signature/minisign';
-import { DomainError } from '@hoodcloud/domain/errors';
+import { DomainError } from '@hoodcloud/domain/state/errors';
 import {
   assertSafeName,
   type ConfigDirProvider,

@@ -1,5 +1,5 @@
 import type { FleetSummary } from '@hoodcloud/contracts/http/nodes';
-import { ZONE_LABEL } from '@hoodcloud/domain/plan-share';
+import { ZONE_LABEL } from '@hoodcloud/domain/plan/plan-share';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { OFFLINE_AFTER_MS } from './liveness.ts';

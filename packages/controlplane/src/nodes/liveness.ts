@@ -1,4 +1,4 @@
-import { OFFLINE_AFTER_MS } from '@hoodcloud/domain/silence';
+import { OFFLINE_AFTER_MS } from '@hoodcloud/domain/node/silence';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 

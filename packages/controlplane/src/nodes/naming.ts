@@ -1,6 +1,6 @@
 import type { UpgradeManifest } from '@hoodcloud/contracts/files/upgrade-manifest';
 import { FileFormatError } from '@hoodcloud/contracts/files/yaml-file';
-import type { TargetArtifact } from '@hoodcloud/domain/target-artifact';
+import type { TargetArtifact } from '@hoodcloud/domain/release/target-artifact';
 import type { Db } from '../db/database.ts';
 import { appendEvent } from '../events/append-event.ts';
 import type { ChainFiles } from '../manifests/chain-files.ts';

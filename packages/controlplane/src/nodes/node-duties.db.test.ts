@@ -1,10 +1,10 @@
-import type { Page } from '@hoodcloud/contracts/http/common';
-import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
+import type { Page } from '@hoodcloud/contracts/common/fields';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { json } from '../db/json.ts';
-import { ApiFixture, TEST_PROFILE } from '../http/testing/api-fixture.ts';
 import { parseProfile } from '../manifests/chain-files.ts';
+import { ApiFixture, TEST_PROFILE } from '../testing/http/api-fixture.ts';
 
 const DUTIES = `${TEST_PROFILE}duties:
   - name: proposer

@@ -1,4 +1,4 @@
-import type { NodeDuty } from '@hoodcloud/domain/node-duty';
+import type { NodeDuty } from '@hoodcloud/domain/node/node-duty';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 

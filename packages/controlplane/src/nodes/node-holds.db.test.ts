@@ -1,11 +1,11 @@
-import type { Page } from '@hoodcloud/contracts/http/common';
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { NodeDetail } from '@hoodcloud/contracts/http/nodes';
 import type { Problem } from '@hoodcloud/contracts/http/problem';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
-import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
 import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ApiFixture, TEST_PROFILE } from '../http/testing/api-fixture.ts';
+import { ApiFixture, TEST_PROFILE } from '../testing/http/api-fixture.ts';
 
 let api: ApiFixture;
 beforeAll(async () => {

@@ -1,12 +1,12 @@
 import type { HoldNodeRequest, NodeHoldView, PinNodeRequest } from '@hoodcloud/contracts/http/node-holds';
-import { DomainError } from '@hoodcloud/domain/errors';
-import type { NodeHold, NodePin } from '@hoodcloud/domain/node-hold';
+import type { NodeHold, NodePin } from '@hoodcloud/domain/node/node-hold';
+import { DomainError } from '@hoodcloud/domain/state/errors';
 import { type Selectable, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { NodeHoldsTable } from '../db/generated/tables.ts';
-import { wakeRollout } from '../engine/engine-outbox.ts';
 import { appendEvent } from '../events/append-event.ts';
 import { timestamp, timestampOrNull } from '../http/timestamps.ts';
+import { wakeRollout } from '../temporal/temporal-outbox.ts';
 
 /** A pin names an unknown component, does not say which of several it means, or has no known version. */
 export class UnknownPinError extends DomainError {

@@ -1,9 +1,9 @@
-import type { Page } from '@hoodcloud/contracts/http/common';
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { FleetSummary, NodeUpgradeView, NodeView } from '@hoodcloud/contracts/http/nodes';
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { json } from '../db/json.ts';
-import { ApiFixture } from '../http/testing/api-fixture.ts';
+import { ApiFixture } from '../testing/http/api-fixture.ts';
 
 let api: ApiFixture;
 let nodeId: string;

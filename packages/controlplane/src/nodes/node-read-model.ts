@@ -1,9 +1,9 @@
-import type { Page } from '@hoodcloud/contracts/http/common';
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { NodeListQuery, NodeView } from '@hoodcloud/contracts/http/nodes';
 import { isCrashLooping } from '@hoodcloud/domain/health/crash-loop';
 import { driftOf } from '@hoodcloud/domain/health/version-drift';
-import { displayState } from '@hoodcloud/domain/node-health';
-import { ZONE_LABEL } from '@hoodcloud/domain/plan-share';
+import { displayState } from '@hoodcloud/domain/node/node-health';
+import { ZONE_LABEL } from '@hoodcloud/domain/plan/plan-share';
 import { type Selectable, sql } from 'kysely';
 import { containsText } from '../db/contains-text.ts';
 import type { Db } from '../db/database.ts';

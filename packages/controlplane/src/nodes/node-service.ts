@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import type { CreateNodeRequest, JoinTokenView } from '@hoodcloud/contracts/http/nodes';
-import { DomainError } from '@hoodcloud/domain/errors';
+import { DomainError } from '@hoodcloud/domain/state/errors';
 import type { Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
 import { appendEvent } from '../events/append-event.ts';
-import { hashAgentSecret } from '../gateway/agent-secret.ts';
 import type { ChainFiles } from '../manifests/chain-files.ts';
+import { hashAgentSecret } from './agent-secret.ts';
 
 /** The chain's profile has no such node type. */
 export class UnknownNodeTypeError extends DomainError {

@@ -1,5 +1,5 @@
-import { NODE_STATE_TRANSITIONS } from '@hoodcloud/domain/node-state';
-import { reason } from '@hoodcloud/domain/reasons';
+import { reason } from '@hoodcloud/domain/reasons/reasons';
+import { NODE_STATE_TRANSITIONS } from '@hoodcloud/domain/state/node-state';
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
 import { insertNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

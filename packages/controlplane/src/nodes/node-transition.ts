@@ -1,6 +1,6 @@
-import { NODE_STATE_TRANSITIONS, type NodeState } from '@hoodcloud/domain/node-state';
-import type { Reason } from '@hoodcloud/domain/reasons';
-import { assertTransition, canTransition } from '@hoodcloud/domain/transition';
+import type { Reason } from '@hoodcloud/domain/reasons/reasons';
+import { NODE_STATE_TRANSITIONS, type NodeState } from '@hoodcloud/domain/state/node-state';
+import { assertTransition, canTransition } from '@hoodcloud/domain/state/transition';
 import type { Db } from '../db/database.ts';
 import { appendEvent } from '../events/append-event.ts';
 

@@ -1,4 +1,4 @@
-import type { Page, PageQuery } from '@hoodcloud/contracts/http/common';
+import type { Page, PageQuery } from '@hoodcloud/contracts/common/fields';
 import type { NodeUpgradeView } from '@hoodcloud/contracts/http/nodes';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';

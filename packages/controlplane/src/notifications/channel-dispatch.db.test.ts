@@ -7,9 +7,9 @@ import { appendEvent } from '../events/append-event.ts';
 import { publishEvents } from '../events/event-relay.ts';
 import { channelDispatch, pauseAfter } from './channel-dispatch.ts';
 import { registerChannels } from './channel-store.ts';
-import { DeliveryError, type NotificationMessage } from './notification-message.ts';
+import { DeliveryError, type NotificationMessage } from './message/notification-message.ts';
 import { findChannel, listDeliveries } from './notification-read-model.ts';
-import { orderResend, orderTest } from './notification-service.ts';
+import { requestResend, requestTest } from './notification-service.ts';
 
 const HOOK = {
   type: 'webhook',
@@ -142,7 +142,7 @@ it('stores a dead letter after the last attempt, and resends it on request', asy
     { event_seq: 1, event_kind: 'rollout_paused', attempts: 3, last_error: 'the webhook was not reached' },
   ]);
   refuse = () => null;
-  expect(await orderResend(database.db, { channel: 'ops' }, 'key:test')).toBe(1);
+  expect(await requestResend(database.db, { channel: 'ops' }, 'key:test')).toBe(1);
   await dispatch(hook)();
   expect(taken.map(seqOf)).toEqual([2, 1]);
   expect((await listDeliveries(database.db, query)).items).toEqual([]);
@@ -188,7 +188,7 @@ it('sends a test during a backoff, and a successful test ends the backoff', asyn
   refuse = down;
   await dispatch(hook)();
   refuse = () => null;
-  const id = await orderTest(database.db, 'ops', 'key:test');
+  const id = await requestTest(database.db, 'ops', 'key:test');
   await dispatch(hook)();
   expect(taken).toMatchObject([{ kind: 'test', id: `test_${id}`, orderedBy: 'key:test' }, { kind: 'event' }]);
 });

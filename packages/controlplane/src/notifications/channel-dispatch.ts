@@ -5,7 +5,7 @@ import type { Database } from '../db/database.ts';
 import { moveCursor, readCursor } from '../events/event-cursor.ts';
 import { listEvents } from '../events/event-read-model.ts';
 import { EVENTS_PUBLISHED } from '../events/event-relay.ts';
-import type { Logger, Reconciler } from '../feature.ts';
+import type { Logger, Reconciler } from '../feature/feature.ts';
 import { wants } from './channel-filter.ts';
 import {
   buryEvents,
@@ -15,9 +15,9 @@ import {
   noteFailure,
   readChannelState,
 } from './channel-store.ts';
-import { DeliveryError, type NotificationChannel, type NotificationMessage } from './notification-message.ts';
+import { DeliveryError, type NotificationChannel, type NotificationMessage } from './message/notification-message.ts';
 import { countNotification } from './notification-metrics.ts';
-import { sendOrdered } from './ordered-deliveries.ts';
+import { sendRequested } from './ordered-deliveries.ts';
 
 /** The fallback poll interval. New events wake the loop immediately. */
 const INTERVAL_MS = 2000;
@@ -43,7 +43,7 @@ export function channelDispatch(parts: DispatchParts, config: ChannelConfig, cha
     wokenBy: EVENTS_PUBLISHED,
     runs: 'leader',
     run: async () => {
-      const ordered = await sendOrdered(parts.db, config.name, channel);
+      const ordered = await sendRequested(parts.db, config.name, channel);
       const state = await readChannelState(parts.db, config.name);
       if (!state || state.resting) return ordered;
       return ordered + (await sendNext(parts, config, channel, state));

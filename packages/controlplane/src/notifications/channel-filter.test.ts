@@ -1,8 +1,8 @@
-import { EVENT_KINDS, NOTIFICATION_EVENTS } from '@hoodcloud/contracts/events/event-kinds';
+import { EVENT_KINDS, NOTIFICATION_EVENTS } from '@hoodcloud/contracts/common/event-kinds';
 import type { EventView } from '@hoodcloud/contracts/http/events';
 import { describe, expect, it } from 'vitest';
+import { pausedEvent } from '../testing/notifications/paused-event.ts';
 import { wants } from './channel-filter.ts';
-import { pausedEvent } from './testing/paused-event.ts';
 
 const paused = pausedEvent({});
 
@@ -10,8 +10,8 @@ describe('without a filter', () => {
   it.each(EVENT_KINDS)(
     '%s is told as the specification says ("Notification Events", waiting for approval, incidents)',
     (kind) => {
-      const told: readonly string[] = NOTIFICATION_EVENTS;
-      expect(wants({ min_severity: 'info' }, { ...paused, kind, severity: 'critical' })).toBe(told.includes(kind));
+      const reported: readonly string[] = NOTIFICATION_EVENTS;
+      expect(wants({ min_severity: 'info' }, { ...paused, kind, severity: 'critical' })).toBe(reported.includes(kind));
     },
   );
 });
@@ -35,11 +35,11 @@ it('sends only events of the listed chains, and none without a chain', () => {
 });
 
 it('sends events of the minimum severity or higher', () => {
-  const told = (severity: EventView['severity']) =>
+  const reported = (severity: EventView['severity']) =>
     (['info', 'warning', 'critical'] as const).map((min_severity) =>
       wants({ events: 'all', min_severity }, { ...paused, severity }),
     );
-  expect(told('info')).toEqual([true, false, false]);
-  expect(told('warning')).toEqual([true, true, false]);
-  expect(told('critical')).toEqual([true, true, true]);
+  expect(reported('info')).toEqual([true, false, false]);
+  expect(reported('warning')).toEqual([true, true, false]);
+  expect(reported('critical')).toEqual([true, true, true]);
 });

@@ -1,4 +1,4 @@
-import { NOTIFICATION_EVENTS } from '@hoodcloud/contracts/events/event-kinds';
+import { NOTIFICATION_EVENTS } from '@hoodcloud/contracts/common/event-kinds';
 import type { ChannelConfig } from '@hoodcloud/contracts/files/notification-channels';
 import type { EventView } from '@hoodcloud/contracts/http/events';
 

@@ -1,5 +1,5 @@
 import type { Database } from '../db/database.ts';
-import type { Reconciler } from '../feature.ts';
+import type { Reconciler } from '../feature/feature.ts';
 import { registerChannels } from './channel-store.ts';
 import type { OpenChannel } from './open-channels.ts';
 

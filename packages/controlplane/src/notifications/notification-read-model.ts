@@ -1,5 +1,5 @@
-import { type EventKind, NOTIFICATION_EVENTS } from '@hoodcloud/contracts/events/event-kinds';
-import type { Page, PageQuery } from '@hoodcloud/contracts/http/common';
+import { type EventKind, NOTIFICATION_EVENTS } from '@hoodcloud/contracts/common/event-kinds';
+import type { Page, PageQuery } from '@hoodcloud/contracts/common/fields';
 import type { NotificationChannelView, NotificationDeliveryView } from '@hoodcloud/contracts/http/notifications';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';

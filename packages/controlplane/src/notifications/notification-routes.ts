@@ -1,4 +1,4 @@
-import { idParamsSchema } from '@hoodcloud/contracts/http/common';
+import { idParamsSchema } from '@hoodcloud/contracts/common/fields';
 import {
   channelParamsSchema,
   deliveryListQuerySchema,
@@ -10,18 +10,18 @@ import {
   resendAnswerSchema,
 } from '@hoodcloud/contracts/http/notifications';
 import type { FastifyInstance } from 'fastify';
-import { actorOf } from '../auth/actor.ts';
-import { needs } from '../auth/route-scope.ts';
 import type { Database, Db } from '../db/database.ts';
+import { actorOf } from '../http/actor.ts';
 import { mutate, mutationSchema } from '../http/mutation.ts';
 import { notFound, ProblemError } from '../http/problem-error.ts';
+import { needs } from '../http/route-scope.ts';
 import { typedRoutes } from '../http/typed-routes.ts';
 import { findChannel, findDelivery, listChannels, listDeliveries } from './notification-read-model.ts';
-import { orderResend, orderTest } from './notification-service.ts';
+import { requestResend, requestTest } from './notification-service.ts';
 
 const tags = ['notifications'];
 /** Returns 202 because delivery is asynchronous, or 200 for a dry run. */
-const orderedDelivery = { response: { 200: notificationDeliverySchema, 202: notificationDeliverySchema } };
+const requestedDelivery = { response: { 200: notificationDeliverySchema, 202: notificationDeliverySchema } };
 
 /** Routes that list notification channels and deliveries, send tests and retry dead letters. */
 export function notificationRoutes(db: Database): (api: FastifyInstance) => void {
@@ -63,7 +63,7 @@ function channelRoutes(api: FastifyInstance, db: Database): void {
         tags,
         params,
         ...mutationSchema,
-        ...orderedDelivery,
+        ...requestedDelivery,
       },
     },
     (request, reply) =>
@@ -73,7 +73,7 @@ function channelRoutes(api: FastifyInstance, db: Database): void {
         status: 202,
         work: async (tx) => {
           const { name } = await configuredChannel(tx, request.params.name);
-          return deliveryById(tx, await orderTest(tx, name, actorOf(request)));
+          return deliveryById(tx, await requestTest(tx, name, actorOf(request)));
         },
       }),
   );
@@ -100,7 +100,7 @@ function channelRoutes(api: FastifyInstance, db: Database): void {
         status: 202,
         work: async (tx) => {
           const { name } = await configuredChannel(tx, request.params.name);
-          return { due: await orderResend(tx, { channel: name }, actorOf(request)) };
+          return { due: await requestResend(tx, { channel: name }, actorOf(request)) };
         },
       }),
   );
@@ -154,7 +154,7 @@ function deliveryRoutes(api: FastifyInstance, db: Database): void {
         tags,
         params,
         ...mutationSchema,
-        ...orderedDelivery,
+        ...requestedDelivery,
       },
     },
     (request, reply) =>
@@ -165,7 +165,7 @@ function deliveryRoutes(api: FastifyInstance, db: Database): void {
         work: async (tx) => {
           const { id, channel } = await deliveryById(tx, request.params.id);
           await configuredChannel(tx, channel);
-          if ((await orderResend(tx, { id }, actorOf(request))) === 0) {
+          if ((await requestResend(tx, { id }, actorOf(request))) === 0) {
             throw new ProblemError(409, 'not_a_dead_letter', 'Only the dead letter of an event can be retried.');
           }
           return deliveryById(tx, id);

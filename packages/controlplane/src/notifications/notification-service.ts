@@ -6,7 +6,7 @@ import { EVENTS_PUBLISHED } from '../events/event-relay.ts';
  * Queues a test message.
  * @returns the ID of the delivery that will hold the result
  */
-export async function orderTest(db: Db, channel: string, actor: string): Promise<string> {
+export async function requestTest(db: Db, channel: string, actor: string): Promise<string> {
   const { id } = await db
     .insertInto('notification_deliveries')
     .values({ channel, status: 'due', ordered_by: actor })
@@ -20,7 +20,11 @@ export async function orderTest(db: Db, channel: string, actor: string): Promise
  * Queues one dead letter, or all of a channel, for another attempt.
  * @returns the number queued
  */
-export async function orderResend(db: Db, which: { id: string } | { channel: string }, actor: string): Promise<number> {
+export async function requestResend(
+  db: Db,
+  which: { id: string } | { channel: string },
+  actor: string,
+): Promise<number> {
   let update = db
     .updateTable('notification_deliveries')
     .set({ status: 'due', ordered_by: actor, ended_at: null })

@@ -3,12 +3,12 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ConfigError } from '../config.ts';
-import type { NotificationChannel, NotificationMessage } from './notification-message.ts';
+import { ConfigError } from '../config/config.ts';
+import { HookReceiver } from '../testing/notifications/hook-receiver.ts';
+import { MailReceiver } from '../testing/notifications/mail-receiver.ts';
+import { pausedEvent } from '../testing/notifications/paused-event.ts';
+import type { NotificationChannel, NotificationMessage } from './message/notification-message.ts';
 import { openChannels } from './open-channels.ts';
-import { HookReceiver } from './testing/hook-receiver.ts';
-import { MailReceiver } from './testing/mail-receiver.ts';
-import { pausedEvent } from './testing/paused-event.ts';
 
 const SECRET = `whsec_${Buffer.alloc(32, 7).toString('base64')}`;
 const event = pausedEvent({

@@ -5,12 +5,12 @@ import {
   type SecretSource,
 } from '@hoodcloud/contracts/files/notification-channels';
 import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
-import { ConfigError } from '../config.ts';
+import { ConfigError } from '../config/config.ts';
 import { emailChannel } from './channels/email-channel.ts';
 import { slackChannel } from './channels/slack-channel.ts';
 import { webhookChannel } from './channels/webhook-channel.ts';
 import { webhookKey } from './channels/webhook-signature.ts';
-import type { NotificationChannel } from './notification-message.ts';
+import type { NotificationChannel } from './message/notification-message.ts';
 
 export interface OpenChannel {
   readonly config: ChannelConfig;

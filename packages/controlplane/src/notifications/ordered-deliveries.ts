@@ -4,7 +4,7 @@ import type { Database } from '../db/database.ts';
 import { listEvents } from '../events/event-read-model.ts';
 import { timestamp } from '../http/timestamps.ts';
 import { noteDelivered } from './channel-store.ts';
-import { DeliveryError, type NotificationChannel, type NotificationMessage } from './notification-message.ts';
+import { DeliveryError, type NotificationChannel, type NotificationMessage } from './message/notification-message.ts';
 import { countNotification } from './notification-metrics.ts';
 
 const BATCH = 20;
@@ -14,7 +14,7 @@ const BATCH = 20;
  * backoff, because the operator wants to know whether it works now. A success also clears the backoff.
  * @returns the number of messages attempted
  */
-export async function sendOrdered(db: Database, name: string, channel: NotificationChannel): Promise<number> {
+export async function sendRequested(db: Database, name: string, channel: NotificationChannel): Promise<number> {
   const due = await db
     .selectFrom('notification_deliveries')
     .selectAll()
@@ -55,14 +55,14 @@ async function tryOnce(
   }
 }
 
-interface OrderedRow {
+interface RequestedRow {
   readonly id: string;
   readonly event_seq: number | null;
   readonly ordered_by: string | null;
   readonly created_at: Date;
 }
 
-async function messageOf(db: Database, row: OrderedRow): Promise<NotificationMessage | null> {
+async function messageOf(db: Database, row: RequestedRow): Promise<NotificationMessage | null> {
   if (row.event_seq === null) {
     const orderedAt = timestamp(row.created_at);
     return { kind: 'test', id: `test_${row.id}`, orderedBy: row.ordered_by ?? 'nobody', orderedAt };

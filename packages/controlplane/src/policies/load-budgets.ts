@@ -1,7 +1,7 @@
 import type { DisruptionBudget } from '@hoodcloud/contracts/policies/disruption-budget';
-import { NO_MEMBER_STATES } from '@hoodcloud/domain/availability';
-import { type BudgetFacts, type BudgetGroup, budgetGroupOf } from '@hoodcloud/domain/disruption-budget-facts';
-import type { ScopedNode } from '@hoodcloud/domain/policy-scope';
+import { type BudgetFacts, type BudgetGroup, budgetGroupOf } from '@hoodcloud/domain/policy/disruption-budget-facts';
+import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
+import { NO_MEMBER_STATES } from '@hoodcloud/domain/rollout/snapshot/availability';
 import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { loadPolicies } from './load-policies.ts';

@@ -1,7 +1,7 @@
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { preCheckNode } from '../rollouts/pre-check-node.ts';
+import { preCheckNode } from '../rollouts/attempt/pre-check-node.ts';
 import { loadQuorum } from './load-quorum.ts';
 
 let database: MigratedDatabase;
@@ -15,18 +15,23 @@ const RULE = { limit: { numerator: 1n, denominator: 3n }, nodeTypes: ['validator
 it('sums the power that is down, prefers manual values to metrics, and uses the last reported total', async () => {
   const { db } = database;
   const now = Date.now();
-  const told = (power: number, chain: number, ago: number) => ({
+  const reported = (power: number, chain: number, ago: number) => ({
     voting_power: power,
     chain_power: chain,
     voting_power_at: new Date(now - ago),
   });
-  await insertNode(db, { name: 'up', ...told(10, 90, 60_000) });
-  await insertNode(db, { name: 'dead', state: 'down', ...told(20, 80, 3_600_000) });
-  await insertNode(db, { name: 'by-hand', state: 'syncing', labels: { voting_power: '7' }, ...told(1, 100, 1_000) });
-  await insertNode(db, { name: 'stale', state: 'down', ...told(5, 50, 25 * 3_600_000) });
+  await insertNode(db, { name: 'up', ...reported(10, 90, 60_000) });
+  await insertNode(db, { name: 'dead', state: 'down', ...reported(20, 80, 3_600_000) });
+  await insertNode(db, {
+    name: 'by-hand',
+    state: 'syncing',
+    labels: { voting_power: '7' },
+    ...reported(1, 100, 1_000),
+  });
+  await insertNode(db, { name: 'stale', state: 'down', ...reported(5, 50, 25 * 3_600_000) });
   await insertNode(db, { name: 'full', node_type: 'full', state: 'down' });
-  await insertNode(db, { name: 'gone', state: 'terminated', ...told(50, 90, 1_000) });
-  await insertNode(db, { name: 'elsewhere', chain_profile_id: 'other', state: 'down', ...told(50, 90, 1_000) });
+  await insertNode(db, { name: 'gone', state: 'terminated', ...reported(50, 90, 1_000) });
+  await insertNode(db, { name: 'elsewhere', chain_profile_id: 'other', state: 'down', ...reported(50, 90, 1_000) });
   expect(await loadQuorum(db, 'testchain', RULE, new Date())).toEqual({
     ...RULE,
     chain: 'testchain',

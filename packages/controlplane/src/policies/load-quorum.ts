@@ -1,5 +1,5 @@
-import { NO_MEMBER_STATES } from '@hoodcloud/domain/availability';
-import type { QuorumFacts, QuorumRule } from '@hoodcloud/domain/quorum-facts';
+import type { QuorumFacts, QuorumRule } from '@hoodcloud/domain/policy/quorum-facts';
+import { NO_MEMBER_STATES } from '@hoodcloud/domain/rollout/snapshot/availability';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { VOTING_POWER } from '../nodes/voting-power.ts';

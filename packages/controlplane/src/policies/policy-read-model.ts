@@ -1,5 +1,5 @@
 import type { PolicyView } from '@hoodcloud/contracts/http/policies';
-import { covers, type PolicyScope, type ScopedNode } from '@hoodcloud/domain/policy-scope';
+import { covers, type PolicyScope, type ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
 import type { Selectable } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { PoliciesTable } from '../db/generated/tables.ts';

@@ -2,7 +2,7 @@ import type { PolicyView } from '@hoodcloud/contracts/http/policies';
 import type { Problem } from '@hoodcloud/contracts/http/problem';
 import { insertNode, insertRollout } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ApiFixture } from '../http/testing/api-fixture.ts';
+import { ApiFixture } from '../testing/http/api-fixture.ts';
 
 let api: ApiFixture;
 beforeAll(async () => {

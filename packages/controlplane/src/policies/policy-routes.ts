@@ -9,13 +9,13 @@ import {
 import { POLICY_SPECS, type PolicyKind } from '@hoodcloud/contracts/policies/policy-document';
 import type { FastifyInstance } from 'fastify';
 import { sql } from 'kysely';
-import { actorOf } from '../auth/actor.ts';
-import { needs } from '../auth/route-scope.ts';
 import type { Database, Db } from '../db/database.ts';
+import { actorOf } from '../http/actor.ts';
 import { etagOf, requireMatch } from '../http/etag.ts';
 import { conditionalMutationSchema, mutate } from '../http/mutation.ts';
 import { decodeCursor, toPage } from '../http/page-cursor.ts';
 import { notFound } from '../http/problem-error.ts';
+import { needs } from '../http/route-scope.ts';
 import { typedRoutes } from '../http/typed-routes.ts';
 import { isAsSaid, lockPolicy, type PolicyRef, removePolicy, writePolicy } from './policies.ts';
 import { policyViews } from './policy-read-model.ts';

@@ -1,4 +1,4 @@
-import { UNAVAILABLE_STATES } from '@hoodcloud/domain/availability';
+import { UNAVAILABLE_STATES } from '@hoodcloud/domain/rollout/snapshot/availability';
 import { type RawBuilder, sql } from 'kysely';
 import { OFFLINE_AFTER_MS } from '../nodes/liveness.ts';
 

@@ -1,6 +1,6 @@
-import { ACTIVE_ROLLOUT_STATUSES } from '@hoodcloud/domain/rollout-status';
+import { ACTIVE_ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
 import type { Db } from '../db/database.ts';
-import { wakeRollout } from '../engine/engine-outbox.ts';
+import { wakeRollout } from '../temporal/temporal-outbox.ts';
 
 /** Wakes every active rollout to re-evaluate what it is waiting for. */
 export async function wakeActiveRollouts(db: Db): Promise<void> {

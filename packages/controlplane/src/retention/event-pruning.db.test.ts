@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { moveCursor, readCursor } from '../events/event-cursor.ts';
 import { publishEvents } from '../events/event-relay.ts';
 import { PRUNED_EVENTS } from '../events/pruned-events.ts';
-import { daysAgo, RetentionFixture } from './testing/retention-fixture.ts';
+import { daysAgo, RetentionFixture } from '../testing/retention/retention-fixture.ts';
 
 let fixture: RetentionFixture;
 beforeEach(async () => {

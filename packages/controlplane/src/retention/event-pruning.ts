@@ -1,4 +1,4 @@
-import type { Cutoffs } from '@hoodcloud/domain/retention';
+import type { Cutoffs } from '@hoodcloud/domain/policy/retention';
 import { type RawBuilder, sql } from 'kysely';
 import { moveCursor } from '../events/event-cursor.ts';
 import { PRUNED_EVENTS } from '../events/pruned-events.ts';

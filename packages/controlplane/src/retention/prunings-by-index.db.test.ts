@@ -3,8 +3,8 @@ import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testki
 import { sql } from 'kysely';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Database } from '../db/database.ts';
+import { KEEP } from '../testing/retention/retention-fixture.ts';
 import { retention } from './retention-loop.ts';
-import { KEEP } from './testing/retention-fixture.ts';
 
 const MANY = 20_000;
 /** The number of expired rows in each table. */

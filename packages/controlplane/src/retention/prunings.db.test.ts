@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { json } from '../db/json.ts';
-import { HealthFixture } from '../health/testing/health-fixture.ts';
+import { HealthFixture } from '../testing/health/health-fixture.ts';
+import { daysAgo, KEEP, RetentionFixture } from '../testing/retention/retention-fixture.ts';
 import { retention } from './retention-loop.ts';
-import { daysAgo, KEEP, RetentionFixture } from './testing/retention-fixture.ts';
 
 let fixture: RetentionFixture;
 let health: HealthFixture;

@@ -1,4 +1,4 @@
-import type { Cutoffs } from '@hoodcloud/domain/retention';
+import type { Cutoffs } from '@hoodcloud/domain/policy/retention';
 import { type RawBuilder, sql } from 'kysely';
 import type { Pruning } from './prune.ts';
 

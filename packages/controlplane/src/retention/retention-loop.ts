@@ -1,6 +1,6 @@
-import { type Keep, retentionCutoffs } from '@hoodcloud/domain/retention';
+import { type Keep, retentionCutoffs } from '@hoodcloud/domain/policy/retention';
 import type { Database } from '../db/database.ts';
-import type { Reconciler } from '../feature.ts';
+import type { Reconciler } from '../feature/feature.ts';
 import { eventPrunings } from './event-pruning.ts';
 import { type EventConsumers, readEvents } from './event-readers.ts';
 import { PRUNE_LIMITS, type PruneLimits, pruneInTurn } from './prune.ts';

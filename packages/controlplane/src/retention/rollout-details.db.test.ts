@@ -1,7 +1,7 @@
 import { insertGroup } from '@hoodcloud/testkit/group-rows';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { moveCursor } from '../events/event-cursor.ts';
-import { daysAgo, RetentionFixture } from './testing/retention-fixture.ts';
+import { daysAgo, RetentionFixture } from '../testing/retention/retention-fixture.ts';
 
 let fixture: RetentionFixture;
 beforeEach(async () => {
@@ -75,10 +75,10 @@ it('keeps an unfinished command and a running health check', async () => {
 it('keeps the command of a completed upgrade for rollback, without its step log', async () => {
   const attempt = await fixture.attempt(300);
   await fixture.command(attempt, 300, { operation: 'UPGRADE', status: 'failed', outcome: 'rolled_back' });
-  const wayBack = await fixture.command(attempt, 300, { operation: 'UPGRADE' });
+  const rollbackPath = await fixture.command(attempt, 300, { operation: 'UPGRADE' });
   await fixture.prune();
   const rows = await fixture.db.selectFrom('agent_commands').select(['id', 'outcome', 'payload', 'result']).execute();
-  expect(rows).toEqual([{ id: wayBack, outcome: 'completed', payload: Buffer.of(1), result: null }]);
+  expect(rows).toEqual([{ id: rollbackPath, outcome: 'completed', payload: Buffer.of(1), result: null }]);
 });
 
 it('keeps the latest staging command only for a host that is still staged', async () => {

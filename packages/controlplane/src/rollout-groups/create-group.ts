@@ -3,10 +3,10 @@ import type { CreateRolloutGroupRequest, RolloutGroupPlanView } from '@hoodcloud
 import type { Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
 import { appendEvent } from '../events/append-event.ts';
-import { takeChain } from '../rollouts/create-rollout.ts';
-import type { RolloutSources } from '../rollouts/prepare-rollout.ts';
-import { RolloutActiveError } from '../rollouts/rollout-errors.ts';
-import { planView } from '../rollouts/rollout-plan.ts';
+import { planView } from '../plans/rollout-plan.ts';
+import { takeChain } from '../rollouts/create/create-rollout.ts';
+import type { RolloutSources } from '../rollouts/create/prepare-rollout.ts';
+import { RolloutActiveError } from '../rollouts/store/rollout-errors.ts';
 import { GroupRulesError } from './group-errors.ts';
 import { type PreparedComponent, type PreparedGroup, prepareGroup } from './prepare-group.ts';
 import type { StoredComponent } from './stored-component.ts';

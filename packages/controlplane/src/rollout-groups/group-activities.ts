@@ -1,6 +1,6 @@
 import type { Database } from '../db/database.ts';
-import { retryableOnly } from '../engine/activity-errors.ts';
-import type { TargetSources } from '../rollouts/judge-targets.ts';
+import type { TargetSources } from '../rollouts/targets/evaluate-targets.ts';
+import { retryableOnly } from '../temporal/activity-errors.ts';
 import type { GroupActivities } from '../workflows/activity-types.ts';
 import { updateGroupProgress } from './group-progress.ts';
 

@@ -1,6 +1,6 @@
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
-import { DomainError } from '@hoodcloud/domain/errors';
-import type { RolloutGroupControlKind } from '@hoodcloud/domain/rollout-group-control';
+import { DomainError } from '@hoodcloud/domain/state/errors';
+import type { RolloutGroupControlKind } from '@hoodcloud/domain/state/rollout-group-control';
 
 /** All the errors that prevent a group from being created. */
 export class GroupRulesError extends DomainError {

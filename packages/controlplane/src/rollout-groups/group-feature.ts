@@ -1,6 +1,6 @@
 import type { Database } from '../db/database.ts';
-import type { Feature } from '../feature.ts';
-import type { RolloutSources } from '../rollouts/prepare-rollout.ts';
+import type { Feature } from '../feature/feature.ts';
+import type { RolloutSources } from '../rollouts/create/prepare-rollout.ts';
 import { groupActivities } from './group-activities.ts';
 import { groupRoutes } from './group-routes.ts';
 

@@ -1,20 +1,20 @@
 import { randomUUID } from 'node:crypto';
-import { decideGroup } from '@hoodcloud/domain/decide-group';
-import { GROUP_ACTOR, type GroupDecision } from '@hoodcloud/domain/group-decision';
-import type { GroupSnapshot } from '@hoodcloud/domain/group-snapshot';
-import { type Reason, reason } from '@hoodcloud/domain/reasons';
+import { decideGroup } from '@hoodcloud/domain/group/decide-group';
+import { GROUP_ACTOR, type GroupDecision } from '@hoodcloud/domain/group/group-decision';
+import type { GroupSnapshot } from '@hoodcloud/domain/group/group-snapshot';
+import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import type { Database, Db } from '../db/database.ts';
+import { databaseNow } from '../db/database-clock.ts';
 import { json } from '../db/json.ts';
-import { beginComponent } from '../rollouts/begin-component.ts';
-import { databaseNow } from '../rollouts/database-clock.ts';
-import type { TargetSources } from '../rollouts/judge-targets.ts';
-import { nameNodesIn } from '../rollouts/name-nodes.ts';
-import { orderForGroup } from '../rollouts/order-control.ts';
-import type { GroupAnswer, GroupControlByHand } from '../workflows/activity-types.ts';
-import { storeGroupControlsByHand } from './group-controls-by-hand.ts';
+import { requestForGroup } from '../rollouts/control/request-control.ts';
+import { beginComponent } from '../rollouts/create/begin-component.ts';
+import { nameNodesIn } from '../rollouts/store/name-nodes.ts';
+import type { TargetSources } from '../rollouts/targets/evaluate-targets.ts';
+import type { GroupAnswer, SignalledGroupControl } from '../workflows/activity-types.ts';
 import { type GroupRow, lockGroup } from './group-row.ts';
 import { transitionGroup, turnGroupRound } from './group-transition.ts';
 import { componentRollouts, loadGroupSnapshot } from './load-group-snapshot.ts';
+import { storeSignalledGroupControls } from './signalled-group-controls.ts';
 import { storedComponents } from './stored-component.ts';
 
 /**
@@ -25,12 +25,12 @@ export async function updateGroupProgress(
   db: Database,
   sources: Pick<TargetSources, 'chains'>,
   groupId: string,
-  controlsByHand: readonly GroupControlByHand[],
+  controlsByHand: readonly SignalledGroupControl[],
 ): Promise<GroupAnswer> {
   return db.transaction().execute(async (tx) => {
     const locked = await lockGroup(tx, groupId);
     const now = await databaseNow(tx);
-    const group = await storeGroupControlsByHand(tx, locked, controlsByHand, now);
+    const group = await storeSignalledGroupControls(tx, locked, controlsByHand, now);
     const snapshot = await loadGroupSnapshot(tx, group, now);
     const decision = await nameNodesOf(tx, decideGroup(snapshot, now));
     const moved = await applyStatus(tx, group, decision, snapshot);
@@ -91,7 +91,7 @@ async function obey(
       const { componentIndex, control, actor, why } = decision.order;
       const rollout = (await componentRollouts(db, group.id)).get(componentIndex);
       if (!rollout) throw new Error(`component ${componentIndex} of group ${group.id} has not begun`);
-      await orderForGroup(db, sources, { rolloutId: rollout.id, kind: control, actor, reason: why });
+      await requestForGroup(db, sources, { rolloutId: rollout.id, kind: control, actor, reason: why });
       return { kind: 'wait', forMs: 0 }; // the next evaluation records what the control is waiting for
     }
     case 'roll_back':

@@ -11,7 +11,7 @@ import { checksumOf, insertNode, insertRollout } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { appendEvent } from '../events/append-event.ts';
 import { publishEvents } from '../events/event-relay.ts';
-import { ApiFixture } from '../http/testing/api-fixture.ts';
+import { ApiFixture } from '../testing/http/api-fixture.ts';
 
 const PROFILE = `chain_profile_id: twochain
 node_types: [validator]
@@ -160,14 +160,14 @@ describe('controls', () => {
     });
     expect(await order('skip', { component_index: 7 })).toMatchObject({ status: 409 });
     expect((await order('skip', { component_index: 1, reason: 'not today' })).status).toBe(200);
-    const told = await api.database.db
+    const reported = await api.database.db
       .selectFrom('engine_messages')
       .select(['workflow_id', 'signal'])
       .where('workflow_type', '=', 'RolloutGroupWorkflow')
       .orderBy('id')
       .execute();
     const workflow_id = `rollout-group-${group.id}`;
-    expect(told).toEqual([
+    expect(reported).toEqual([
       { workflow_id, signal: 'wake' },
       { workflow_id, signal: 'skip' },
     ]);

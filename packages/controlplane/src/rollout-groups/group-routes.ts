@@ -1,4 +1,4 @@
-import { idParamsSchema } from '@hoodcloud/contracts/http/common';
+import { idParamsSchema } from '@hoodcloud/contracts/common/fields';
 import {
   createRolloutGroupSchema,
   type RolloutGroupDetail,
@@ -11,20 +11,20 @@ import {
 } from '@hoodcloud/contracts/http/rollout-groups';
 import { controlRequestSchema } from '@hoodcloud/contracts/http/rollout-requests';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { actorOf } from '../auth/actor.ts';
-import { needs } from '../auth/route-scope.ts';
 import type { Database, Db } from '../db/database.ts';
+import { actorOf } from '../http/actor.ts';
 import { requireMatch } from '../http/etag.ts';
 import { conditionalMutationSchema, mutate, mutationSchema } from '../http/mutation.ts';
 import { notFound } from '../http/problem-error.ts';
+import { needs } from '../http/route-scope.ts';
 import { typedRoutes } from '../http/typed-routes.ts';
-import type { RolloutSources } from '../rollouts/prepare-rollout.ts';
+import type { RolloutSources } from '../rollouts/create/prepare-rollout.ts';
 import { createGroup, planGroup } from './create-group.ts';
 import { GROUP_CONTROL_DESCRIPTIONS } from './group-control-descriptions.ts';
 import { groupEtag } from './group-etag.ts';
 import { findGroup, findGroupStatus, groupExists, listGroups } from './group-read-model.ts';
 import { lockGroup } from './group-row.ts';
-import { type GroupControlOrder, orderGroupControl } from './order-group-control.ts';
+import { type GroupControlCall, requestGroupControl } from './request-group-control.ts';
 
 export interface GroupRouteParts {
   readonly db: Database;
@@ -187,7 +187,7 @@ async function order(
   { db, sources }: GroupRouteParts,
   request: FastifyRequest,
   reply: FastifyReply,
-  what: Omit<GroupControlOrder, 'actor'>,
+  what: Omit<GroupControlCall, 'actor'>,
 ): Promise<RolloutGroupDetail> {
   if (!(await groupExists(db, what.groupId))) throw notFound('rollout_group', what.groupId);
   return mutate(db, {
@@ -197,7 +197,7 @@ async function order(
     work: async (tx) => {
       await lockGroup(tx, what.groupId);
       requireMatch(request, await groupEtag(tx, what.groupId));
-      await orderGroupControl(tx, sources.targets, { ...what, actor: actorOf(request) });
+      await requestGroupControl(tx, sources.targets, { ...what, actor: actorOf(request) });
       reply.header('etag', await groupEtag(tx, what.groupId));
       return groupById(tx, what.groupId);
     },

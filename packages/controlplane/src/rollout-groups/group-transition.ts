@@ -1,13 +1,13 @@
-import type { EventKind } from '@hoodcloud/contracts/events/event-kinds';
-import { isEndedGroup } from '@hoodcloud/domain/group-snapshot';
-import type { Reason } from '@hoodcloud/domain/reasons';
-import { ROLLOUT_GROUP_TRANSITIONS, type RolloutGroupStatus } from '@hoodcloud/domain/rollout-group-status';
-import { assertTransition } from '@hoodcloud/domain/transition';
+import type { EventKind } from '@hoodcloud/contracts/common/event-kinds';
+import { isEndedGroup } from '@hoodcloud/domain/group/group-snapshot';
+import type { Reason } from '@hoodcloud/domain/reasons/reasons';
+import { ROLLOUT_GROUP_TRANSITIONS, type RolloutGroupStatus } from '@hoodcloud/domain/state/rollout-group-status';
+import { assertTransition } from '@hoodcloud/domain/state/transition';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
 import { appendEvent } from '../events/append-event.ts';
-import { takeChain } from '../rollouts/create-rollout.ts';
+import { takeChain } from '../rollouts/create/create-rollout.ts';
 import type { GroupRow } from './group-row.ts';
 
 const EVENT_OF: Readonly<Record<Exclude<RolloutGroupStatus, 'pending' | 'running'>, EventKind>> = {
@@ -36,7 +36,7 @@ export async function transitionGroup(
   const began = group.status === 'pending' && to === 'running';
   const row = await writeStatus(db, group, to, reason, began);
   await keepChainOwner(db, group, to);
-  await tell(db, row, eventOf(to, began), reason, actor, group.status);
+  await report(db, row, eventOf(to, began), reason, actor, group.status);
   return row;
 }
 
@@ -54,7 +54,7 @@ export async function turnGroupRound(db: Db, group: GroupRow, reason: Reason, ac
     .where('id', '=', group.id)
     .returningAll()
     .executeTakeFirstOrThrow();
-  await tell(db, row, 'group_rollback_initiated', reason, actor, group.status);
+  await report(db, row, 'group_rollback_initiated', reason, actor, group.status);
   return row;
 }
 
@@ -96,7 +96,7 @@ function eventOf(to: RolloutGroupStatus, began: boolean): EventKind {
   return EVENT_OF[to];
 }
 
-async function tell(
+async function report(
   db: Db,
   { id, status, direction }: GroupRow,
   kind: EventKind,

@@ -1,21 +1,21 @@
-import { bareSha256 } from '@hoodcloud/domain/checksum';
-import { type EffectiveControls, effectiveControls } from '@hoodcloud/domain/effective-controls';
 import type {
   ComponentRolloutFacts,
   GateNodeFacts,
   GroupComponentFacts,
   GroupSnapshot,
-} from '@hoodcloud/domain/group-snapshot';
-import type { RolloutGroupControl } from '@hoodcloud/domain/rollout-group-control';
-import { leftOnlySilentNodes } from '@hoodcloud/domain/rollout-outcome';
-import { isEndedRollout } from '@hoodcloud/domain/rollout-status';
+} from '@hoodcloud/domain/group/group-snapshot';
+import { bareSha256 } from '@hoodcloud/domain/release/checksum';
+import { leftOnlySilentNodes } from '@hoodcloud/domain/rollout/decide/rollout-outcome';
+import { type EffectiveControls, effectiveControls } from '@hoodcloud/domain/state/effective-controls';
+import type { RolloutGroupControl } from '@hoodcloud/domain/state/rollout-group-control';
+import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { Db } from '../db/database.ts';
 import { storedReason } from '../http/reason-view.ts';
 import { isOnline, silenceCountsFrom } from '../nodes/liveness.ts';
-import { loadNodeFacts } from '../rollouts/load-node-facts.ts';
-import { loadControls } from '../rollouts/load-rollout-snapshot.ts';
-import { newerRolloutOf } from '../rollouts/newer-rollouts.ts';
-import type { RolloutRow } from '../rollouts/rollout-row.ts';
+import { loadNodeFacts } from '../rollouts/snapshot/load-node-facts.ts';
+import { loadControls } from '../rollouts/snapshot/load-rollout-snapshot.ts';
+import { newerRolloutOf } from '../rollouts/store/newer-rollouts.ts';
+import type { RolloutRow } from '../rollouts/store/rollout-row.ts';
 import type { GroupRow } from './group-row.ts';
 import { storedComponents } from './stored-component.ts';
 
@@ -76,10 +76,10 @@ async function rolloutFacts(db: Db, row: RolloutRow): Promise<ComponentRolloutFa
     succeededNodes: row.succeeded_nodes,
     ...(stored?.params.not_upgraded !== undefined && { notUpgraded: String(stored.params.detail) }),
     ...(isIncomplete && { leftOnlySilentNodes: leftOnlySilentNodes(await loadNodeFacts(db, row.id)) }),
-    pauseOrderedAt: row.status === 'running' ? (controls.pause?.createdAt ?? null) : null,
-    resumeOrdered: row.status === 'paused' && (controls.resume?.createdAt ?? 0) >= statusChangedAt,
-    cancelOrdered: !ended && controls.cancel !== null,
-    rollbackOrdered: isRollbackDue(row, controls),
+    pauseRequestedAt: row.status === 'running' ? (controls.pause?.createdAt ?? null) : null,
+    resumeRequested: row.status === 'paused' && (controls.resume?.createdAt ?? 0) >= statusChangedAt,
+    cancelRequested: !ended && controls.cancel !== null,
+    rollbackRequested: isRollbackDue(row, controls),
     newerRolloutId: await newerRolloutOf(db, row.id),
   };
 }

@@ -1,7 +1,7 @@
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import type { CreateRolloutGroupRequest } from '@hoodcloud/contracts/http/rollout-groups';
 import { type CreateRolloutBody, createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
-import { checkGroupRules } from '@hoodcloud/domain/rollout-rules/group-rules';
+import { checkGroupRules } from '@hoodcloud/domain/rollout/validation/group-rules';
 import type { Db } from '../db/database.ts';
 import {
   type ChainOwner,
@@ -9,7 +9,7 @@ import {
   type PreparedRollout,
   prepareRollout,
   type RolloutSources,
-} from '../rollouts/prepare-rollout.ts';
+} from '../rollouts/create/prepare-rollout.ts';
 
 export interface PreparedComponent {
   readonly componentIndex: number;

@@ -1,7 +1,7 @@
 import type { Db } from '../db/database.ts';
-import type { TargetSources } from '../rollouts/judge-targets.ts';
-import { targetSpecOf } from '../rollouts/prepare-rollout.ts';
-import { refuseWithoutTargets } from '../rollouts/start-targets.ts';
+import { targetSpecOf } from '../rollouts/create/prepare-rollout.ts';
+import type { TargetSources } from '../rollouts/targets/evaluate-targets.ts';
+import { refuseWithoutTargets } from '../rollouts/targets/start-targets.ts';
 import type { GroupRow } from './group-row.ts';
 import { storedComponents } from './stored-component.ts';
 

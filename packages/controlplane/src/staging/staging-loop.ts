@@ -1,7 +1,7 @@
 import type { Database } from '../db/database.ts';
-import type { Logger, Reconciler } from '../feature.ts';
-import type { NodeStepSources } from '../rollouts/node-upgrade-steps.ts';
-import { orderStaging } from './order-staging.ts';
+import type { Logger, Reconciler } from '../feature/feature.ts';
+import type { NodeStepSources } from '../rollouts/attempt/node-upgrade-steps.ts';
+import { sendStageCommands } from './send-stage-commands.ts';
 import { takeStagingResults } from './staging-results.ts';
 
 const INTERVAL_MS = 1_000;
@@ -18,7 +18,7 @@ export function stagingLoop(db: Database, sources: NodeStepSources, log: Logger)
     runs: 'leader',
     run: async (now) => {
       await takeStagingResults(db);
-      await orderStaging(db, sources, log, now);
+      await sendStageCommands(db, sources, log, now);
       return 0; // commands that were held back wait for a result, so running again at once would not help
     },
   };

@@ -1,9 +1,9 @@
-import type { OperationOutcome, StagingOperation } from '@hoodcloud/domain/agent-operation';
 import { isPermanentError, permanentStageError } from '@hoodcloud/domain/attempt/permanent-error';
-import type { StageGoal, StageState } from '@hoodcloud/domain/staging';
+import type { StageGoal, StageState } from '@hoodcloud/domain/fork/staging';
+import type { OperationOutcome, StagingOperation } from '@hoodcloud/domain/state/agent-operation';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
-import { wakeRollout } from '../engine/engine-outbox.ts';
+import { wakeRollout } from '../temporal/temporal-outbox.ts';
 
 const AT_ONCE = 500;
 const NO_ANSWER = 'its agent did not answer before the deadline';

@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { create } from '@bufbuild/protobuf';
 import { CommandResultSchema, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
-import { attemptId } from '@hoodcloud/domain/agent-operation';
+import { attemptId } from '@hoodcloud/domain/state/agent-operation';
 import { RolloutLab } from '@hoodcloud/testkit/rollout-lab';
 import { sql } from 'kysely';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
-import { recordResult } from '../gateway/command-result.ts';
+import { recordResult } from '../commands/command-result.ts';
 
 let lab: RolloutLab;
 beforeAll(async () => {
@@ -123,9 +123,9 @@ it('an unsolicited result for another node, or for an attempt that is not armed,
   const [first = '', second = ''] = nodes;
   await lab.start(rolloutId);
   await lab.until(rolloutId, 'completed');
-  const told = { commandId: randomUUID(), operation: Operation.UPGRADE, outcome: Outcome.COMPLETED };
+  const reported = { commandId: randomUUID(), operation: Operation.UPGRADE, outcome: Outcome.COMPLETED };
   for (const node of [first, second]) {
-    const result = create(CommandResultSchema, { ...told, attemptId: attemptId(rolloutId, first, 2) });
+    const result = create(CommandResultSchema, { ...reported, attemptId: attemptId(rolloutId, first, 2) });
     expect(await recordResult(lab.db, node, result)).toBe('unknown');
   }
 });

@@ -1,5 +1,5 @@
 import { type DestinationStream, pino } from 'pino';
-import type { Logger } from '../feature.ts';
+import type { Logger } from '../feature/feature.ts';
 
 /**
  * Creates a logger that writes one JSON object per line, with error stacks under `err`.

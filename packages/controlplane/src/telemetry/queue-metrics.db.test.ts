@@ -1,10 +1,10 @@
-import { reason } from '@hoodcloud/domain/reasons';
+import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
 import { insertNode, insertRollout } from '@hoodcloud/testkit/rows';
 import { Registry } from 'prom-client';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { wakeRollout } from '../engine/engine-outbox.ts';
 import { openIncident } from '../incidents/open-incident.ts';
+import { wakeRollout } from '../temporal/temporal-outbox.ts';
 import { queueMetrics } from './queue-metrics.ts';
 
 let database: MigratedDatabase;
@@ -18,9 +18,9 @@ it('shows what waits in each queue and for how long, and the incidents that are 
   const registry = new Registry();
   const look = async () => {
     await queueMetrics(db, registry).run(new Date());
-    const told = await registry.metrics();
+    const reported = await registry.metrics();
     registry.clear();
-    return told;
+    return reported;
   };
   expect(await look()).toContain('hoodcloud_queue_messages{queue="engine_messages"} 0');
 
@@ -40,8 +40,8 @@ it('shows what waits in each queue and for how long, and the incidents that are 
     reason: reason('failed_rollback', { error: 'it is gone' }),
     actor: 'system:test',
   });
-  const told = await look();
-  expect(told).toContain('hoodcloud_queue_messages{queue="engine_messages"} 1');
-  expect(told).toMatch(/hoodcloud_queue_oldest_seconds\{queue="engine_messages"\} 9\d/);
-  expect(told).toContain('hoodcloud_incidents_open{category="upgrade_failed",severity="critical"} 1');
+  const reported = await look();
+  expect(reported).toContain('hoodcloud_queue_messages{queue="engine_messages"} 1');
+  expect(reported).toMatch(/hoodcloud_queue_oldest_seconds\{queue="engine_messages"\} 9\d/);
+  expect(reported).toContain('hoodcloud_incidents_open{category="upgrade_failed",severity="critical"} 1');
 });

@@ -1,7 +1,7 @@
 import { sql } from 'kysely';
 import { Gauge, type Registry } from 'prom-client';
 import type { Database } from '../db/database.ts';
-import type { Reconciler } from '../feature.ts';
+import type { Reconciler } from '../feature/feature.ts';
 
 const INTERVAL_MS = 10_000;
 /** An instance that has not collected for this long is assumed to have lost the leadership. */

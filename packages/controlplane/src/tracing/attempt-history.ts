@@ -1,5 +1,5 @@
 import type { EventView } from '@hoodcloud/contracts/http/events';
-import { attemptId } from '@hoodcloud/domain/agent-operation';
+import { attemptId } from '@hoodcloud/domain/state/agent-operation';
 import { z } from 'zod';
 import type { Db } from '../db/database.ts';
 
@@ -81,7 +81,7 @@ export async function attemptHistory(db: Db, end: EventView): Promise<AttemptHis
     chainProfileId: end.chain_profile_id ?? '',
     attempt,
     direction,
-    order: await orderBefore(db, { rolloutId, nodeId, startedAt }),
+    order: await controlBefore(db, { rolloutId, nodeId, startedAt }),
     startedAt,
     endedAt: new Date(end.occurred_at),
     status: to,
@@ -106,7 +106,7 @@ async function startOf(db: Db, end: EventView, attempt: number): Promise<Date | 
   return start?.occurred_at ?? null;
 }
 
-async function orderBefore(db: Db, at: { rolloutId: string; nodeId: string; startedAt: Date }) {
+async function controlBefore(db: Db, at: { rolloutId: string; nodeId: string; startedAt: Date }) {
   const order = await db
     .selectFrom('rollout_controls')
     .select(['kind', 'actor', 'created_at'])

@@ -2,7 +2,7 @@ import type { Database } from '../db/database.ts';
 import { cursorFromNow, moveCursor } from '../events/event-cursor.ts';
 import { listEvents } from '../events/event-read-model.ts';
 import { EVENTS_PUBLISHED } from '../events/event-relay.ts';
-import type { Reconciler } from '../feature.ts';
+import type { Reconciler } from '../feature/feature.ts';
 import { setDegradation } from '../telemetry/degradations.ts';
 import { attemptHistory } from './attempt-history.ts';
 import { attemptSpans } from './attempt-spans.ts';

@@ -1,14 +1,14 @@
-import { attemptId } from '@hoodcloud/domain/agent-operation';
-import { reason } from '@hoodcloud/domain/reasons';
+import { reason } from '@hoodcloud/domain/reasons/reasons';
+import { attemptId } from '@hoodcloud/domain/state/agent-operation';
 import { RolloutLab } from '@hoodcloud/testkit/rollout-lab';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
-import { readConfig } from '../config.ts';
+import { readConfig } from '../config/config.ts';
 import { publishEvents } from '../events/event-relay.ts';
-import { HookReceiver } from '../notifications/testing/hook-receiver.ts';
 import { degradations } from '../telemetry/degradations.ts';
+import { HookReceiver } from '../testing/notifications/hook-receiver.ts';
+import { receivedSpans } from '../testing/tracing/received-spans.ts';
 import { traceIdOf } from './attempt-spans.ts';
 import { OtlpExporter } from './otlp-exporter.ts';
-import { receivedSpans } from './testing/received-spans.ts';
 import { traceExport } from './trace-export.ts';
 
 let lab: RolloutLab;

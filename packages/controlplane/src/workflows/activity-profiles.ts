@@ -1,5 +1,5 @@
 import type { ActivityOptions, LocalActivityOptions } from '@temporalio/workflow';
-import type { OpenedProof } from './activity-types.ts';
+import type { OpenedHealthCheck } from './activity-types.ts';
 
 /** Errors that a retry cannot fix, such as a broken rule or invalid input. Mapped in engine/activity-errors.ts. */
 const NON_RETRYABLE = ['DomainError', 'FileFormatError', 'ConfigRenderError'];
@@ -44,7 +44,7 @@ export function ProfileUpgradeDefault(command: {
 }
 
 /** Spec `ProfileHealthValidation`: the duration is configurable, and the check itself is not retried. */
-export function ProfileHealthValidation(validation: OpenedProof): ActivityOptions {
+export function ProfileHealthValidation(validation: OpenedHealthCheck): ActivityOptions {
   return {
     activityId: validation.validationId,
     scheduleToCloseTimeout: validation.scheduleToCloseMs,

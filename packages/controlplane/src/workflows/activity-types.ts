@@ -1,13 +1,13 @@
-import type { Reason } from '@hoodcloud/domain/reasons';
-import type { NodeToRun } from '@hoodcloud/domain/rollout-decision';
-import type { RolloutGroupStatus } from '@hoodcloud/domain/rollout-group-status';
-import type { RolloutDirection, RolloutStatus } from '@hoodcloud/domain/rollout-status';
+import type { Reason } from '@hoodcloud/domain/reasons/reasons';
+import type { NodeToRun } from '@hoodcloud/domain/rollout/snapshot/rollout-decision';
+import type { RolloutGroupStatus } from '@hoodcloud/domain/state/rollout-group-status';
+import type { RolloutDirection, RolloutStatus } from '@hoodcloud/domain/state/rollout-status';
 
 /** Signals that an operator may send. `wake` is separate and only triggers a re-evaluation. */
 export type ControlSignal = 'pause' | 'resume' | 'cancel' | 'force' | 'approve_canary';
 
 /** A control signal sent directly to the workflow. The next evaluation stores it under this id. */
-export interface ControlByHand {
+export interface SignalledControl {
   readonly id: string;
   readonly kind: ControlSignal;
 }
@@ -34,7 +34,7 @@ export interface RolloutRef {
 export interface RolloutActivities {
   ResolveRolloutTargets(input: RolloutRef): Promise<void>;
   UpdateRolloutProgress(
-    input: RolloutRef & { readonly controlsByHand: readonly ControlByHand[] },
+    input: RolloutRef & { readonly controlsByHand: readonly SignalledControl[] },
   ): Promise<RolloutAnswer>;
   BeginRollback(input: RolloutRef & { readonly reason: Reason }): Promise<void>;
   /** @returns false when the rollout has changed since the evaluation, which must then be repeated */
@@ -47,7 +47,7 @@ export interface RolloutActivities {
 export type GroupControlSignal = 'pause' | 'resume' | 'cancel' | 'rollback' | 'skip';
 
 /** A control signal sent directly to the group's workflow and not yet stored. */
-export interface GroupControlByHand {
+export interface SignalledGroupControl {
   readonly id: string;
   readonly kind: GroupControlSignal;
 }
@@ -70,7 +70,7 @@ export type GroupAnswer =
 export interface GroupActivities {
   UpdateGroupProgress(input: {
     readonly groupId: string;
-    readonly controlsByHand: readonly GroupControlByHand[];
+    readonly controlsByHand: readonly SignalledGroupControl[];
   }): Promise<GroupAnswer>;
 }
 
@@ -103,7 +103,7 @@ export interface SentCommand {
 export type CommandEnd = 'completed' | 'not_completed';
 
 /** A health check as the workflow needs it. */
-export interface OpenedProof {
+export interface OpenedHealthCheck {
   readonly kind: 'validate';
   readonly validationId: string;
   readonly scheduleToCloseMs: number;
@@ -112,7 +112,9 @@ export interface OpenedProof {
 }
 
 /** What follows the agent's success: a health check, or none. */
-export type NextProof = OpenedProof | { readonly kind: 'skip'; readonly why: 'skip_validation' | 'left_stopped' };
+export type NextHealthCheck =
+  | OpenedHealthCheck
+  | { readonly kind: 'skip'; readonly why: 'skip_validation' | 'left_stopped' };
 
 export type ValidationEnd = 'passed' | 'failed' | 'abandoned';
 
@@ -124,7 +126,7 @@ export interface NodeActivities {
     input: AttemptRef & { readonly operation: 'UPGRADE' | 'COMPENSATE' | 'CONFIRM' },
   ): Promise<SentCommand>;
   WaitForCommandCompletion(input: { readonly commandId: string }): Promise<CommandEnd>;
-  UpdateNodeBinaryVersion(input: AttemptRef): Promise<NextProof>;
+  UpdateNodeBinaryVersion(input: AttemptRef): Promise<NextHealthCheck>;
   WaitForHealthValidation(input: { readonly validationId: string }): Promise<ValidationEnd>;
   MarkNodeUpgradeSucceeded(input: AttemptRef): Promise<void>;
   /** @param input.error an error in the control plane itself; otherwise the rows record what failed */

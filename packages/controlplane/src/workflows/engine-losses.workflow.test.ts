@@ -5,8 +5,8 @@ import { RolloutLab } from '@hoodcloud/testkit/rollout-lab';
 import { WorkerProcess } from '@hoodcloud/testkit/worker-process';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { TemporalServer } from '../dev/temporal-server.ts';
-import { wakeRollout } from '../engine/engine-outbox.ts';
-import { sweep } from '../engine/engine-sweep.ts';
+import { wakeRollout } from '../temporal/temporal-outbox.ts';
+import { sweep } from '../temporal/temporal-sweep.ts';
 import { nodeWorkflowId, rolloutWorkflowId } from './workflow-ids.ts';
 
 let lab: RolloutLab;

@@ -1,4 +1,4 @@
-import { wakeRollout } from '@hoodcloud/controlplane/engine/engine-outbox';
+import { wakeRollout } from '@hoodcloud/controlplane/temporal/temporal-outbox';
 import { RolloutLab, type Scene } from '@hoodcloud/testkit/rollout-lab';
 import { insertPolicy } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';

@@ -12,7 +12,7 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import { ProfileDatabaseStep } from './activity-profiles.ts';
-import type { ComponentStart, GroupActivities, GroupControlByHand, GroupControlSignal } from './activity-types.ts';
+import type { ComponentStart, GroupActivities, GroupControlSignal, SignalledGroupControl } from './activity-types.ts';
 import { rolloutSearchAttributes } from './search-attributes.ts';
 import { onNewBuild } from './versioning-behavior.ts';
 import { rolloutWorkflowId } from './workflow-ids.ts';
@@ -32,7 +32,7 @@ const { UpdateGroupProgress } = proxyLocalActivities<GroupActivities>(ProfileDat
 export async function RolloutGroupWorkflow(input: RolloutGroupInput): Promise<string> {
   const { groupId } = input;
   let woken = false;
-  const byHand = [...((input.controlsByHand ?? []) as readonly GroupControlByHand[])];
+  const byHand = [...((input.controlsByHand ?? []) as readonly SignalledGroupControl[])];
   for (const kind of CONTROL_SIGNALS) {
     setHandler(defineSignal<[SignalMark?]>(kind), (mark) => {
       woken = true;

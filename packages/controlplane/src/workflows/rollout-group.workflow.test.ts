@@ -1,8 +1,8 @@
 import { GroupLab } from '@hoodcloud/testkit/group-lab';
 import { RolloutLab, type ScriptedAnswer } from '@hoodcloud/testkit/rollout-lab';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { sweep } from '../engine/engine-sweep.ts';
 import { updateGroupProgress } from '../rollout-groups/group-progress.ts';
+import { sweep } from '../temporal/temporal-sweep.ts';
 import { groupWorkflowId, rolloutWorkflowId } from './workflow-ids.ts';
 
 let lab: RolloutLab;
@@ -31,7 +31,7 @@ async function statuses(groupId: string): Promise<string[]> {
 }
 
 /** The commands that the agents received, in order: binary and version. */
-async function told(groupId: string): Promise<string[]> {
+async function reported(groupId: string): Promise<string[]> {
   const rollouts = (await groups.rollouts(groupId)).map(({ id }) => id);
   const ours = lab.commands.filter(
     ({ operation, payload }) => operation === 'UPGRADE' && rollouts.some((id) => payload.attemptId.startsWith(id)),
@@ -49,7 +49,7 @@ it('upgrades its components in order, and starts the second only when the nodes 
   await groups.heartbeat(two);
   await groups.until(groupId, 'completed');
   expect(await statuses(groupId)).toEqual(['completed', 'completed']);
-  expect(await told(groupId)).toEqual([
+  expect(await reported(groupId)).toEqual([
     ...Array<string>(2).fill('execution v2.0.0'),
     ...Array<string>(2).fill('companion v2.0.0'),
   ]);
@@ -130,13 +130,13 @@ describe('failure_policy rollback_all', () => {
     const after = await groups.rollouts(groupId);
     expect(after.map(({ status }) => status)).toEqual(['rolled_back', 'rolled_back']);
     expect(after.map(({ id }) => id)).toEqual(before.map(({ id }) => id)); // the same rows
-    expect((await told(groupId)).slice(4)).toEqual(['companion v1.0.0', 'execution v1.0.0', 'execution v1.0.0']);
+    expect((await reported(groupId)).slice(4)).toEqual(['companion v1.0.0', 'execution v1.0.0', 'execution v1.0.0']);
   });
 
   it('stops at a component that cannot be rolled back, and leaves the earlier ones as they are', async () => {
     const { groupId } = await groups.companionsTurn('rollback_all', secondFails, {
       ...ONE_AT_A_TIME,
-      wayBack: () => FAILS,
+      rollbackPath: () => FAILS,
     });
     const group = await groups.until(groupId, 'rolled_back', 'failed');
     expect(group).toMatchObject({ status: 'failed', status_reason: 'group_rollback_incomplete' });
@@ -198,12 +198,12 @@ describe('the gate', () => {
 describe('controls', () => {
   it('pause lets the nodes in flight finish and starts nothing; resume continues', async () => {
     const { groupId } = await groups.companionsTurn('manual', () => 'silent', ONE_AT_A_TIME);
-    await lab.waitFor('the command', async () => (await told(groupId)).length === 3);
+    await lab.waitFor('the command', async () => (await reported(groupId)).length === 3);
     await groups.order(groupId, 'pause');
     await groups.untilReason(groupId, 'component_pausing');
     lab.script = {};
     expect(await groups.until(groupId, 'paused')).toMatchObject({ status_reason: 'paused_by_operator' });
-    expect(await told(groupId)).toHaveLength(3);
+    expect(await reported(groupId)).toHaveLength(3);
     await groups.order(groupId, 'resume');
     await groups.until(groupId, 'completed');
   });
@@ -212,7 +212,7 @@ describe('controls', () => {
     const { groupId, nodes } = await groups.scene(2, ONE_AT_A_TIME);
     lab.script.agent = () => 'silent';
     await groups.order(groupId, 'start');
-    await lab.waitFor('the command', async () => (await told(groupId)).length === 1);
+    await lab.waitFor('the command', async () => (await reported(groupId)).length === 1);
     await groups.order(groupId, 'cancel');
     lab.script = {};
     await groups.until(groupId, 'canceled');
@@ -225,8 +225,8 @@ describe('controls', () => {
     await groups.until(groupId, 'completed');
     await groups.order(groupId, 'rollback');
     await groups.until(groupId, 'rolled_back');
-    expect(await told(groupId)).toHaveLength(8);
-    expect((await told(groupId)).slice(4, 6)).toEqual(['companion v1.0.0', 'companion v1.0.0']);
+    expect(await reported(groupId)).toHaveLength(8);
+    expect((await reported(groupId)).slice(4, 6)).toEqual(['companion v1.0.0', 'companion v1.0.0']);
   });
 
   it('signals sent directly to the workflow are stored as controls once each, by the next evaluation', async () => {
@@ -258,13 +258,13 @@ describe('controls', () => {
 describe('losses', () => {
   it('a terminated group workflow is restarted by the sweep and continues from the rows', async () => {
     const { groupId } = await groups.companionsTurn('manual', () => 'silent');
-    await lab.waitFor('the commands', async () => (await told(groupId)).length === 4);
+    await lab.waitFor('the commands', async () => (await reported(groupId)).length === 4);
     await lab.client.workflow.getHandle(groupWorkflowId(groupId)).terminate('lost');
     lab.script = {};
     await groups.untilComponent(groupId, 1, 'completed');
     await sweep(lab.db, 600_000);
     await groups.until(groupId, 'completed');
-    expect(await told(groupId)).toHaveLength(4);
+    expect(await reported(groupId)).toHaveLength(4);
   });
 
   it('a component still starts when the activity result that starts it is lost with its worker', async () => {
@@ -277,7 +277,7 @@ describe('losses', () => {
     await lab.startWorker();
     await lab.db.updateTable('engine_messages').set({ next_attempt_at: new Date() }).execute(); // its time has passed
     await groups.until(groupId, 'completed');
-    expect(await told(groupId)).toEqual(['execution v2.0.0', 'companion v2.0.0']);
+    expect(await reported(groupId)).toEqual(['execution v2.0.0', 'companion v2.0.0']);
   });
 
   it('a worker that restarts at the gate forgets nothing', async () => {
@@ -288,6 +288,6 @@ describe('losses', () => {
     await heartbeats(nodes);
     await lab.startWorker();
     await groups.until(groupId, 'completed');
-    expect(await told(groupId)).toHaveLength(4);
+    expect(await reported(groupId)).toHaveLength(4);
   });
 });

@@ -14,7 +14,7 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import { ProfileDatabaseStep, ProfileEveryRow } from './activity-profiles.ts';
-import type { ControlByHand, ControlSignal, NodeOffer, RolloutActivities } from './activity-types.ts';
+import type { ControlSignal, NodeOffer, RolloutActivities, SignalledControl } from './activity-types.ts';
 import { incurable } from './incurable-error.ts';
 import { nodeSearchAttributes } from './search-attributes.ts';
 import { onNewBuild } from './versioning-behavior.ts';
@@ -82,11 +82,11 @@ setWorkflowOptions(onNewBuild('AUTO_UPGRADE'), RolloutWorkflow);
 interface Inbox {
   woken: boolean;
   /** Signals that are not stored yet, in order of arrival. */
-  readonly byHand: ControlByHand[];
+  readonly byHand: SignalledControl[];
 }
 
 function openInbox(input: RolloutInput): Inbox {
-  const inbox: Inbox = { woken: false, byHand: [...((input.controlsByHand ?? []) as readonly ControlByHand[])] };
+  const inbox: Inbox = { woken: false, byHand: [...((input.controlsByHand ?? []) as readonly SignalledControl[])] };
   for (const kind of CONTROL_SIGNALS) {
     setHandler(defineSignal<[SignalMark?]>(kind), (mark) => {
       inbox.woken = true;
@@ -100,7 +100,7 @@ function openInbox(input: RolloutInput): Inbox {
 }
 
 /** Carries unstored signals over to the next run. Wake-ups can be dropped, because that run evaluates immediately. */
-function continueWith(rolloutId: string, controlsByHand: readonly ControlByHand[]): Promise<never> {
+function continueWith(rolloutId: string, controlsByHand: readonly SignalledControl[]): Promise<never> {
   return continueAsNew<typeof RolloutWorkflow>({ version: 1, rolloutId, controlsByHand: [...controlsByHand] });
 }
 

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { sharedTemporalAddress } from '@hoodcloud/testkit/temporal';
 import { CompleteAsyncError } from '@temporalio/activity';
 import { expect, it } from 'vitest';
-import { installEngineRuntime } from '../engine/engine-runtime.ts';
-import { startEngineWorker } from '../engine/engine-worker.ts';
-import { openEngineClient } from '../engine/temporal-connection.ts';
-import { loadWorkflowBundle } from '../engine/workflow-bundle.ts';
+import { openTemporalClient } from '../temporal/temporal-connection.ts';
+import { installTemporalRuntime } from '../temporal/temporal-runtime.ts';
+import { startTemporalWorker } from '../temporal/temporal-worker.ts';
+import { loadWorkflowBundle } from '../temporal/workflow-bundle.ts';
 import type { NodeActivities } from './activity-types.ts';
 import { nodeWorkflowId } from './workflow-ids.ts';
 
@@ -16,7 +16,7 @@ import { nodeWorkflowId } from './workflow-ids.ts';
  * deadline may have been extended for a slow stop.
  */
 it('waits again when a waiting activity times out and its row is still open', async () => {
-  installEngineRuntime({ info: () => undefined, warn: () => undefined, error: () => undefined });
+  installTemporalRuntime({ info: () => undefined, warn: () => undefined, error: () => undefined });
   const engine = { address: sharedTemporalAddress(), namespace: 'default', taskQueue: `wait-${randomUUID()}` };
   const waits: string[] = [];
   const ended: string[] = [];
@@ -38,13 +38,13 @@ it('waits again when a waiting activity times out and its row is still open', as
     MarkNodeUpgradeSucceeded: async () => void ended.push('succeeded'),
     MarkNodeUpgradeFailed: async () => void ended.push('failed'),
   };
-  const worker = await startEngineWorker({
+  const worker = await startTemporalWorker({
     ...engine,
     bundle: await loadWorkflowBundle(join(tmpdir(), `hoodcloud-workflows-${process.getuid?.() ?? 0}`)),
     activities: { ...activities },
     graceMs: 1000,
   });
-  const { client, close } = openEngineClient(engine);
+  const { client, close } = openTemporalClient(engine);
   try {
     const [rolloutId, nodeId] = [randomUUID(), randomUUID()];
     const outcome = await client.workflow.execute('UpgradeNodeWorkflow', {

@@ -15,7 +15,7 @@ import type {
   AttemptRef,
   CommandEnd,
   NodeActivities,
-  OpenedProof,
+  OpenedHealthCheck,
   SentCommand,
   ValidationEnd,
 } from './activity-types.ts';
@@ -107,7 +107,7 @@ async function waitForCommand(command: SentCommand): Promise<CommandEnd> {
   return await untilRowEnds(() => WaitForCommandCompletion({ commandId: command.commandId }));
 }
 
-async function waitForValidation(validation: OpenedProof): Promise<ValidationEnd> {
+async function waitForValidation(validation: OpenedHealthCheck): Promise<ValidationEnd> {
   const { WaitForHealthValidation } = proxyActivities<NodeActivities>(ProfileHealthValidation(validation));
   return await untilRowEnds(() => WaitForHealthValidation({ validationId: validation.validationId }));
 }

@@ -1,8 +1,8 @@
-import { DomainError } from '@hoodcloud/domain/errors';
-import { reason } from '@hoodcloud/domain/reasons';
+import { reason } from '@hoodcloud/domain/reasons/reasons';
+import { DomainError } from '@hoodcloud/domain/state/errors';
 import { RolloutLab } from '@hoodcloud/testkit/rollout-lab';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
-import { nodeUpgradeActivities } from '../rollouts/node-upgrade-activities.ts';
+import { nodeUpgradeActivities } from '../rollouts/attempt/node-upgrade-activities.ts';
 import { nodeWorkflowId } from './workflow-ids.ts';
 
 let lab: RolloutLab;

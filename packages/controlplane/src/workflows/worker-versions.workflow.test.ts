@@ -1,6 +1,6 @@
 import { RolloutLab } from '@hoodcloud/testkit/rollout-lab';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { WORKER_DEPLOYMENT } from '../engine/engine-worker.ts';
+import { WORKER_DEPLOYMENT } from '../temporal/temporal-worker.ts';
 import { nodeWorkflowId, rolloutWorkflowId } from './workflow-ids.ts';
 
 let lab: RolloutLab;

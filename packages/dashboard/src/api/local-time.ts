@@ -1,4 +1,4 @@
-import { renderClock } from '@hoodcloud/domain/duration-text';
+import { renderClock } from '@hoodcloud/domain/time/duration-text';
 
 /** A time as the control plane writes it. */
 const ISO_TIME = /\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z/g;

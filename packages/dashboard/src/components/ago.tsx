@@ -1,4 +1,4 @@
-import { renderAge } from '@hoodcloud/domain/duration-text';
+import { renderAge } from '@hoodcloud/domain/time/duration-text';
 import { localTime } from '../api/local-time.ts';
 import { useNow } from './use-now.ts';
 

@@ -40,7 +40,7 @@ export function AskReason({ question, onClose }: { readonly question: Question |
 }
 
 /** An error's message followed by its details. */
-function sentencesOf(error: Error): string {
+function messagesOf(error: Error): string {
   const details = error instanceof ApiError ? error.errors.map(({ message }) => message) : [];
   return [error.message, ...details].join(' ');
 }
@@ -82,7 +82,7 @@ function Form({ question, onClose }: { readonly question: Question; readonly onC
             role="alert"
             title={changed ? 'Not applied: it changed in the meantime' : 'Request failed'}
           >
-            {sentencesOf(order.error)}
+            {messagesOf(order.error)}
           </Alert>
         )}
         {!live && (

@@ -1,6 +1,6 @@
-import { placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { EventPage, EventView } from '@hoodcloud/contracts/http/events';
-import { happeningText, whyText } from '@hoodcloud/contracts/http/view-text';
+import { happeningText, reasonText } from '@hoodcloud/contracts/http/view-text';
 import { Anchor, Text } from '@mantine/core';
 import { Link } from 'react-router';
 import { localClock, localTime } from '../api/local-time.ts';
@@ -20,7 +20,7 @@ export function EventTimeline({ page }: { readonly page: EventPage }) {
 
 function Entry({ event }: { readonly event: EventView }) {
   const { node_id: nodeId, node_name: nodeName, severity, actor, occurred_at: at } = event;
-  const why = whyText(event);
+  const why = reasonText(event);
   return (
     <li data-severity={severity}>
       <time dateTime={at} title={localTime(at)}>
@@ -29,7 +29,7 @@ function Entry({ event }: { readonly event: EventView }) {
       <div>
         {severity !== 'info' && <strong>{severity}: </strong>}
         {nodeId !== null && (
-          <Anchor component={Link} to={placeOf('node', nodeId)} inherit underline="always">
+          <Anchor component={Link} to={pathOf('node', nodeId)} inherit underline="always">
             {nodeName ?? nodeId}
           </Anchor>
         )}

@@ -1,5 +1,5 @@
 import type { ReactNode } from 'react';
-import { itemsOf, type ListResult } from '../api/queries.ts';
+import { itemsOf, type ListResult } from '../live/queries.ts';
 import { Loaded } from './loaded.tsx';
 import { type Column, VirtualRows } from './virtual-rows.tsx';
 

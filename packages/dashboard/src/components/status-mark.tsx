@@ -1,9 +1,9 @@
-import type { ReasonView } from '@hoodcloud/contracts/http/common';
+import type { ReasonView } from '@hoodcloud/contracts/common/fields';
 import type { INCIDENT_STATUSES } from '@hoodcloud/contracts/http/incidents';
 import type { SavedPlanView } from '@hoodcloud/contracts/http/rollout-plans';
-import type { NodeState } from '@hoodcloud/domain/node-state';
-import type { NodeUpgradeStatus } from '@hoodcloud/domain/node-upgrade-status';
-import type { RolloutGroupStatus } from '@hoodcloud/domain/rollout-group-status';
+import type { NodeState } from '@hoodcloud/domain/state/node-state';
+import type { NodeUpgradeStatus } from '@hoodcloud/domain/state/node-upgrade-status';
+import type { RolloutGroupStatus } from '@hoodcloud/domain/state/rollout-group-status';
 
 type Tone = 'good' | 'busy' | 'warn' | 'bad' | 'quiet';
 type IncidentStatus = (typeof INCIDENT_STATUSES)[number];

@@ -1,4 +1,4 @@
-import type { ReasonView } from '@hoodcloud/contracts/http/common';
+import type { ReasonView } from '@hoodcloud/contracts/common/fields';
 import { nextStep } from '@hoodcloud/contracts/http/view-text';
 
 const RANK = { info: 0, warning: 1, critical: 2 } as const;

@@ -1,5 +1,5 @@
-import { NODE_STATES } from '@hoodcloud/domain/node-state';
-import type { NodeFilter } from '../api/queries.ts';
+import { NODE_STATES } from '@hoodcloud/domain/state/node-state';
+import type { NodeFilter } from '../live/queries.ts';
 
 /** The fleet filters, as URL parameters. */
 export const FLEET_FILTERS = ['name', 'chain', 'version', 'state', 'zone', 'offline'] as const;

@@ -29,7 +29,7 @@ export async function followEvents(
   signal: AbortSignal,
 ): Promise<void> {
   let lastId: string | null = null;
-  let heardAt = Date.now();
+  let seenAt = Date.now();
   let retryMs = FIRST_RETRY_MS;
   const connect = async () => {
     lastId ??= String((await api.get<EventPage>(PATHS.events, { newest: true, limit: 1 }, signal)).next_after);
@@ -38,7 +38,7 @@ export async function followEvents(
     const onChunk = () => {
       clearTimeout(silence);
       silence = setTimeout(() => attempt.abort(), SILENT_MS);
-      heardAt = Date.now();
+      seenAt = Date.now();
       retryMs = FIRST_RETRY_MS;
       onState({ kind: 'live' });
     };
@@ -58,7 +58,7 @@ export async function followEvents(
       if (error instanceof ApiError && error.status === 410) lastId = null;
     }); // after any failure, report the loss and retry
     if (signal.aborted) return;
-    onState({ kind: 'lost', since: heardAt });
+    onState({ kind: 'lost', since: seenAt });
     await pause(retryMs, signal);
     retryMs = Math.min(retryMs * 2, LAST_RETRY_MS);
   }

@@ -1,4 +1,4 @@
-import type { Page } from '@hoodcloud/contracts/http/common';
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import { expect, it } from 'vitest';
 import { withRows } from './fresh-rows.ts';
 

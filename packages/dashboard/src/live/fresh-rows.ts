@@ -1,4 +1,4 @@
-import type { Page } from '@hoodcloud/contracts/http/common';
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import { type InfiniteData, type QueryKey, useQueryClient } from '@tanstack/react-query';
 import { useCallback, useEffect, useRef } from 'react';
 import type { Query } from '../api/api-client.ts';

@@ -1,13 +1,13 @@
 import type { EventPage, EventView } from '@hoodcloud/contracts/http/events';
 import { type QueryClient, useQueryClient } from '@tanstack/react-query';
 import { createContext, type ReactNode, use, useEffect, useMemo, useRef, useState } from 'react';
-import { TOPICS } from '../api/queries.ts';
 import { useSession } from '../session/session.tsx';
 import { catchUp } from './catch-up.ts';
 import { followEvents, type LiveState } from './event-feed.ts';
 import { Pace } from './pace.ts';
+import { TOPICS } from './queries.ts';
 import { isLongList, staleQueries } from './stale-queries.ts';
-import { withNews } from './timelines.ts';
+import { withNewEvents } from './timelines.ts';
 
 /** Timelines are redrawn at most once per interval, however many events arrive. */
 const DRAW_MS = 100;
@@ -43,7 +43,7 @@ export function Live({ children }: { readonly children: ReactNode }) {
   const listeners = useRef(new Set<Listener>());
   useEffect(() => {
     const stop = new AbortController();
-    const news = new News(client);
+    const news = new EventListeners(client);
     let wasLost = false;
     let catching: AbortController | null = null;
     const backAgain = async (attempt: AbortController) => {
@@ -89,7 +89,7 @@ export function Live({ children }: { readonly children: ReactNode }) {
 }
 
 /** Applies events to the query cache: appends them to timelines and refetches aggregates. */
-class News {
+class EventListeners {
   readonly #client: QueryClient;
   #events: EventView[] = [];
   readonly #stale = new Map<string, readonly string[]>();
@@ -117,7 +117,7 @@ class News {
     this.#events = [];
     for (const [key] of this.#client.getQueriesData<EventPage>({ queryKey: [TOPICS.events] })) {
       const about = events.filter(({ rollout_id, node_id }) => rollout_id === key[1] || node_id === key[1]);
-      if (about.length > 0) this.#client.setQueryData<EventPage>(key, (page) => page && withNews(page, about));
+      if (about.length > 0) this.#client.setQueryData<EventPage>(key, (page) => page && withNewEvents(page, about));
     }
   }
 

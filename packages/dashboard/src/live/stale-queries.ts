@@ -1,6 +1,6 @@
-import type { Page } from '@hoodcloud/contracts/http/common';
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { EventView } from '@hoodcloud/contracts/http/events';
-import { TOPICS } from '../api/queries.ts';
+import { TOPICS } from './queries.ts';
 
 /**
  * The query key prefixes that an event invalidates. Timelines are not included, because the event is appended to them

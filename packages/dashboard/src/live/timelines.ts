@@ -4,7 +4,7 @@ import type { EventPage, EventView } from '@hoodcloud/contracts/http/events';
 export const TIMELINE_LENGTH = 200;
 
 /** Appends new events without duplicates, and drops the oldest ones beyond the limit. */
-export function withNews(page: EventPage, news: readonly EventView[]): EventPage {
+export function withNewEvents(page: EventPage, news: readonly EventView[]): EventPage {
   const last = page.items.at(-1)?.seq ?? 0;
   const newer = news.filter(({ seq }) => seq > last);
   const newest = newer.at(-1);

@@ -1,14 +1,14 @@
-import { placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { NodeUpgradeView } from '@hoodcloud/contracts/http/nodes';
-import { renderDuration } from '@hoodcloud/domain/duration-text';
+import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { Anchor, Button, Text } from '@mantine/core';
 import { useState } from 'react';
 import { Link } from 'react-router';
-import { useNodeUpgrades, useRolloutNodeLogs } from '../api/queries.ts';
 import { Ago } from '../components/ago.tsx';
 import { Facts } from '../components/facts.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
+import { useNodeUpgrades, useRolloutNodeLogs } from '../live/queries.ts';
 import { useMay } from '../session/identity.tsx';
 
 /** The node's last twenty rollouts: direction, outcome, and the log of a failed version. */
@@ -37,7 +37,7 @@ function Upgrade({ nodeId, one }: { readonly nodeId: string; readonly one: NodeU
   const { binary_name, from_version, to_version, direction, duration_ms, downtime_ms } = one;
   return (
     <li className="card manifest">
-      <Anchor component={Link} to={placeOf('rollout', one.rollout_id)}>
+      <Anchor component={Link} to={pathOf('rollout', one.rollout_id)}>
         {binary_name} {from_version ?? 'unknown'} → {to_version}
         {direction === 'rollback' && ' (rollback)'}
       </Anchor>

@@ -1,13 +1,13 @@
 import type { ApprovalView } from '@hoodcloud/contracts/http/approvals';
-import { placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import { Anchor, Text, Title } from '@mantine/core';
 import { Link } from 'react-router';
-import { useApprovals, useGroup, useRollout } from '../api/queries.ts';
 import { Ago } from '../components/ago.tsx';
 import { Facts } from '../components/facts.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { Why } from '../components/why.tsx';
+import { useApprovals, useGroup, useRollout } from '../live/queries.ts';
 import { GroupControls } from '../rollout/group-controls.tsx';
 import { RolloutControls } from '../rollout/rollout-controls.tsx';
 
@@ -44,7 +44,7 @@ export function ApprovalsPage() {
 
 function Waiting({ one }: { readonly one: ApprovalView }) {
   const { subject_type, subject_id, chain_profile_id, brings, needs, reasons, since, created_by, refusal } = one;
-  const place = placeOf(subject_type === 'rollout' ? 'rollout' : 'group', subject_id);
+  const place = pathOf(subject_type === 'rollout' ? 'rollout' : 'group', subject_id);
   return (
     <li className="surface card" data-needs={needs}>
       <Title order={2} size="h4">

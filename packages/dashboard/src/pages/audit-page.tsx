@@ -1,17 +1,17 @@
-import { EVENT_KINDS } from '@hoodcloud/contracts/events/event-kinds';
-import { DASHBOARD_PATHS, placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { EVENT_KINDS } from '@hoodcloud/contracts/common/event-kinds';
+import { DASHBOARD_PATHS, pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { EventView } from '@hoodcloud/contracts/http/events';
-import { happeningText, whyText } from '@hoodcloud/contracts/http/view-text';
+import { happeningText, reasonText } from '@hoodcloud/contracts/http/view-text';
 import { Anchor, Group, Select, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { Link } from 'react-router';
 import type { Query } from '../api/api-client.ts';
 import { localTime } from '../api/local-time.ts';
-import { useAudit } from '../api/queries.ts';
 import { Listed } from '../components/listed.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { useUrlFilter } from '../components/use-url-filter.ts';
 import type { Column } from '../components/virtual-rows.tsx';
+import { useAudit } from '../live/queries.ts';
 
 const COLUMNS: readonly Column<EventView>[] = [
   {
@@ -26,7 +26,7 @@ const COLUMNS: readonly Column<EventView>[] = [
   { name: 'Actor', width: '1fr', cell: ({ actor }) => actor },
   { name: 'Event', width: '1.3fr', cell: happeningText },
   { name: 'Subject', width: '1.2fr', cell: (event) => <About event={event} /> },
-  { name: 'Reason', width: '2.4fr', wide: true, cell: whyText },
+  { name: 'Reason', width: '2.4fr', wide: true, cell: reasonText },
 ];
 
 /** A link to the event's subject. */
@@ -38,9 +38,9 @@ function About({ event }: { readonly event: EventView }) {
     </Anchor>
   );
   if (type === 'incident') return link(`${DASHBOARD_PATHS.incidents}?status=all`, node_name ?? 'incident');
-  if (node_id !== null) return link(placeOf('node', node_id), node_name ?? 'node');
-  if (rollout_id !== null) return link(placeOf('rollout', rollout_id), `rollout of ${chain_profile_id}`);
-  if (type === 'rollout_group') return link(placeOf('group', id), `group of ${chain_profile_id}`);
+  if (node_id !== null) return link(pathOf('node', node_id), node_name ?? 'node');
+  if (rollout_id !== null) return link(pathOf('rollout', rollout_id), `rollout of ${chain_profile_id}`);
+  if (type === 'rollout_group') return link(pathOf('group', id), `group of ${chain_profile_id}`);
   return String(data.name ?? data.subject ?? type.replaceAll('_', ' '));
 }
 

@@ -1,17 +1,17 @@
 import type { ChainView, ManifestView } from '@hoodcloud/contracts/http/chains';
 import { DASHBOARD_PATHS } from '@hoodcloud/contracts/http/dashboard-paths';
 import { cooldownText, originsText, startApprovalText } from '@hoodcloud/contracts/http/view-text';
-import { renderDuration } from '@hoodcloud/domain/duration-text';
 import { forkText } from '@hoodcloud/domain/fork/fork';
+import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { Anchor, Text, Title } from '@mantine/core';
 import { Link, useParams } from 'react-router';
-import { useChain, useManifests } from '../api/queries.ts';
 import { ChainHeight } from '../components/chain-height.tsx';
 import { Facts } from '../components/facts.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { Panel } from '../components/panel.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
+import { useChain, useManifests } from '../live/queries.ts';
 import { ChangedBy } from './chains-page.tsx';
 
 /** One chain: its configuration, status and upgrade manifests. */

@@ -1,19 +1,19 @@
 import type { ChainView } from '@hoodcloud/contracts/http/chains';
-import { placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import { Anchor } from '@mantine/core';
 import { Link } from 'react-router';
-import { useChains } from '../api/queries.ts';
 import { ChainHeight } from '../components/chain-height.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { type Column, VirtualRows } from '../components/virtual-rows.tsx';
+import { useChains } from '../live/queries.ts';
 
 const COLUMNS: readonly Column<ChainView>[] = [
   {
     name: 'Chain',
     width: '1.6fr',
     cell: ({ chain_profile_id: id }) => (
-      <Anchor component={Link} to={placeOf('chain', id)} inherit>
+      <Anchor component={Link} to={pathOf('chain', id)} inherit>
         {id}
       </Anchor>
     ),
@@ -34,7 +34,7 @@ const COLUMNS: readonly Column<ChainView>[] = [
 export function ChangedBy({ active }: { readonly active: NonNullable<ChainView['active']> }) {
   const page = active.type === 'rollout' ? 'rollout' : 'group';
   return (
-    <Anchor component={Link} to={placeOf(page, active.id)} inherit>
+    <Anchor component={Link} to={pathOf(page, active.id)} inherit>
       a {page}
     </Anchor>
   );

@@ -1,13 +1,12 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import { stateText } from '@hoodcloud/contracts/http/component-text';
-import { placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import { holdText } from '@hoodcloud/contracts/http/node-holds';
 import type { FleetSummary, NodeView } from '@hoodcloud/contracts/http/nodes';
 import { Anchor, Group, Select, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { Link } from 'react-router';
 import { localTimes } from '../api/local-time.ts';
-import { TOPICS, useFleetSummary, useNodes } from '../api/queries.ts';
 import { Ago } from '../components/ago.tsx';
 import { Listed } from '../components/listed.tsx';
 import { Loaded } from '../components/loaded.tsx';
@@ -18,13 +17,14 @@ import type { Column } from '../components/virtual-rows.tsx';
 import { FleetCounts } from '../fleet/fleet-counts.tsx';
 import { FLEET_FILTERS, nodeFilterOf } from '../fleet/fleet-filter.ts';
 import { useFreshRows } from '../live/fresh-rows.ts';
+import { TOPICS, useFleetSummary, useNodes } from '../live/queries.ts';
 
 const COLUMNS: readonly Column<NodeView>[] = [
   {
     name: 'Node',
     width: '1.5fr',
     cell: ({ id, name }) => (
-      <Anchor component={Link} to={placeOf('node', id)} inherit>
+      <Anchor component={Link} to={pathOf('node', id)} inherit>
         {name}
       </Anchor>
     ),

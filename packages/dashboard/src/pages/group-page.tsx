@@ -1,9 +1,8 @@
-import { placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { ComponentProgress, RolloutGroupDetail } from '@hoodcloud/contracts/http/rollout-groups';
-import { renderDuration } from '@hoodcloud/domain/duration-text';
+import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { Anchor } from '@mantine/core';
 import { Link, useParams } from 'react-router';
-import { useGroup, useGroupStatus } from '../api/queries.ts';
 import { Ago } from '../components/ago.tsx';
 import { Facts } from '../components/facts.tsx';
 import { Loaded } from '../components/loaded.tsx';
@@ -12,6 +11,7 @@ import { Panel } from '../components/panel.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
 import { type Column, VirtualRows } from '../components/virtual-rows.tsx';
 import { Why } from '../components/why.tsx';
+import { useGroup, useGroupStatus } from '../live/queries.ts';
 import { GroupControls } from '../rollout/group-controls.tsx';
 
 const COLUMNS: readonly Column<ComponentProgress>[] = [
@@ -22,7 +22,7 @@ const COLUMNS: readonly Column<ComponentProgress>[] = [
       const text = `${binary_name} to ${target_version}`;
       if (rollout_id === null) return text;
       return (
-        <Anchor component={Link} to={placeOf('rollout', rollout_id)} inherit>
+        <Anchor component={Link} to={pathOf('rollout', rollout_id)} inherit>
           {text}
         </Anchor>
       );

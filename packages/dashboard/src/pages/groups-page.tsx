@@ -1,13 +1,13 @@
-import { placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { RolloutGroupView } from '@hoodcloud/contracts/http/rollout-groups';
 import { Anchor } from '@mantine/core';
 import { Link } from 'react-router';
-import { useGroups } from '../api/queries.ts';
 import { Ago } from '../components/ago.tsx';
 import { Listed } from '../components/listed.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
 import type { Column } from '../components/virtual-rows.tsx';
+import { useGroups } from '../live/queries.ts';
 
 const COLUMNS: readonly Column<RolloutGroupView>[] = [
   {
@@ -15,7 +15,7 @@ const COLUMNS: readonly Column<RolloutGroupView>[] = [
     width: '2.4fr',
     wide: true,
     cell: ({ id, chain_profile_id, desired_versions }) => (
-      <Anchor component={Link} to={placeOf('group', id)} inherit>
+      <Anchor component={Link} to={pathOf('group', id)} inherit>
         {chain_profile_id}:{' '}
         {Object.entries(desired_versions)
           .map(([binary, version]) => `${binary} ${version}`)

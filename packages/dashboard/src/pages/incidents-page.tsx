@@ -1,16 +1,16 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
-import { placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { IncidentView } from '@hoodcloud/contracts/http/incidents';
 import { Anchor, Group, SegmentedControl, Text } from '@mantine/core';
 import { Link } from 'react-router';
-import { useIncidents } from '../api/queries.ts';
 import { Ago } from '../components/ago.tsx';
+import { ControlButton } from '../components/control-button.tsx';
 import { Listed } from '../components/listed.tsx';
-import { OrderButton } from '../components/order-button.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
 import { useUrlFilter } from '../components/use-url-filter.ts';
 import type { Column } from '../components/virtual-rows.tsx';
+import { useIncidents } from '../live/queries.ts';
 
 /** The list's filter by status; `all` is no filter. */
 const SHOWN: Readonly<Record<IncidentView['status'] | 'all', string>> = {
@@ -43,13 +43,13 @@ const COLUMNS: readonly Column<IncidentView>[] = [
     cell: ({ node_id, node_name, rollout_id }) => (
       <>
         {node_id !== null && (
-          <Anchor component={Link} to={placeOf('node', node_id)} inherit>
+          <Anchor component={Link} to={pathOf('node', node_id)} inherit>
             {node_name}
           </Anchor>
         )}
         {node_id !== null && rollout_id !== null && ' · '}
         {rollout_id !== null && (
-          <Anchor component={Link} to={placeOf('rollout', rollout_id)} inherit>
+          <Anchor component={Link} to={pathOf('rollout', rollout_id)} inherit>
             rollout
           </Anchor>
         )}
@@ -71,7 +71,7 @@ function Runbook({ place }: { readonly place: string }) {
 }
 
 /** The confirmation text of each action. */
-const ORDERS = {
+const CONTROLS = {
   acknowledge: {
     button: 'Acknowledge',
     consequence: 'Others will see that you are working on it. The incident stays listed until it is resolved.',
@@ -85,17 +85,17 @@ const ORDERS = {
 function Controls({ incident }: { readonly incident: IncidentView }) {
   const { id, status, summary, acknowledged_by, resolved_by } = incident;
   if (status === 'resolved') return <>resolved by {resolved_by}</>;
-  const question = (kind: keyof typeof ORDERS) => () => ({
-    title: `${ORDERS[kind].button}: ${summary}`,
-    ...ORDERS[kind],
+  const question = (kind: keyof typeof CONTROLS) => () => ({
+    title: `${CONTROLS[kind].button}: ${summary}`,
+    ...CONTROLS[kind],
     grave: false,
     path: PATHS.incidentControl(id, kind),
     seen: null,
   });
   return (
     <Group gap="xs">
-      {status === 'open' && <OrderButton small label="Acknowledge" question={question('acknowledge')} />}
-      <OrderButton small label="Resolve" question={question('resolve')} />
+      {status === 'open' && <ControlButton small label="Acknowledge" question={question('acknowledge')} />}
+      <ControlButton small label="Resolve" question={question('resolve')} />
       {acknowledged_by !== null && <Text size="sm">acknowledged by {acknowledged_by}</Text>}
     </Group>
   );

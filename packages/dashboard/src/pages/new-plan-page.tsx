@@ -1,6 +1,6 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { ManifestView } from '@hoodcloud/contracts/http/chains';
-import { DASHBOARD_PATHS, placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { DASHBOARD_PATHS, pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { SavedPlanDetail } from '@hoodcloud/contracts/http/rollout-plans';
 import type { CreateRolloutInput } from '@hoodcloud/contracts/http/rollout-requests';
@@ -9,11 +9,11 @@ import { useMutation } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { Link, useNavigate, useSearchParams } from 'react-router';
 import { ApiError } from '../api/api-client.ts';
-import { useChains } from '../api/queries.ts';
 import { Loaded } from '../components/loaded.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { Panel } from '../components/panel.tsx';
 import { useLive } from '../live/live.tsx';
+import { useChains } from '../live/queries.ts';
 import { PlanFields } from '../plan/plan-fields.tsx';
 import {
   EMPTY_FORM,
@@ -26,7 +26,7 @@ import {
 } from '../plan/plan-form.ts';
 import { PlanPanels } from '../plan/plan-panels.tsx';
 import { useManifestChoice } from '../plan/plan-queries.ts';
-import { Sentences } from '../plan/sentences.tsx';
+import { ReasonMessages } from '../plan/reason-messages.tsx';
 import { useSession } from '../session/session.tsx';
 
 const NO_MANIFESTS: readonly ManifestView[] = [];
@@ -106,7 +106,7 @@ function usePlanning() {
   });
   const save = useMutation<SavedPlanDetail, Error, CreateRolloutInput>({
     mutationFn: (request) => api.post(PATHS.savedPlans, { request }),
-    onSuccess: ({ id }) => navigate(placeOf('plan', id)),
+    onSuccess: ({ id }) => navigate(pathOf('plan', id)),
   });
   const forget = () => {
     plan.reset();
@@ -152,7 +152,7 @@ function Refusal({ error, sentences }: { readonly error: Error | null; readonly 
   if (error === null) return null;
   return (
     <div role="alert" className="plan-refusal">
-      <Sentences title="Request failed" severity="critical" of={[error.message, ...sentences]} />
+      <ReasonMessages title="Request failed" severity="critical" of={[error.message, ...sentences]} />
     </div>
   );
 }

@@ -1,12 +1,11 @@
 import { stateText } from '@hoodcloud/contracts/http/component-text';
-import { placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import { holdText } from '@hoodcloud/contracts/http/node-holds';
 import type { NodeDetail, NodeView } from '@hoodcloud/contracts/http/nodes';
-import { sentencesOf, versionsOf } from '@hoodcloud/contracts/http/view-text';
+import { messagesOf, versionsOf } from '@hoodcloud/contracts/http/view-text';
 import { Anchor, Text } from '@mantine/core';
 import { Link, useParams } from 'react-router';
 import { localTimes } from '../api/local-time.ts';
-import { useNewestNodeEvents, useNewestRowOf, useNode } from '../api/queries.ts';
 import { Ago } from '../components/ago.tsx';
 import { EventTimeline } from '../components/event-timeline.tsx';
 import { Facts } from '../components/facts.tsx';
@@ -15,6 +14,7 @@ import { PageHead } from '../components/page-head.tsx';
 import { Panel } from '../components/panel.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
 import { Why } from '../components/why.tsx';
+import { useNewestNodeEvents, useNewestRowOf, useNode } from '../live/queries.ts';
 import { NodeComponents } from '../node/node-components.tsx';
 import { NodeUpgrades } from '../node/node-upgrades.tsx';
 import { TimeInPhase } from '../rollout/time-in-phase.tsx';
@@ -100,13 +100,13 @@ function NewestRollout({ node }: { readonly node: NodeView }) {
             of={[
               [
                 'Rollout',
-                <Anchor key="rollout" component={Link} to={placeOf('rollout', rollout.id)} inherit>
+                <Anchor key="rollout" component={Link} to={pathOf('rollout', rollout.id)} inherit>
                   {rollout.binary_name} {versionsOf(rollout)}
                 </Anchor>,
               ],
               ['Status', <StatusMark key="status" status={row.status} />],
               ['Phase', row.upgrade_phase && <TimeInPhase key="phase" node={row} />],
-              ['Reason', sentencesOf(row.why)],
+              ['Reason', messagesOf(row.why)],
               ['Attempts', row.attempt_count],
               ['Previous version', row.previous_version],
             ]}

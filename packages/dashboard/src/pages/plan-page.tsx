@@ -1,19 +1,19 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
-import { DASHBOARD_PATHS, placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { DASHBOARD_PATHS, pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import { startConsequence } from '@hoodcloud/contracts/http/plan-text';
 import type { SavedPlanDetail } from '@hoodcloud/contracts/http/rollout-plans';
 import { Anchor } from '@mantine/core';
 import { Link, useParams } from 'react-router';
 import { localTime, localTimes } from '../api/local-time.ts';
+import { ControlButton } from '../components/control-button.tsx';
 import { Facts } from '../components/facts.tsx';
 import { Loaded } from '../components/loaded.tsx';
-import { OrderButton } from '../components/order-button.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { Panel } from '../components/panel.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
 import { PlanPanels } from '../plan/plan-panels.tsx';
 import { useSavedPlan } from '../plan/plan-queries.ts';
-import { Sentences } from '../plan/sentences.tsx';
+import { ReasonMessages } from '../plan/reason-messages.tsx';
 
 /** A saved plan: whether it is still valid, its start button and its content. */
 export function PlanPage() {
@@ -48,7 +48,7 @@ const titleOf = ({ chain_profile_id, binary_name, target_version }: SavedPlanDet
 
 function RolloutLink({ id }: { readonly id: string }) {
   return (
-    <Anchor component={Link} to={placeOf('rollout', id)} inherit>
+    <Anchor component={Link} to={pathOf('rollout', id)} inherit>
       Follow the rollout
     </Anchor>
   );
@@ -66,7 +66,13 @@ function Start({ saved }: { readonly saved: SavedPlanDetail }) {
     seen: null,
   });
   return (
-    <OrderButton label="Start…" question={question} scope="admin" plain={false} barred={saved.differences.length > 0} />
+    <ControlButton
+      label="Start…"
+      question={question}
+      scope="admin"
+      plain={false}
+      barred={saved.differences.length > 0}
+    />
   );
 }
 
@@ -74,14 +80,14 @@ function Differences({ saved: { state, differences } }: { readonly saved: SavedP
   if (state !== 'saved') return null;
   if (differences.length === 0) {
     const sentence = 'Starting the plan will do exactly what is shown here.';
-    return <Sentences title="Nothing has changed since the plan was saved" severity="info" of={[sentence]} />;
+    return <ReasonMessages title="Nothing has changed since the plan was saved" severity="info" of={[sentence]} />;
   }
   const sentences = differences.map(({ message }) => message);
   return (
-    <Sentences title="The plan cannot be started because of these changes" severity="critical" of={sentences}>
+    <ReasonMessages title="The plan cannot be started because of these changes" severity="critical" of={sentences}>
       <Anchor component={Link} to={DASHBOARD_PATHS.newPlan} inherit>
         Plan again
       </Anchor>
-    </Sentences>
+    </ReasonMessages>
   );
 }

@@ -1,4 +1,4 @@
-import { DASHBOARD_PATHS, placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { DASHBOARD_PATHS, pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { SavedPlanView } from '@hoodcloud/contracts/http/rollout-plans';
 import { Anchor, Button } from '@mantine/core';
 import { Link } from 'react-router';
@@ -15,7 +15,7 @@ const COLUMNS: readonly Column<SavedPlanView>[] = [
     width: '2fr',
     wide: true,
     cell: ({ id, chain_profile_id, binary_name, target_version }) => (
-      <Anchor component={Link} to={placeOf('plan', id)} inherit>
+      <Anchor component={Link} to={pathOf('plan', id)} inherit>
         {chain_profile_id}: {binary_name} {target_version}
       </Anchor>
     ),

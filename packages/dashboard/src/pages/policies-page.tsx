@@ -8,13 +8,13 @@ import {
 } from '@hoodcloud/contracts/http/policy-text';
 import { Code } from '@mantine/core';
 import { localTimes } from '../api/local-time.ts';
-import { itemsOf, usePolicies } from '../api/queries.ts';
 import { Ago } from '../components/ago.tsx';
 import { Listed } from '../components/listed.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
 import { useNow } from '../components/use-now.ts';
 import type { Column } from '../components/virtual-rows.tsx';
+import { itemsOf, usePolicies } from '../live/queries.ts';
 
 /** Each freeze state borrows the colour of a status. */
 const MARKS: Readonly<Record<FreezeState, string>> = {

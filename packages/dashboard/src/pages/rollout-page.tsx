@@ -1,17 +1,9 @@
-import { placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { progressOf, versionsOf } from '@hoodcloud/contracts/http/view-text';
-import { renderDuration } from '@hoodcloud/domain/duration-text';
+import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { Anchor } from '@mantine/core';
 import { Link, useParams } from 'react-router';
-import {
-  useChain,
-  useNewestRolloutEvents,
-  useRollout,
-  useRolloutBatches,
-  useRolloutNodes,
-  useRolloutOverrides,
-} from '../api/queries.ts';
 import { Ago } from '../components/ago.tsx';
 import { ChainHeight } from '../components/chain-height.tsx';
 import { EventTimeline } from '../components/event-timeline.tsx';
@@ -21,6 +13,14 @@ import { PageHead } from '../components/page-head.tsx';
 import { Panel } from '../components/panel.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
 import { Why } from '../components/why.tsx';
+import {
+  useChain,
+  useNewestRolloutEvents,
+  useRollout,
+  useRolloutBatches,
+  useRolloutNodes,
+  useRolloutOverrides,
+} from '../live/queries.ts';
 import { BatchPicture } from '../rollout/batch-picture.tsx';
 import { RolloutControls } from '../rollout/rollout-controls.tsx';
 import { RolloutNodeRows } from '../rollout/rollout-node-rows.tsx';
@@ -105,7 +105,7 @@ function Where({ rollout }: { readonly rollout: RolloutDetail }) {
           [
             'Group',
             rollout.group_id && (
-              <Anchor component={Link} to={placeOf('group', rollout.group_id)} inherit>
+              <Anchor component={Link} to={pathOf('group', rollout.group_id)} inherit>
                 open the group
               </Anchor>
             ),

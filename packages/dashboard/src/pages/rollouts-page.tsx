@@ -1,16 +1,16 @@
-import { placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import { progressOf, versionsOf } from '@hoodcloud/contracts/http/view-text';
-import { ROLLOUT_STATUSES } from '@hoodcloud/domain/rollout-status';
+import { ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
 import { Anchor, Select } from '@mantine/core';
 import { Link } from 'react-router';
-import { useRollouts } from '../api/queries.ts';
 import { Ago } from '../components/ago.tsx';
 import { Listed } from '../components/listed.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
 import { useUrlFilter } from '../components/use-url-filter.ts';
 import type { Column } from '../components/virtual-rows.tsx';
+import { useRollouts } from '../live/queries.ts';
 import { reasonsOf } from '../rollout/waiting-words.ts';
 
 const COLUMNS: readonly Column<RolloutView>[] = [
@@ -19,7 +19,7 @@ const COLUMNS: readonly Column<RolloutView>[] = [
     width: '2fr',
     wide: true,
     cell: (rollout) => (
-      <Anchor component={Link} to={placeOf('rollout', rollout.id)} inherit>
+      <Anchor component={Link} to={pathOf('rollout', rollout.id)} inherit>
         {rollout.chain_profile_id}: {rollout.binary_name} {versionsOf(rollout)}
       </Anchor>
     ),

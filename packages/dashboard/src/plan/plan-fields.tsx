@@ -1,6 +1,6 @@
 import type { ChainView, ManifestView } from '@hoodcloud/contracts/http/chains';
 import { type Fork, forkText } from '@hoodcloud/domain/fork/fork';
-import { ROLLOUT_STRATEGIES } from '@hoodcloud/domain/rollout-strategy-name';
+import { ROLLOUT_STRATEGIES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { Checkbox, Select, SimpleGrid, Stack, Text, TextInput } from '@mantine/core';
 import type { FieldProblems, PlanForm } from './plan-form.ts';
 

@@ -1,7 +1,7 @@
 import type { ManifestView } from '@hoodcloud/contracts/http/chains';
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import type { CreateRolloutInput } from '@hoodcloud/contracts/http/rollout-requests';
-import type { RolloutStrategyName } from '@hoodcloud/domain/rollout-strategy-name';
+import type { RolloutStrategyName } from '@hoodcloud/domain/state/rollout-strategy-name';
 
 /** The form's values. Numbers stay strings until they are sent. */
 export interface PlanForm {

@@ -8,18 +8,18 @@ import { Panel } from '../components/panel.tsx';
 import { ConfigDiffs } from './config-diffs.tsx';
 import './plan.css';
 import { PlannedBatches } from './planned-batches.tsx';
-import { Sentences } from './sentences.tsx';
+import { ReasonMessages } from './reason-messages.tsx';
 
 /** A plan: violations and warnings first, then what would happen. */
 export function PlanPanels({ plan }: { readonly plan: RolloutPlanView }) {
   return (
     <>
-      <Sentences
+      <ReasonMessages
         title="The request is invalid"
         severity="critical"
         of={plan.violations.map(({ message }) => message)}
       />
-      <Sentences title="Warnings" severity="warning" of={plan.warnings} />
+      <ReasonMessages title="Warnings" severity="warning" of={plan.warnings} />
       <Panel title="What would happen">
         <Facts of={factsOf(plan)} />
       </Panel>

@@ -1,9 +1,9 @@
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { ManifestView } from '@hoodcloud/contracts/http/chains';
-import type { Page } from '@hoodcloud/contracts/http/common';
 import type { SavedPlanDetail, SavedPlanView } from '@hoodcloud/contracts/http/rollout-plans';
 import { useQuery } from '@tanstack/react-query';
-import { TOPICS } from '../api/queries.ts';
+import { TOPICS } from '../live/queries.ts';
 import { useSession } from '../session/session.tsx';
 
 /** The manifests of a chain. Nothing is fetched until a chain is chosen. */

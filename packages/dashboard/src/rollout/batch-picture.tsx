@@ -1,4 +1,5 @@
-import type { RolloutBatchesView, RolloutView } from '@hoodcloud/contracts/http/rollout-views';
+import type { RolloutBatchesView } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import { batchCountsText, batchRangeName } from '@hoodcloud/contracts/http/view-text';
 import { Text } from '@mantine/core';
 

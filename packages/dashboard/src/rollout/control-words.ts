@@ -1,5 +1,5 @@
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import type { RolloutControlKind } from '@hoodcloud/domain/rollout-control';
+import type { RolloutControlKind } from '@hoodcloud/domain/state/rollout-control';
 
 /** The button label and confirmation text of an action. */
 export interface ControlWords {

@@ -1,4 +1,4 @@
-import type { RolloutGroupControlKind } from '@hoodcloud/domain/rollout-group-control';
+import type { RolloutGroupControlKind } from '@hoodcloud/domain/state/rollout-group-control';
 
 /** The button label and confirmation text of each group action. */
 export const GROUP_CONTROL_WORDS: Readonly<

@@ -1,7 +1,7 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { RolloutGroupDetail } from '@hoodcloud/contracts/http/rollout-groups';
 import { Group } from '@mantine/core';
-import { OrderButton } from '../components/order-button.tsx';
+import { ControlButton } from '../components/control-button.tsx';
 import { useSession } from '../session/session.tsx';
 import { GROUP_CONTROL_WORDS } from './group-control-words.ts';
 
@@ -21,7 +21,7 @@ export function GroupControls({ group }: { readonly group: RolloutGroupDetail })
           seen: api.seenAt(PATHS.group(group.id)),
         });
         return (
-          <OrderButton key={kind} label={button} question={question} plain={kind !== 'pause' && kind !== 'resume'} />
+          <ControlButton key={kind} label={button} question={question} plain={kind !== 'pause' && kind !== 'resume'} />
         );
       })}
     </Group>

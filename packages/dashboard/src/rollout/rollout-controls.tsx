@@ -1,8 +1,8 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import type { RolloutControlKind } from '@hoodcloud/domain/rollout-control';
+import type { RolloutControlKind } from '@hoodcloud/domain/state/rollout-control';
 import { Group } from '@mantine/core';
-import { OrderButton } from '../components/order-button.tsx';
+import { ControlButton } from '../components/control-button.tsx';
 import { useSession } from '../session/session.tsx';
 import { wordsOf } from './control-words.ts';
 
@@ -35,7 +35,7 @@ export function RolloutControls({
   return (
     <Group gap="xs" role="group" aria-label="Rollout actions">
       {kinds.map((kind) => (
-        <OrderButton
+        <ControlButton
           key={kind}
           label={wordsOf(kind, rollout).button}
           question={() => question(kind)}

@@ -1,6 +1,6 @@
-import { NODE_UPGRADE_STATUSES, type NodeUpgradeStatus } from '@hoodcloud/domain/node-upgrade-status';
+import { NODE_UPGRADE_STATUSES, type NodeUpgradeStatus } from '@hoodcloud/domain/state/node-upgrade-status';
 import { Group, NumberInput, Select, TextInput } from '@mantine/core';
-import type { RolloutNodeFilter } from '../api/queries.ts';
+import type { RolloutNodeFilter } from '../live/queries.ts';
 
 const STATUSES = NODE_UPGRADE_STATUSES.map((status) => ({ value: status, label: status.replaceAll('_', ' ') }));
 

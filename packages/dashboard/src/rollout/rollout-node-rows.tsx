@@ -1,19 +1,20 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
-import { placeOf } from '@hoodcloud/contracts/http/dashboard-paths';
-import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
-import { nodeBatchName, sentencesOf, stagedText } from '@hoodcloud/contracts/http/view-text';
-import { isInFlight } from '@hoodcloud/domain/node-upgrade-status';
-import { needsUpgrade } from '@hoodcloud/domain/rollout-outcome';
+import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
+import { messagesOf, nodeBatchName, stagedText } from '@hoodcloud/contracts/http/view-text';
+import { needsUpgrade } from '@hoodcloud/domain/rollout/decide/rollout-outcome';
+import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
 import { Anchor } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { useState } from 'react';
 import { Link } from 'react-router';
-import { type RolloutNodeFilter, TOPICS, useRolloutNodes } from '../api/queries.ts';
+import { ControlButton } from '../components/control-button.tsx';
 import { Listed } from '../components/listed.tsx';
-import { OrderButton } from '../components/order-button.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
 import type { Column } from '../components/virtual-rows.tsx';
 import { useFreshRows } from '../live/fresh-rows.ts';
+import { type RolloutNodeFilter, TOPICS, useRolloutNodes } from '../live/queries.ts';
 import { useSession } from '../session/session.tsx';
 import { CONTROL_WORDS } from './control-words.ts';
 import { RolloutNodeFilters } from './rollout-node-filters.tsx';
@@ -47,7 +48,7 @@ export function RolloutNodeRows({ rollout }: { readonly rollout: RolloutDetail }
       name: 'Node',
       width: '1.2fr',
       cell: ({ node_id, node_name }) => (
-        <Anchor component={Link} to={placeOf('node', node_id)} inherit>
+        <Anchor component={Link} to={pathOf('node', node_id)} inherit>
           {node_name}
         </Anchor>
       ),
@@ -62,7 +63,7 @@ export function RolloutNodeRows({ rollout }: { readonly rollout: RolloutDetail }
     ...(rollout.stage
       ? [{ name: 'Staged', width: '1.2fr', cell: (node: RolloutNodeView) => stagedText(node) ?? '–' }]
       : []),
-    { name: 'Reason', width: '3fr', wide: true, cell: (node) => sentencesOf(node.why) },
+    { name: 'Reason', width: '3fr', wide: true, cell: (node) => messagesOf(node.why) },
     {
       name: 'Actions',
       width: '0.8fr',
@@ -71,7 +72,7 @@ export function RolloutNodeRows({ rollout }: { readonly rollout: RolloutDetail }
         if (kind === null) return null;
         const { button } = CONTROL_WORDS[kind];
         return (
-          <OrderButton
+          <ControlButton
             small
             label={button}
             ariaLabel={`${button} ${node.node_name}`}

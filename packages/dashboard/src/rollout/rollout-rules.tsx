@@ -1,19 +1,19 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { RolloutOverrides } from '@hoodcloud/contracts/http/policies';
-import { agreedText, asideText } from '@hoodcloud/contracts/http/policy-text';
+import { agreedText, overrideText } from '@hoodcloud/contracts/http/policy-text';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import { isEndedRollout } from '@hoodcloud/domain/rollout-status';
+import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import { Text } from '@mantine/core';
 import { localTimes } from '../api/local-time.ts';
-import { useRolloutOverrides } from '../api/queries.ts';
 import { Ago } from '../components/ago.tsx';
-import { OrderButton } from '../components/order-button.tsx';
+import { ControlButton } from '../components/control-button.tsx';
 import { Panel } from '../components/panel.tsx';
+import { useRolloutOverrides } from '../live/queries.ts';
 import { useIdentity } from '../session/identity.tsx';
-import { ASIDE_SECONDS, asideConsequence } from './aside-words.ts';
+import { OVERRIDE_SECONDS, overrideConsequence } from './override-text.ts';
 
 type Held = RolloutOverrides['holding'][number];
-type Aside = RolloutOverrides['items'][number];
+type Override = RolloutOverrides['items'][number];
 
 /** The rules that block a rollout's nodes, and its overrides. Renders nothing if there are neither. */
 export function RolloutRules({ rollout }: { readonly rollout: RolloutDetail }) {
@@ -27,8 +27,8 @@ export function RolloutRules({ rollout }: { readonly rollout: RolloutDetail }) {
         {holding.map((held) => (
           <Holding key={held.rule} held={held} rolloutId={rollout.id} />
         ))}
-        {data.items.map((aside) => (
-          <SetAside key={aside.id} aside={aside} />
+        {data.items.map((override) => (
+          <OverrideItem key={override.id} override={override} />
         ))}
       </ul>
     </Panel>
@@ -41,11 +41,11 @@ function Holding({ held, rolloutId }: { readonly held: Held; readonly rolloutId:
   const haveAgreed = me !== undefined && agreed.includes(me);
   const question = () => ({
     title: `Override ${rule} for this rollout`,
-    consequence: asideConsequence(held),
+    consequence: overrideConsequence(held),
     button: 'Override',
     grave: true,
     path: PATHS.rolloutOverrides(rolloutId),
-    body: { rule, expires_in_seconds: ASIDE_SECONDS },
+    body: { rule, expires_in_seconds: OVERRIDE_SECONDS },
     seen: null, // the API rejects an override of a rule that no longer blocks
   });
   return (
@@ -60,7 +60,7 @@ function Holding({ held, rolloutId }: { readonly held: Held; readonly rolloutId:
           You have agreed. A second person must also agree.
         </Text>
       )}
-      <OrderButton
+      <ControlButton
         small
         label="Override"
         ariaLabel={`Override ${rule}`}
@@ -72,13 +72,13 @@ function Holding({ held, rolloutId }: { readonly held: Held; readonly rolloutId:
   );
 }
 
-function SetAside({ aside }: { readonly aside: Aside }) {
-  const { rule, actor, reason, created_at } = aside;
+function OverrideItem({ override }: { readonly override: Override }) {
+  const { rule, actor, reason, created_at } = override;
   return (
     <li className="card manifest">
       <strong className="mono">{rule}</strong>
       <div>
-        Override {localTimes(asideText(aside))}: {actor}, <Ago at={created_at} />: “{reason}”
+        Override {localTimes(overrideText(override))}: {actor}, <Ago at={created_at} />: “{reason}”
       </div>
     </li>
   );

@@ -1,6 +1,6 @@
-import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
-import { renderDuration } from '@hoodcloud/domain/duration-text';
-import { isInFlight } from '@hoodcloud/domain/node-upgrade-status';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
+import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { useNow } from '../components/use-now.ts';
 
 /** The phase with the time spent in it, or the total duration once the attempt has finished. */

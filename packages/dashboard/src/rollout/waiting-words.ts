@@ -1,4 +1,4 @@
-import type { ReasonView } from '@hoodcloud/contracts/http/common';
+import type { ReasonView } from '@hoodcloud/contracts/common/fields';
 import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 
 /** The reasons shown in a list, from the rollout's last stored decision. */

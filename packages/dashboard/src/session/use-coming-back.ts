@@ -8,13 +8,13 @@ import { finishSignIn, isComingBack, signInSettings, type Tokens } from './oidc.
  * error on the sign-in page.
  * @returns whether the sign-in is still in progress
  */
-export function useComingBack(told: {
+export function useComingBack(reported: {
   readonly onTokens: (tokens: Tokens) => void;
   readonly onRefused: (why: string) => void;
 }): boolean {
   const [busy, setBusy] = useState(() => isComingBack() && signInSettings() !== null);
-  const latest = useRef(told);
-  latest.current = told;
+  const latest = useRef(reported);
+  latest.current = reported;
   const begun = useRef(false);
   useEffect(() => {
     const settings = signInSettings();

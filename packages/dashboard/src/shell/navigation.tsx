@@ -1,7 +1,7 @@
 import { DASHBOARD_PATHS } from '@hoodcloud/contracts/http/dashboard-paths';
 import { NavLink } from 'react-router';
-import { useApprovals, useOpenIncidents } from '../api/queries.ts';
-import { PLACES } from './places.ts';
+import { useApprovals, useOpenIncidents } from '../live/queries.ts';
+import { PAGES } from './pages.ts';
 
 /** The page links, with counts of pending approvals and open incidents. On a phone they collapse into a menu. */
 export function Navigation({ open, onGone }: { readonly open: boolean; readonly onGone: () => void }) {
@@ -16,7 +16,7 @@ export function Navigation({ open, onGone }: { readonly open: boolean; readonly 
   };
   return (
     <nav id="pages" aria-label="Pages" data-open={open}>
-      {PLACES.map(({ name, path }) => (
+      {PAGES.map(({ name, path }) => (
         <NavLink key={path} to={path} onClick={onGone}>
           {name}
           {counts[path] && (

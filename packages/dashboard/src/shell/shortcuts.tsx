@@ -1,7 +1,7 @@
 import { ActionIcon, Kbd, Modal, Switch, Title } from '@mantine/core';
 import { useEffect, useRef, useState } from 'react';
 import { useNavigate } from 'react-router';
-import { PLACES } from './places.ts';
+import { PAGES } from './pages.ts';
 
 const STORED_AS = 'hoodcloud-shortcuts';
 /** Between `g` and the letter after it. */
@@ -22,7 +22,7 @@ export function Shortcuts() {
       if (event.ctrlKey || event.metaKey || event.altKey || isTyping(event.target)) return;
       const isSecond = Date.now() - goAt.current < SECOND_KEY_MS;
       goAt.current = event.key === 'g' ? Date.now() : 0;
-      const place = isSecond ? PLACES.find(({ key }) => key === event.key) : undefined;
+      const place = isSecond ? PAGES.find(({ key }) => key === event.key) : undefined;
       if (place !== undefined) void navigate(place.path);
       else if (event.key === '?') setOpen(true);
       else if (event.key === '/' && focusFilter()) event.preventDefault();
@@ -55,7 +55,7 @@ export function Shortcuts() {
               </Title>
             </Modal.Title>
             <dl className="facts">
-              {PLACES.map(({ name, key }) => (
+              {PAGES.map(({ name, key }) => (
                 <Keys key={name} keys={['g', key]} does={name} />
               ))}
               <Keys keys={['/']} does="Focus the first filter" />

@@ -1,4 +1,4 @@
-import { type AgentErrorCode, failureClassOf } from '../failure-class.ts';
+import { type AgentErrorCode, failureClassOf } from './failure-class.ts';
 
 /** Errors outside the class `artifact` that come from how a host or unit is set up, which only an operator changes. */
 const SETUP_ERRORS: ReadonlySet<string> = new Set<AgentErrorCode>([

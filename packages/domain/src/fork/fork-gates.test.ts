@@ -1,8 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { decideNext } from '../decide-next.ts';
-import type { ChainFacts, RolloutFacts, RolloutNodeFacts } from '../rollout-snapshot.ts';
-import { told } from '../testing/decision-line.ts';
+import type { ChainFacts } from '../health/chain-facts.ts';
+import { decideNext } from '../rollout/decide/decide-next.ts';
+import type { RolloutFacts, RolloutNodeFacts } from '../rollout/snapshot/rollout-snapshot.ts';
+import { reported } from '../testing/decision-line.ts';
 import { aNode, aRow, aSnapshot } from '../testing/snapshot-builder.ts';
 import type { ForkPosition } from './fork-position.ts';
 
@@ -33,7 +34,7 @@ function decide(differs: Partial<ForkPosition>, { rollout, chain, row }: Scene =
     nodes: [aRow('a', { stageState: rollout?.stage ? 'not_ready' : null, ...row })],
     fleet: [aNode('a', { fork })],
   });
-  return told(decideNext(snapshot, now));
+  return reported(decideNext(snapshot, now));
 }
 
 describe('a rollout with a height alone', () => {
@@ -149,7 +150,7 @@ describe('a fixed binary after a failed fork', () => {
         fleet: ids.map((id) => aNode(id, { votingPower: 10n, state: 'degraded', duties, fork })),
         quorum: {},
       });
-    expect(told(decideNext(snapshotWith(position({ notice: plan })), now))).toBe('run a#1 b#1 c#1 d#1 (running)');
-    expect(told(decideNext(snapshotWith(position({})), now))).toMatch(/^pause chain_halted/);
+    expect(reported(decideNext(snapshotWith(position({ notice: plan })), now))).toBe('run a#1 b#1 c#1 d#1 (running)');
+    expect(reported(decideNext(snapshotWith(position({})), now))).toMatch(/^pause chain_halted/);
   });
 });

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { decideNext } from '../decide-next.ts';
-import { sentenceOf } from '../reasons.ts';
+import { messageOf } from '../reasons/reasons.ts';
+import { decideNext } from '../rollout/decide/decide-next.ts';
 import { check } from '../testing/node-behaviour.ts';
 import { aChain, aRow, aSnapshot, ended, inFlight } from '../testing/snapshot-builder.ts';
 
@@ -21,7 +21,7 @@ describe('starting', () => {
   ])('migration_type %s fails at its startup timeout, with the cause', (kind, at) => {
     const checked = check({ after: { startsIn: FOR_EVER }, policy: { kind } });
     expect([checked.verdict.kind, checked.at]).toEqual(['failed', at]);
-    expect(reasonsOf(checked).map(sentenceOf)).toContain('The probe failed: timed out.');
+    expect(reasonsOf(checked).map(messageOf)).toContain('The probe failed: timed out.');
   });
 
   test.each(['breaking', 'fork'])('%s asks a person instead, and passes when the migration is over', (kind) => {
@@ -84,7 +84,7 @@ test.each([
   ['a second instance', { after: { reading: { otherInstances: ['b'] } } }, 'stalled duplicate_instance'],
   [
     'not ready while it makes blocks',
-    { after: { reading: { ready: false } }, others: 'none', policy: { judgesReady: true } },
+    { after: { reading: { ready: false } }, others: 'none', policy: { checksReady: true } },
     'failed not_ready',
   ],
 ])('%s', (_, scenario, expected) => {

@@ -1,4 +1,4 @@
-import type { HealthReading } from '../health-input.ts';
+import type { HealthReading } from './health-input.ts';
 
 /** A node's health before its upgrade. Null fields were not in the readings. */
 export interface Baseline {

@@ -1,5 +1,5 @@
-import type { HealthInput, HealthReading } from '../health-input.ts';
 import { growthTimes, MISSED_BLOCKS, STALL_TOLERANCE_MS } from './baseline.ts';
+import type { HealthInput, HealthReading } from './health-input.ts';
 
 /** How the node's height has changed since it started. */
 export type HeightProgress =

@@ -1,6 +1,6 @@
-import { hasMainProcess, runsExpectedVersion } from '../health-criteria.ts';
-import type { HealthInput, HealthReading } from '../health-input.ts';
-import { type Reason, reason } from '../reasons.ts';
+import { type Reason, reason } from '../reasons/reasons.ts';
+import { hasMainProcess, runsExpectedVersion } from './health-criteria.ts';
+import type { HealthInput, HealthReading } from './health-input.ts';
 
 /** Restarts since the command ended, as far as readings show them; a counter that was reset starts again. */
 export function newRestarts(readings: readonly HealthReading[], restartsAtStart: number | null = null): number {

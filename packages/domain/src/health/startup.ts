@@ -1,6 +1,6 @@
-import { hasMainProcess, runsExpectedVersion } from '../health-criteria.ts';
-import type { HealthInput, HealthPolicy, HealthReading } from '../health-input.ts';
-import type { MigrationType } from '../rollout-strategy-name.ts';
+import type { MigrationType } from '../state/rollout-strategy-name.ts';
+import { hasMainProcess, runsExpectedVersion } from './health-criteria.ts';
+import type { HealthInput, HealthPolicy, HealthReading } from './health-input.ts';
 
 /** What an upgrade may do to the node's data at its first start, which decides what a timer may do to the node. */
 export type UpgradeKind = MigrationType | 'fork';
@@ -20,8 +20,8 @@ export function startupDeadline({ policy, commandEndedAt }: HealthInput, last: H
 
 /** Whether the probe gave what the profile's expressions need. Many nodes serve an incomplete page while they start. */
 export function isAnswered({ applicationHealth, syncStatus }: HealthReading, { policy }: HealthInput): boolean {
-  if (policy.judgesApplication && applicationHealth === 'unknown') return false;
-  return !policy.judgesSync || syncStatus !== 'unknown';
+  if (policy.checksApplication && applicationHealth === 'unknown') return false;
+  return !policy.checksSync || syncStatus !== 'unknown';
 }
 
 /** Whether the service is alive and may yet become the new release: the release itself, or what starts it. */

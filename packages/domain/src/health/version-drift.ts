@@ -1,4 +1,4 @@
-import { bareSha256 } from '../checksum.ts';
+import { bareSha256 } from '../release/checksum.ts';
 
 export const DRIFT_KINDS = ['other_version', 'file_differs'] as const;
 /** `other_version`: not what the last rollout installed. `file_differs`: the next restart would change what runs. */

@@ -1,6 +1,6 @@
-import { OFFER_AGAIN_AFTER_MS } from '../rollout-decision.ts';
-import { wantsAttempt } from '../rollout-rows.ts';
-import type { RolloutNodeFacts } from '../rollout-snapshot.ts';
+import { OFFER_AGAIN_AFTER_MS } from '../rollout/snapshot/rollout-decision.ts';
+import { wantsAttempt } from '../rollout/snapshot/rollout-rows.ts';
+import type { RolloutNodeFacts } from '../rollout/snapshot/rollout-snapshot.ts';
 import type { RolloutWorld } from './rollout-world.ts';
 
 /** The time of every canonical world. */

@@ -1,5 +1,5 @@
-import { NODE_UPGRADE_TRANSITIONS } from '../node-upgrade-status.ts';
-import { ROLLOUT_TRANSITIONS } from '../rollout-status.ts';
+import { NODE_UPGRADE_TRANSITIONS } from '../state/node-upgrade-status.ts';
+import { ROLLOUT_TRANSITIONS } from '../state/rollout-status.ts';
 import { INVARIANTS, type InvariantName } from './invariant-names.ts';
 
 /** A violated invariant. The message has its description and what was observed. */

@@ -1,7 +1,7 @@
-import type { RolloutDecision } from '../rollout-decision.ts';
+import type { RolloutDecision } from '../rollout/snapshot/rollout-decision.ts';
 
 /** For tests: a decision in one line, e.g. `run a#1 b#1 (running)`. */
-export function told(decision: RolloutDecision): string {
+export function reported(decision: RolloutDecision): string {
   switch (decision.kind) {
     case 'run':
       return `run ${decision.nodes.map((node) => `${node.nodeId}#${node.attempt}`).join(' ')} (${decision.status})`;

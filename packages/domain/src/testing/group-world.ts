@@ -1,12 +1,12 @@
-import { decideGroup } from '../decide-group.ts';
-import { groupControlVerdict, skippableComponent } from '../group-control-verdict.ts';
-import type { ComponentOrder, GroupDecision } from '../group-decision.ts';
-import type { ComponentRolloutFacts, GroupComponentFacts, GroupFacts, GroupSnapshot } from '../group-snapshot.ts';
-import { reason, sentenceOf } from '../reasons.ts';
-import type { RolloutGroupControl, RolloutGroupControlKind } from '../rollout-group-control.ts';
-import { type FailurePolicy, ROLLOUT_GROUP_TRANSITIONS } from '../rollout-group-status.ts';
-import { isEndedRollout, ROLLOUT_TRANSITIONS, type RolloutStatus } from '../rollout-status.ts';
-import { assertTransition } from '../transition.ts';
+import { decideGroup } from '../group/decide-group.ts';
+import { groupControlVerdict, skippableComponent } from '../group/group-control-verdict.ts';
+import type { ComponentCommand, GroupDecision } from '../group/group-decision.ts';
+import type { ComponentRolloutFacts, GroupComponentFacts, GroupFacts, GroupSnapshot } from '../group/group-snapshot.ts';
+import { messageOf, reason } from '../reasons/reasons.ts';
+import type { RolloutGroupControl, RolloutGroupControlKind } from '../state/rollout-group-control.ts';
+import { type FailurePolicy, ROLLOUT_GROUP_TRANSITIONS } from '../state/rollout-group-status.ts';
+import { isEndedRollout, ROLLOUT_TRANSITIONS, type RolloutStatus } from '../state/rollout-status.ts';
+import { assertTransition } from '../state/transition.ts';
 
 /** What a component's rollout does next by itself in the small world. */
 export type RolloutStep = 'node' | 'complete' | 'fail' | 'obey' | 'heal';
@@ -90,7 +90,7 @@ export class GroupWorld {
   /** The active component, or a finished one with a pending rollback. */
   moving(): { readonly index: number; readonly rollout: ComponentRolloutFacts } | null {
     const found = this.components.find(
-      ({ rollout }) => rollout && (!isEndedRollout(rollout.status) || rollout.rollbackOrdered),
+      ({ rollout }) => rollout && (!isEndedRollout(rollout.status) || rollout.rollbackRequested),
     );
     return found?.rollout ? { index: found.index, rollout: found.rollout } : null;
   }
@@ -103,8 +103,8 @@ export class GroupWorld {
     const { index, rollout } = moving;
     if (step === 'obey') return this.#obeyOrders(index, rollout);
     // Pending controls come before new work, and a paused rollout does nothing on its own.
-    if (rollout.status !== 'running' || rollout.cancelOrdered || rollout.rollbackOrdered) return false;
-    if (rollout.pauseOrderedAt !== null) return false;
+    if (rollout.status !== 'running' || rollout.cancelRequested || rollout.rollbackRequested) return false;
+    if (rollout.pauseRequestedAt !== null) return false;
     if (step === 'node') {
       if (rollout.direction === 'rollback' || rollout.succeededNodes > 0) return false;
       return this.#change(index, { succeededNodes: 1 });
@@ -119,14 +119,14 @@ export class GroupWorld {
   }
 
   #obeyOrders(index: number, rollout: ComponentRolloutFacts): boolean {
-    if (rollout.rollbackOrdered) {
+    if (rollout.rollbackRequested) {
       this.events.push({ kind: 'turned_back', index });
       if (rollout.status === 'running') this.#move(index, 'paused');
       return this.#move(index, 'running', { direction: 'rollback' });
     }
-    if (rollout.cancelOrdered) return this.#move(index, 'canceled');
-    if (rollout.pauseOrderedAt !== null) return this.#move(index, 'paused');
-    if (rollout.resumeOrdered) return this.#move(index, 'running');
+    if (rollout.cancelRequested) return this.#move(index, 'canceled');
+    if (rollout.pauseRequestedAt !== null) return this.#move(index, 'paused');
+    if (rollout.resumeRequested) return this.#move(index, 'running');
     return false;
   }
 
@@ -168,29 +168,29 @@ export class GroupWorld {
       statusChangedAt: this.now,
       direction: 'upgrade',
       succeededNodes: 0,
-      pauseOrderedAt: null,
-      resumeOrdered: false,
-      cancelOrdered: false,
-      rollbackOrdered: false,
+      pauseRequestedAt: null,
+      resumeRequested: false,
+      cancelRequested: false,
+      rollbackRequested: false,
       newerRolloutId: null,
     };
     this.components = this.components.map((one) => (one.index === index ? { ...one, rollout } : one));
   }
 
-  #steer({ componentIndex, control }: ComponentOrder): void {
+  #steer({ componentIndex, control }: ComponentCommand): void {
     const rollout = this.components[componentIndex]?.rollout;
     if (!rollout) throw new Error(`a control for component ${componentIndex}, which has not started`);
-    if (control === 'pause') this.#change(componentIndex, { pauseOrderedAt: this.now });
+    if (control === 'pause') this.#change(componentIndex, { pauseRequestedAt: this.now });
     if (control === 'resume') {
-      const resumeOrdered = rollout.status === 'paused';
-      this.#change(componentIndex, { pauseOrderedAt: null, resumeOrdered });
+      const resumeRequested = rollout.status === 'paused';
+      this.#change(componentIndex, { pauseRequestedAt: null, resumeRequested });
     }
     if (control === 'cancel') {
-      const cancelOrdered = !isEndedRollout(rollout.status);
-      this.#change(componentIndex, { cancelOrdered, rollbackOrdered: false, pauseOrderedAt: null });
+      const cancelRequested = !isEndedRollout(rollout.status);
+      this.#change(componentIndex, { cancelRequested, rollbackRequested: false, pauseRequestedAt: null });
     }
     if (control === 'rollback') {
-      this.#change(componentIndex, { rollbackOrdered: true, cancelOrdered: false, pauseOrderedAt: null });
+      this.#change(componentIndex, { rollbackRequested: true, cancelRequested: false, pauseRequestedAt: null });
     }
   }
 
@@ -198,8 +198,13 @@ export class GroupWorld {
     const rollout = this.components[index]?.rollout;
     if (!rollout) return false;
     assertTransition('rollout', ROLLOUT_TRANSITIONS, rollout.status, to);
-    const cleared = { pauseOrderedAt: null, resumeOrdered: false, cancelOrdered: false, rollbackOrdered: false };
-    const kept = to === 'paused' && rollout.rollbackOrdered ? { rollbackOrdered: true } : {};
+    const cleared = {
+      pauseRequestedAt: null,
+      resumeRequested: false,
+      cancelRequested: false,
+      rollbackRequested: false,
+    };
+    const kept = to === 'paused' && rollout.rollbackRequested ? { rollbackRequested: true } : {};
     this.#change(index, { status: to, why: to, statusChangedAt: this.now, ...cleared, ...kept, ...over });
     if (to === 'completed') {
       const gateNodes = [{ ...NODE, state: 'syncing' as const, runsTarget: true }];
@@ -218,7 +223,7 @@ export class GroupWorld {
   #turnRound(): void {
     if (this.group.status !== 'running') this.#setStatus('running');
     const statusReason =
-      this.group.statusReason ?? reason('internal_error', { error: sentenceOf(reason('not_started')) });
+      this.group.statusReason ?? reason('internal_error', { error: messageOf(reason('not_started')) });
     this.group = { ...this.group, direction: 'rollback', rollbackBeganAt: this.now, statusReason };
   }
 

@@ -1,6 +1,11 @@
 import { baselineOf } from '../health/baseline.ts';
-import { DEFAULT_HEALTH_POLICY, type HealthPolicy, type HealthReading, type PeerHeights } from '../health-input.ts';
-import { type HealthVerdict, judgeHealth } from '../health-verdict.ts';
+import {
+  DEFAULT_HEALTH_POLICY,
+  type HealthPolicy,
+  type HealthReading,
+  type PeerHeights,
+} from '../health/health-input.ts';
+import { evaluateHealth, type HealthVerdict } from '../health/health-verdict.ts';
 import { aChain } from './snapshot-builder.ts';
 
 /** For tests: how a release behaves. Times are seconds since it was started. */
@@ -99,8 +104,8 @@ export function check(scenario: Scenario, seconds = 900): Checked {
     readingOf(scenario, before, index * step - BEFORE_SECONDS, index * step),
   );
   const baseline = baselineOf(earlier, maxBlockIntervalMs);
-  const judges = { judgesApplication: true, judgesSync: true, judgesHeight: true };
-  const policy = { ...DEFAULT_HEALTH_POLICY, ...judges, ...scenario.policy };
+  const evaluators = { checksApplication: true, checksSync: true, checksHeight: true };
+  const policy = { ...DEFAULT_HEALTH_POLICY, ...evaluators, ...scenario.policy };
   const readings: HealthReading[] = [];
   let stalledAt: number | null = null;
   for (let at = 1; ; at += step) {
@@ -109,7 +114,7 @@ export function check(scenario: Scenario, seconds = 900): Checked {
     const chain = aChain({ bestHeight: peers.bestHeight, heightGrewAt: peers.untouchedGrewAt, maxBlockIntervalMs });
     const fixed = { commandEndedAt: START, sessionId: 's', expectedSha256: NEW, nodeState: 'maintenance' } as const;
     const now = START + at * 1000;
-    const verdict = judgeHealth({ ...fixed, now, restartsAtStart: 0, readings, baseline, peers, chain, policy });
+    const verdict = evaluateHealth({ ...fixed, now, restartsAtStart: 0, readings, baseline, peers, chain, policy });
     if (verdict.kind === 'stalled') stalledAt ??= at;
     if (verdict.kind === 'healthy' || verdict.kind === 'failed' || at >= seconds) return { verdict, at, stalledAt };
   }

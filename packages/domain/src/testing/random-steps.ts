@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { ROLLOUT_CONTROLS } from '../rollout-control.ts';
+import { ROLLOUT_CONTROLS } from '../state/rollout-control.ts';
 import { checkFirstStep, checkWorld } from './rollout-invariants.ts';
 import type { RolloutWorld } from './rollout-world.ts';
 import { askAndObey, runAll } from './settle.ts';

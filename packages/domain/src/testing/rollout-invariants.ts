@@ -1,10 +1,10 @@
-import { isEndedNode, isInFlight } from '../node-upgrade-status.ts';
-import { MAX_NAMED_NODES, type Reason } from '../reasons.ts';
-import type { RolloutControlKind } from '../rollout-control.ts';
-import type { RolloutDecision } from '../rollout-decision.ts';
-import { hasUnknownOutcome, isFailure, wantsAttempt } from '../rollout-rows.ts';
-import type { RolloutNodeFacts } from '../rollout-snapshot.ts';
-import { isEndedRollout } from '../rollout-status.ts';
+import { MAX_NAMED_NODES, type Reason } from '../reasons/reasons.ts';
+import type { RolloutDecision } from '../rollout/snapshot/rollout-decision.ts';
+import { hasUnknownOutcome, isFailure, wantsAttempt } from '../rollout/snapshot/rollout-rows.ts';
+import type { RolloutNodeFacts } from '../rollout/snapshot/rollout-snapshot.ts';
+import { isEndedNode, isInFlight } from '../state/node-upgrade-status.ts';
+import type { RolloutControlKind } from '../state/rollout-control.ts';
+import { isEndedRollout } from '../state/rollout-status.ts';
 import type { RolloutWorld } from './rollout-world.ts';
 
 type Run = Extract<RolloutDecision, { kind: 'run' }>;
@@ -97,23 +97,23 @@ function checkThreshold(world: RolloutWorld): void {
 
 function checkRun(world: RolloutWorld, { nodes, status }: Run): void {
   const { rollout, rows, coverage } = world;
-  const told = () => nodes.map(({ nodeId, attempt }) => `${nodeId}#${attempt}`).join(' ');
-  coverage.hold('no_start_after_cancel', !isCanceled(world), told);
+  const reported = () => nodes.map(({ nodeId, attempt }) => `${nodeId}#${attempt}`).join(' ');
+  coverage.hold('no_start_after_cancel', !isCanceled(world), reported);
   const byId = new Map(rows.map((row) => [row.nodeId, row]));
   const chosen = nodes.flatMap(({ nodeId }) => byId.get(nodeId) ?? []);
   const isLeftOut = (row: RolloutNodeFacts) => row.status === 'skipped' && row.statusReason !== 'retry_by_operator';
   const startable = chosen.every((row) => !isInFlight(row.status) && !isLeftOut(row));
-  if (rows.some(hasUnknownOutcome)) coverage.hold('no_attempt_over_unknown', !chosen.some(hasUnknownOutcome), told);
+  if (rows.some(hasUnknownOutcome)) coverage.hold('no_attempt_over_unknown', !chosen.some(hasUnknownOutcome), reported);
   const retried = chosen.filter((row) => row.status === 'skipped' && row.attemptDirection === 'upgrade');
-  if (!isEndedRollout(rollout.status) && retried.length > 0) checkOrderOfBatches(world, retried, told);
+  if (!isEndedRollout(rollout.status) && retried.length > 0) checkOrderOfBatches(world, retried, reported);
   const once = new Set(nodes.map((node) => node.nodeId)).size === nodes.length;
-  coverage.hold('startable', startable && once && nodes.length > 0 && chosen.length === nodes.length, told);
+  coverage.hold('startable', startable && once && nodes.length > 0 && chosen.length === nodes.length, reported);
   const next = nodes.every(({ nodeId, attempt }) => attempt === (byId.get(nodeId)?.attemptCount ?? 0) + 1);
-  coverage.hold('next_attempt', next, told);
+  coverage.hold('next_attempt', next, reported);
   const first = chosen.filter((row) => row.status === 'pending');
-  if (isEndedRollout(rollout.status)) coverage.hold('ended_starts_retries_only', first.length === 0, told);
-  if (rollout.direction === 'rollback') coverage.hold('no_upgrade_on_the_way_back', goesBack(chosen), told);
-  if (first.length > 0) checkFirstAttempts(world, first, status, told);
+  if (isEndedRollout(rollout.status)) coverage.hold('ended_starts_retries_only', first.length === 0, reported);
+  if (rollout.direction === 'rollback') coverage.hold('no_upgrade_on_the_way_back', goesBack(chosen), reported);
+  if (first.length > 0) checkFirstAttempts(world, first, status, reported);
 }
 
 const goesBack = (chosen: readonly RolloutNodeFacts[]) => chosen.every((row) => row.attemptDirection === 'rollback');
@@ -122,16 +122,16 @@ function checkFirstAttempts(
   world: RolloutWorld,
   first: readonly RolloutNodeFacts[],
   status: string,
-  told: () => string,
+  reported: () => string,
 ): void {
   const { coverage } = world;
   const paused = lastOf(world, 'pause') > Math.max(lastOf(world, 'resume'), lastOf(world, 'rollback'));
-  coverage.hold('no_first_attempt_while_paused', !paused && status === 'running', told);
+  coverage.hold('no_first_attempt_while_paused', !paused && status === 'running', reported);
   checkThreshold(world);
-  checkOrderOfBatches(world, first, told);
+  checkOrderOfBatches(world, first, reported);
 }
 
-function checkOrderOfBatches(world: RolloutWorld, first: readonly RolloutNodeFacts[], told: () => string): void {
+function checkOrderOfBatches(world: RolloutWorld, first: readonly RolloutNodeFacts[], reported: () => string): void {
   const { rows, coverage } = world;
   const batch = first.reduce((highest, row) => Math.max(highest, row.batchIndex), 0);
   if (batch === 0) return;
@@ -139,7 +139,7 @@ function checkOrderOfBatches(world: RolloutWorld, first: readonly RolloutNodeFac
   coverage.hold(
     'batches_in_order',
     before.every((row) => isEndedNode(row.status)),
-    told,
+    reported,
   );
   if (world.rollout.strategy === 'canary') checkCanaries(world);
 }

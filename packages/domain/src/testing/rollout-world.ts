@@ -1,23 +1,23 @@
-import { askedNodes } from '../asked-nodes.ts';
-import { judgeAttemptStart } from '../attempt-start.ts';
-import { controlFacts, controlVerdict } from '../control-verdict.ts';
-import { decideNext } from '../decide-next.ts';
-import { decisionContext } from '../decision-context.ts';
-import { isInFlight, NODE_UPGRADE_TRANSITIONS, type NodeUpgradeStatus } from '../node-upgrade-status.ts';
-import type { RolloutControl, RolloutControlKind } from '../rollout-control.ts';
-import type { NodeToRun, RolloutDecision } from '../rollout-decision.ts';
-import { hasUnknownOutcome, isFailure, wantsAttempt } from '../rollout-rows.ts';
+import type { ChainFacts } from '../health/chain-facts.ts';
+import { askedNodes } from '../rollout/decide/asked-nodes.ts';
+import { evaluateAttemptStart } from '../rollout/decide/attempt-start.ts';
+import { controlFacts, controlVerdict } from '../rollout/decide/control-verdict.ts';
+import { decideNext } from '../rollout/decide/decide-next.ts';
+import { silentAttempts } from '../rollout/decide/silent-attempts.ts';
+import { purposeOf } from '../rollout/gates/start-gate.ts';
+import { decisionContext } from '../rollout/snapshot/decision-context.ts';
+import type { NodeToRun, RolloutDecision } from '../rollout/snapshot/rollout-decision.ts';
+import { hasUnknownOutcome, isFailure, wantsAttempt } from '../rollout/snapshot/rollout-rows.ts';
 import type {
-  ChainFacts,
   FleetNodeFacts,
   RolloutFacts,
   RolloutNodeFacts,
   RolloutSnapshot,
-} from '../rollout-snapshot.ts';
-import { isEndedRollout, ROLLOUT_TRANSITIONS, type RolloutStatus } from '../rollout-status.ts';
-import { silentAttempts } from '../silent-attempts.ts';
-import { purposeOf } from '../start-gates/start-gate.ts';
-import { assertTransition } from '../transition.ts';
+} from '../rollout/snapshot/rollout-snapshot.ts';
+import { isInFlight, NODE_UPGRADE_TRANSITIONS, type NodeUpgradeStatus } from '../state/node-upgrade-status.ts';
+import type { RolloutControl, RolloutControlKind } from '../state/rollout-control.ts';
+import { isEndedRollout, ROLLOUT_TRANSITIONS, type RolloutStatus } from '../state/rollout-status.ts';
+import { assertTransition } from '../state/transition.ts';
 import { Coverage } from './coverage.ts';
 import { aChain, aControl, aNode } from './snapshot-builder.ts';
 
@@ -25,7 +25,7 @@ import { aChain, aControl, aNode } from './snapshot-builder.ts';
 const OF_A_NODE: readonly RolloutControlKind[] = ['retry', 'skip'];
 
 /** Controls that can be sent as a manual signal, bypassing the API's checks. */
-const BY_HAND: readonly RolloutControlKind[] = ['pause', 'resume', 'cancel', 'force', 'approve_canary'];
+const ROLLED_BACK_LOCALLY: readonly RolloutControlKind[] = ['pause', 'resume', 'cancel', 'force', 'approve_canary'];
 
 /**
  * For tests: a small world that applies `decideNext` as the control plane does, with rows, controls, child workflows
@@ -135,7 +135,7 @@ export class RolloutWorld {
     const named = OF_A_NODE.includes(kind) ? nodeId : null;
     // a group may send its component the controls that operators may not
     const facts = { ...controlFacts(this.snapshot(), { rollout: null, node: null }, named), inGroup: false };
-    if (!controlVerdict(kind, facts).legal && !(byHand && BY_HAND.includes(kind))) return false;
+    if (!controlVerdict(kind, facts).legal && !(byHand && ROLLED_BACK_LOCALLY.includes(kind))) return false;
     const failuresAcknowledged = kind === 'resume' ? this.rows.filter(isFailure).length : null;
     this.controls.push(aControl(kind, this.now, { nodeId: named, failuresAcknowledged }));
     const row = this.row(named);
@@ -177,7 +177,8 @@ export class RolloutWorld {
     const row = this.row(child?.nodeId);
     if (lost || child === undefined || row === undefined) return 'nothing';
     const { rollout, controls, now } = this;
-    if (judgeAttemptStart({ rollout, controls, row, attempt: child.attempt, now }).kind !== 'start') return 'nothing';
+    if (evaluateAttemptStart({ rollout, controls, row, attempt: child.attempt, now }).kind !== 'start')
+      return 'nothing';
     const isOffline = !this.fleet.get(row.nodeId)?.online;
     if (isOffline && purposeOf(row) === 'first') {
       this.#leaveOut(row, 'agent_offline');

@@ -1,10 +1,10 @@
-import { decideNext } from '../decide-next.ts';
-import type { ReasonCode } from '../reasons.ts';
-import type { RolloutNodeFacts } from '../rollout-snapshot.ts';
-import type { OverridableRule } from '../rule-override.ts';
-import { heldRules } from '../start-gates/held-rules.ts';
-import type { StartPurpose } from '../start-gates/start-gate.ts';
-import { START_GATE_NAMES, type StartGateName } from '../start-gates/start-gates.ts';
+import type { OverridableRule } from '../policy/rule-override.ts';
+import type { ReasonCode } from '../reasons/reasons.ts';
+import { decideNext } from '../rollout/decide/decide-next.ts';
+import { heldRules } from '../rollout/gates/held-rules.ts';
+import type { StartPurpose } from '../rollout/gates/start-gate.ts';
+import { START_GATE_NAMES, type StartGateName } from '../rollout/gates/start-gates.ts';
+import type { RolloutNodeFacts } from '../rollout/snapshot/rollout-snapshot.ts';
 import { aControl, aNode, aRow, aSnapshot, ended, type SnapshotParts } from './snapshot-builder.ts';
 import { type HoldingFacts, WHAT_HOLDS } from './what-holds.ts';
 import { answerOf, ofNode } from './why-case.ts';
@@ -17,7 +17,7 @@ export interface CombinationAnswer {
   /** From `decideNext`: the reasons about this node and about all nodes. */
   readonly decided: readonly ReasonCode[];
   /** From the waiting reasons that operators see. */
-  readonly told: readonly ReasonCode[];
+  readonly reported: readonly ReasonCode[];
   readonly starts: boolean;
 }
 
@@ -67,14 +67,14 @@ export interface Combination {
   readonly gates: readonly StartGateName[];
   readonly purpose: StartPurpose;
   /** The gates that are overridden. */
-  readonly aside?: readonly StartGateName[];
+  readonly override?: readonly StartGateName[];
   /** When the overrides expire, in epoch milliseconds. By default they are still valid. */
   readonly expiresAt?: number;
 }
 
 /** Evaluates node `a` while the conditions of these gates are met. */
-export function answerFor({ gates, purpose, aside = [], expiresAt = ASKED_AT + 1 }: Combination): CombinationAnswer {
-  const said = aside.map((gate) => setAside(gate, expiresAt));
+export function answerFor({ gates, purpose, override = [], expiresAt = ASKED_AT + 1 }: Combination): CombinationAnswer {
+  const said = override.map((gate) => setAside(gate, expiresAt));
   const parts: SnapshotParts = {
     ...partsOf(gates, purpose),
     controls: said.flatMap(({ controls = [] }) => controls),
@@ -84,7 +84,7 @@ export function answerFor({ gates, purpose, aside = [], expiresAt = ASKED_AT + 1
   const reasons = 'reasons' in decision ? decision.reasons : [];
   return {
     decided: gateCodes(reasons.filter(({ nodeIds }) => nodeIds === undefined || nodeIds.includes('a'))),
-    told: gateCodes(answerOf(ofNode('a', parts), ASKED_AT)),
+    reported: gateCodes(answerOf(ofNode('a', parts), ASKED_AT)),
     starts: decision.kind === 'run' && decision.nodes.some(({ nodeId }) => nodeId === 'a'),
   };
 }

@@ -1,4 +1,4 @@
-import type { RolloutDecision } from '../rollout-decision.ts';
+import type { RolloutDecision } from '../rollout/snapshot/rollout-decision.ts';
 import { checkDecision, checkFirstStep, checkWorld } from './rollout-invariants.ts';
 import type { RolloutWorld } from './rollout-world.ts';
 import { aChain, aNode } from './snapshot-builder.ts';

@@ -1,10 +1,10 @@
-import { isUnavailable } from '../availability.ts';
-import { decisionContext } from '../decision-context.ts';
-import { type BudgetFacts, budgetGroupOf, budgetLimit } from '../disruption-budget-facts.ts';
-import { isInFlight } from '../node-upgrade-status.ts';
-import { type QuorumFacts, staysBelow } from '../quorum-facts.ts';
-import type { FleetNodeFacts, RolloutNodeFacts } from '../rollout-snapshot.ts';
-import { askGates } from '../start-gates/start-gates.ts';
+import { type BudgetFacts, budgetGroupOf, budgetLimit } from '../policy/disruption-budget-facts.ts';
+import { type QuorumFacts, staysBelow } from '../policy/quorum-facts.ts';
+import { askGates } from '../rollout/gates/start-gates.ts';
+import { isUnavailable } from '../rollout/snapshot/availability.ts';
+import { decisionContext } from '../rollout/snapshot/decision-context.ts';
+import type { FleetNodeFacts, RolloutNodeFacts } from '../rollout/snapshot/rollout-snapshot.ts';
+import { isInFlight } from '../state/node-upgrade-status.ts';
 import { RolloutWorld } from './rollout-world.ts';
 import { aNode, aRollout, aRow } from './snapshot-builder.ts';
 

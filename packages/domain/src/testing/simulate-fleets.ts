@@ -1,6 +1,6 @@
 import fc from 'fast-check';
-import type { RolloutFacts } from '../rollout-snapshot.ts';
-import { MIGRATION_TYPES, ROLLOUT_STRATEGIES } from '../rollout-strategy-name.ts';
+import type { RolloutFacts } from '../rollout/snapshot/rollout-snapshot.ts';
+import { MIGRATION_TYPES, ROLLOUT_STRATEGIES } from '../state/rollout-strategy-name.ts';
 import { Coverage } from './coverage.ts';
 import { randomStep, START, type Step, take } from './random-steps.ts';
 import { settle } from './settle.ts';

@@ -1,6 +1,6 @@
-import { isInFlight } from '../node-upgrade-status.ts';
-import { ROLLOUT_CONTROLS } from '../rollout-control.ts';
-import { hasUnknownOutcome } from '../rollout-rows.ts';
+import { hasUnknownOutcome } from '../rollout/snapshot/rollout-rows.ts';
+import { isInFlight } from '../state/node-upgrade-status.ts';
+import { ROLLOUT_CONTROLS } from '../state/rollout-control.ts';
 import { checkFirstStep } from './rollout-invariants.ts';
 import type { RolloutWorld } from './rollout-world.ts';
 import { askAndObey } from './settle.ts';

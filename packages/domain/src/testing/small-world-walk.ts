@@ -1,4 +1,4 @@
-import { isEndedRollout } from '../rollout-status.ts';
+import { isEndedRollout } from '../state/rollout-status.ts';
 import { makeCanonical, worldKey } from './canonical-world.ts';
 import { checkWorld } from './rollout-invariants.ts';
 import type { RolloutWorld } from './rollout-world.ts';
@@ -34,7 +34,7 @@ const waysLength = (way: Way | null): number => {
   return length;
 };
 
-function told(way: Way | null): string {
+function reported(way: Way | null): string {
   const moves: string[] = [];
   for (let step = way; step !== null; step = step.before) moves.unshift(step.move);
   return moves.join('\n  ');
@@ -104,6 +104,6 @@ function guarded<T>(way: Way | null, act: () => T): T {
     return act();
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw new Error(`${why}\nThe way there:\n  ${told(way)}`, { cause: error });
+    throw new Error(`${why}\nThe way there:\n  ${reported(way)}`, { cause: error });
   }
 }

@@ -1,5 +1,5 @@
-import { planBatches } from '../batch-plan.ts';
-import type { RolloutFacts } from '../rollout-snapshot.ts';
+import { planBatches } from '../rollout/batching/batch-plan.ts';
+import type { RolloutFacts } from '../rollout/snapshot/rollout-snapshot.ts';
 import type { Coverage } from './coverage.ts';
 import { RolloutWorld } from './rollout-world.ts';
 import { aRollout, aRow } from './snapshot-builder.ts';

@@ -1,4 +1,4 @@
-import type { RolloutFacts } from '../rollout-snapshot.ts';
+import type { RolloutFacts } from '../rollout/snapshot/rollout-snapshot.ts';
 import type { Budget } from './small-world-moves.ts';
 
 export interface SmallWorld {
@@ -12,7 +12,7 @@ export interface SmallWorld {
 const ORDER: Budget = { orders: 1, faults: 0 };
 const FAULT: Budget = { orders: 0, faults: 1 };
 /** Any two controls, in any order. */
-const ORDERS: Budget = { orders: 2, faults: 0 };
+const CONTROLS: Budget = { orders: 2, faults: 0 };
 /** An unreachable host, and a control that must not wait for it. */
 const BOTH: Budget = { orders: 1, faults: 1 };
 
@@ -35,7 +35,7 @@ export const SMALL_WORLDS: readonly SmallWorld[] = [
   { name: 'all at once, one order', nodes: 2, rollout: { strategy: 'all_at_once' }, budget: ORDER },
   { name: 'forced, one order', nodes: 2, rollout: { batchSize: 1, forceContinue: true }, budget: ORDER },
   { name: 'component of a group that goes back, one order', nodes: 2, rollout: component, budget: ORDER },
-  { name: 'rolling, two orders', nodes: 2, rollout: { batchSize: 1 }, budget: ORDERS },
-  { name: 'breaking canary, two orders', nodes: 2, rollout: { ...breaking, batchSize: 1 }, budget: ORDERS },
+  { name: 'rolling, two orders', nodes: 2, rollout: { batchSize: 1 }, budget: CONTROLS },
+  { name: 'breaking canary, two orders', nodes: 2, rollout: { ...breaking, batchSize: 1 }, budget: CONTROLS },
   { name: 'rolling, one order and one fault', nodes: 2, rollout: { batchSize: 1 }, budget: BOTH },
 ];

@@ -1,15 +1,15 @@
-import type { BudgetFacts } from '../disruption-budget-facts.ts';
-import type { QuorumFacts } from '../quorum-facts.ts';
-import type { RolloutControl, RolloutControlKind } from '../rollout-control.ts';
+import type { ChainFacts } from '../health/chain-facts.ts';
+import type { BudgetFacts } from '../policy/disruption-budget-facts.ts';
+import type { QuorumFacts } from '../policy/quorum-facts.ts';
+import type { RuleOverride } from '../policy/rule-override.ts';
+import { NO_TRUST_RULES, type TrustFacts, type TrustRules } from '../release/trust-rules.ts';
 import type {
-  ChainFacts,
   FleetNodeFacts,
   RolloutFacts,
   RolloutNodeFacts,
   RolloutSnapshot,
-} from '../rollout-snapshot.ts';
-import type { RuleOverride } from '../rule-override.ts';
-import { NO_TRUST_RULES, type TrustFacts, type TrustRules } from '../trust/trust-rules.ts';
+} from '../rollout/snapshot/rollout-snapshot.ts';
+import type { RolloutControl, RolloutControlKind } from '../state/rollout-control.ts';
 
 /** For tests only: facts with unremarkable defaults, so that a test names just what it is about. */
 

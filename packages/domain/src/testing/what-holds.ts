@@ -1,9 +1,10 @@
-import { isoTime } from '../iso-time.ts';
-import type { ReasonCode } from '../reasons.ts';
-import type { ChainFacts, FleetNodeFacts, RolloutFacts, RolloutNodeFacts } from '../rollout-snapshot.ts';
-import type { StartPurpose } from '../start-gates/start-gate.ts';
-import type { StartGateName } from '../start-gates/start-gates.ts';
-import { WEEKDAYS } from '../weekly-window.ts';
+import type { ChainFacts } from '../health/chain-facts.ts';
+import type { ReasonCode } from '../reasons/reasons.ts';
+import type { StartPurpose } from '../rollout/gates/start-gate.ts';
+import type { StartGateName } from '../rollout/gates/start-gates.ts';
+import type { FleetNodeFacts, RolloutFacts, RolloutNodeFacts } from '../rollout/snapshot/rollout-snapshot.ts';
+import { isoTime } from '../time/iso-time.ts';
+import { WEEKDAYS } from '../time/weekly-window.ts';
 import { aBudget, aRelease, aRow, type SnapshotParts } from './snapshot-builder.ts';
 
 const SECOND = 1_000;

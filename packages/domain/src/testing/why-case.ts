@@ -1,11 +1,11 @@
-import type { GroupSnapshot } from '../group-snapshot.ts';
-import type { Reason } from '../reasons.ts';
-import type { RolloutSnapshot } from '../rollout-snapshot.ts';
-import type { AttemptFacts } from '../why/attempt-why.ts';
-import { whyGroupWaits } from '../why/group-why.ts';
-import { type IdleNodeFacts, whyIdleNodeWaits } from '../why/idle-node-why.ts';
-import { whyNodeWaits } from '../why/node-why.ts';
-import { whyRolloutWaits } from '../why/rollout-why.ts';
+import type { AttemptFacts } from '../explain/explain-attempt.ts';
+import { explainGroup } from '../explain/explain-group.ts';
+import { explainIdleNode, type IdleNodeFacts } from '../explain/explain-idle-node.ts';
+import { explainNode } from '../explain/explain-node.ts';
+import { explainRollout } from '../explain/explain-rollout.ts';
+import type { GroupSnapshot } from '../group/group-snapshot.ts';
+import type { Reason } from '../reasons/reasons.ts';
+import type { RolloutSnapshot } from '../rollout/snapshot/rollout-snapshot.ts';
 import { aSnapshot, type SnapshotParts } from './snapshot-builder.ts';
 
 /** For tests: a rollout, and whether the case is about the rollout itself or one of its nodes. */
@@ -13,7 +13,7 @@ export interface RolloutWhyCase {
   readonly kind: 'rollout';
   readonly snapshot: RolloutSnapshot;
   /** The stored reason of the rollout's status. */
-  readonly told: Reason | null;
+  readonly reported: Reason | null;
   /** The node that the case is about; null for the rollout. */
   readonly node: string | null;
   readonly attempt: AttemptFacts;
@@ -36,11 +36,11 @@ export interface GroupWhyCase {
 export type WhyCase = RolloutWhyCase | IdleWhyCase | GroupWhyCase;
 
 /** A case about a rollout. */
-export function ofRollout(parts: SnapshotParts, told: Reason | null = null): RolloutWhyCase {
+export function ofRollout(parts: SnapshotParts, reported: Reason | null = null): RolloutWhyCase {
   const attempt = { nodeId: '', command: null, health: [], statusReason: null };
-  const statusReason = told === null ? {} : { statusReason: told.code };
+  const statusReason = reported === null ? {} : { statusReason: reported.code };
   const snapshot = aSnapshot({ ...parts, rollout: { ...statusReason, ...parts.rollout } });
-  return { kind: 'rollout', snapshot, told, node: null, attempt, earlier: {} };
+  return { kind: 'rollout', snapshot, reported, node: null, attempt, earlier: {} };
 }
 
 /** A case about a node of a rollout. */
@@ -56,13 +56,13 @@ export function ofNode(
 
 /** The reasons that the domain gives for a case. Nodes appear by id. */
 export function answerOf(it: WhyCase, now: number): readonly Reason[] {
-  if (it.kind === 'idle') return whyIdleNodeWaits(it.node, now);
-  if (it.kind === 'group') return whyGroupWaits(it.snapshot, now);
-  const { snapshot, told, node, attempt, earlier } = it;
-  if (node === null) return whyRolloutWaits(snapshot, told, now).reasons;
+  if (it.kind === 'idle') return explainIdleNode(it.node, now);
+  if (it.kind === 'group') return explainGroup(it.snapshot, now);
+  const { snapshot, reported, node, attempt, earlier } = it;
+  if (node === null) return explainRollout(snapshot, reported, now).reasons;
   const row = snapshot.nodes.find(({ nodeId }) => nodeId === node);
   if (row === undefined) throw new Error(`the case has no node ${node}`);
   const agent = snapshot.fleet.get(node);
   const usual = (action: string) => earlier[action] ?? null;
-  return whyNodeWaits(row, { attempt, agent, usual }, () => whyRolloutWaits(snapshot, told, now));
+  return explainNode(row, { attempt, agent, usual }, () => explainRollout(snapshot, reported, now));
 }

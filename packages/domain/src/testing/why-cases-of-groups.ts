@@ -1,13 +1,13 @@
-import type { ComponentRolloutFacts, GateNodeFacts, GroupComponentFacts, GroupFacts } from '../group-snapshot.ts';
-import { type Reason, reason, sentenceOf } from '../reasons.ts';
-import type { RolloutGroupControl, RolloutGroupControlKind } from '../rollout-group-control.ts';
+import type { ComponentRolloutFacts, GateNodeFacts, GroupComponentFacts, GroupFacts } from '../group/group-snapshot.ts';
+import { messageOf, type Reason, reason } from '../reasons/reasons.ts';
+import type { RolloutGroupControl, RolloutGroupControlKind } from '../state/rollout-group-control.ts';
 import type { WhyCase } from './why-case.ts';
 
 const SECOND = 1_000;
 const MINUTE = 60_000;
 const [EXECUTION, COMPANION] = ['execution', 'companion'] as const;
 /** The reason that a component's rollout stopped with. */
-const STOPPED = sentenceOf(reason('canary_not_proven'));
+const STOPPED = messageOf(reason('canary_not_proven'));
 
 function rolloutOf(now: number, over: Partial<ComponentRolloutFacts>): ComponentRolloutFacts {
   return {
@@ -17,10 +17,10 @@ function rolloutOf(now: number, over: Partial<ComponentRolloutFacts>): Component
     statusChangedAt: now - 10 * SECOND,
     direction: 'upgrade',
     succeededNodes: 0,
-    pauseOrderedAt: null,
-    resumeOrdered: false,
-    cancelOrdered: false,
-    rollbackOrdered: false,
+    pauseRequestedAt: null,
+    resumeRequested: false,
+    cancelRequested: false,
+    rollbackRequested: false,
     newerRolloutId: null,
     ...over,
   };

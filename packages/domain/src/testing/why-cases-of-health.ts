@@ -1,4 +1,4 @@
-import { type Reason, reason, sentenceOf } from '../reasons.ts';
+import { messageOf, type Reason, reason } from '../reasons/reasons.ts';
 import { aRow, ended, inFlight, type SnapshotParts } from './snapshot-builder.ts';
 import { ofNode, ofRollout, type WhyCase } from './why-case.ts';
 
@@ -25,7 +25,7 @@ export const HEALTH_CASES = {
   waiting_for_block: checking(reason('waiting_for_block', { height: 99 })),
   duplicate_instance: checking(reason('duplicate_instance', { others: 'node-2' })),
   health_check_stalled: (): WhyCase =>
-    ofRollout({ nodes: [validating], stalledChecks: [{ nodeId: 'a', why: sentenceOf(reason('health_regressed')) }] }),
+    ofRollout({ nodes: [validating], stalledChecks: [{ nodeId: 'a', why: messageOf(reason('health_regressed')) }] }),
   catching_up: (now: number): WhyCase => ofRollout(behindUntil(now + 3_599_000)),
   catch_up_timed_out: (now: number): WhyCase => ofRollout(behindUntil(now - 1_000)),
   passed_syncing: endedAs('succeeded', reason('passed_syncing')),

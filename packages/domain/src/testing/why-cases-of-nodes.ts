@@ -1,7 +1,7 @@
 import { stopOverdueNote } from '../attempt/stop-timeout.ts';
-import { type Reason, reason } from '../reasons.ts';
-import type { RolloutNodeFacts } from '../rollout-snapshot.ts';
-import type { CommandFacts } from '../why/attempt-why.ts';
+import type { CommandFacts } from '../explain/explain-attempt.ts';
+import { type Reason, reason } from '../reasons/reasons.ts';
+import type { RolloutNodeFacts } from '../rollout/snapshot/rollout-snapshot.ts';
 import { aNode, aRow, ended, inFlight } from './snapshot-builder.ts';
 import { ofNode, type WhyCase } from './why-case.ts';
 

@@ -1,7 +1,7 @@
-import { isoTime } from '../iso-time.ts';
-import { reason } from '../reasons.ts';
-import type { RolloutFacts } from '../rollout-snapshot.ts';
-import { WEEKDAYS } from '../weekly-window.ts';
+import { reason } from '../reasons/reasons.ts';
+import type { RolloutFacts } from '../rollout/snapshot/rollout-snapshot.ts';
+import { isoTime } from '../time/iso-time.ts';
+import { WEEKDAYS } from '../time/weekly-window.ts';
 import { aBudget, aControl, aNode, aRelease, aRow, ended, inFlight, type SnapshotParts } from './snapshot-builder.ts';
 import { ofNode, ofRollout, type WhyCase } from './why-case.ts';
 
@@ -18,8 +18,8 @@ function afterCanary(now: number, ago: number, rollout: Partial<RolloutFacts> = 
   };
 }
 
-const over = (status: RolloutFacts['status'], told: Parameters<typeof ofRollout>[1]) => () =>
-  ofRollout({ rollout: { status }, nodes: [ended('a', status === 'failed' ? 'failed' : 'succeeded')] }, told);
+const over = (status: RolloutFacts['status'], reported: Parameters<typeof ofRollout>[1]) => () =>
+  ofRollout({ rollout: { status }, nodes: [ended('a', status === 'failed' ? 'failed' : 'succeeded')] }, reported);
 
 /** For tests: cases of operator controls, and of the rollout as a whole. */
 export const ROLLOUT_CASES = {

@@ -1,4 +1,4 @@
-import type { WaitingReasonCode } from '../why/waiting-reasons.ts';
+import type { WaitingReasonCode } from '../explain/waiting-reasons.ts';
 import type { WhyCase } from './why-case.ts';
 import { GROUP_CASES } from './why-cases-of-groups.ts';
 import { HEALTH_CASES } from './why-cases-of-health.ts';

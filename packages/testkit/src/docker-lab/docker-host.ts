@@ -24,7 +24,7 @@ export async function startEngine(
   await host.writeFile('/etc/docker/daemon.json', JSON.stringify(settings));
   if (options.limits && (await hasControllersV1())) await giveControllers(lab, host);
   await host.must('systemctl', 'enable', '--now', 'docker.service');
-  await engineOf(host);
+  await dockerApiOf(host);
 }
 
 const WITH_CONTROLLERS = '/usr/local/sbin/dockerd-with-controllers';
@@ -58,7 +58,7 @@ done </proc/cgroups`;
  * A client of the host's Docker, for use on the machine. Resolves when Docker responds. Call it again after a boot.
  * @throws HostLabError when it doesn't answer within a minute
  */
-export async function engineOf(host: Host): Promise<Docker> {
+export async function dockerApiOf(host: Host): Promise<Docker> {
   return answering(host, new Docker({ socketPath: await engineSocketOnMachine(host) }));
 }
 

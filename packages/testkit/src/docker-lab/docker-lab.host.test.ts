@@ -1,7 +1,7 @@
 import type Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { Host } from '../host-lab/lab-host.ts';
-import { engineOf } from './docker-host.ts';
+import { dockerApiOf } from './docker-host.ts';
 import { createDockerLab, type DockerLab, dockerAvailable } from './docker-lab.ts';
 import { imageHere } from './image-pull.ts';
 
@@ -55,7 +55,7 @@ describe.skipIf(!dockerAvailable())('docker lab', () => {
     await host.kill();
     await host.boot();
 
-    engine = await engineOf(host);
+    engine = await dockerApiOf(host);
     const running = async (name: string) => (await engine.getContainer(name).inspect()).State.Running;
     await vi.waitFor(async () => expect(await running('always')).toBe(true), { timeout: 60_000 });
     expect(await running('never')).toBe(false);

@@ -4,7 +4,7 @@ import type Docker from 'dockerode';
 import { createLab, type HostLab, hostsAvailable } from '../host-lab/host-lab.ts';
 import { HostLabError } from '../host-lab/lab-command.ts';
 import type { Bind, Host } from '../host-lab/lab-host.ts';
-import { engineOf, startEngine } from './docker-host.ts';
+import { dockerApiOf, startEngine } from './docker-host.ts';
 import { TestRegistry } from './test-registry.ts';
 
 const PROGRAMS = {
@@ -41,7 +41,7 @@ export class DockerLab {
   async up(name: string, options: EngineHostOptions = {}): Promise<{ host: Host; engine: Docker }> {
     const host = await this.hosts.up(name, options);
     await startEngine(this.hosts, host, options);
-    return { host, engine: await engineOf(host) };
+    return { host, engine: await dockerApiOf(host) };
   }
 
   /** Ends and deletes everything. */

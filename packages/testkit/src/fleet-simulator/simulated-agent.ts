@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import { reconnectDelayMs } from '@hoodcloud/agent/reconnect-delay';
+import { reconnectDelayMs } from '@hoodcloud/agent/connection/reconnect-delay';
 import {
   ArtifactKind,
   type Command,
@@ -226,7 +226,7 @@ export class SimulatedAgent {
     const { reportEveryMs } = this.#parts.script;
     const reports =
       reportEveryMs === null ? PROGRESS.length : Math.max(PROGRESS.length, Math.round(ms / reportEveryMs));
-    let told = '';
+    let reported = '';
     for (let report = 0; report < reports; report += 1) {
       if (ms > 0) await sleep(ms / reports);
       const actionIndex = Math.floor((report / reports) * PROGRESS.length);
@@ -243,8 +243,8 @@ export class SimulatedAgent {
         note: `said at ${Date.now()}`,
       };
       if (!this.#welcomed) continue;
-      if (phase !== told) this.#parts.watch.phase(commandId, phase);
-      told = phase;
+      if (phase !== reported) this.#parts.watch.phase(commandId, phase);
+      reported = phase;
       this.#session?.send({ case: 'commandProgress', value });
     }
   }

@@ -1,5 +1,5 @@
-import { TestAuthority } from '@hoodcloud/controlplane/gateway/testing/certificates';
-import { GatewayFixture } from '@hoodcloud/controlplane/gateway/testing/gateway-fixture';
+import { TestAuthority } from '@hoodcloud/controlplane/testing/gateway/certificates';
+import { GatewayFixture } from '@hoodcloud/controlplane/testing/gateway/gateway-fixture';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { checksumOf } from '../rows.ts';
 import { until } from '../until.ts';

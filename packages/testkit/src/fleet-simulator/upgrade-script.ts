@@ -1,5 +1,5 @@
 import { Outcome } from '@hoodcloud/contracts/wire/agent-v1';
-import { seededRandom } from '@hoodcloud/domain/seeded-random';
+import { seededRandom } from '@hoodcloud/domain/rollout/batching/seeded-random';
 
 /** How simulated upgrades go; the seed draws for each attempt. */
 export interface UpgradeScript {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
-import { writeWithFolders } from '../conformance.ts';
+import { writeWithFolders } from '../../testing/conformance/conformance.ts';
 import { findLayout, keepsCase, planDirectoryName } from './layout.ts';
 
 test.each([

@@ -1,6 +1,6 @@
 import { readlink } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { errnoOf } from '../../agent-error.ts';
+import { errnoOf } from '../../errors/agent-error.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
 
 const BEHIND_CURRENT = /^(.*)\/cosmovisor\/current\/(bin\/[^/]+)$/;

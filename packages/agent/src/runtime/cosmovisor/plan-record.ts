@@ -2,8 +2,8 @@ import { lstat, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { attributesOf, removeDurably, replaceFile } from '../../host/atomic-file.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
-import { isSamePlanName, PLAN_FILE, parsePlan } from '../../upgrade/fork/plan-file.ts';
 import { type CosmovisorLayout, planDirectoryName } from './layout.ts';
+import { isSamePlanName, PLAN_FILE, parsePlan } from './plan-file.ts';
 
 /**
  * The `upgrade-info.json` of a directory. In a release's directory it is Cosmovisor's only record of which plan runs:

@@ -31,13 +31,13 @@ describe.skipIf(!dockerAvailable())('the Docker adapter inside a host', () => {
 
   // In parallel, since they mostly wait.
   it.concurrent.each([
-    ['keeps the contract of runtime adapters', 'contract', './docker-conformance.inside.ts'],
-    ['handles failures of hosts, Docker and registries', 'trouble', './docker-adapter.inside.ts'],
-    ['leaves no old container behind, and removes nobody else’s', 'backups', './docker-backups.inside.ts'],
-    ['runs hooks with the container’s settings', 'steps', './container-hooks.inside.ts'],
-    ['keeps one instance and the rollback under Compose and prune', 'compose', './docker-compose.inside.ts'],
-    ['reports crashes, duplicates, health and a stop that is ignored', 'status', './docker-status.inside.ts'],
-    ['refuses an unfit image before the stop', 'preflight', './preflight/preflight.inside.ts'],
+    ['keeps the contract of runtime adapters', 'contract', '../../testing/docker/docker-conformance.inside.ts'],
+    ['handles failures of hosts, Docker and registries', 'trouble', '../../testing/docker/docker-adapter.inside.ts'],
+    ['leaves no old container behind, and removes nobody else’s', 'backups', '../../testing/docker/docker-backups.inside.ts'],
+    ['runs hooks with the container’s settings', 'steps', '../../testing/docker/container-hooks.inside.ts'],
+    ['keeps one instance and the rollback under Compose and prune', 'compose', '../../testing/docker/docker-compose.inside.ts'],
+    ['reports crashes, duplicates, health and a stop that is ignored', 'status', '../../testing/docker/docker-status.inside.ts'],
+    ['refuses an unfit image before the stop', 'preflight', '../../testing/docker/preflight.inside.ts'],
   ] as const)('%s', { timeout: 600_000 }, async (_, host, file) => {
     const tests = await vitestInside(await unusedHost(host), inside(file));
     for (const { name, passed } of tests) console.log(`${passed ? '✓' : '✗'} ${name}`);

@@ -1,10 +1,9 @@
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FileHashes } from '../../host/file-hash.ts';
-import { backupRoot } from '../../upgrade/backup-retention.ts';
-import { ConfigFileAdapter } from '../config-file-adapter.ts';
-import { backUpFiles } from '../file-backup.ts';
-import type { HookRunner } from '../hook-contract.ts';
+import { backupRoot } from '../backup/backup-root.ts';
+import { backUpFiles } from '../backup/file-backup.ts';
+import type { HookRunner } from '../contract/hook-contract.ts';
 import {
   type AcquireOptions,
   type ArtifactHandle,
@@ -13,7 +12,9 @@ import {
   type RuntimeStatus,
   type StartOptions,
   type WantedArtifact,
-} from '../runtime-adapter.ts';
+} from '../contract/runtime-adapter.ts';
+import { ConfigFileAdapter } from '../files/config-file-adapter.ts';
+import type { ContainerView, DockerApi } from './api/docker-api.ts';
 import { saveContents } from './backup/complete-backup.ts';
 import {
   type ContainerBackup,
@@ -24,20 +25,19 @@ import {
 } from './backup/container-backup.ts';
 import { LegacyBackups } from './backup/legacy-backups.ts';
 import { removeStagedImage, stageImage } from './backup/saved-image.ts';
-import { ExitRecord } from './container-exit.ts';
-import { ContainerHold } from './container-hold.ts';
-import { ContainerHooks } from './container-hooks.ts';
-import { ContainerInstaller } from './container-installer.ts';
-import { ContainerService } from './container-service.ts';
-import { ContainerSwap, isComplete } from './container-swap.ts';
-import type { ContainerView, Engine } from './engine.ts';
-import { ImageHistory } from './image-history.ts';
-import type { PullBackoff } from './image-pull.ts';
-import { ImageStore } from './image-store.ts';
-import { Instances } from './instances.ts';
+import { ImageHistory } from './images/image-history.ts';
+import type { PullBackoff } from './images/image-pull.ts';
+import { ImageStore } from './images/image-store.ts';
+import { defaultDockerConfig } from './images/registry-credentials.ts';
 import { Preflight } from './preflight/preflight.ts';
-import { defaultDockerConfig } from './registry-credentials.ts';
-import { ServiceRecordFile } from './service-record.ts';
+import { ExitRecord } from './service/container-exit.ts';
+import { ContainerHold } from './service/container-hold.ts';
+import { ContainerHooks } from './service/container-hooks.ts';
+import { ContainerService } from './service/container-service.ts';
+import { Instances } from './service/instances.ts';
+import { ServiceRecordFile } from './service/service-record.ts';
+import { ContainerInstaller } from './swap/container-installer.ts';
+import { ContainerSwap, isComplete } from './swap/container-swap.ts';
 
 /**
  * How long startup waits for the backups of release 0.1.0 to be converted. Longer conversions run in the background.
@@ -62,7 +62,7 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
   readonly runtimeType = 'docker';
   readonly artifactKind = 'image';
   readonly hooks: HookRunner;
-  readonly #engine: Engine;
+  readonly #engine: DockerApi;
   readonly #service: ContainerService;
   readonly #images: ImageStore;
   readonly #swap: ContainerSwap;
@@ -76,7 +76,7 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
   constructor(
     component: DockerComponent,
     parts: {
-      readonly engine: Engine;
+      readonly engine: DockerApi;
       readonly hashes: FileHashes;
       readonly dockerConfig?: string;
       readonly backoff?: PullBackoff;

@@ -5,10 +5,10 @@ import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { bundledProgram } from '@hoodcloud/testkit/bundled-program';
 import { afterAll, beforeAll, vi } from 'vitest';
 import { FileHashes } from '../../host/file-hash.ts';
-import { describeRuntimeContract } from '../conformance.ts';
-import type { ConformanceService } from '../contract/contract-sentence.ts';
-import { layFileReleases } from '../testing/file-releases.ts';
-import { layServiceConfigs } from '../testing/service-configs.ts';
+import { describeRuntimeContract } from '../../testing/conformance/conformance.ts';
+import type { ConformanceService } from '../../testing/conformance/contract-case.ts';
+import { layFileReleases } from '../../testing/runtime/file-releases.ts';
+import { layServiceConfigs } from '../../testing/runtime/service-configs.ts';
 import { ProcessAdapter } from './process-adapter.ts';
 import { processesOfService } from './service-processes.ts';
 

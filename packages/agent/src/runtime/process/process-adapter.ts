@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import type { ProcessRuntimeConfig } from '../../agent-config.ts';
 import type { FileHashes } from '../../host/file-hash.ts';
-import { FileAdapter } from '../file-adapter.ts';
-import type { HookRunner } from '../hook-contract.ts';
-import type { RuntimeAdapter, RuntimeStatus, StartOptions } from '../runtime-adapter.ts';
+import type { HookRunner } from '../contract/hook-contract.ts';
+import type { RuntimeAdapter, RuntimeStatus, StartOptions } from '../contract/runtime-adapter.ts';
+import { FileAdapter } from '../files/file-adapter.ts';
+import type { ProcessRuntimeConfig } from './process-config.ts';
 import { ProcessHooks } from './process-hooks.ts';
 import { ProcessService } from './process-service.ts';
 import { supervisorCommand } from './supervisor-command.ts';

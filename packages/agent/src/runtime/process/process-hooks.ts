@@ -1,19 +1,19 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errnoOf } from '../../agent-error.ts';
+import { errnoOf } from '../../errors/agent-error.ts';
 import { plainEnvironment } from '../../host/program-call.ts';
 import { type CommandEnd, runCommand } from '../../host/run-command.ts';
-import type { HookCall, HookRunner } from '../hook-contract.ts';
-import { type HookPlaces, requireAllowed, withPlaces } from '../hook-runner.ts';
-import { RuntimeError } from '../runtime-adapter.ts';
-import { systemUser } from '../system-user.ts';
+import type { HookCall, HookRunner } from '../contract/hook-contract.ts';
+import { type HookPaths, requireAllowed, withPaths } from '../contract/hook-runner.ts';
+import { RuntimeError } from '../contract/runtime-adapter.ts';
+import { systemUser } from '../service/system-user.ts';
 
 /** An environment variable that identifies a hook's process and all its descendants. */
 const MARK = 'HOODCLOUD_HOOK';
 const END_MS = 5_000;
 const POLL_MS = 20;
 
-export interface ProcessHookSettings extends HookPlaces {
+export interface ProcessHookSettings extends HookPaths {
   readonly binaryName: string;
   readonly cwd: string | null;
   readonly env: Readonly<Record<string, string>>;
@@ -34,7 +34,7 @@ export class ProcessHooks implements HookRunner {
 
   async run({ name, command, timeoutMs }: HookCall, signal: AbortSignal): Promise<CommandEnd> {
     const { cwd, env, user, dataDir } = this.#settings;
-    const [program = '', ...args] = withPlaces(command, this.#settings);
+    const [program = '', ...args] = withPaths(command, this.#settings);
     const account = user === null ? null : systemUser(user);
     const end = await runCommand(
       {

@@ -6,11 +6,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { removeDurably, replaceFile, syncFolder } from '../../host/atomic-file.ts';
 import type { FileHashes } from '../../host/file-hash.ts';
 import { bootId, isAlive, type ProcessIdentity } from '../../host/process-table.ts';
-import { instancesOutside, type NodeFiles, requireNoInstanceOutside } from '../data-dir-fence.ts';
-import { NodeProcessTracker } from '../node-process.ts';
-import { RuntimeError, type RuntimeStatus, type StartOptions } from '../runtime-adapter.ts';
-import { systemUser } from '../system-user.ts';
-import { tellingLine } from '../telling-line.ts';
+import { RuntimeError, type RuntimeStatus, type StartOptions } from '../contract/runtime-adapter.ts';
+import { instancesOutside, type NodeFiles, requireNoInstanceOutside } from '../service/data-dir-fence.ts';
+import { errorLine } from '../service/error-line.ts';
+import { NodeProcessTracker } from '../service/node-process.ts';
+import { systemUser } from '../service/system-user.ts';
 import { ServiceFiles, type ServiceSpec, type SupervisorState } from './service-files.ts';
 import { tailOfLog } from './service-log.ts';
 import { processesOfService } from './service-processes.ts';
@@ -237,7 +237,7 @@ export class ProcessService {
   }
 
   async #startFailed(why: string): Promise<RuntimeError> {
-    const line = tellingLine(await this.logTail(200)); // a Go panic is followed by a long stack trace
+    const line = errorLine(await this.logTail(200)); // a Go panic is followed by a long stack trace
     const said = line === undefined ? '' : `; its output: ${line}`;
     return new RuntimeError('start_failed', `${this.name} did not stay up: ${why}${said}`);
   }

@@ -1,6 +1,6 @@
 import { appendFileSync } from 'node:fs';
 import { copyFile, open, stat, truncate } from 'node:fs/promises';
-import { errnoOf } from '../../agent-error.ts';
+import { errnoOf } from '../../errors/agent-error.ts';
 
 const MARK = '--- started by hoodcloud-agent';
 const TAIL_BYTES = 256 * 1024;

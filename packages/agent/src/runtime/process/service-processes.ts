@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { closeSync, openSync, readdirSync, read as readWithCallback } from 'node:fs';
 import { promisify } from 'node:util';
-import { errnoOf } from '../../agent-error.ts';
+import { errnoOf } from '../../errors/agent-error.ts';
 import { type ProcessIdentity, readProcess } from '../../host/process-table.ts';
 
 const VARIABLE = 'HOODCLOUD_SERVICE';

@@ -1,5 +1,5 @@
 import { ageMs, executableOf, type ProcessIdentity } from '../../host/process-table.ts';
-import type { RuntimeStatus } from '../runtime-adapter.ts';
+import type { RuntimeStatus } from '../contract/runtime-adapter.ts';
 
 /**
  * Maps the state of a supervised service to the adapter's.

@@ -67,20 +67,20 @@ export class Supervisor {
         resolve,
         onError,
       );
-      process.on('SIGHUP', () => supervisor.#lookSoon());
+      process.on('SIGHUP', () => supervisor.#pollSoon());
       process.on('SIGTERM', () => supervisor.#endSoon());
-      setInterval(() => supervisor.#lookSoon(), TICK_MS);
-      supervisor.#lookSoon();
+      setInterval(() => supervisor.#pollSoon(), TICK_MS);
+      supervisor.#pollSoon();
     });
   }
 
   /** Stops the node, then exits, at host shutdown or the end of a test. The desired state is unchanged. */
   #endSoon(): void {
     this.#ending = true;
-    this.#lookSoon();
+    this.#pollSoon();
   }
 
-  #lookSoon(): void {
+  #pollSoon(): void {
     this.#turn = this.#turn.then(() => this.#reconcile()).catch(this.#onError);
   }
 
@@ -191,7 +191,7 @@ export class Supervisor {
     this.#isParent = true;
     const ended = (how: string) => {
       this.#turn = this.#turn.then(() => this.#noteExit(spec, how)).catch(this.#onError);
-      this.#lookSoon();
+      this.#pollSoon();
     };
     child.once('exit', (code, signal) => ended(signal === null ? `exit status ${code}` : `signal ${signal}`));
     child.once('error', (error) => ended(`it could not be started: ${error.message}`));
@@ -209,7 +209,7 @@ export class Supervisor {
       return;
     }
     this.#note({ lastExit, phase: 'waiting_restart', restarts: this.#state.restarts + 1 });
-    setTimeout(() => this.#lookSoon(), spec.restartDelayMs + 1);
+    setTimeout(() => this.#pollSoon(), spec.restartDelayMs + 1);
   }
 
   #note(change: Partial<SupervisorState>): void {

@@ -6,9 +6,9 @@ import { bundledProgram } from '@hoodcloud/testkit/bundled-program';
 import { afterAll, beforeAll, expect, it, type TestContext, vi } from 'vitest';
 import { FileHashes } from '../../host/file-hash.ts';
 import { ageMs } from '../../host/process-table.ts';
-import { runUpgrade } from '../../upgrade/actions/testing/run-upgrade.ts';
-import type { ArtifactBehaviour } from '../contract/contract-sentence.ts';
-import { layFileReleases } from '../testing/file-releases.ts';
+import type { ArtifactBehaviour } from '../../testing/conformance/contract-case.ts';
+import { layFileReleases } from '../../testing/runtime/file-releases.ts';
+import { runUpgrade } from '../../testing/upgrade/run-upgrade.ts';
 import { ProcessAdapter } from './process-adapter.ts';
 
 vi.setConfig({ testTimeout: 90_000, hookTimeout: 60_000 });

@@ -3,11 +3,11 @@ import { dirname, join } from 'node:path';
 import { removeDurably, removeFolderIfEmpty, replaceFile, syncFolder } from '../../host/atomic-file.ts';
 import { bootId, isAlive, isSameProcess, type ProcessIdentity } from '../../host/process-table.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
-import { RuntimeError } from '../runtime-adapter.ts';
+import { RuntimeError } from '../contract/runtime-adapter.ts';
 import type { ManagerScope } from './manager-scope.ts';
 import type { Systemctl } from './systemctl.ts';
 
-const LOOK_TIMEOUT_MS = 10_000;
+const QUERY_TIMEOUT_MS = 10_000;
 const DROP_IN = '50-hoodcloud-hold.conf';
 
 /** The content of a hold file: the processes that must exit before the unit starts again, and their boot id. */
@@ -92,7 +92,7 @@ export class Hold {
   async requireVisible(systemctl: Systemctl): Promise<void> {
     const { user } = systemctl.scope;
     if (user === null) return;
-    const seen = await systemctl.call('test', ['-e', this.path], AbortSignal.timeout(LOOK_TIMEOUT_MS));
+    const seen = await systemctl.call('test', ['-e', this.path], AbortSignal.timeout(QUERY_TIMEOUT_MS));
     if (seen.code === 0) return;
     const sentence = `${user.name} cannot see ${this.path}, so the unit would not be held: make its parent directories world-readable`;
     throw new RuntimeError('hold_not_visible', sentence);

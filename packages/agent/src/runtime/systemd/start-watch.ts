@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ProcessIdentity } from '../../host/process-table.ts';
-import { RuntimeError } from '../runtime-adapter.ts';
+import { RuntimeError } from '../contract/runtime-adapter.ts';
 import { describeEnd, type UnitView } from './unit-properties.ts';
 
 const POLL_MS = 200;
 
 /** One poll of a unit that was started. */
-export interface StartLook {
+export interface StartSample {
   readonly view: UnitView;
   readonly main: ProcessIdentity | null;
   /** The process that runs the artifact, if it is not the main process. */
@@ -30,7 +30,7 @@ export type StartVerdict =
  * Evaluates a start from a series of polls, because a successful `systemctl start` proves nothing. A service is up when
  * it stays active with the same processes for the stable time, without a restart. Times are milliseconds of any clock.
  */
-export class StartJudge {
+export class StartEvaluator {
   readonly #stableMs: number;
   readonly #toleratedRestarts: number;
   readonly #conditionsCheckedBefore: number;
@@ -46,7 +46,7 @@ export class StartJudge {
     this.#conditionsCheckedBefore = conditionsCheckedBefore;
   }
 
-  judge({ view, main, worker, checksum, respawns = 0 }: StartLook, nowMs: number): StartVerdict {
+  evaluate({ view, main, worker, checksum, respawns = 0 }: StartSample, nowMs: number): StartVerdict {
     // systemd counts a restart when it queues the job for it, not while the unit waits for that
     const awaited = view.subState.startsWith('auto-restart') && !view.jobQueued;
     const restarts = this.#restartsBefore + view.restarts + Number(awaited);
@@ -100,7 +100,7 @@ interface StartWatchOptions {
   readonly leaveActivating: boolean;
   readonly startAgain: () => Promise<void>;
   /** The log line that best explains why the node exited. It goes into the error message. */
-  readonly tellingLine: () => Promise<string | undefined>;
+  readonly errorLine: () => Promise<string | undefined>;
 }
 
 /**
@@ -109,29 +109,29 @@ interface StartWatchOptions {
  */
 export async function watchStart(
   unit: string,
-  look: () => Promise<StartLook>,
+  look: () => Promise<StartSample>,
   options: StartWatchOptions,
 ): Promise<'stable' | 'activating'> {
-  const judge = new StartJudge(options.stableMs, options.toleratedRestarts, options.conditionsCheckedBefore);
+  const evaluate = new StartEvaluator(options.stableMs, options.toleratedRestarts, options.conditionsCheckedBefore);
   let lateSinceMs: number | undefined;
   for (;;) {
     const now = await look();
     const nowMs = performance.now();
-    const verdict = judge.judge(now, nowMs);
+    const verdict = evaluate.evaluate(now, nowMs);
     if (verdict.kind === 'stable') return 'stable';
-    if (verdict.kind === 'failed') throw startFailed(unit, verdict.cause, await options.tellingLine());
+    if (verdict.kind === 'failed') throw startFailed(unit, verdict.cause, await options.errorLine());
     if (options.signal.aborted) {
       if (options.leaveActivating && now.activating) return 'activating';
       lateSinceMs ??= nowMs;
       const mayFinish = now.view.activeState === 'active' && nowMs - lateSinceMs < options.stableMs;
-      if (!(options.leaveActivating && mayFinish)) throw startFailed(unit, lateCause(now), await options.tellingLine());
+      if (!(options.leaveActivating && mayFinish)) throw startFailed(unit, lateCause(now), await options.errorLine());
     }
     if (verdict.kind === 'start_again') await options.startAgain();
     await sleep(Math.min(POLL_MS, options.stableMs || POLL_MS));
   }
 }
 
-function lateCause({ view }: StartLook): string {
+function lateCause({ view }: StartSample): string {
   if (view.activeState !== 'activating') return 'it did not become stable within the start timeout';
   return `it was still starting (${view.subState}) when the start timeout expired: raise start_seconds in the chain's runtime.yaml`;
 }

@@ -1,7 +1,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { removeFolderIfEmpty, replaceFile } from '../../host/atomic-file.ts';
-import { RuntimeError } from '../runtime-adapter.ts';
+import { RuntimeError } from '../contract/runtime-adapter.ts';
 import type { ManagerScope } from './manager-scope.ts';
 import type { Systemctl } from './systemctl.ts';
 import type { UnitView } from './unit-properties.ts';

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type CallAs, type Called, callProgram } from '../../host/program-call.ts';
-import { RuntimeError } from '../runtime-adapter.ts';
-import { systemUser } from '../system-user.ts';
-import { GatheredLooks } from './gathered-looks.ts';
+import { RuntimeError } from '../contract/runtime-adapter.ts';
+import { systemUser } from '../service/system-user.ts';
+import { BatchedQueries } from './batched-queries.ts';
 import { MACHINE_SCOPE, type ManagerScope, runtimeDirOf, userScope } from './manager-scope.ts';
 import { unitFilesNow } from './unit-files.ts';
 import { parseUnit, UNIT_PROPERTIES, type UnitView } from './unit-properties.ts';
@@ -12,8 +12,8 @@ import { readProperties } from './unit-values.ts';
 const SHOW_TIMEOUT_MS = 30_000;
 const RELOAD_TIMEOUT_MS = 60_000;
 /** Timeout for queuing a job. systemd responds late during a reload. */
-const ORDER_TIMEOUT_MS = 5_000;
-const ORDER_AGAIN_MS = 200;
+const COMMAND_TIMEOUT_MS = 5_000;
+const COMMAND_RETRY_MS = 200;
 
 /**
  * Controls the system instance or a user instance of systemd through `systemctl`. All units of that instance share one
@@ -23,7 +23,7 @@ const ORDER_AGAIN_MS = 200;
 export class Systemctl {
   readonly scope: ManagerScope;
   readonly #users = new Map<string, Systemctl>();
-  readonly #looks = new GatheredLooks((units) => this.#callShow(units, UNIT_PROPERTIES));
+  readonly #looks = new BatchedQueries((units) => this.#callShow(units, UNIT_PROPERTIES));
   #turn: Promise<unknown> = Promise.resolve();
   /** Fingerprint of the unit files at our last daemon-reload. */
   #read: string | null = null;
@@ -75,14 +75,14 @@ export class Systemctl {
    * there is neither a job nor a process.
    * @returns systemd's error message; '' when the job is queued
    */
-  async orderStart(unit: string, signal: AbortSignal, ...options: readonly string[]): Promise<string> {
+  async requestStart(unit: string, signal: AbortSignal, ...options: readonly string[]): Promise<string> {
     for (;;) {
       const called = await this.#inTurn(() => this.#queueStart(unit, options));
       if (called !== null) return called.code === 0 ? '' : called.stderr.trim();
       const { jobQueued, activeState } = await this.show(unit);
       if (jobQueued || !['inactive', 'failed'].includes(activeState)) return '';
       signal.throwIfAborted();
-      await sleep(ORDER_AGAIN_MS);
+      await sleep(COMMAND_RETRY_MS);
     }
   }
 
@@ -139,7 +139,7 @@ export class Systemctl {
 
   /** Null when `systemctl` got no reply. */
   async #queueStart(unit: string, options: readonly string[]): Promise<Called | null> {
-    const patience = AbortSignal.timeout(ORDER_TIMEOUT_MS);
+    const patience = AbortSignal.timeout(COMMAND_TIMEOUT_MS);
     const args = ['start', '--no-block', '--no-pager', '--no-ask-password', ...options, '--', unit];
     try {
       return await this.call('systemctl', args, patience);

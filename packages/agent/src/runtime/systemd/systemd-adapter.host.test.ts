@@ -17,15 +17,15 @@ describe.skipIf(!hostsAvailable())('the systemd adapter inside a host', () => {
   afterAll(() => lab.clean());
 
   it.each([
-    ['keeps the contract of runtime adapters', './systemd-conformance.inside.ts'],
-    ['undoes a changed unit file', './systemd-adapter.inside.ts'],
-    ['replaces and restores a link to versioned directories', './release-link.inside.ts'],
-    ['knows the kinds of units that fleets have', './unit-kinds.inside.ts'],
-    ['stops units without force, and brings back what stopped with them', './unit-stops.inside.ts'],
-    ['waits for slow and restarting units', './unit-starts.inside.ts'],
-    ['distinguishes crashes from stops, and lets a migration continue', './unit-crashes.inside.ts'],
-    ['polls many units at once', './many-units.inside.ts'],
-    ['runs hooks with the unit’s settings', './unit-hooks.inside.ts'],
+    ['keeps the contract of runtime adapters', '../../testing/systemd/systemd-conformance.inside.ts'],
+    ['undoes a changed unit file', '../../testing/systemd/systemd-adapter.inside.ts'],
+    ['replaces and restores a link to versioned directories', '../../testing/systemd/release-link.inside.ts'],
+    ['knows the kinds of units that fleets have', '../../testing/systemd/unit-kinds.inside.ts'],
+    ['stops units without force, and brings back what stopped with them', '../../testing/systemd/unit-stops.inside.ts'],
+    ['waits for slow and restarting units', '../../testing/systemd/unit-starts.inside.ts'],
+    ['distinguishes crashes from stops, and lets a migration continue', '../../testing/systemd/unit-crashes.inside.ts'],
+    ['polls many units at once', '../../testing/systemd/many-units.inside.ts'],
+    ['runs hooks with the unit’s settings', '../../testing/systemd/unit-hooks.inside.ts'],
   ])('%s', { timeout: 600_000 }, async (_, file) => {
     const tests = await vitestInside(host, inside(file));
     for (const { name, passed, durationMs } of tests) console.log(`${passed ? '✓' : '✗'} ${name} ${durationMs} ms`);

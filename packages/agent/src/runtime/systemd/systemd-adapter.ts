@@ -1,7 +1,7 @@
-import { FileAdapter } from '../file-adapter.ts';
-import type { HookRunner } from '../hook-contract.ts';
-import { noHooks } from '../hook-runner.ts';
-import type { RuntimeAdapter, RuntimeStatus, StartOptions } from '../runtime-adapter.ts';
+import type { HookRunner } from '../contract/hook-contract.ts';
+import { noHooks } from '../contract/hook-runner.ts';
+import type { RuntimeAdapter, RuntimeStatus, StartOptions } from '../contract/runtime-adapter.ts';
+import { FileAdapter } from '../files/file-adapter.ts';
 import { type SystemdParts, SystemdService } from './systemd-service.ts';
 import { UnitHooks } from './unit-hooks.ts';
 

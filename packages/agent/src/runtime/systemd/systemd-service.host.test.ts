@@ -5,10 +5,10 @@ import { createLab, type HostLab, hostsAvailable } from '@hoodcloud/testkit/host
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { checksumOf } from '../../host/file-hash.ts';
-import type { RuntimeStatus } from '../runtime-adapter.ts';
-import type { DriveAnswer, DriveOrder } from './drive-service.ts';
+import type { DriveAnswer, DriveRequest } from '../../testing/systemd/drive-service.ts';
+import type { RuntimeStatus } from '../contract/runtime-adapter.ts';
 
-const DRIVER = fileURLToPath(new URL('./drive-service.ts', import.meta.url));
+const DRIVER = fileURLToPath(new URL('../../testing/systemd/drive-service.ts', import.meta.url));
 const UNIT = 'node.service';
 const PROGRAM = '/usr/local/bin/node-under-test';
 const AT = { unit: UNIT, installPath: PROGRAM, dataDir: '/var/lib/node-under-test', user: null };
@@ -45,15 +45,15 @@ describe.skipIf(!hostsAvailable())('a systemd unit', () => {
   }
 
   async function drive(
-    method: DriveOrder['method'],
+    method: DriveRequest['method'],
     budgetMs = 120_000,
     stableMs = 500,
-    at: Pick<DriveOrder, 'unit' | 'user'> = AT,
+    at: Pick<DriveRequest, 'unit' | 'user'> = AT,
   ): Promise<DriveAnswer> {
-    const order: DriveOrder = { ...AT, ...at, method, budgetMs, stableMs };
+    const order: DriveRequest = { ...AT, ...at, method, budgetMs, stableMs };
     return JSON.parse(await host.must('node', '/opt/drive.mjs', JSON.stringify(order)));
   }
-  async function must<T>(method: DriveOrder['method'], budgetMs?: number): Promise<T> {
+  async function must<T>(method: DriveRequest['method'], budgetMs?: number): Promise<T> {
     const answer = await drive(method, budgetMs);
     expect(answer.error).toBeUndefined();
     return answer.result as T;
@@ -177,7 +177,7 @@ describe.skipIf(!hostsAvailable())('a systemd unit', () => {
         .map(({ unit }) => unit)
         .join(' ')}
       systemctl enable -q --now triggered.socket by-path.path by-timer.timer`);
-    const all = async (method: DriveOrder['method']) => {
+    const all = async (method: DriveRequest['method']) => {
       for (const kind of kinds) expect((await drive(method, 120_000, 100, kind)).error).toBeUndefined();
     };
     await all('prepare');

@@ -1,21 +1,21 @@
 import type { FileHashes } from '../../host/file-hash.ts';
 import { isSameProcess } from '../../host/process-table.ts';
-import { instancesOutside, requireNoInstanceOutside } from '../data-dir-fence.ts';
-import { NodeProcessTracker } from '../node-process.ts';
-import { RuntimeError, type RuntimeStatus, type StartOptions } from '../runtime-adapter.ts';
+import { RuntimeError, type RuntimeStatus, type StartOptions } from '../contract/runtime-adapter.ts';
+import { instancesOutside, requireNoInstanceOutside } from '../service/data-dir-fence.ts';
+import { NodeProcessTracker } from '../service/node-process.ts';
 import { Hold } from './hold.ts';
 import { requireLinger } from './manager-scope.ts';
-import { type StartLook, startFailed, watchStart } from './start-watch.ts';
+import { type StartSample, startFailed, watchStart } from './start-watch.ts';
 import { StopGuard } from './stop-guard.ts';
 import type { Systemctl } from './systemctl.ts';
 import { refusalOf, warningsOf } from './unit-checks.ts';
 import { UnitEnd } from './unit-end.ts';
 import { exitByJournal, exitOf, type UnitEvent } from './unit-exit.ts';
 import { UnitLog } from './unit-log.ts';
-import { type Look, UnitLooks } from './unit-look.ts';
 import { UnitNeighbours } from './unit-neighbours.ts';
 import { isActivating, type UnitView, wantedRunning } from './unit-properties.ts';
 import type { UnitSettings } from './unit-settings.ts';
+import { type StatusSample, UnitStatusReader } from './unit-status.ts';
 
 /** A unit and its paths. */
 export interface SystemdUnit {
@@ -46,7 +46,7 @@ export class SystemdService {
   readonly #guard: StopGuard;
   readonly #neighbours: UnitNeighbours;
   readonly #log: UnitLog;
-  readonly #looks: UnitLooks;
+  readonly #looks: UnitStatusReader;
   readonly #end: UnitEnd;
   readonly #node: NodeProcessTracker;
   #journalRead: { readonly changed: number; readonly event: UnitEvent | null } | null = null;
@@ -61,7 +61,7 @@ export class SystemdService {
     this.#guard = new StopGuard(unit, systemctl);
     this.#neighbours = new UnitNeighbours(unit, systemctl, `${this.#hold.path}.neighbours`);
     this.#log = new UnitLog(unit, systemctl.scope);
-    this.#looks = new UnitLooks(unit, systemctl, where.childrenStay);
+    this.#looks = new UnitStatusReader(unit, systemctl, where.childrenStay);
     this.#end = new UnitEnd(this.#looks, systemctl);
     this.#node = new NodeProcessTracker(where, hashes);
   }
@@ -144,7 +144,7 @@ export class SystemdService {
       signal,
       leaveActivating,
       conditionsCheckedBefore: found.view.conditionCheckedAt,
-      tellingLine: () => this.#log.tellingLine(),
+      errorLine: () => this.#log.errorLine(),
       startAgain: () => this.#startAgain(signal),
     });
     // With the timeout used up there is no time to wait for them, and that must not undo a good start.
@@ -184,7 +184,7 @@ export class SystemdService {
     return this.#log.tail(maxLines, view.invocationId);
   }
 
-  async #launch(found: Look, signal: AbortSignal): Promise<void> {
+  async #launch(found: StatusSample, signal: AbortSignal): Promise<void> {
     await this.#requireFence(found);
     if (found.view.needsReload) await this.#systemctl.daemonReload();
     await this.#neighbours.openSockets();
@@ -201,12 +201,12 @@ export class SystemdService {
 
   /** Only queues the start. The result is read from the unit's state. */
   async #order(signal: AbortSignal): Promise<void> {
-    const refused = await this.#systemctl.orderStart(this.unit, signal);
+    const refused = await this.#systemctl.requestStart(this.unit, signal);
     if (refused !== '') throw startFailed(this.unit, `systemd refused the start: ${refused}`);
   }
 
   /** Refuses to start while another instance is running: two instances of a validator would double-sign. */
-  async #requireFence({ state, processes }: Look): Promise<void> {
+  async #requireFence({ state, processes }: StatusSample): Promise<void> {
     const outside = this.#where.childrenStay ? [] : await instancesOutside(this.#where, processes);
     const left = (await this.#hold.livingProcesses()).concat(processes, outside);
     if (state !== 'stopping' && left.length === 0) return;
@@ -217,7 +217,7 @@ export class SystemdService {
     );
   }
 
-  async #startLook(): Promise<StartLook> {
+  async #startLook(): Promise<StartSample> {
     const found = await this.#looks.look();
     const { view, processes } = found;
     const { main, node } = await this.#observe(found);
@@ -226,7 +226,7 @@ export class SystemdService {
     return { view, main, worker, checksum, respawns, activating: isActivating(view, processes.length) };
   }
 
-  async #observe({ view: { mainPid, rootDirectory }, processes }: Look) {
+  async #observe({ view: { mainPid, rootDirectory }, processes }: StatusSample) {
     const main = processes.find(({ pid }) => pid === mainPid) ?? null;
     const installedChecksum = await this.#hashes.of(this.#where.installPath);
     const node = await this.#node.observe({ main, processes, rootDirectory }, installedChecksum);
@@ -234,7 +234,7 @@ export class SystemdService {
   }
 
   /** Whether the unit exited by itself and has not been started since. */
-  async #hasCrashed({ view, state }: Look): Promise<boolean> {
+  async #hasCrashed({ view, state }: StatusSample): Promise<boolean> {
     if (state === 'running' || state === 'starting') return false;
     if (state === 'waiting_restart') return true;
     return (exitOf(view) ?? exitByJournal(view, await this.#lastEvent(view))) === 'crashed';

@@ -1,28 +1,28 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isAlive, type ProcessIdentity } from '../../host/process-table.ts';
-import { RuntimeError } from '../runtime-adapter.ts';
+import { RuntimeError } from '../contract/runtime-adapter.ts';
 import type { Systemctl } from './systemctl.ts';
-import type { Look, UnitLooks } from './unit-look.ts';
 import type { UnitView } from './unit-properties.ts';
+import type { StatusSample, UnitStatusReader } from './unit-status.ts';
 
 const POLL_MS = 50;
 /** Poll interval while `systemctl stop` is waiting, since it may never get a reply. */
 const BESIDE_CLIENT_MS = 1_000;
 /** How long systemd may take to receive a stop request on a busy host. */
-const ORDER_HEARD_MS = 30_000;
+const COMMAND_ACCEPTED_MS = 30_000;
 
 /** Stops one unit and waits until all its processes have exited. Never kills. */
 export class UnitEnd {
-  readonly #looks: UnitLooks;
+  readonly #looks: UnitStatusReader;
   readonly #systemctl: Systemctl;
 
-  constructor(looks: UnitLooks, systemctl: Systemctl) {
+  constructor(looks: UnitStatusReader, systemctl: Systemctl) {
     this.#looks = looks;
     this.#systemctl = systemctl;
   }
 
   /** @throws RuntimeError `stop_overrun` when the signal aborts first; the stop then continues */
-  async stop({ view, processes }: Look, signal: AbortSignal): Promise<void> {
+  async stop({ view, processes }: StatusSample, signal: AbortSignal): Promise<void> {
     // The stop is always requested, and is not cancelled when the timeout expires.
     const stopping = this.#untilStopped(view.controlGroup, processes);
     try {
@@ -74,7 +74,7 @@ export class UnitEnd {
 
   /** The timeout may expire before systemd gets the request. The unit must be stopping when an overrun is reported. */
   async #untilAsked(): Promise<void> {
-    const patience = AbortSignal.timeout(ORDER_HEARD_MS);
+    const patience = AbortSignal.timeout(COMMAND_ACCEPTED_MS);
     while ((await this.#looks.look()).state === 'running' && !patience.aborted) await sleep(POLL_MS);
   }
 

@@ -1,6 +1,6 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { errnoOf } from '../../agent-error.ts';
+import { errnoOf } from '../../errors/agent-error.ts';
 
 /** Unit directory, drop-in directory, file. systemd reads no deeper, and symlinks may form loops. */
 const LEVELS = 2;

@@ -1,8 +1,8 @@
 import { plainEnvironment } from '../../host/program-call.ts';
 import { type CommandEnd, runCommand } from '../../host/run-command.ts';
-import type { HookCall, HookRunner } from '../hook-contract.ts';
-import { type HookPlaces, requireAllowed, withPlaces } from '../hook-runner.ts';
-import { RuntimeError } from '../runtime-adapter.ts';
+import type { HookCall, HookRunner } from '../contract/hook-contract.ts';
+import { type HookPaths, requireAllowed, withPaths } from '../contract/hook-runner.ts';
+import { RuntimeError } from '../contract/runtime-adapter.ts';
 import { runtimeDirOf } from './manager-scope.ts';
 import type { Systemctl } from './systemctl.ts';
 import { sandboxAssignments, UNIT_SANDBOX } from './unit-sandbox.ts';
@@ -17,10 +17,10 @@ const UNSAID = 'hoodcloud-says-nothing.service';
 /** Runs hooks as transient units with the user, environment, sandbox and limits of the node's unit. */
 export class UnitHooks implements HookRunner {
   readonly #unit: string;
-  readonly #places: HookPlaces;
+  readonly #places: HookPaths;
   readonly #systemctl: Systemctl;
 
-  constructor(unit: string, places: HookPlaces, systemctl: Systemctl) {
+  constructor(unit: string, places: HookPaths, systemctl: Systemctl) {
     this.#unit = unit;
     this.#places = places;
     this.#systemctl = systemctl;
@@ -44,7 +44,7 @@ export class UnitHooks implements HookRunner {
     const end = await runCommand(
       {
         program: 'systemd-run',
-        args: [...(user === null ? [] : ['--user']), ...how, ...settings, '--', ...withPlaces(command, this.#places)],
+        args: [...(user === null ? [] : ['--user']), ...how, ...settings, '--', ...withPaths(command, this.#places)],
         env: { ...plainEnvironment(), ...(user && { XDG_RUNTIME_DIR: runtimeDirOf(user) }) },
         cwd: '/',
         ...(user && { uid: user.uid, gid: user.gid }),

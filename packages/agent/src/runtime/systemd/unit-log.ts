@@ -1,15 +1,15 @@
 import { mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { errnoOf } from '../../agent-error.ts';
-import { RuntimeError } from '../runtime-adapter.ts';
-import { tellingLine } from '../telling-line.ts';
+import { errnoOf } from '../../errors/agent-error.ts';
+import { RuntimeError } from '../contract/runtime-adapter.ts';
+import { errorLine } from '../service/error-line.ts';
 import type { ManagerScope } from './manager-scope.ts';
 import { call } from './systemctl.ts';
 import type { UnitEvent } from './unit-exit.ts';
 
 const TIMEOUT_MS = 20_000;
 /** Enough for a Go stack trace. */
-const TOLD_LINES = 200;
+const REPORTED_LINES = 200;
 /** systemd's `MESSAGE_ID`s, from its message catalog. */
 const EVENTS: Readonly<Record<string, UnitEvent>> = {
   '39f53479d3a045ac8e11786248231fbf': 'started',
@@ -51,10 +51,10 @@ export class UnitLog {
   }
 
   /** The log line since the latest start that best explains why the node exited; undefined when there is none. */
-  async tellingLine(): Promise<string | undefined> {
+  async errorLine(): Promise<string | undefined> {
     const since = await this.#since();
     if (since === null) return undefined;
-    return tellingLine(await this.#read(TOLD_LINES, [`--since=@${since}`, ...this.#ofUnit(false)]));
+    return errorLine(await this.#read(REPORTED_LINES, [`--since=@${since}`, ...this.#ofUnit(false)]));
   }
 
   /** systemd's last lifecycle event for the unit in this boot; null when the journal has none. */
@@ -62,7 +62,7 @@ export class UnitLog {
     const { user } = this.#scope;
     const unit = user === null ? [`UNIT=${this.#unit}`, '_PID=1'] : [`USER_UNIT=${this.#unit}`, `_UID=${user.uid}`];
     const ids = Object.keys(EVENTS).map((id) => `MESSAGE_ID=${id}`);
-    const lines = await this.#read(TOLD_LINES, [
+    const lines = await this.#read(REPORTED_LINES, [
       '--output=json',
       '--output-fields=MESSAGE,MESSAGE_ID',
       ...unit,

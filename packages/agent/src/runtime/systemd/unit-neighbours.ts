@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { removeDurably, replaceFile } from '../../host/atomic-file.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
-import { RuntimeError } from '../runtime-adapter.ts';
+import { RuntimeError } from '../contract/runtime-adapter.ts';
 import type { Systemctl } from './systemctl.ts';
 import type { UnitSettings } from './unit-settings.ts';
 
@@ -91,7 +91,7 @@ export class UnitNeighbours {
       if (activeState === 'failed') await this.#systemctl.run('reset-failed', id, patience);
       // a target would start all that it wants, also what an operator has stopped
       const options = id.endsWith('.target') ? ['--job-mode=ignore-dependencies'] : [];
-      const refused = await this.#systemctl.orderStart(id, patience, ...options);
+      const refused = await this.#systemctl.requestStart(id, patience, ...options);
       if (refused !== '') throw this.#notBack(id, refused);
     }
   }

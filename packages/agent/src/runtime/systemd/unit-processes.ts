@@ -1,6 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errnoOf } from '../../agent-error.ts';
+import { errnoOf } from '../../errors/agent-error.ts';
 import { type ProcessIdentity, readProcess } from '../../host/process-table.ts';
 
 /** Where the tree of control groups may be mounted: unified, hybrid, and the named hierarchy of cgroup v1. */

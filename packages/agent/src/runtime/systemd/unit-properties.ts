@@ -1,4 +1,4 @@
-import type { RuntimeStatus } from '../runtime-adapter.ts';
+import type { RuntimeStatus } from '../contract/runtime-adapter.ts';
 import { namesIn, readProperties } from './unit-values.ts';
 
 /** The properties requested from `systemctl show`. It prints them in its own order, so values are found by name. */

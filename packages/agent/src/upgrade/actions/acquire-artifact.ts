@@ -1,4 +1,4 @@
-import type { UpgradeAction } from '../action.ts';
+import type { UpgradeAction } from '../executor/action.ts';
 import { knownArtifact, wantedChecksum } from './wanted-checksum.ts';
 
 const MB = 1024 * 1024;

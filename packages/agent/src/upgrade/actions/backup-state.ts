@@ -1,6 +1,6 @@
-import { AgentError } from '../../agent-error.ts';
-import type { ActionParams, UpgradeAction } from '../action.ts';
-import { reportDrift } from '../config-drift.ts';
+import { AgentError } from '../../errors/agent-error.ts';
+import type { ActionParams, UpgradeAction } from '../executor/action.ts';
+import { reportDrift } from './config-drift.ts';
 
 /** Backs up the binary and configs, after checking that no local edits would be lost. */
 export const backupState: UpgradeAction = {

@@ -16,9 +16,9 @@ import {
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { checksumOf } from '../../host/file-hash.ts';
-import { FakeHost } from '../../runtime/fake/fake-host.ts';
-import { FakeRuntime } from '../../runtime/fake/fake-runtime.ts';
-import { AttemptStore } from '../attempt-store.ts';
+import { FakeHost } from '../../testing/fake/fake-host.ts';
+import { FakeRuntime } from '../../testing/fake/fake-runtime.ts';
+import { AttemptStore } from '../record/attempt-store.ts';
 import { UpgradeHandler } from '../upgrade-handler.ts';
 
 const URL = 'https://releases/new';

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hookStepBudgetMs } from '@hoodcloud/domain/activity-budget';
-import { renderDuration } from '@hoodcloud/domain/duration-text';
-import { askAgainInMs, freeInSeconds, nextWindowText } from '@hoodcloud/domain/node-duty';
-import { hookStepName, type VendorHook } from '@hoodcloud/domain/vendor-hook';
-import { AgentError } from '../../agent-error.ts';
+import { hookStepBudgetMs } from '@hoodcloud/domain/attempt/activity-timeouts';
+import { askAgainInMs, freeInSeconds, nextWindowText } from '@hoodcloud/domain/node/node-duty';
+import { hookStepName, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
+import { renderDuration } from '@hoodcloud/domain/time/duration-text';
+import { AgentError } from '../../errors/agent-error.ts';
 import { type CommandEnd, lastWords } from '../../host/run-command.ts';
-import type { ActionParams, UpgradeAction } from '../action.ts';
+import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { hookLogName, howItEnded, keepWords } from './vendor-hook.ts';
 
 /**

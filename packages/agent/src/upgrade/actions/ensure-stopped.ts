@@ -1,4 +1,4 @@
-import type { ActionParams } from '../action.ts';
+import type { ActionParams } from '../executor/action.ts';
 
 /**
  * Stops the node again before files are changed after a crash, because someone may have started it in the meantime.

@@ -1,5 +1,5 @@
-import { AgentError } from '../../agent-error.ts';
-import type { UpgradeAction } from '../action.ts';
+import { AgentError } from '../../errors/agent-error.ts';
+import type { UpgradeAction } from '../executor/action.ts';
 import { ensureStopped } from './ensure-stopped.ts';
 import { knownArtifact, requireWantedChecksum } from './wanted-checksum.ts';
 

@@ -1,4 +1,4 @@
-import type { UpgradeAction } from '../action.ts';
+import type { UpgradeAction } from '../executor/action.ts';
 
 /** Makes the runtime read changed definitions. */
 export const reloadDaemon: UpgradeAction = {

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { AgentError } from '../../agent-error.ts';
+import { AgentError } from '../../errors/agent-error.ts';
 import { ageMs } from '../../host/process-table.ts';
 import { timeoutSignal } from '../../host/timeout-signal.ts';
-import type { RuntimeStatus } from '../../runtime/runtime-adapter.ts';
-import { tellingLine } from '../../runtime/telling-line.ts';
-import type { ActionBudgets, ActionParams } from '../action.ts';
-import { startOptions } from '../start-options.ts';
+import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
+import { errorLine } from '../../runtime/service/error-line.ts';
+import type { ActionBudgets, ActionParams } from '../executor/action.ts';
+import { startOptions } from './start-options.ts';
 
 const POLL_MS = 200;
 /** Enough for a Go stack trace. */
@@ -96,7 +96,7 @@ async function startFailed({ runtime }: Start, cause: string): Promise<AgentErro
   const lines = await runtime.logTail(LOG_LINES).catch(() => []);
   // systemd's own lines name the unit and come last, but say only that it failed.
   const own = lines.filter((line) => runtime.runtimeType !== 'systemd' || !line.includes(runtime.serviceName()));
-  const line = tellingLine(own);
+  const line = errorLine(own);
   const said = line === undefined ? '' : `; its log says: ${line}`;
   return new AgentError('start_failed', `${runtime.serviceName()} did not stay up: ${cause}${said}`);
 }

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { checksumOf } from '../../host/file-hash.ts';
-import { FakeHost } from '../../runtime/fake/fake-host.ts';
-import { FakeRuntime } from '../../runtime/fake/fake-runtime.ts';
-import type { StartOptions } from '../../runtime/runtime-adapter.ts';
-import type { ActionParams } from '../action.ts';
-import { DEFAULT_BUDGETS } from '../upgrade-request.ts';
+import type { StartOptions } from '../../runtime/contract/runtime-adapter.ts';
+import { FakeHost } from '../../testing/fake/fake-host.ts';
+import { FakeRuntime } from '../../testing/fake/fake-runtime.ts';
+import type { ActionParams } from '../executor/action.ts';
+import { DEFAULT_BUDGETS } from '../record/upgrade-request.ts';
 import { startNode } from './start-node.ts';
 
 const OLD = checksumOf('old binary');
@@ -21,7 +21,7 @@ function oldRuns(changes: Partial<ActionParams> = {}): { host: FakeHost; params:
     artifact: { name: 'node', url: '', checksum: NEW, member: null },
     configFiles: [],
     driftPolicy: 'fail',
-    driftReporting: { showDiff: false, lastWritten: async () => null, tell: () => undefined },
+    driftReporting: { showDiff: false, lastWritten: async () => null, report: () => undefined },
     backupDir: '/data/.upgrade-backup/attempt-1',
     earlierBackupDirs: [],
     budgets: DEFAULT_BUDGETS,

@@ -1,5 +1,5 @@
-import { AgentError } from '../../agent-error.ts';
-import type { ActionParams, UpgradeAction } from '../action.ts';
+import { AgentError } from '../../errors/agent-error.ts';
+import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { startAndWatch, startTimeoutMs } from './start-and-watch.ts';
 import { waitOutStop } from './wait-out-stop.ts';
 

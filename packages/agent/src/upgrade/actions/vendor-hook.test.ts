@@ -15,11 +15,11 @@ import {
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { AgentError } from '../../agent-error.ts';
+import { AgentError } from '../../errors/agent-error.ts';
 import { checksumOf } from '../../host/file-hash.ts';
-import { FakeHost } from '../../runtime/fake/fake-host.ts';
-import { FakeRuntime } from '../../runtime/fake/fake-runtime.ts';
-import { AttemptStore } from '../attempt-store.ts';
+import { FakeHost } from '../../testing/fake/fake-host.ts';
+import { FakeRuntime } from '../../testing/fake/fake-runtime.ts';
+import { AttemptStore } from '../record/attempt-store.ts';
 import { UpgradeHandler } from '../upgrade-handler.ts';
 
 const URL = 'https://releases/new';
@@ -194,8 +194,8 @@ describe('an after_health hook', () => {
     await failing.handle(upgrade([check], Operation.CONFIRM));
     await failing.handle(upgrade([check], Operation.CONFIRM));
     for (const result of results.slice(1)) {
-      const told = { outcome: Outcome.ROLLED_BACK, errorCode: 'hook_failed', failedAction: 'after_health:check' };
-      expect(result).toMatchObject({ operation: Operation.CONFIRM, ...told });
+      const reported = { outcome: Outcome.ROLLED_BACK, errorCode: 'hook_failed', failedAction: 'after_health:check' };
+      expect(result).toMatchObject({ operation: Operation.CONFIRM, ...reported });
       expect(result.logTail.join('\n')).toContain('was made to fail');
     }
     expect(ran()).toEqual(['hook check: {binary} check', 'hook check: {binary} uncheck']);
@@ -282,8 +282,11 @@ describe('an on_error hook', () => {
     await (await agent((call) => /^hook (compact: .* compact|collect)/.test(call))).handle(upgrade([collect, failing]));
     expect(results.at(-1)).toMatchObject({ outcome: Outcome.ROLLED_BACK, failedAction: 'after_install:compact' });
     expect(results.at(-1)?.errorMessage).toContain('the hook compact');
-    const told = results.at(-1)?.steps.find(({ actionName }) => actionName === error);
-    expect(told).toMatchObject({ result: 'failed', errorMessage: expect.stringContaining('collect was made to fail') });
+    const reported = results.at(-1)?.steps.find(({ actionName }) => actionName === error);
+    expect(reported).toMatchObject({
+      result: 'failed',
+      errorMessage: expect.stringContaining('collect was made to fail'),
+    });
     expect(host.snapshot()).toEqual(before);
   });
 

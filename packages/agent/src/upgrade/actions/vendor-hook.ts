@@ -1,12 +1,12 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { HOOK_END_MS } from '@hoodcloud/domain/activity-budget';
-import { hookStepName, type VendorHook } from '@hoodcloud/domain/vendor-hook';
-import { AgentError } from '../../agent-error.ts';
+import { HOOK_END_MS } from '@hoodcloud/domain/attempt/activity-timeouts';
+import { hookStepName, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
+import { AgentError } from '../../errors/agent-error.ts';
 import { replaceFile } from '../../host/atomic-file.ts';
 import { type CommandEnd, lastWords } from '../../host/run-command.ts';
-import type { ActionParams, UpgradeAction } from '../action.ts';
-import { BACKUP_FILE_MODE } from '../backup-manifest.ts';
+import { BACKUP_FILE_MODE } from '../../runtime/backup/backup-manifest.ts';
+import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { ensureStopped } from './ensure-stopped.ts';
 
 /**

@@ -1,5 +1,5 @@
-import { AgentError } from '../../agent-error.ts';
-import type { UpgradeAction } from '../action.ts';
+import { AgentError } from '../../errors/agent-error.ts';
+import type { UpgradeAction } from '../executor/action.ts';
 import { knownArtifact, requireWantedChecksum } from './wanted-checksum.ts';
 
 /** Checks the new artifact as far as possible before the node is stopped. */

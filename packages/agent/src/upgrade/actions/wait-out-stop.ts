@@ -1,5 +1,5 @@
 import { stopOverdueNote } from '@hoodcloud/domain/attempt/stop-timeout';
-import type { ActionParams } from '../action.ts';
+import type { ActionParams } from '../executor/action.ts';
 
 /** The control plane gives up on a command that is past its deadline and has reported no progress for a minute. */
 const REPORT_EVERY_MS = 20_000;

@@ -1,6 +1,6 @@
-import { AgentError } from '../../agent-error.ts';
-import type { WantedArtifact } from '../../runtime/runtime-adapter.ts';
-import type { ActionParams } from '../action.ts';
+import { AgentError } from '../../errors/agent-error.ts';
+import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
+import type { ActionParams } from '../executor/action.ts';
 
 type Known = Pick<ActionParams, 'artifact' | 'installedChecksum'>;
 

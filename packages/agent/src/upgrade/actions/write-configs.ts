@@ -1,4 +1,4 @@
-import type { ActionParams, UpgradeAction } from '../action.ts';
+import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { ensureStopped } from './ensure-stopped.ts';
 
 /** Writes the configs that the control plane rendered, or restores them from an earlier attempt's backup. */

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { commandLineOf } from '../../host/process-table.ts';
-import type { Cosmovisor, CosmovisorFork } from '../../runtime/cosmovisor/cosmovisor.ts';
-import type { RuntimeStatus } from '../../runtime/runtime-adapter.ts';
-import type { ActionParams } from '../action.ts';
+import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
+import type { Cosmovisor, CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
+import type { ActionParams } from '../executor/action.ts';
 
 const POLL_MS = 100;
 /** Cosmovisor polls every 300 ms. If the old binary still runs after this long, nothing is going to switch it. */

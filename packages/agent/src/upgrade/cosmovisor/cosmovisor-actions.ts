@@ -1,12 +1,12 @@
-import { hookPointOf } from '@hoodcloud/domain/vendor-hook';
-import { AgentError } from '../../agent-error.ts';
-import type { Cosmovisor, CosmovisorFork } from '../../runtime/cosmovisor/cosmovisor.ts';
-import type { ActionParams, UpgradeAction } from '../action.ts';
+import { hookPointOf } from '@hoodcloud/domain/state/vendor-hook';
+import { AgentError } from '../../errors/agent-error.ts';
+import type { Cosmovisor, CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
 import { checkBeforeBackup } from '../actions/backup-state.ts';
 import { ensureStopped } from '../actions/ensure-stopped.ts';
 import { knownArtifact, requireWantedChecksum, wantedChecksum } from '../actions/wanted-checksum.ts';
-import { withinBudget } from '../time-budget.ts';
-import type { UpgradeRequest } from '../upgrade-request.ts';
+import type { ActionParams, UpgradeAction } from '../executor/action.ts';
+import { withinBudget } from '../executor/time-limit.ts';
+import type { UpgradeRequest } from '../record/upgrade-request.ts';
 import { awaitSwitch } from './await-switch.ts';
 import { needsStoppedNode } from './cosmovisor-fork.ts';
 

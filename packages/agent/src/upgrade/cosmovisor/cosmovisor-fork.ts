@@ -1,19 +1,20 @@
 import { basename } from 'node:path';
-import type { CosmovisorFork } from '../../runtime/cosmovisor/cosmovisor.ts';
-import type { WantedArtifact } from '../../runtime/runtime-adapter.ts';
-import type { ActionParams } from '../action.ts';
-import type { Order } from '../attempt-operations.ts';
-import type { AttemptRecord } from '../attempt-record.ts';
-import type { UpgradeRequest } from '../upgrade-request.ts';
+import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
+import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
+import { cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
+import type { ActionParams } from '../executor/action.ts';
+import type { AttemptCommand } from '../record/attempt-command.ts';
+import type { AttemptRecord } from '../record/attempt-record.ts';
+import type { UpgradeRequest } from '../record/upgrade-request.ts';
 
 /**
  * Adds to a new attempt what it needs for a plan under Cosmovisor; any other attempt is returned as it is.
  */
 export async function withCosmovisorFork(
   record: AttemptRecord,
-  { request, component: { runtime }, stagedFork: staged = null }: Order,
+  { request, component: { runtime }, stagedFork: staged = null }: AttemptCommand,
 ): Promise<AttemptRecord> {
-  const cosmovisor = await runtime.cosmovisor?.();
+  const cosmovisor = await cosmovisorOf(runtime);
   if (!cosmovisor) return record;
   const { nodeProcess, mainPid } = await runtime.status();
   const { release } = request.artifact;

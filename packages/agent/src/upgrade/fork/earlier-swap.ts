@@ -1,6 +1,6 @@
 import { fromJson } from '@bufbuild/protobuf';
 import { UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
-import type { AttemptRecord } from '../attempt-record.ts';
+import type { AttemptRecord } from '../record/attempt-record.ts';
 
 /**
  * The newest attempt that the agent started because the node had reached the fork at this height. An upgrade by command

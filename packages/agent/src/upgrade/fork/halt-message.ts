@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
-import type { RuntimeAdapter } from '../../runtime/runtime-adapter.ts';
+import type { RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
 
 /** A hanging node goes on logging about its peers, and a Go stack trace follows the message. */
 const LOG_LINES = 2_000;

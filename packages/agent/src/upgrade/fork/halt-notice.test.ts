@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { FakeHost } from '../../runtime/fake/fake-host.ts';
-import { FakeRuntime } from '../../runtime/fake/fake-runtime.ts';
+import { parsePlan, readPlanFile } from '../../runtime/cosmovisor/plan-file.ts';
+import { FakeHost } from '../../testing/fake/fake-host.ts';
+import { FakeRuntime } from '../../testing/fake/fake-runtime.ts';
 import { findHaltMessage } from './halt-message.ts';
 import { haltNoticeReader } from './halt-notice.ts';
-import { parsePlan, readPlanFile } from './plan-file.ts';
 import { rpcAddressIn } from './stored-height.ts';
 
 let home: string;

@@ -1,6 +1,6 @@
-import type { Component } from '../component.ts';
+import { readPlanFile } from '../../runtime/cosmovisor/plan-file.ts';
+import type { Component } from '../executor/component.ts';
 import { type HaltMessage, readHaltMessage } from './halt-message.ts';
-import { readPlanFile } from './plan-file.ts';
 
 const SHORTEST_PAUSE_MS = 500;
 const LONGEST_PAUSE_MS = 30_000;
@@ -49,11 +49,11 @@ export class HaltLog {
 export function haltNoticeReader(
   { runtime, dataDir }: Pick<Component, 'runtime' | 'dataDir'>,
   now: () => number = Date.now,
-): (standsStill: boolean) => Promise<HaltNotice | null> {
+): (isHeightUnchanged: boolean) => Promise<HaltNotice | null> {
   const log = new HaltLog(runtime);
-  return async (standsStill) => {
-    if (!standsStill) log.forget();
-    const message = standsStill ? await log.search(now()) : null;
+  return async (isHeightUnchanged) => {
+    if (!isHeightUnchanged) log.forget();
+    const message = isHeightUnchanged ? await log.search(now()) : null;
     // An unreadable file must not fail the heartbeat.
     const plan = await readPlanFile(dataDir).catch(() => null);
     // The log wins: the file of the previous fork stays on disk, and that of the next one may be there already.

@@ -4,9 +4,9 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { FakeHost } from '../../runtime/fake/fake-host.ts';
-import { FakeRuntime } from '../../runtime/fake/fake-runtime.ts';
-import { judgeActivation, UNAPPLIED_MS } from '../activation-trigger.ts';
+import { FakeHost } from '../../testing/fake/fake-host.ts';
+import { FakeRuntime } from '../../testing/fake/fake-runtime.ts';
+import { evaluateActivation, UNAPPLIED_MS } from './activation-trigger.ts';
 import { NodeObserver } from './node-observer.ts';
 
 let home: string;
@@ -41,14 +41,14 @@ const address = () => `127.0.0.1:${(server.address() as AddressInfo).port}`;
 
 /** A newly started agent. The function that it returns lets time pass, polls once, and gives the verdict. */
 function watch(planName: string | null, heightMetric = 'height{status="best"}') {
-  const activation = { height: 500, planName, heightMetric, lapsesAtMs: null };
+  const activation = { height: 500, planName, heightMetric, expiresAtMs: null };
   const runtime = new FakeRuntime(host, () => undefined);
   const component = { binaryName: 'node', dataDir: home, runtime, metricsUrl: `http://${address()}/metrics` };
   const observer = new NodeObserver(component, activation);
   return async (afterMs = 1_000) => {
     nowMs += afterMs;
     const seen = await observer.observe(0, () => nowMs);
-    return judgeActivation(activation, { ...seen, swappedBefore: false, switched: false }, nowMs).kind;
+    return evaluateActivation(activation, { ...seen, swappedBefore: false, switched: false }, nowMs).kind;
   };
 }
 

@@ -1,10 +1,10 @@
 import { isAlive, type ProcessIdentity } from '../../host/process-table.ts';
 import { readHeight } from '../../probes/read-height.ts';
-import type { RuntimeStatus } from '../../runtime/runtime-adapter.ts';
-import type { Activation, NodeExit, NodeSight, SeenPlan } from '../activation-trigger.ts';
-import type { Component } from '../component.ts';
+import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
+import { lastWriteBeside, type PlanFile, readPlanFile } from '../../runtime/cosmovisor/plan-file.ts';
+import type { Component } from '../executor/component.ts';
+import type { Activation, NodeExit, NodeSight, SeenPlan } from './activation-trigger.ts';
 import { HaltLog } from './halt-notice.ts';
-import { lastWriteBeside, type PlanFile, readPlanFile } from './plan-file.ts';
 import { readStoredHeight } from './stored-height.ts';
 
 const PROBE_MS = 10_000;
@@ -58,12 +58,12 @@ export class NodeObserver {
     const exit = reading === null ? await this.#exit(nowMs) : null;
     const stillForMs = nowMs - this.#heightChangedAtMs;
     const isAtHeight = reading !== null && reading >= this.#activation.height - 1 && stillForMs > 0;
-    const standsStill = reading === null || isAtHeight || stillForMs >= LONG_STANDSTILL_MS;
+    const isHeightUnchanged = reading === null || isAtHeight || stillForMs >= LONG_STANDSTILL_MS;
     return {
       height: this.#height,
       exit,
       plan: plan && (await this.#describe(plan, stagedAtMs, reading !== null)),
-      haltMessage: standsStill ? await this.#log.search(nowMs) : null,
+      haltMessage: isHeightUnchanged ? await this.#log.search(nowMs) : null,
       unappliedForMs: isAtHeight && this.#activation.planName === null ? await this.#unappliedFor(reading, nowMs) : 0,
     };
   }

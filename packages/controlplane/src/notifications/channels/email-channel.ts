@@ -1,7 +1,7 @@
 import type { EmailConfig } from '@hoodcloud/contracts/files/notification-channels';
 import { createTransport } from 'nodemailer';
-import { DeliveryError, type NotificationChannel, type NotificationMessage } from '../notification-message.ts';
-import { notificationText } from '../notification-text.ts';
+import { DeliveryError, type NotificationChannel, type NotificationMessage } from '../message/notification-message.ts';
+import { notificationText } from '../message/notification-text.ts';
 
 const TIMEOUT_MS = 10_000;
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { DeliveryError } from '../notification-message.ts';
-import { HookReceiver } from '../testing/hook-receiver.ts';
+import { HookReceiver } from '../../testing/notifications/hook-receiver.ts';
+import { DeliveryError } from '../message/notification-message.ts';
 import { guardedPost, refusalOf } from './guarded-post.ts';
 
 let receiver: HookReceiver;

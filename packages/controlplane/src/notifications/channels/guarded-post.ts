@@ -2,7 +2,7 @@ import { lookup as resolveName } from 'node:dns';
 import { request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import { BlockList, isIP, type LookupFunction } from 'node:net';
-import { DeliveryError } from '../notification-message.ts';
+import { DeliveryError } from '../message/notification-message.ts';
 
 const TIMEOUT_MS = 10_000;
 /** How much of an error response is shown to operators. */

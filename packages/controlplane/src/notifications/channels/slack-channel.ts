@@ -1,6 +1,6 @@
 import type { SlackConfig } from '@hoodcloud/contracts/files/notification-channels';
-import type { NotificationChannel, NotificationMessage } from '../notification-message.ts';
-import { notificationText } from '../notification-text.ts';
+import type { NotificationChannel, NotificationMessage } from '../message/notification-message.ts';
+import { notificationText } from '../message/notification-text.ts';
 import { guardedPost } from './guarded-post.ts';
 
 const MARKS = { info: ':information_source:', warning: ':warning:', critical: ':rotating_light:' } as const;

@@ -1,6 +1,6 @@
 import { eventMessage } from '@hoodcloud/contracts/events/event-message';
 import type { WebhookConfig } from '@hoodcloud/contracts/files/notification-channels';
-import type { NotificationChannel, NotificationMessage } from '../notification-message.ts';
+import type { NotificationChannel, NotificationMessage } from '../message/notification-message.ts';
 import { guardedPost } from './guarded-post.ts';
 import { signatureHeaders } from './webhook-signature.ts';
 

@@ -1,13 +1,13 @@
 import { stat, utimes } from 'node:fs/promises';
-import { readBackupManifest } from '../../../upgrade/backup-manifest.ts';
-import type { Engine } from '../engine.ts';
+import { readBackupManifest } from '../../backup/backup-manifest.ts';
+import type { DockerApi } from '../api/docker-api.ts';
 import type { KeptBackup } from './container-backup.ts';
 import { saveImage } from './saved-image.ts';
 import { savedLayerHasFiles, saveLayer } from './saved-layer.ts';
 import { saveNetworks } from './saved-networks.ts';
 
 /** Saves everything besides its configuration that is needed to recreate the container after a prune. */
-export async function saveContents(engine: Engine, kept: KeptBackup, signal: AbortSignal): Promise<void> {
+export async function saveContents(engine: DockerApi, kept: KeptBackup, signal: AbortSignal): Promise<void> {
   const { dir, backup } = kept;
   await saveImage(engine, kept, signal);
   await saveNetworks(engine, backup.container, dir);
@@ -16,7 +16,7 @@ export async function saveContents(engine: Engine, kept: KeptBackup, signal: Abo
 }
 
 /** Adds the contents to a backup of release 0.1.0, which relied on Docker to keep the container and its image. */
-export async function completeBackup(engine: Engine, kept: KeptBackup, signal: AbortSignal): Promise<void> {
+export async function completeBackup(engine: DockerApi, kept: KeptBackup, signal: AbortSignal): Promise<void> {
   const { dir, backup } = kept;
   // A backup without a manifest was never finished, so no swap depends on it.
   if ((await readBackupManifest(dir).catch(() => 'damaged')) === null) return;

@@ -4,8 +4,8 @@ import { replaceFile, syncFolder } from '../../../host/atomic-file.ts';
 import { checksumOf } from '../../../host/file-hash.ts';
 import { explainingHostErrors, HostError } from '../../../host/host-error.ts';
 import { namesInFolder, readTextIfThere } from '../../../host/read-if-there.ts';
-import { BACKUP_FILE_MODE } from '../../../upgrade/backup-manifest.ts';
-import type { ContainerView, ImageView } from '../engine.ts';
+import { BACKUP_FILE_MODE } from '../../backup/backup-manifest.ts';
+import type { ContainerView, ImageView } from '../api/docker-api.ts';
 
 /** A container as it was before an attempt, and its image: enough to recreate it. */
 export interface ContainerBackup {

@@ -1,7 +1,7 @@
-import { describeError } from '../../../agent-error.ts';
-import { removeContainer } from '../container-removal.ts';
-import type { Engine } from '../engine.ts';
-import { type Instances, madeFor, nameOf } from '../instances.ts';
+import { describeError } from '../../../errors/agent-error.ts';
+import type { DockerApi } from '../api/docker-api.ts';
+import { removeContainer } from '../service/container-removal.ts';
+import { type Instances, madeFor, nameOf } from '../service/instances.ts';
 import { completeBackup } from './complete-backup.ts';
 import { type KeptBackup, keptBackups } from './container-backup.ts';
 
@@ -13,12 +13,12 @@ const CONVERSION_MS = 3_600_000;
  * This saves what a rollback needs into the backup, then removes the container.
  */
 export class LegacyBackups {
-  readonly #engine: Engine;
+  readonly #engine: DockerApi;
   readonly #instances: Instances;
   #latest: Promise<void> = Promise.resolve();
   #failure: string | null = null;
 
-  constructor(engine: Engine, instances: Instances) {
+  constructor(engine: DockerApi, instances: Instances) {
     this.#engine = engine;
     this.#instances = instances;
   }

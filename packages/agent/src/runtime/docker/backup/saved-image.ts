@@ -5,10 +5,10 @@ import { text } from 'node:stream/consumers';
 import { attributesOf, renameDurably, syncFolder, tempBeside } from '../../../host/atomic-file.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
 import { namesInFolder } from '../../../host/read-if-there.ts';
-import { BACKUP_FILE_MODE } from '../../../upgrade/backup-manifest.ts';
-import { RuntimeError } from '../../runtime-adapter.ts';
-import type { Engine } from '../engine.ts';
-import { withoutTag } from '../image-reference.ts';
+import { BACKUP_FILE_MODE } from '../../backup/backup-manifest.ts';
+import { RuntimeError } from '../../contract/runtime-adapter.ts';
+import type { DockerApi } from '../api/docker-api.ts';
+import { withoutTag } from '../api/image-reference.ts';
 import { type KeptBackup, keptBackups } from './container-backup.ts';
 
 const NAME = 'image.tar';
@@ -18,7 +18,7 @@ const STAGED_PREFIX = '.upgrade-image-';
  * Exports the backup's image to `{dir}/image.tar`, out of reach of `docker image prune`. Backups of the same image
  * share one file. Does nothing if the file exists or Docker no longer has the image.
  */
-export async function saveImage(engine: Engine, { dir, backup }: KeptBackup, signal: AbortSignal): Promise<void> {
+export async function saveImage(engine: DockerApi, { dir, backup }: KeptBackup, signal: AbortSignal): Promise<void> {
   const path = join(dir, NAME);
   const id = backup.container.Image;
   if (await hasSavedImage(dir)) return;
@@ -34,7 +34,12 @@ export async function saveImage(engine: Engine, { dir, backup }: KeptBackup, sig
  * Exports the node's image in advance, unless a backup has it. A staged upgrade takes its backup after the chain has
  * halted, and must not spend that time on the export.
  */
-export async function stageImage(engine: Engine, backupRoot: string, id: string, signal: AbortSignal): Promise<void> {
+export async function stageImage(
+  engine: DockerApi,
+  backupRoot: string,
+  id: string,
+  signal: AbortSignal,
+): Promise<void> {
   if ((await savedCopyOf(backupRoot, id)) !== null) return;
   const path = stagedPath(backupRoot, id);
   await explainingHostErrors(`save the image to ${path}`, async () => {
@@ -56,7 +61,7 @@ export async function removeStagedImage(backupRoot: string): Promise<void> {
  * @returns false when neither Docker nor the backup has it
  * @throws RuntimeError `backup_corrupt` when the archive does not yield the image; Docker checks every layer's digest
  */
-export async function loadImage(engine: Engine, { dir, backup }: KeptBackup, signal: AbortSignal): Promise<boolean> {
+export async function loadImage(engine: DockerApi, { dir, backup }: KeptBackup, signal: AbortSignal): Promise<boolean> {
   const { Image: id, Config } = backup.container;
   if ((await engine.image(id)) !== null) return true;
   if (!(await hasSavedImage(dir))) return false;
@@ -79,7 +84,7 @@ export async function loadImage(engine: Engine, { dir, backup }: KeptBackup, sig
 }
 
 /** A Compose file names the image by its tag, and a locally built one cannot be pulled again. */
-async function restoreTag(engine: Engine, id: string, name: string): Promise<void> {
+async function restoreTag(engine: DockerApi, id: string, name: string): Promise<void> {
   if (name === '' || name.includes('@') || (await engine.image(name)) !== null) return;
   const repo = withoutTag(name);
   const tag = name.slice(repo.length + 1) || 'latest';
@@ -116,7 +121,7 @@ async function tryLink(existing: string, path: string): Promise<boolean> {
 }
 
 /** Exports by id. With a tag in the archive, loading it would take that tag from a newer image. */
-async function exportImage(engine: Engine, id: string, path: string, signal: AbortSignal): Promise<void> {
+async function exportImage(engine: DockerApi, id: string, path: string, signal: AbortSignal): Promise<void> {
   const archive = await engine.call(
     `export the image ${id}`,
     signal,

@@ -1,23 +1,23 @@
 import { join, posix } from 'node:path';
-import { TEMP_AND_LOG } from '../clone-refusals.ts';
-import { CHANGE, ContainerFiles, type LayerChange } from '../container-files.ts';
-import type { ContainerView, Engine } from '../engine.ts';
-import { isWithin } from '../same-node.ts';
+import { CHANGE, ContainerFiles, type LayerChange } from '../api/container-files.ts';
+import type { ContainerView, DockerApi } from '../api/docker-api.ts';
+import { TEMP_AND_LOG } from '../clone/clone-refusals.ts';
+import { isWithin } from '../clone/same-node.ts';
 import { readBackupFile, writeBackupFile } from './container-backup.ts';
 
 const NAME = 'layer.json';
 const INIT = '/sbin/docker-init';
 /** Docker mounts these into containers, and leaves empty files with their names in the writable layer. */
-const ENGINE_MOUNTS = ['/etc/hosts', '/etc/hostname', '/etc/resolv.conf', INIT, '/dev', '/proc', '/sys'];
+const DOCKER_MOUNTS = ['/etc/hosts', '/etc/hostname', '/etc/resolv.conf', INIT, '/dev', '/proc', '/sys'];
 
 /** Path in the container → its tar archive in base64. It is small, since a container with over 1 MB is refused. */
 type SavedLayer = Readonly<Record<string, string>>;
 
 /** Saves the files in the container's writable layer, such as a key added with `docker cp`. */
-export async function saveLayer(engine: Engine, view: ContainerView, dir: string): Promise<void> {
+export async function saveLayer(engine: DockerApi, view: ContainerView, dir: string): Promise<void> {
   const files = new ContainerFiles(engine, view);
   const mounts = [...view.Mounts.map(({ Destination }) => Destination), ...Object.keys(view.HostConfig.Tmpfs ?? {})];
-  const candidates = withoutMounts(await files.changes(), [...mounts, ...ENGINE_MOUNTS, ...TEMP_AND_LOG]);
+  const candidates = withoutMounts(await files.changes(), [...mounts, ...DOCKER_MOUNTS, ...TEMP_AND_LOG]);
   // a mount behind a symbolic link shows under its real path, and the node's data must never be copied back over it
   const realMounts =
     candidates.length === 0 ? [] : await Promise.all([...mounts, INIT].map((path) => files.realPath(path)));
@@ -38,7 +38,7 @@ export async function savedLayerHasFiles(dir: string): Promise<boolean | null> {
 }
 
 /** Copies the saved files into a container that has not been started yet. */
-export async function restoreLayer(engine: Engine, containerId: string, dir: string): Promise<void> {
+export async function restoreLayer(engine: DockerApi, containerId: string, dir: string): Promise<void> {
   for (const [path, archive] of Object.entries((await readBackupFile<SavedLayer>(join(dir, NAME))) ?? {})) {
     await engine.call(`restore ${path} in the container`, null, (docker) =>
       docker.getContainer(containerId).putArchive(Buffer.from(archive, 'base64'), { path: posix.dirname(path) }),

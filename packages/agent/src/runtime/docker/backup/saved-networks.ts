@@ -1,14 +1,14 @@
 import { join } from 'node:path';
 import type Docker from 'dockerode';
-import { isSolitary } from '../clone-networks.ts';
-import type { Endpoint } from '../container-inspect.ts';
-import type { ContainerView, Engine } from '../engine.ts';
+import type { Endpoint } from '../api/container-inspect.ts';
+import type { ContainerView, DockerApi } from '../api/docker-api.ts';
+import { isSolitary } from '../clone/clone-networks.ts';
 import { readBackupFile, writeBackupFile } from './container-backup.ts';
 
 const NAME = 'networks.json';
 
 /** Saves the definitions of the container's networks, which `compose down` and `network prune` remove once it stops. */
-export async function saveNetworks(engine: Engine, view: ContainerView, dir: string): Promise<void> {
+export async function saveNetworks(engine: DockerApi, view: ContainerView, dir: string): Promise<void> {
   const networks = await Promise.all(endpointsOf(view).map(([name]) => engine.network(name)));
   await writeBackupFile(
     join(dir, NAME),
@@ -20,7 +20,7 @@ export async function saveNetworks(engine: Engine, view: ContainerView, dir: str
  * Creates those of the container's networks that were removed.
  * @returns the container with the ids that its networks have now
  */
-export async function restoreNetworks(engine: Engine, view: ContainerView, dir: string): Promise<ContainerView> {
+export async function restoreNetworks(engine: DockerApi, view: ContainerView, dir: string): Promise<ContainerView> {
   const Networks: Record<string, Endpoint> = { ...view.NetworkSettings.Networks };
   let { NetworkMode } = view.HostConfig;
   for (const [name, endpoint] of endpointsOf(view)) {
@@ -37,7 +37,7 @@ export async function restoreNetworks(engine: Engine, view: ContainerView, dir: 
 }
 
 /** Whether a network of a stopped container was removed, so that Docker would refuse to start it. */
-export async function hasLostNetwork(engine: Engine, view: ContainerView): Promise<boolean> {
+export async function hasLostNetwork(engine: DockerApi, view: ContainerView): Promise<boolean> {
   // The default bridge cannot be removed, and gets a new id each time Docker starts.
   const own = endpointsOf(view).filter(([name]) => name !== 'bridge' && name !== 'podman');
   const networks = await Promise.all(own.map(([name]) => engine.network(name)));
@@ -45,7 +45,7 @@ export async function hasLostNetwork(engine: Engine, view: ContainerView): Promi
 }
 
 /** @returns its id; null when the backup does not have it */
-async function createFromBackup(engine: Engine, name: string, dir: string): Promise<string | null> {
+async function createFromBackup(engine: DockerApi, name: string, dir: string): Promise<string | null> {
   const saved = (await readBackupFile<Docker.NetworkInspectInfo[]>(join(dir, NAME)))?.find(({ Name }) => Name === name);
   if (saved === undefined) return null;
   const { Name, Driver, Internal, Attachable, EnableIPv6, IPAM, Options, Labels } = saved;

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ContainerConfig } from '../container-inspect.ts';
-import { containerInspect, imageInspect } from '../test-inspect.ts';
+import { containerInspect, imageInspect } from '../../../testing/docker/test-inspect.ts';
+import type { ContainerConfig } from '../api/container-inspect.ts';
 import { commandWith, namedFiles, replacedEntrypoint, uidOf } from './image-change.ts';
 
 const VENDOR = { Entrypoint: ['/bin/noded'] };

@@ -1,8 +1,8 @@
 import { posix } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { operatorsConfig } from '../clone-config.ts';
-import { commandOf, inlineScript, withoutLaunchers, wordsOf } from '../command-line.ts';
-import type { ContainerConfig, ContainerInspect, ImageInspect } from '../container-inspect.ts';
+import { commandOf, inlineScript, withoutLaunchers, wordsOf } from '../api/command-line.ts';
+import type { ContainerConfig, ContainerInspect, ImageInspect } from '../api/container-inspect.ts';
+import { operatorsConfig } from '../clone/clone-config.ts';
 
 /** The command that the node's container runs once it is cloned with another image, by Docker's merge rules. Pure. */
 export function commandWith(node: ContainerInspect, present: ImageInspect, next: ImageInspect): readonly string[] {

@@ -1,9 +1,9 @@
-import { RuntimeError } from '../../runtime-adapter.ts';
-import { withoutLaunchers } from '../command-line.ts';
-import { ContainerFiles } from '../container-files.ts';
-import type { ContainerView, Engine, ImageView } from '../engine.ts';
-import { parsePinned } from '../image-reference.ts';
-import { nameOf } from '../instances.ts';
+import { RuntimeError } from '../../contract/runtime-adapter.ts';
+import { withoutLaunchers } from '../api/command-line.ts';
+import { ContainerFiles } from '../api/container-files.ts';
+import type { ContainerView, DockerApi, ImageView } from '../api/docker-api.ts';
+import { parsePinned } from '../api/image-reference.ts';
+import { nameOf } from '../service/instances.ts';
 import { looksLikeWrapper, namedFiles, replacedEntrypoint, uidOf } from './image-change.ts';
 
 /** A container and its image. */
@@ -20,7 +20,7 @@ const WRAPPER_ADVICE =
  * @param next the placeholder: the node's clone with the new image and the node's mounts
  * @throws RuntimeError `wrapper_dropped` | `user_changed`, with every reason in the message
  */
-export async function requireSameSetUp(engine: Engine, present: Side, next: Side): Promise<void> {
+export async function requireSameSetUp(engine: DockerApi, present: Side, next: Side): Promise<void> {
   const files = {
     present: new ContainerFiles(engine, present.container),
     next: new ContainerFiles(engine, next.container),

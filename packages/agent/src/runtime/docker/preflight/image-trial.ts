@@ -1,15 +1,15 @@
 import { constants } from 'node:os';
 import type Docker from 'dockerode';
 import type { CommandEnd } from '../../../host/run-command.ts';
-import { DEFAULT_DRY_START, dryStartError } from '../../dry-start.ts';
-import type { WantedArtifact } from '../../runtime-adapter.ts';
-import { commandOf, inlineScript, withoutLaunchers, wordsOf } from '../command-line.ts';
-import { cloneOf } from '../container-clone.ts';
-import type { ContainerFiles } from '../container-files.ts';
-import { removeContainer } from '../container-removal.ts';
-import type { ContainerView, Engine, ImageView } from '../engine.ts';
-import { TRIAL_LABEL } from '../instances.ts';
-import { NOT_RUN, runContainer } from '../run-container.ts';
+import { DEFAULT_DRY_START, dryStartError } from '../../artifacts/dry-start.ts';
+import type { WantedArtifact } from '../../contract/runtime-adapter.ts';
+import { commandOf, inlineScript, withoutLaunchers, wordsOf } from '../api/command-line.ts';
+import type { ContainerFiles } from '../api/container-files.ts';
+import type { ContainerView, DockerApi, ImageView } from '../api/docker-api.ts';
+import { NOT_RUN, runContainer } from '../api/run-container.ts';
+import { cloneOf } from '../clone/container-clone.ts';
+import { removeContainer } from '../service/container-removal.ts';
+import { TRIAL_LABEL } from '../service/instances.ts';
 import { looksLikeWrapper } from './image-change.ts';
 
 /** Docker's init exits with 1 when the kernel refuses the binary: its loader is missing, or it is for another CPU. */
@@ -51,10 +51,10 @@ export async function trialSubject(
  * network and no mounts, so it cannot reach data or keys.
  */
 export class ImageTrial {
-  readonly #engine: Engine;
+  readonly #engine: DockerApi;
   readonly #service: string;
 
-  constructor(engine: Engine, service: string) {
+  constructor(engine: DockerApi, service: string) {
     this.#engine = engine;
     this.#service = service;
   }

@@ -1,11 +1,11 @@
-import { type ArtifactHandle, RuntimeError } from '../../runtime-adapter.ts';
+import { type ArtifactHandle, RuntimeError } from '../../contract/runtime-adapter.ts';
+import { commandOf } from '../api/command-line.ts';
+import { ContainerFiles } from '../api/container-files.ts';
+import type { ContainerView, DockerApi, ImageView } from '../api/docker-api.ts';
 import { type ContainerBackup, keptBackups } from '../backup/container-backup.ts';
-import { commandOf } from '../command-line.ts';
-import { ContainerFiles } from '../container-files.ts';
-import type { ContainerSwap } from '../container-swap.ts';
-import type { ContainerView, Engine, ImageView } from '../engine.ts';
-import type { ImageHistory } from '../image-history.ts';
-import { refusalsOnHost } from '../refusals-on-host.ts';
+import { refusalsOnHost } from '../clone/refusals-on-host.ts';
+import type { ImageHistory } from '../images/image-history.ts';
+import type { ContainerSwap } from '../swap/container-swap.ts';
 import { commandWith } from './image-change.ts';
 import { requireSameSetUp } from './image-refusals.ts';
 import { ImageTrial, trialSubject } from './image-trial.ts';
@@ -13,7 +13,7 @@ import { ImageTrial, trialSubject } from './image-trial.ts';
 export interface PreflightParts {
   /** Name of the node's container. */
   readonly name: string;
-  readonly engine: Engine;
+  readonly engine: DockerApi;
   readonly swap: ContainerSwap;
   readonly history: ImageHistory;
   /** Directory of the node's backups; null: unknown. */

@@ -1,0 +1,50 @@
+import { adapterFor, sharedByAdapters } from '../components/component-adapters.ts';
+import type { AgentConfig, ComponentConfig } from '../config/agent-config.ts';
+import { AgentError } from '../errors/agent-error.ts';
+import type { RuntimeAdapter } from '../runtime/contract/runtime-adapter.ts';
+import { ProcessAdapter } from '../runtime/process/process-adapter.ts';
+import { AttemptStore } from '../upgrade/record/attempt-store.ts';
+import { DEFAULT_BUDGETS } from '../upgrade/record/upgrade-request.ts';
+
+/** Starts a component at an operator's request. */
+export async function nodeStart(config: AgentConfig, binaryName: string): Promise<void> {
+  const adapter = await idleComponent(config, binaryName);
+  await adapter.prepare();
+  await adapter.start({ signal: AbortSignal.timeout(DEFAULT_BUDGETS.startMs), stableMs: 1_000 });
+}
+
+/** Stops a component at an operator's request. Upgrades leave it stopped. */
+export async function nodeStop(config: AgentConfig, binaryName: string, supervisorToo: boolean): Promise<void> {
+  const adapter = await idleComponent(config, binaryName);
+  const signal = AbortSignal.timeout(DEFAULT_BUDGETS.stopMs);
+  await adapter.stop(signal);
+  if (supervisorToo && adapter instanceof ProcessAdapter) await adapter.shutDown(signal);
+}
+
+/** @throws AgentError `unknown_component` | `upgrade_open` */
+async function idleComponent(config: AgentConfig, binaryName: string): Promise<RuntimeAdapter> {
+  const component = config.components.find((one: ComponentConfig) => one.binary_name === binaryName);
+  if (component === undefined) {
+    const known = config.components.map((one) => one.binary_name).join(', ');
+    throw new AgentError(
+      'unknown_component',
+      `there is no component "${binaryName}" in the configuration; known: ${known}`,
+    );
+  }
+  const adapter = adapterFor(config, component, sharedByAdapters());
+  const open = await openAttemptOf(config, binaryName);
+  if ((await adapter.status()).held && open !== null) {
+    throw new AgentError(
+      'upgrade_open',
+      `attempt ${open} of ${binaryName} is unfinished: see \`hoodcloud-agent status\``,
+    );
+  }
+  return adapter;
+}
+
+/** A hold belongs to the attempt that is open or failed to roll back. An operator may clear any other hold. */
+async function openAttemptOf(config: AgentConfig, binaryName: string): Promise<string | null> {
+  const records = await AttemptStore.look(config.state_dir, () => undefined).list();
+  const latest = records.find((record) => record.binaryName === binaryName && record.outcome !== 'rolled_back');
+  return latest === undefined || latest.outcome === 'completed' ? null : latest.attemptId;
+}

@@ -1,0 +1,127 @@
+import type { Command } from 'commander';
+import { processTerminal } from '../local-cli/rollback/terminal.ts';
+import { historyText } from '../local-cli/status/history-text.ts';
+import { statusText } from '../local-cli/status/status-text.ts';
+import { loadConfig } from './load-config.ts';
+
+type WithConfig = (name: string, description: string) => Command;
+
+/** Adds the local commands, which work without the control plane and whether or not the agent is running. */
+export function addLocalCommands(withConfig: WithConfig): void {
+  addStatus(withConfig);
+  addDoctor(withConfig);
+  addHistory(withConfig);
+  addRollback(withConfig);
+}
+
+function addStatus(withConfig: WithConfig): void {
+  withConfig('status', 'show the running versions and checksums, holds, open attempts and last contact')
+    .option('--json', 'print JSON', false)
+    .addHelpText('after', STATUS_HELP)
+    .action(async ({ config, json }: { config: string; json: boolean }) => {
+      const { statusReport } = await import('../local-cli/status/status-report.ts');
+      const report = await statusReport(await loadConfig(config));
+      processTerminal.out(json ? JSON.stringify(report, null, 2) : statusText(report));
+    });
+}
+
+function addDoctor(withConfig: WithConfig): void {
+  withConfig('doctor', 'check that this host is ready for upgrades, and suggest fixes')
+    .option('--json', 'print the findings as JSON', false)
+    .addHelpText('after', DOCTOR_HELP)
+    .action(async ({ config, json }: { config: string; json: boolean }) => {
+      const { doctorText, examineHost } = await import('../local-cli/doctor/doctor.ts');
+      const findings = await examineHost(await loadConfig(config));
+      processTerminal.out(json ? JSON.stringify(findings, null, 2) : doctorText(findings));
+      if (findings.some(({ verdict }) => verdict === 'trouble')) process.exitCode = 1;
+    });
+}
+
+function addHistory(withConfig: WithConfig): void {
+  withConfig('history', 'show the upgrade attempts on this host, with their outcomes, logs and backups')
+    .argument('[binary_name]', 'show only this component')
+    .option('--logs <attempt>', 'print the log of the version that failed in this attempt')
+    .option('--json', 'print JSON', false)
+    .addHelpText('after', HISTORY_HELP)
+    .action(async (component: string | undefined, { config, logs, json }: HistoryFlags) => {
+      const { failedVersionLog, historyReport } = await import('../local-cli/status/history-report.ts');
+      const loaded = await loadConfig(config);
+      if (logs !== undefined) return processTerminal.out(await failedVersionLog(loaded, logs));
+      const name =
+        component === undefined
+          ? null
+          : (await import('../local-cli/rollback/rollback-command.ts')).componentNamed(loaded, component);
+      const attempts = await historyReport(loaded, name);
+      processTerminal.out(json ? JSON.stringify(attempts, null, 2) : historyText(attempts));
+    });
+}
+
+interface HistoryFlags {
+  readonly config: string;
+  readonly logs?: string;
+  readonly json: boolean;
+}
+
+function addRollback(withConfig: WithConfig): void {
+  withConfig('rollback', 'restore the version and configs from before the latest upgrade, using the local backup')
+    .argument('[binary_name]', 'the component; required if the host has several')
+    .option('--attempt <id>', 'restore the state from before this attempt (see `history`) instead of the latest')
+    .option('-y, --yes', 'do not ask for confirmation', false)
+    .option('--dry-run', 'only show what would be done', false)
+    .option('--json', 'print the result (with --dry-run the plan) as JSON', false)
+    .addHelpText('after', ROLLBACK_HELP)
+    .action(async (component: string | undefined, options: RollbackFlags) => {
+      const { rollbackCommand } = await import('../local-cli/rollback/rollback-command.ts');
+      const { attempt = null, yes, dryRun, json } = options;
+      process.exitCode = await rollbackCommand(
+        await loadConfig(options.config),
+        { component: component ?? null, attempt, yes, dryRun, json },
+        processTerminal,
+      );
+    });
+}
+
+interface RollbackFlags {
+  readonly config: string;
+  readonly attempt?: string;
+  readonly yes: boolean;
+  readonly dryRun: boolean;
+  readonly json: boolean;
+}
+
+const STATUS_HELP = `
+Reads only this host, so it works while the control plane and the agent are down. "held down" means that an upgrade
+prevents the service from starting automatically, for example at boot. If no attempt is open, run \`doctor\` for a fix.
+
+  $ hoodcloud-agent status
+  $ hoodcloud-agent status --json | jq '.components[].running'
+`;
+
+const DOCTOR_HELP = `
+Checks the configuration, the credential, the gateway connection and certificate, each component's runtime, directories
+and free space, the backup checksums, leftovers from crashes, other tools that could reinstall a different version, and
+the clock. It changes nothing. Each problem comes with a suggested fix.
+
+  $ hoodcloud-agent doctor
+  $ hoodcloud-agent doctor --json | jq '.[] | select(.verdict != "ok")'
+
+Exit codes: 0 no problems, or only warnings; 1 a problem needs attention; 2 invalid arguments or configuration.
+`;
+
+const HISTORY_HELP = `
+  $ hoodcloud-agent history
+  $ hoodcloud-agent history --logs ATTEMPT    # the last log lines of the version that failed
+`;
+
+const ROLLBACK_HELP = `
+Works without the control plane or a network, because it restores from the attempt's backup on this host. A rollback
+runs and records the same steps as an upgrade. If it is interrupted, the agent finishes it at its next start. If the
+earlier version does not stay up, the rollback is undone. An attempt that a crashed agent left open is also rolled back.
+
+  $ hoodcloud-agent rollback --dry-run        # show the plan only
+  $ hoodcloud-agent rollback                  # show the plan, confirm, roll back
+  $ hoodcloud-agent rollback geth --yes       # one component, without confirmation
+
+Exit codes: 0 the earlier version was restored; 1 it was not (the last line gives the reason); 2 invalid arguments or
+configuration; 3 not confirmed, so nothing was changed.
+`;

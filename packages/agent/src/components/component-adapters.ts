@@ -1,0 +1,82 @@
+import type { AgentConfig, ComponentConfig, ContainerComponentConfig } from '../config/agent-config.ts';
+import { FileHashes } from '../host/file-hash.ts';
+import type { RuntimeAdapter } from '../runtime/contract/runtime-adapter.ts';
+import { DockerApi } from '../runtime/docker/api/docker-api.ts';
+import { DockerAdapter } from '../runtime/docker/docker-adapter.ts';
+import { ProcessAdapter } from '../runtime/process/process-adapter.ts';
+import { Systemctl } from '../runtime/systemd/systemctl.ts';
+import { SystemdAdapter, type SystemdComponent } from '../runtime/systemd/systemd-adapter.ts';
+import type { SystemdParts } from '../runtime/systemd/systemd-service.ts';
+import { AgentAdapter } from '../self-upgrade/agent-adapter.ts';
+import { isOwnComponent } from '../self-upgrade/own-component.ts';
+
+/** Shared by all adapters of one agent, so that a file is hashed once and daemon-reloads run one at a time. */
+export interface SharedByAdapters {
+  readonly hashes: FileHashes;
+  readonly systemctl: Systemctl;
+}
+
+/** Call once per process. */
+export function sharedByAdapters(): SharedByAdapters {
+  return { hashes: new FileHashes(), systemctl: new Systemctl() };
+}
+
+/** Creates the adapter for a component's `runtime.type`. No other module knows all the adapters. */
+export function adapterFor(config: AgentConfig, component: ComponentConfig, shared: SharedByAdapters): RuntimeAdapter {
+  if (runsInContainer(component)) return dockerAdapter(config, component, shared);
+  const { runtime } = component;
+  const files = {
+    installPath: component.install_path,
+    releasesDir: component.releases_dir,
+    dataDir: component.data_dir,
+    hookPrograms: component.hook_programs,
+    configRoots: component.config_roots,
+    allowHttpHosts: config.allow_http_hosts,
+    signedBy: component.signed_by ?? undefined,
+  };
+  switch (runtime.type) {
+    case 'systemd':
+      return systemdAdapter(
+        config,
+        component,
+        { ...files, unit: runtime.unit },
+        {
+          ...shared,
+          systemctl: shared.systemctl.forUser(runtime.user),
+        },
+      );
+    case 'process':
+      return new ProcessAdapter(
+        { ...files, binaryName: component.binary_name, runtime, stateDir: config.state_dir },
+        shared,
+      );
+  }
+}
+
+function systemdAdapter(
+  config: AgentConfig,
+  component: ComponentConfig,
+  unit: SystemdComponent,
+  parts: SystemdParts,
+): RuntimeAdapter {
+  return isOwnComponent(component) ? new AgentAdapter(unit, parts, config.state_dir) : new SystemdAdapter(unit, parts);
+}
+
+function dockerAdapter(config: AgentConfig, component: ContainerComponentConfig, { hashes }: SharedByAdapters) {
+  const { container, socket, docker_config } = component.runtime;
+  return new DockerAdapter(
+    {
+      binaryName: component.binary_name,
+      container,
+      configRoots: component.config_roots,
+      stateDir: config.state_dir,
+      dataDir: component.data_dir,
+      hookPrograms: component.hook_programs,
+    },
+    { engine: new DockerApi(socket), hashes, ...(docker_config === null ? {} : { dockerConfig: docker_config }) },
+  );
+}
+
+function runsInContainer(component: ComponentConfig): component is ContainerComponentConfig {
+  return component.runtime.type === 'docker';
+}

@@ -1,0 +1,87 @@
+import { readFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { create } from '@bufbuild/protobuf';
+import { type ChannelCredentials, type ChannelOptions, Client, credentials, type ServiceError } from '@grpc/grpc-js';
+import { agentGatewayService } from '@hoodcloud/contracts/wire/agent-gateway-service';
+import type { JoinResponse } from '@hoodcloud/contracts/wire/agent-v1';
+import { JoinRequestSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import { MAX_MESSAGE_BYTES } from '@hoodcloud/contracts/wire/message-limits';
+import type { ControlPlaneConfig } from '../config/agent-config.ts';
+import { AgentError } from '../errors/agent-error.ts';
+import { AGENT_VERSION } from './agent-version.ts';
+
+const JOIN_TIMEOUT_MS = 20_000;
+
+/** Opens a channel to the gateway, which connects on the first call. The caller must close it. */
+export async function openChannel(controlPlane: ControlPlaneConfig): Promise<Client> {
+  const options: ChannelOptions = {
+    'grpc.keepalive_time_ms': 20_000,
+    'grpc.keepalive_timeout_ms': 10_000,
+    'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
+    'grpc.max_send_message_length': MAX_MESSAGE_BYTES,
+    // The agent's own backoff decides when to reconnect after the stream ends.
+    'grpc.enable_retries': 0,
+  };
+  const name = controlPlane.tls?.server_name;
+  if (name) options['grpc.ssl_target_name_override'] = name;
+  return new Client(controlPlane.address, await channelCredentials(controlPlane), options);
+}
+
+async function channelCredentials({ tls }: ControlPlaneConfig): Promise<ChannelCredentials> {
+  if (tls === null) return credentials.createInsecure();
+  const [ca, key, cert] = await Promise.all([tls.ca_file, tls.key_file, tls.cert_file].map(readPem));
+  return credentials.createSsl(ca ?? null, key ?? null, cert ?? null);
+}
+
+async function readPem(file: string | null): Promise<Buffer | null> {
+  return file === null ? null : readFile(file);
+}
+
+/** The operating system and architecture, with Go's names. */
+export function platform(): { os: string; arch: string } {
+  const arch = process.arch === 'x64' ? 'amd64' : process.arch;
+  return { os: process.platform, arch };
+}
+
+/**
+ * Exchanges a one-time join token for the node's own credential.
+ * @throws AgentError `join_refused` | `gateway_unreachable`
+ */
+export async function join(controlPlane: ControlPlaneConfig, joinToken: string): Promise<JoinResponse> {
+  const client = await openChannel(controlPlane);
+  const request = create(JoinRequestSchema, {
+    joinToken,
+    hostname: hostname(),
+    agentVersion: AGENT_VERSION,
+    platform: platform(),
+  });
+  const { path, requestSerialize, responseDeserialize } = agentGatewayService.join;
+  try {
+    return await new Promise((resolve, reject) => {
+      const deadline = Date.now() + JOIN_TIMEOUT_MS;
+      client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, { deadline }, (error, response) => {
+        if (error === null && response !== undefined) resolve(response);
+        else reject(joinError(controlPlane, error));
+      });
+    });
+  } finally {
+    client.close();
+  }
+}
+
+/** Shortens a gRPC error message: drops the status code and, for a failed connection, keeps only the cause. */
+export function plainReason(message: string): string {
+  return message
+    .replace(/^\d+ [A-Z_]+: /, '')
+    .replace(/^No connection established\. Last error: (?:Error: )?(.*?)\. Resolution note:.*$/s, '$1');
+}
+
+function joinError({ address }: ControlPlaneConfig, error: ServiceError | null): AgentError {
+  const details = plainReason(error?.details ?? 'empty response');
+  const options = error === null ? undefined : { cause: error };
+  // UNAVAILABLE and DEADLINE_EXCEEDED mean that the gateway did not respond. Any other code is its response.
+  if (error?.code === 14 || error?.code === 4) {
+    return new AgentError('gateway_unreachable', `the gateway ${address} can't be reached: ${details}`, options);
+  }
+  return new AgentError('join_refused', `the gateway ${address} refused the join token: ${details}`, options);
+}

@@ -1,0 +1,31 @@
+import type { AgentErrorCode } from '@hoodcloud/domain/attempt/failure-class';
+
+/** An operation on the host failed. `code` is stable, and `message` is shown to the operator. */
+export class AgentError extends Error {
+  readonly code: AgentErrorCode;
+
+  constructor(code: AgentErrorCode, message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.name = new.target.name;
+    this.code = code;
+  }
+}
+
+/** The code and message of any thrown value; `internal_error` if it has no code. */
+export function describeError(error: unknown): { code: string; message: string } {
+  if (error instanceof AgentError) return { code: error.code, message: error.message };
+  if (error instanceof Error) return { code: systemErrorCode(error) ?? 'internal_error', message: error.message };
+  return { code: 'internal_error', message: String(error) };
+}
+
+/** The lower-case name of a system error such as `ENOENT`; null for other errors. */
+function systemErrorCode(error: Error): string | null {
+  const code = errnoOf(error);
+  return code === null ? null : code.toLowerCase();
+}
+
+/** The `errno` name of a failed system call (`ENOENT`), null when the error is of another kind. */
+export function errnoOf(error: unknown): string | null {
+  if (!(error instanceof Error) || !('code' in error) || !('syscall' in error)) return null;
+  return typeof error.code === 'string' ? error.code : null;
+}

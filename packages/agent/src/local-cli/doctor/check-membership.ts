@@ -1,0 +1,40 @@
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { AgentError } from '../../errors/agent-error.ts';
+import { loadCredential } from '../../state/agent-credential.ts';
+import { isAgentRunning } from '../../state/agent-lock.ts';
+import { type Check, type Finding, ok, trouble, warning } from './finding.ts';
+
+/** Checks that the host has joined, that its credential is private, and that the agent is running. */
+export const checkMembership: Check = async ({ config }) => [
+  await credential(config.state_dir),
+  (await isAgentRunning(config.state_dir))
+    ? ok('agent', 'the agent is running')
+    : trouble('agent', 'the agent is not running', 'start it: systemctl start hoodcloud-agent'),
+  process.getuid?.() === 0
+    ? ok('user', 'running as root')
+    : warning('user', 'not running as root, so some checks are incomplete', 'run doctor as root'),
+];
+
+async function credential(stateDir: string): Promise<Finding> {
+  try {
+    const known = await loadCredential(stateDir);
+    if (known === null) {
+      const todo = 'create a token with `hoodctl node join-token NODE` and run `hoodcloud-agent join --token TOKEN`';
+      return trouble('credential', 'this host has not joined', todo);
+    }
+    const path = join(stateDir, 'credential.json');
+    const mode = (await stat(path)).mode & 0o777;
+    if ((mode & 0o077) !== 0) {
+      return trouble(
+        'credential',
+        `${path} has mode ${mode.toString(8)}: other users can read it`,
+        `chmod 600 ${path}`,
+      );
+    }
+    return ok('credential', `joined as ${known.nodeName} (${known.nodeId})`);
+  } catch (error) {
+    if (!(error instanceof AgentError)) throw error;
+    return trouble('credential', error.message, 'remove it and join again with a new token');
+  }
+}

@@ -1,0 +1,44 @@
+import { DockerApi } from '../../runtime/docker/api/docker-api.ts';
+import { type Check, type ExaminedComponent, type Finding, ok, warning } from './finding.ts';
+import { unitsThatDrive } from './units-that-drive.ts';
+
+const ADVICE = 'hold the package (apt-mark hold), correct the unit, or allow for it in the next upgrade';
+
+/**
+ * Finds anything that could interfere with an upgrade or reinstall another version: the runtime's own warnings (a
+ * package that owns the binary, a unit that downloads before each start), a Compose project, or a unit that creates the
+ * container.
+ */
+export const checkRivals: Check = async ({ components }) => (await Promise.all(components.map(rivalsOf))).flat();
+
+async function rivalsOf(component: ExaminedComponent): Promise<Finding[]> {
+  const { config, adapter, status } = component;
+  if (status === null) return []; // an unreachable runtime is reported by another check
+  const check = `${config.binary_name} rivals`;
+  const known = (await adapter.warnings()).map((sentence) => warning(check, sentence, ADVICE));
+  const others = await Promise.all([compose(component, check), units(component, check)]);
+  const found = [...known, ...others.flat()];
+  return found.length > 0 ? found : [ok(check, 'found nothing that would reinstall another version')];
+}
+
+async function compose({ config, adapter }: ExaminedComponent, check: string): Promise<Finding[]> {
+  if (config.runtime.type !== 'docker') return [];
+  const container = await new DockerApi(config.runtime.socket).container(config.runtime.container);
+  const project = container?.Config.Labels?.['com.docker.compose.project'];
+  if (project === undefined) return [];
+  const files = container?.Config.Labels?.['com.docker.compose.project.config_files'] ?? 'its file';
+  const found = `${adapter.serviceName()} belongs to the Compose project ${project}: the next "up" recreates it from ${files}`;
+  return [warning(check, found, `after each upgrade, also update the image in ${files}`)];
+}
+
+async function units({ config }: ExaminedComponent, check: string): Promise<Finding[]> {
+  if (config.runtime.type !== 'docker') return [];
+  const { container } = config.runtime;
+  return (await unitsThatDrive(container)).map((unit) =>
+    warning(
+      check,
+      `${unit} creates the container ${container} itself: its next start replaces the upgraded version`,
+      `make ${unit} only start the container (docker start -a ${container}), or update its image after each upgrade`,
+    ),
+  );
+}

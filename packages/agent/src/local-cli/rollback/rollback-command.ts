@@ -1,0 +1,112 @@
+import { toJson } from '@bufbuild/protobuf';
+import { type CommandResult, CommandResultSchema, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import type { AgentConfig } from '../../config/agent-config.ts';
+import { AgentError } from '../../errors/agent-error.ts';
+import { type OpenedRollback, openLocalRollback } from './open-local-rollback.ts';
+import type { RollbackPreview, Version } from './rollback-preview.ts';
+import type { Terminal } from './terminal.ts';
+
+export interface RollbackOptions {
+  /** Null: the only component of the host. */
+  readonly component: string | null;
+  readonly attempt: string | null;
+  readonly yes: boolean;
+  readonly dryRun: boolean;
+  readonly json: boolean;
+}
+
+/**
+ * `hoodcloud-agent rollback`: shows the plan, asks for confirmation and restores the local backup. Needs no network.
+ * @returns 0 if the earlier version runs again or this was a dry run, otherwise 1
+ * @throws AgentError if the rollback cannot start; `not_agreed` if it was not confirmed
+ */
+export async function rollbackCommand(config: AgentConfig, options: RollbackOptions, io: Terminal): Promise<number> {
+  const binaryName = componentNamed(config, options.component);
+  const hand = await openLocalRollback(config);
+  const preview = await hand.preview(binaryName, options.attempt);
+  if (options.dryRun) {
+    io.out(options.json ? JSON.stringify(preview, null, 2) : previewText(preview, hand.by));
+    return 0;
+  }
+  if (!options.json) io.out(previewText(preview, hand.by));
+  await requireYes(options, io);
+  const agreed = { kind: preview.kind, attemptId: preview.attempt_id, named: options.attempt !== null };
+  let reported = '';
+  const result = await hand.rollBack(binaryName, agreed, ({ action, note }) => {
+    const line = note === '' ? action : note;
+    if (line !== reported) io.note(`  … ${line}`);
+    reported = line;
+  });
+  const done = didRollBack(preview, result);
+  if (options.json) io.out(JSON.stringify(toJson(CommandResultSchema, result, { useProtoFieldName: true }), null, 2));
+  else io.out(resultText(preview, result, done));
+  return done ? 0 : 1;
+}
+
+/** @throws AgentError `unknown_component` */
+export function componentNamed(config: AgentConfig, wanted: string | null): string {
+  const names = config.components.map(({ binary_name }) => binary_name);
+  const [only] = names;
+  if (wanted === null && only !== undefined && names.length === 1) return only;
+  if (wanted !== null && names.includes(wanted)) return wanted;
+  const asked = wanted === null ? 'this host has several components' : `there is no component "${wanted}"`;
+  throw new AgentError('unknown_component', `${asked}: name one of ${names.join(', ')}`);
+}
+
+async function requireYes({ yes }: RollbackOptions, io: Terminal): Promise<void> {
+  if (yes) return;
+  const answer = await io.ask('Roll back now? [y/N] ');
+  if (answer === null) {
+    throw new AgentError(
+      'not_agreed',
+      'there is no terminal to ask for confirmation: pass --yes to roll back. Nothing was done',
+    );
+  }
+  if (!/^y(es)?$/i.test(answer.trim())) throw new AgentError('not_agreed', 'not rolled back: nothing was done');
+}
+
+/** An open attempt is rolled back by undoing it. Otherwise the rollback is a new attempt, which must complete. */
+function didRollBack({ kind }: RollbackPreview, { outcome }: CommandResult): boolean {
+  return outcome === (kind === 'take_back' ? Outcome.ROLLED_BACK : Outcome.COMPLETED);
+}
+
+function previewText(preview: RollbackPreview, by: OpenedRollback['by']): string {
+  const { binary_name, service, attempt_id, began_at, confirmed, from, to, backup, steps, kind } = preview;
+  const what = {
+    finish: 'an interrupted manual rollback, which will be resumed',
+    take_back: 'it did not finish, or its rollback failed',
+    go_back: confirmed ? 'passed its health check' : 'never passed a health check',
+  }[kind];
+  const who =
+    by === 'agent'
+      ? 'The running agent performs the rollback.'
+      : 'The agent is not running, so this command performs the rollback. The agent reports it when it next starts.';
+  return [
+    `Component  ${binary_name} (${service})`,
+    `Attempt    ${attempt_id}, started ${began_at}: ${what}`,
+    `Installed  ${versionText(from)}`,
+    `Restores   ${versionText(to)}`,
+    `Backup     ${backup}`,
+    '',
+    'Steps (undone automatically if the earlier version does not stay up):',
+    ...steps.map((step, index) => `  ${index + 1}. ${step}`),
+    '',
+    'Chain data is not restored. If the newer release migrated the database, the earlier one may not start.',
+    who,
+  ].join('\n');
+}
+
+function resultText({ binary_name, to }: RollbackPreview, result: CommandResult, done: boolean): string {
+  const down = result.downtimeMs > 0 ? `, down for ${(result.downtimeMs / 1000).toFixed(1)} s` : '';
+  if (done && result.leftStopped) return `✓ ${binary_name} is ${versionText(to)} again, left stopped as it was.`;
+  if (done) return `✓ ${binary_name} runs ${versionText(to)} again${down}.`;
+  if (result.outcome === Outcome.ROLLED_BACK) {
+    return `✗ The rollback failed and was undone: ${result.errorMessage}`;
+  }
+  return `✗ ${result.errorMessage}`;
+}
+
+function versionText({ version, checksum }: Version): string {
+  if (checksum === null) return 'nothing';
+  return `${version ?? 'an unnamed version'} (${checksum.slice(0, 'sha256:'.length + 12)}…)`;
+}

@@ -1,0 +1,68 @@
+import { backupDirOf } from '../../upgrade/attempt/attempt-run.ts';
+import { shouldRun } from '../../upgrade/attempt/begin-attempt.ts';
+import type { Component } from '../../upgrade/executor/component.ts';
+import type { AttemptRecord } from '../../upgrade/record/attempt-record.ts';
+import type { RollbackPlan } from './rollback-plan.ts';
+import { payloadOf } from './rollback-request.ts';
+import { versionNames } from './version-names.ts';
+
+/** What a rollback would do, shown to the operator for confirmation. */
+export interface RollbackPreview {
+  readonly binary_name: string;
+  readonly service: string;
+  readonly kind: RollbackPlan['kind'];
+  /** The attempt that will be rolled back or resumed. */
+  readonly attempt_id: string;
+  readonly began_at: string;
+  readonly confirmed: boolean;
+  readonly from: Version;
+  readonly to: Version;
+  readonly backup: string;
+  /** The steps, in order. */
+  readonly steps: readonly string[];
+}
+
+export interface Version {
+  /** Null if no attempt recorded a name for it. */
+  readonly version: string | null;
+  readonly checksum: string | null;
+}
+
+/** Describes what a plan does on this host. */
+export async function describeRollback(
+  plan: RollbackPlan,
+  component: Component,
+  records: readonly AttemptRecord[],
+): Promise<RollbackPreview> {
+  const { record } = plan;
+  const status = await component.runtime.status();
+  const names = versionNames(records);
+  const version = (checksum: string | null): Version => ({ checksum, version: names.get(checksum ?? '') ?? null });
+  const target = plan.kind === 'finish' ? payloadOf(record).artifact?.checksum : record.before.installedChecksum;
+  const configs = configPaths(plan);
+  const willRun = plan.kind === 'go_back' ? shouldRun(status) : record.before.wantedRunning;
+  const service = component.runtime.serviceName();
+  return {
+    binary_name: component.binaryName,
+    service,
+    kind: plan.kind,
+    attempt_id: record.attemptId,
+    began_at: new Date(record.createdAtMs).toISOString(),
+    confirmed: record.confirmed,
+    from: version(status.installedChecksum),
+    to: version(target ?? null),
+    backup: backupDirOf(component, record.attemptId),
+    steps: [
+      ...(plan.kind === 'go_back' ? ['back up the current files, so that the rollback can be undone'] : []),
+      `stop ${service} and wait for it to exit; it is never killed`,
+      `restore ${component.binaryName} as it was before the attempt`,
+      ...configs.map((path) => `restore ${path}, or remove it if it did not exist`),
+      willRun ? `start ${service} and check that it stays up` : `leave ${service} stopped, as it was before`,
+    ],
+  };
+}
+
+function configPaths(plan: RollbackPlan): string[] {
+  if (plan.kind === 'go_back') return plan.configs.map(({ path }) => path);
+  return payloadOf(plan.record).configFiles.map(({ path }) => path);
+}

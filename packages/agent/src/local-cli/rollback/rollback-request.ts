@@ -1,0 +1,57 @@
+import { randomUUID } from 'node:crypto';
+import { create, fromJson, toJson } from '@bufbuild/protobuf';
+import { ArtifactKind, Operation, type UpgradePayload, UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import type { Component } from '../../upgrade/executor/component.ts';
+import type { AttemptCommand } from '../../upgrade/record/attempt-command.ts';
+import type { AttemptRecord } from '../../upgrade/record/attempt-record.ts';
+import { readPayload } from '../../upgrade/record/upgrade-request.ts';
+import type { ConfigToPutBack } from './rollback-plan.ts';
+
+/** A manual rollback never expires: after any interruption, the agent resumes it at its next start. */
+const NEVER = Date.UTC(9999, 0);
+
+/**
+ * Builds the request for a new attempt that restores the state from before another one. It runs the usual eight
+ * actions, but takes the binary and configs from local backups, so it needs no network.
+ */
+export function rollbackOrder(
+  component: Component,
+  undone: AttemptRecord,
+  configs: readonly ConfigToPutBack[],
+  now: number,
+): AttemptCommand {
+  const { sourceVersion, targetVersion, linkPolicy, budgets } = payloadOf(undone);
+  const payload = create(UpgradePayloadSchema, {
+    attemptId: attemptIdOf(component.binaryName, now),
+    operation: Operation.UPGRADE,
+    upgradeId: 'rollback-by-hand',
+    binaryName: component.binaryName,
+    sourceVersion: targetVersion,
+    targetVersion: sourceVersion,
+    linkPolicy, // no release name, so the link returns to the path that has the earlier version
+    artifact: {
+      kind: component.runtime.artifactKind === 'image' ? ArtifactKind.IMAGE : ArtifactKind.FILE,
+      checksum: undone.before.installedChecksum ?? '',
+    },
+    configFiles: configs.map(({ path, attemptId }) => ({ path, restoreAttemptId: attemptId })),
+    ...(budgets && { budgets }),
+  });
+  return {
+    commandId: randomUUID(),
+    deadlineAtMs: NEVER,
+    request: readPayload(payload),
+    payload: toJson(UpgradePayloadSchema, payload),
+    component,
+    undoes: undone.attemptId,
+  };
+}
+
+/** The UPGRADE payload stored in a record. */
+export function payloadOf({ payload }: AttemptRecord): UpgradePayload {
+  return fromJson(UpgradePayloadSchema, payload);
+}
+
+/** Sorts by time, and never collides with an id from the control plane. */
+function attemptIdOf(binaryName: string, now: number): string {
+  return `by-hand.${binaryName}.${new Date(now).toISOString().replaceAll(/[-:]/g, '').replace('.', '-')}`;
+}

@@ -1,0 +1,125 @@
+import { adapterFor, type SharedByAdapters, sharedByAdapters } from '../../components/component-adapters.ts';
+import type { AgentConfig, ComponentConfig } from '../../config/agent-config.ts';
+import { AGENT_VERSION } from '../../connection/agent-version.ts';
+import { describeError } from '../../errors/agent-error.ts';
+import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
+import { loadCredential } from '../../state/agent-credential.ts';
+import { isAgentRunning } from '../../state/agent-lock.ts';
+import { type Contact, readContact } from '../../state/gateway-contact.ts';
+import { type AttemptRecord, openOperations } from '../../upgrade/record/attempt-record.ts';
+import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
+import type { Version } from '../rollback/rollback-preview.ts';
+import { versionNames } from '../rollback/version-names.ts';
+
+/** What `hoodcloud-agent status` reports, and prints with `--json`. */
+export interface StatusReport {
+  readonly agent_version: string;
+  readonly agent_running: boolean;
+  /** Null: this host has not joined. */
+  readonly node: { readonly id: string; readonly name: string } | null;
+  readonly control_plane: Contact & { readonly address: string };
+  readonly components: readonly ComponentStatus[];
+  /** Paths of attempt records that can't be read. */
+  readonly unreadable_records: readonly string[];
+}
+
+export interface ComponentStatus {
+  readonly binary_name: string;
+  readonly service: string;
+  readonly runtime: string;
+  /** Null if the runtime does not respond; `error` has the reason. */
+  readonly state: RuntimeStatus['state'] | null;
+  /** An upgrade prevents it from starting automatically. */
+  readonly held: boolean;
+  readonly main_pid: number | null;
+  readonly restarts: number;
+  readonly running: Version;
+  readonly installed: Version;
+  readonly open: OpenAttempt | null;
+  readonly error: string | null;
+}
+
+export interface OpenAttempt {
+  readonly attempt_id: string;
+  readonly operation: string;
+  /** Null if no step has started. */
+  readonly step: string | null;
+  readonly step_state: string | null;
+  readonly direction: 'forward' | 'undo';
+  /** RFC 3339. */
+  readonly began_at: string;
+  readonly why_undone: string | null;
+}
+
+const NEVER: Contact = { connected: false, last_contact_at: null, reason: 'the agent has never tried to connect' };
+
+/** Reads the status from the host and the agent's state files. Read-only and local. */
+export async function statusReport(config: AgentConfig): Promise<StatusReport> {
+  const unreadable: string[] = [];
+  const records = await AttemptStore.look(config.state_dir, (path) => unreadable.push(path)).list();
+  const [running, credential, contact] = await Promise.all([
+    isAgentRunning(config.state_dir),
+    loadCredential(config.state_dir),
+    readContact(config.state_dir),
+  ]);
+  const shared = sharedByAdapters();
+  return {
+    agent_version: AGENT_VERSION,
+    agent_running: running,
+    node: credential && { id: credential.nodeId, name: credential.nodeName },
+    control_plane: {
+      address: config.control_plane.address,
+      ...(contact ?? NEVER),
+      ...(!running && { connected: false, reason: 'the agent is not running' }),
+    },
+    components: await Promise.all(config.components.map((one) => componentStatus(config, one, shared, records))),
+    unreadable_records: unreadable,
+  };
+}
+
+async function componentStatus(
+  config: AgentConfig,
+  component: ComponentConfig,
+  shared: SharedByAdapters,
+  all: readonly AttemptRecord[],
+): Promise<ComponentStatus> {
+  const records = all.filter(({ binaryName }) => binaryName === component.binary_name);
+  const names = versionNames(records);
+  const version = (checksum: string | null): Version => ({ checksum, version: names.get(checksum ?? '') ?? null });
+  const adapter = adapterFor(config, component, shared);
+  const { status, error } = await adapter.status().then(
+    (found) => ({ status: found, error: null }),
+    (failed: unknown) => ({ status: null, error: describeError(failed).message }),
+  );
+  return {
+    binary_name: component.binary_name,
+    service: adapter.serviceName(),
+    runtime: adapter.runtimeType,
+    state: status?.state ?? null,
+    held: status?.held ?? false,
+    main_pid: status?.mainPid ?? null,
+    restarts: status?.restarts ?? 0,
+    running: version(status?.runningChecksum ?? null),
+    installed: version(status?.installedChecksum ?? null),
+    open: openAttempt(records),
+    error,
+  };
+}
+
+/** The unfinished attempt, if any. A component has at most one. */
+export function openAttempt(records: readonly AttemptRecord[]): OpenAttempt | null {
+  const record = records.find((one) => openOperations(one).length > 0);
+  if (record === undefined) return null;
+  const [operation] = openOperations(record)[0] ?? ['UPGRADE'];
+  const { steps, direction, failure } = record.progress;
+  const step = steps.find(({ state }) => state === 'undo_intended') ?? steps.at(-1);
+  return {
+    attempt_id: record.attemptId,
+    operation,
+    step: step?.name ?? null,
+    step_state: step?.state ?? null,
+    direction,
+    began_at: new Date(record.createdAtMs).toISOString(),
+    why_undone: failure?.message ?? null,
+  };
+}

@@ -1,0 +1,116 @@
+import { join } from 'node:path';
+import { attributesOf, type FileAttributes, replaceFile } from '../../host/atomic-file.ts';
+import { type ExtendedAttributes, extendedAttributesOf } from '../../host/extended-attributes.ts';
+import { hashFileIfThere } from '../../host/file-hash.ts';
+import { HostError } from '../../host/host-error.ts';
+import { readTextIfThere } from '../../host/read-if-there.ts';
+
+/** `{data_dir}/.upgrade-backup/{attempt_id}/manifest.json`. It is written last, so it marks a complete backup. */
+export interface BackupManifest {
+  readonly format: 1;
+  /** Null if the artifact is an image, which Docker stores. */
+  readonly artifact: BackedUpFile | null;
+  readonly configs: readonly BackedUpFile[];
+}
+
+/** A file as it was before the upgrade. */
+export interface BackedUpFile {
+  /** As the command or the agent's configuration names it. */
+  readonly path: string;
+  /** The file behind it when it was a link. */
+  readonly realPath: string;
+  /** `null`: there was no such file, an undo removes it. */
+  readonly content: BackedUpContent | null;
+}
+
+export interface BackedUpContent {
+  /** The copy's path, relative to the backup directory. */
+  readonly copy: string;
+  /** `sha256:<hex>` of the original when it was backed up, and of the copy as it was read back from the disk. */
+  readonly originalChecksum: string;
+  readonly copyChecksum: string;
+  readonly attributes: Required<FileAttributes>;
+  /** An empty file that stores the owner, mode, ACL and extended attributes; relative to the backup directory. */
+  readonly attributesCopy: string;
+  /** The original's ACL and extended attributes, which the empty file and the restored file must both match. */
+  readonly extended: ExtendedAttributes;
+}
+
+const NAME = 'manifest.json';
+/** Only the agent can read the copies, because configs may contain secrets. */
+export const BACKUP_FILE_MODE = 0o600;
+
+/** Writes the manifest: the last step of a backup. */
+export async function writeBackupManifest(backupDir: string, manifest: BackupManifest): Promise<void> {
+  const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
+  await replaceFile(join(backupDir, NAME), `${JSON.stringify(manifest, null, 2)}\n`, {
+    mode: BACKUP_FILE_MODE,
+    ...owner,
+  });
+}
+
+/**
+ * Reads a backup's manifest; null when there is none (the backup was never finished).
+ * @throws HostError `backup_corrupt` if it can't be parsed
+ */
+export async function readBackupManifest(backupDir: string): Promise<BackupManifest | null> {
+  const path = join(backupDir, NAME);
+  const text = await readTextIfThere(path);
+  if (text === null) return null;
+  try {
+    const manifest = JSON.parse(text) as BackupManifest;
+    if (manifest.format === 1 && Array.isArray(manifest.configs) && manifest.artifact !== undefined) return manifest;
+  } catch (error) {
+    throw corrupt(path, 'it is not JSON', error);
+  }
+  throw corrupt(path, 'it is not a backup manifest of format 1');
+}
+
+/**
+ * The three-way check: the original's recorded checksum, the copy's recorded checksum and the copy's current checksum
+ * must be equal. The stored attributes must also match the recorded ones.
+ * @throws HostError `backup_corrupt`: nothing may be restored from it
+ */
+export async function checkThreeWay(backupDir: string, content: BackedUpContent): Promise<void> {
+  const path = join(backupDir, content.copy);
+  const now = await hashFileIfThere(path);
+  if (now === null) throw corrupt(path, 'the copy is missing');
+  if (content.originalChecksum !== content.copyChecksum || content.copyChecksum !== now) {
+    throw corrupt(
+      path,
+      `the original was ${content.originalChecksum}, the copy was ${content.copyChecksum} and is ${now} now`,
+    );
+  }
+  await checkKeptAttributes(join(backupDir, content.attributesCopy), content);
+}
+
+async function checkKeptAttributes(path: string, { attributes, extended }: BackedUpContent): Promise<void> {
+  const now = await attributesOf(path);
+  if (now === null) throw corrupt(path, 'the file that stores owner, mode and attributes is missing');
+  const same = now.mode === attributes.mode && now.uid === attributes.uid && now.gid === attributes.gid;
+  if (same && (await extendedAttributesOf(path)).checksum === extended.checksum) return;
+  throw corrupt(path, 'its owner, mode or attributes have changed');
+}
+
+/** Whether the backup is complete: it has a manifest and every copy matches it. */
+export async function isBackupWhole(backupDir: string): Promise<boolean> {
+  try {
+    const manifest = await readBackupManifest(backupDir);
+    if (manifest === null) return false;
+    for (const file of [manifest.artifact, ...manifest.configs]) {
+      if (file?.content) await checkThreeWay(backupDir, file.content);
+    }
+    return true;
+  } catch (error) {
+    if (error instanceof HostError && error.code === 'backup_corrupt') return false;
+    throw error;
+  }
+}
+
+function corrupt(path: string, why: string, cause?: unknown): HostError {
+  return new HostError(
+    'backup_corrupt',
+    `the backup ${path} can't be trusted, so nothing is restored from it: ${why}`,
+    cause === undefined ? undefined : { cause },
+  );
+}

@@ -1,0 +1,219 @@
+import { AgentError } from '../../errors/agent-error.ts';
+import type { HookRunner } from './hook-contract.ts';
+
+/**
+ * How one runtime (systemd, Docker or plain processes) performs the actions (spec "RuntimeAdapter Interface").
+ *
+ * The conformance suite checks that every method of every adapter is:
+ * - Idempotent: it reaches the same state when repeated, also after a crash in the middle.
+ * - Atomic when it replaces something: a reader sees the old or the new state, even after a power loss.
+ * - Verified: it resolves only when the host shows the result, and otherwise rejects with a `RuntimeError` that says
+ *   what to do. It never swallows an error or reports from memory.
+ * - Cancelable: it stops early when `signal` aborts, in a state that its action's undo can handle.
+ */
+export interface RuntimeAdapter {
+  readonly runtimeType: 'systemd' | 'docker' | 'process';
+  readonly artifactKind: 'file' | 'image';
+  /** Runs hooks the way this runtime runs the node. */
+  readonly hooks: HookRunner;
+
+  /** The unit, container or process name, for messages. */
+  serviceName(): string;
+
+  /**
+   * Installs what the hold needs (the systemd drop-in, or the process supervisor). Called when the agent joins and at
+   * every start. Idempotent; never starts, stops or restarts a service that an operator has stopped.
+   */
+  prepare(): Promise<void>;
+  /** Removes what `prepare` installed, including the hold. The service is unaffected. Idempotent. */
+  leave(): Promise<void>;
+
+  /**
+   * Checks for problems, other than with the artifact, that would otherwise appear only after the stop: a service that
+   * can't be started or stopped, or another instance writing to the data directory. Changes nothing.
+   * @throws RuntimeError with the reason
+   */
+  requireReady(): Promise<void>;
+  /** Warnings for the operator about anything that could interfere with an upgrade or reinstall an old version. */
+  warnings(): Promise<readonly string[]>;
+
+  /** What the host shows now. Never cached. */
+  status(): Promise<RuntimeStatus>;
+
+  /**
+   * Starts the service and resolves once its main process has run for `stableMs`, after at most `toleratedRestarts`
+   * restarts. It first checks that no earlier instance is alive, resets failure counters and removes the hold.
+   * Idempotent: a running service is only watched until it is stable. The caller checks which artifact runs.
+   * @throws RuntimeError `start_failed` with the cause, `fence_violated` when an earlier instance still lives
+   */
+  start(options: StartOptions): Promise<void>;
+
+  /**
+   * Asks the service to stop and waits until its processes (by pid and start time) are gone. Never kills. Idempotent:
+   * resolves immediately if it is stopped. The caller sets the hold first, so that the service does not restart.
+   * @throws RuntimeError `stop_overrun` if the signal aborts first; the stop then continues in the background
+   */
+  stop(signal: AbortSignal): Promise<void>;
+
+  /**
+   * Waits until every process of the service has exited, after a `stop_overrun`. The signal aborts only the wait, never
+   * the process.
+   */
+  waitUntilGone(signal: AbortSignal): Promise<void>;
+
+  /** Writes and fsyncs the marker that keeps the service stopped, even across a power loss. Idempotent. */
+  hold(): Promise<void>;
+  /** Removes the marker, just before a deliberate start. Idempotent. */
+  release(): Promise<void>;
+
+  /** Downloads and hashes the artifact, to a location from which a rename can install it. */
+  acquireArtifact(artifact: WantedArtifact, options: AcquireOptions): Promise<ArtifactHandle>;
+  /** The artifact, if it is already downloaded with the right checksum; otherwise null. */
+  findAcquiredArtifact(artifact: WantedArtifact): Promise<ArtifactHandle | null>;
+  /** Removes an acquired artifact that was not installed. Idempotent. */
+  discardArtifact(artifact: WantedArtifact): Promise<void>;
+
+  /**
+   * Checks the checksum, the platform and that it can run, before the stop. Safe to repeat.
+   * @throws RuntimeError `checksum_mismatch`, `wrong_platform`, `not_executable`
+   */
+  verifyArtifact(handle: ArtifactHandle, signal: AbortSignal): Promise<void>;
+
+  /** Whether the installed artifact has this checksum. */
+  isArtifactInstalled(installedChecksum: string): Promise<boolean>;
+  /**
+   * Replaces the installed artifact with the acquired one by a rename, and keeps the owner and mode.
+   * @param backupDir the attempt's complete backup; the directory is named after the attempt's id
+   */
+  installArtifact(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void>;
+
+  /** Copies what an undo needs to `backupDir`, and fsyncs `manifest.json` last (spec "Backup Directory"). */
+  backupState(backupDir: string, configPaths: readonly string[], signal: AbortSignal): Promise<void>;
+  /** Whether the backup is complete: it has a manifest and every checksum matches. */
+  isBackedUp(backupDir: string): Promise<boolean>;
+  /**
+   * Removes a backup that is no longer needed, after anything that only its restore would use. The service is
+   * unaffected. Idempotent.
+   */
+  removeBackup(backupDir: string): Promise<void>;
+  /**
+   * Restores the artifact, but not the configs, by a rename. It runs the three-way check first and hashes the result.
+   * @throws RuntimeError `backup_corrupt`
+   */
+  restoreArtifact(backupDir: string, signal: AbortSignal): Promise<void>;
+
+  /** Replaces a config file atomically; an existing one keeps owner and mode, a new one gets 0644. */
+  writeConfig(path: string, content: Uint8Array): Promise<void>;
+  /** Whether the file's SHA-256 is the expected one (`sha256:<hex>`). */
+  isConfigWritten(path: string, expectedChecksum: string): Promise<boolean>;
+  /** `sha256:<hex>` of a config file as it is now; null when it isn't there. */
+  configChecksum(path: string): Promise<string | null>;
+  /** A config file as it is now; null when it isn't there or is larger than `maxBytes`. */
+  readConfig(path: string, maxBytes: number): Promise<Uint8Array | null>;
+  /** Restores a config from the backup, or removes it if it did not exist before. */
+  restoreConfig(backupDir: string, path: string): Promise<void>;
+
+  /** Makes the runtime read changed definitions (`systemctl daemon-reload`); a no-op where there are none. */
+  reloadDaemon(signal: AbortSignal): Promise<void>;
+
+  /** The attempt passed its health check, so anything that only an undo needs may go (Docker's unused images). */
+  confirm(backupDir: string): Promise<void>;
+
+  /** Last lines of the service's log since its latest start, oldest first. */
+  logTail(maxLines: number): Promise<string[]>;
+}
+
+export interface RuntimeStatus {
+  /** `waiting_restart`: it exited and the runtime will restart it (systemd's auto-restart), so it is meant to run. */
+  readonly state: 'running' | 'starting' | 'stopping' | 'waiting_restart' | 'stopped';
+  /** The operator wants it to run: running, starting or waiting for a restart. */
+  readonly wantedRunning: boolean;
+  readonly mainPid: number | null;
+  /** The marker of `hold()` exists, so the service can't start automatically. */
+  readonly held: boolean;
+  /** Clock ticks since boot, /proc/<pid>/stat field 22. With the pid, it identifies a process uniquely. */
+  readonly mainPidStartedAt: number | null;
+  readonly restarts: number;
+  /** `sha256:<hex>` of /proc/<pid>/exe of a process of the service, or the image digest; null when nothing runs. */
+  readonly runningChecksum: string | null;
+  /** `sha256:<hex>` of the installed file or digest of the container's image; null when nothing is installed. */
+  readonly installedChecksum: string | null;
+  /**
+   * The node exited on its own, even if its wrapper lives on, and has not been stopped or started since. An upgrade
+   * starts it again.
+   */
+  readonly crashed?: boolean;
+  /**
+   * The node's own process, which under a wrapper is not the main one. Null while only a wrapper runs, and absent if
+   * the runtime cannot identify it.
+   */
+  readonly nodeProcess?: { readonly pid: number; readonly startedAt: number } | null;
+  /** It is starting and has not reported readiness yet (systemd's `activating`). It may be migrating its data. */
+  readonly activating?: boolean;
+  /** Other running instances of the service, such as a backup container that someone started. */
+  readonly otherInstances?: readonly string[];
+  /** The runtime's own health check; absent when the service has none. */
+  readonly healthCheck?: { readonly status: 'starting' | 'healthy' | 'unhealthy'; readonly startPeriodMs: number };
+}
+
+export interface StartOptions {
+  readonly signal: AbortSignal;
+  /** How long the main process must stay the same. */
+  readonly stableMs: number;
+  /**
+   * How many restarts by the runtime are allowed before the start fails; default 0. The stable time restarts after
+   * each. For nodes that exit until a chain condition holds (CometBFT's `double_sign_check_height`).
+   */
+  readonly toleratedRestarts?: number;
+  /** If the signal aborts while the service is `activating`, resolve and leave it running instead of failing. */
+  readonly leaveActivating?: boolean;
+}
+
+export interface WantedArtifact {
+  readonly name: string;
+  /** Empty if unknown, as in a rollback. The artifact can then come only from a backup. */
+  readonly url: string;
+  /** `sha256:<hex>` of the downloaded file, or the image digest. */
+  readonly checksum: string;
+  /** Member of an archive to install; null for a plain file. */
+  readonly member: string | null;
+  /** `sha256:<hex>` of what gets installed, when it is known before: a member differs from its archive. */
+  readonly installedChecksum?: string;
+  /** Where a detached signature of the downloaded file is. */
+  readonly signature?: { readonly format: 'minisign' | 'cosign_bundle'; readonly url: string };
+  /** Keys, one of which must have signed it; absent if none is required. The agent's configuration overrides them. */
+  readonly signedBy?: readonly string[];
+  /** How the new binary is tested before the stop. If absent, `--version` is run and any response passes. */
+  readonly dryStart?: { readonly args: readonly string[]; readonly timeoutMs: number };
+  /** Installs this version at its own path and points the symlink to it. If absent, the symlink is followed. */
+  readonly release?: WantedRelease;
+}
+
+export interface WantedRelease {
+  /** Safe as the name of a file, e.g. `v1.2.0`, or the name of a Cosmos upgrade. */
+  readonly name: string;
+  /** Reuses any existing release with the right checksum, whatever its name. Used for rollbacks. */
+  readonly anyWithContent: boolean;
+  /** Holds the releases, instead of `releases_dir`. Never from the wire. */
+  readonly directory?: string;
+  /** Allows replacing a different binary at the release path, left by a failed fork. */
+  readonly replacesOther?: boolean;
+}
+
+export interface AcquireOptions {
+  readonly signal: AbortSignal;
+  /** Backups that may contain the artifact. They are searched before the network. */
+  readonly backupDirs: readonly string[];
+  readonly onProgress: (progress: { receivedBytes: number; totalBytes: number | null }) => void;
+}
+
+export interface ArtifactHandle {
+  readonly artifact: WantedArtifact;
+  /** A file next to the install path, or an image reference. */
+  readonly location: string;
+  /** Checksum of what gets installed; differs from `artifact.checksum` for a member of an archive. */
+  readonly installedChecksum: string;
+}
+
+/** A runtime operation failed; `message` is shown to the operator. */
+export class RuntimeError extends AgentError {}

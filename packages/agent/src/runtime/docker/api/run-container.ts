@@ -1,0 +1,56 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { CommandEnd } from '../../../host/run-command.ts';
+import { timeoutSignal } from '../../../host/timeout-signal.ts';
+import { containerLog } from './container-log.ts';
+import type { DockerApi } from './docker-api.ts';
+import { DockerError, hasStatus } from './docker-error.ts';
+
+const POLL_MS = 250;
+/** How much of the end of the output is kept, the same as for a process. */
+const KEPT_LINES = 5_000;
+const KEPT_CHARACTERS = 64 * 1024;
+/** The exit status that shells use for a command that could not be run. */
+export const NOT_RUN = 127;
+
+/**
+ * Starts one of our short-lived containers and waits for it to exit. Kills it at the timeout.
+ * @param run.what names it in errors
+ */
+export async function runContainer(
+  engine: DockerApi,
+  run: { readonly id: string; readonly what: string; readonly timeoutMs: number },
+  signal: AbortSignal,
+): Promise<CommandEnd> {
+  const { id, what, timeoutMs } = run;
+  try {
+    await engine.call(`start ${what}`, null, (docker) => docker.getContainer(id).start());
+  } catch (error) {
+    if (!(error instanceof DockerError) || error.status === null || error.status === 404) throw error;
+    return { code: NOT_RUN, killedBy: null, timedOut: false, output: error.said };
+  }
+  const until = AbortSignal.any([signal, timeoutSignal(timeoutMs)]);
+  let view = await engine.container(id);
+  while (view?.State.Running && !until.aborted) {
+    await sleep(POLL_MS);
+    view = await engine.container(id);
+  }
+  const timedOut = view?.State.Running === true;
+  if (timedOut) await kill(engine, id, what);
+  const lines = await containerLog(engine, { id, tty: false }, KEPT_LINES, null);
+  const said = lines.map((line) => `${line}\n`).join('');
+  const output = (view?.State.OOMKilled ? `${said}it ran out of memory\n` : said).slice(-KEPT_CHARACTERS);
+  return {
+    code: timedOut ? null : (view?.State.ExitCode ?? null),
+    killedBy: timedOut ? 'SIGKILL' : null,
+    timedOut,
+    output,
+  };
+}
+
+async function kill(engine: DockerApi, id: string, what: string): Promise<void> {
+  try {
+    await engine.call(`kill ${what}`, null, (docker) => docker.getContainer(id).kill());
+  } catch (error) {
+    if (!hasStatus(error, 409)) throw error; // it has already exited
+  }
+}

@@ -1,0 +1,209 @@
+import { mkdir } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { replaceFile } from '../../../host/atomic-file.ts';
+import { readTextIfThere } from '../../../host/read-if-there.ts';
+import {
+  type AcquireOptions,
+  type ArtifactHandle,
+  RuntimeError,
+  type WantedArtifact,
+} from '../../contract/runtime-adapter.ts';
+import type { ContainerView, DockerApi, ImageView } from '../api/docker-api.ts';
+import { hasStatus } from '../api/docker-error.ts';
+import { parsePinned, registryOf, requirePinned, withoutTag } from '../api/image-reference.ts';
+import { readableBackup } from '../backup/container-backup.ts';
+import { loadImage } from '../backup/saved-image.ts';
+import type { ImageHistory } from './image-history.ts';
+import { DEFAULT_PULL_BACKOFF, type PullBackoff, pullImage } from './image-pull.ts';
+import { credentialsFor } from './registry-credentials.ts';
+
+export interface ImageStoreSettings {
+  readonly engine: DockerApi;
+  /** Names the images that the agent itself has pulled: only those are ever removed. */
+  readonly recordFile: string;
+  readonly history: ImageHistory;
+  /** Docker's `config.json` with the credentials of registries. */
+  readonly dockerConfig: string;
+  readonly backoff?: PullBackoff;
+}
+
+/** Manages images, the artifacts of a container runtime. `RuntimeAdapter` defines the methods' contracts. */
+export class ImageStore {
+  readonly #settings: ImageStoreSettings;
+
+  constructor(settings: ImageStoreSettings) {
+    this.#settings = settings;
+  }
+
+  /** Pulls the image unless it is already on this host, under any name, or in a backup. */
+  async acquire(artifact: WantedArtifact, options: AcquireOptions): Promise<ArtifactHandle> {
+    if (artifact.url !== '') requireSameDigest(artifact);
+    if (artifact.signedBy !== undefined && artifact.signedBy.length > 0) throw unsigned(artifact);
+    const here = (await this.find(artifact)) ?? (await this.#fromBackups(artifact, options));
+    if (here !== null) return here;
+    if (artifact.url === '') {
+      throw new RuntimeError(
+        'artifact_unavailable',
+        `no local image has the digest ${artifact.checksum} and its name is unknown: specify the image of that version`,
+      );
+    }
+    const image = requirePinned(artifact.url);
+    const { engine, dockerConfig, backoff = DEFAULT_PULL_BACKOFF } = this.#settings;
+    const credentials = await credentialsFor(registryOf(image.repository), dockerConfig);
+    const reference = `${image.repository}@${image.digest}`;
+    await this.#note(reference); // recorded first, so that an interrupted pull is cleaned up too
+    await pullImage({ engine, image, credentials, backoff, options });
+    const pulled = await this.find(artifact);
+    if (pulled !== null) return pulled;
+    throw new RuntimeError(
+      'artifact_missing',
+      `${reference} was pulled but is not on this host: check the Docker daemon's log`,
+    );
+  }
+
+  async find(artifact: WantedArtifact): Promise<ArtifactHandle | null> {
+    const pinned = parsePinned(artifact.url);
+    if (pinned !== null && pinned.digest === artifact.checksum) {
+      const reference = `${pinned.repository}@${pinned.digest}`;
+      if ((await this.#settings.engine.image(reference)) !== null) return handleOf(artifact, reference);
+    }
+    const reference = await this.#byDigest(artifact.checksum);
+    return reference === null ? null : handleOf(artifact, reference);
+  }
+
+  /** @throws RuntimeError `wrong_platform` | `artifact_missing` */
+  async verify({ location }: ArtifactHandle, signal: AbortSignal): Promise<ImageView> {
+    const { engine } = this.#settings;
+    const image = await engine.image(location);
+    if (image === null) {
+      throw new RuntimeError('artifact_missing', `the image ${location} is gone: somebody removed it; try again`);
+    }
+    const host = await engine.call("query Docker's platform", signal, (docker) => docker.version());
+    if (image.Os === host.Os && image.Architecture === host.Arch) return image;
+    throw new RuntimeError(
+      'wrong_platform',
+      `${location} is built for ${image.Os}/${image.Architecture}, this host is ${host.Os}/${host.Arch}: specify the image for this platform`,
+    );
+  }
+
+  /** Removes an image that the agent pulled, unless a container uses it. */
+  async discard(artifact: WantedArtifact): Promise<void> {
+    const found = await this.find(artifact);
+    const pulled = await this.#pulled();
+    const pinned = parsePinned(artifact.url);
+    const reference = found?.location ?? (pinned === null ? '' : `${pinned.repository}@${pinned.digest}`);
+    if (!pulled.includes(reference)) return;
+    await this.#remove(reference);
+  }
+
+  /** Removes what the agent has pulled and nothing needs any more. @param needed digests that stay */
+  async prune(needed: ReadonlySet<string>): Promise<void> {
+    for (const reference of await this.#pulled()) {
+      const digest = parsePinned(reference)?.digest ?? reference;
+      if (!needed.has(digest)) await this.#remove(reference);
+    }
+  }
+
+  /**
+   * The digest of a container's image: the one in its image reference, else a current or recorded registry digest, else
+   * Docker's image id.
+   */
+  async checksumOf({ Config, Image }: ContainerView): Promise<string> {
+    const named = String(Config.Image ?? '');
+    const pinned = parsePinned(named);
+    if (pinned !== null) return pinned.digest;
+    const digests = ((await this.#settings.engine.image(Image))?.RepoDigests ?? []).map(parsePinned);
+    const repository = withoutTag(named);
+    const known = digests.find((digest) => digest?.repository === repository) ?? digests[0];
+    return known?.digest ?? (await this.#settings.history.checksumOf(Image)) ?? Image;
+  }
+
+  /** The image of a container. @throws RuntimeError when it was removed */
+  async imageOf({ Image, Name }: ContainerView): Promise<ImageView> {
+    const image = await this.#settings.engine.image(Image);
+    if (image !== null) return image;
+    throw new RuntimeError(
+      'image_gone',
+      `the image of ${Name.slice(1)} was removed from this host, so the container could not be recreated: pull it, then try again`,
+    );
+  }
+
+  async #byDigest(checksum: string): Promise<string | null> {
+    const images = await this.#settings.engine.call('list the images', null, (docker) =>
+      docker.listImages({ digests: true }),
+    );
+    for (const { Id, RepoDigests } of images) {
+      const named = (RepoDigests ?? []).find((reference) => parsePinned(reference)?.digest === checksum);
+      if (named !== undefined) return named;
+      if (Id === checksum) return Id;
+    }
+    const id = await this.#settings.history.idOf(checksum);
+    return images.some(({ Id }) => Id === id) ? id : null;
+  }
+
+  async #fromBackups(artifact: WantedArtifact, { backupDirs, signal }: AcquireOptions): Promise<ArtifactHandle | null> {
+    const { engine, history } = this.#settings;
+    for (const dir of backupDirs) {
+      const backup = await readableBackup(dir);
+      if (backup?.imageChecksum !== artifact.checksum) continue;
+      await history.add(backup.container.Image, backup.imageChecksum);
+      try {
+        if (await loadImage(engine, { dir, backup }, signal)) return await this.find(artifact);
+      } catch (error) {
+        if (artifact.url === '' || signal.aborted) throw error; // otherwise the registry may still have it
+      }
+    }
+    return null;
+  }
+
+  /** Never forced. If a container uses the image, Docker refuses, and the image stays on the host and in the record. */
+  async #remove(reference: string): Promise<void> {
+    try {
+      await this.#settings.engine.call(`remove the image ${reference}`, null, (docker) =>
+        docker.getImage(reference).remove(),
+      );
+    } catch (error) {
+      if (hasStatus(error, 409)) return;
+      if (!hasStatus(error, 404)) throw error;
+    }
+    await this.#write((await this.#pulled()).filter((other) => other !== reference));
+  }
+
+  async #note(reference: string): Promise<void> {
+    const pulled = await this.#pulled();
+    if (!pulled.includes(reference)) await this.#write([...pulled, reference]);
+  }
+
+  async #write(pulled: readonly string[]): Promise<void> {
+    const { recordFile } = this.#settings;
+    await mkdir(dirname(recordFile), { recursive: true, mode: 0o700 });
+    await replaceFile(recordFile, `${JSON.stringify(pulled)}\n`);
+  }
+
+  async #pulled(): Promise<string[]> {
+    const text = await readTextIfThere(this.#settings.recordFile);
+    return text === null ? [] : (JSON.parse(text) as string[]);
+  }
+}
+
+function handleOf(artifact: WantedArtifact, location: string): ArtifactHandle {
+  return { artifact, location, installedChecksum: artifact.checksum };
+}
+
+/** A reference pinned to a digest other than the checksum would pull the wrong image. */
+function requireSameDigest({ url, checksum }: WantedArtifact): void {
+  const pinned = parsePinned(url);
+  if (pinned === null || pinned.digest === checksum) return;
+  throw new RuntimeError(
+    'checksum_mismatch',
+    `the image is named ${url}, but the expected digest is ${checksum}: correct the manifest so that they match`,
+  );
+}
+
+/** Image signatures cannot be verified here, so requiring one must fail. */
+function unsigned({ url }: WantedArtifact): RuntimeError {
+  return new RuntimeError(
+    'signature_unsupported',
+    `the policy requires a signature for ${url}, but this agent verifies signatures of files only: pin the image by its digest and do not require a signature`,
+  );
+}

@@ -1,0 +1,78 @@
+import { mkdir } from 'node:fs/promises';
+import { constants } from 'node:os';
+import { dirname } from 'node:path';
+import { replaceFile } from '../../../host/atomic-file.ts';
+import { readTextIfThere } from '../../../host/read-if-there.ts';
+import { type ContainerEvent, eventsOfRun } from '../api/container-events.ts';
+import type { ContainerView, DockerApi } from '../api/docker-api.ts';
+import { policyOf } from './restart-policy.ts';
+
+const { SIGINT, SIGQUIT, SIGKILL, SIGTERM } = constants.signals;
+/** `docker kill` with another signal, such as HUP for a reload, does not ask the node to stop. */
+const STOP_SIGNALS: readonly (number | null)[] = [SIGINT, SIGQUIT, SIGKILL, SIGTERM, null];
+const exitCodeOf = (signal: number): number => 128 + signal;
+
+/**
+ * Whether a stopped container exited by itself with an error. Docker's API does not say who stopped it, so this uses
+ * the events, and without them the restart policy and the exit code. Pure.
+ */
+export function hasCrashed(view: ContainerView, events: readonly ContainerEvent[]): boolean {
+  const { ExitCode, OOMKilled, Error: startError } = view.State;
+  if (ExitCode === 0) return false;
+  if (startError !== '') return true;
+  if (events.some(isStopRequest) || wouldRestart(view)) return false;
+  if (OOMKilled) return true;
+  if (ExitCode === exitCodeOf(SIGTERM) || ExitCode === exitCodeOf(SIGINT)) return false;
+  // A `docker stop` that timed out also gives this code. That can be ruled out only while Docker has the events.
+  if (ExitCode === exitCodeOf(SIGKILL)) return events.some(({ action }) => action === 'die');
+  return true;
+}
+
+function isStopRequest({ action, signal }: ContainerEvent): boolean {
+  return action === 'stop' || (action === 'kill' && STOP_SIGNALS.includes(signal));
+}
+
+/** Docker would have restarted it after a crash, so one that stays down was stopped. */
+function wouldRestart(view: ContainerView): boolean {
+  const { Name, MaximumRetryCount = 0 } = policyOf(view);
+  if (Name === 'on-failure') return MaximumRetryCount === 0 || view.RestartCount < MaximumRetryCount;
+  return Name === 'always' || Name === 'unless-stopped';
+}
+
+interface LastExit {
+  readonly run: string;
+  readonly crashed: boolean;
+}
+
+/** Classifies each exit once and stores the result in a file, because Docker soon discards the events. */
+export class ExitRecord {
+  readonly #engine: DockerApi;
+  readonly #path: string;
+
+  constructor(engine: DockerApi, path: string) {
+    this.#engine = engine;
+    this.#path = path;
+  }
+
+  /**
+   * Failing to read the events or to write the file does not fail the status. The next call tries again.
+   * @param view a container that is not running
+   */
+  async crashed(view: ContainerView): Promise<boolean> {
+    if (view.State.ExitCode === 0) return false;
+    if (view.State.Error !== '') return hasCrashed(view, []);
+    const run = `${view.Id} ${view.State.StartedAt}`;
+    const known = JSON.parse((await readTextIfThere(this.#path)) ?? 'null') as LastExit | null;
+    if (known?.run === run) return known.crashed;
+    const events = await eventsOfRun(this.#engine, view).catch(() => null);
+    const crashed = hasCrashed(view, events ?? []);
+    if (events === null) return crashed;
+    await this.#write({ run, crashed }).catch(() => undefined);
+    return crashed;
+  }
+
+  async #write(exit: LastExit): Promise<void> {
+    await mkdir(dirname(this.#path), { recursive: true, mode: 0o700 });
+    await replaceFile(this.#path, `${JSON.stringify(exit)}\n`);
+  }
+}

@@ -1,0 +1,271 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
+import { isAlive, isSameProcess, type ProcessIdentity, readProcess } from '../../../host/process-table.ts';
+import { RuntimeError, type RuntimeStatus, type StartOptions } from '../../contract/runtime-adapter.ts';
+import { errorLine } from '../../service/error-line.ts';
+import { eventsOfRun } from '../api/container-events.ts';
+import { containerLog } from '../api/container-log.ts';
+import type { ContainerView, DockerApi } from '../api/docker-api.ts';
+import { DockerError, hasStatus } from '../api/docker-error.ts';
+import type { ExitRecord } from './container-exit.ts';
+import type { ContainerHold } from './container-hold.ts';
+import { containerState, healthCheckOf } from './container-state.ts';
+import type { Instances } from './instances.ts';
+import { isNo, policyOf, setRestartPolicy } from './restart-policy.ts';
+import type { ServiceRecord, ServiceRecordFile } from './service-record.ts';
+import { clearStaleNeighbours } from './stale-neighbour.ts';
+import { startFailed, watchStart } from './start-watch.ts';
+import { stopOverrun } from './stop-overrun.ts';
+
+const POLL_MS = 50;
+const LOG_LINES = 200;
+
+interface StatusSample {
+  /** Null during a swap, when no container has the name. */
+  readonly view: ContainerView | null;
+  readonly record: ServiceRecord;
+  readonly main: ProcessIdentity | null;
+  readonly state: RuntimeStatus['state'];
+}
+
+/** Starts, stops, holds and watches the container with a given name. The adapter handles the images. */
+export class ContainerService {
+  readonly name: string;
+  readonly #engine: DockerApi;
+  readonly #instances: Instances;
+  readonly #record: ServiceRecordFile;
+  readonly #hold: ContainerHold;
+  readonly #exits: ExitRecord;
+  /** Our pending stop request, until the container exits. */
+  #stopping: Promise<void> | null = null;
+
+  constructor(parts: {
+    readonly name: string;
+    readonly engine: DockerApi;
+    readonly instances: Instances;
+    readonly record: ServiceRecordFile;
+    readonly hold: ContainerHold;
+    readonly exits: ExitRecord;
+  }) {
+    this.name = parts.name;
+    this.#engine = parts.engine;
+    this.#instances = parts.instances;
+    this.#record = parts.record;
+    this.#hold = parts.hold;
+    this.#exits = parts.exits;
+  }
+
+  /** @param checksumOf returns the digest of a container's image */
+  async status(checksumOf: (view: ContainerView) => Promise<string | null>): Promise<RuntimeStatus> {
+    const { view, record, main, state } = await this.#look();
+    const installedChecksum = view === null ? null : await checksumOf(view);
+    const alive = view !== null && (state === 'running' || state === 'stopping');
+    const held = isHeld(record, view);
+    const exited = view !== null && state === 'stopped' && !held && !wasAsked(view, record);
+    const crashed = exited && (await this.#exits.crashed(view));
+    const healthCheck = alive ? healthCheckOf(view) : undefined;
+    return {
+      state,
+      wantedRunning: state === 'running' || state === 'waiting_restart' || crashed,
+      crashed,
+      otherInstances: await this.#instances.duplicates(view),
+      ...(healthCheck !== undefined && { healthCheck }),
+      held,
+      mainPid: alive ? view.State.Pid : null,
+      mainPidStartedAt: alive ? (main?.startedAt ?? null) : null,
+      restarts: view?.RestartCount ?? 0,
+      runningChecksum: alive ? installedChecksum : null,
+      installedChecksum,
+    };
+  }
+
+  /** Also holds a container that was removed, as by `compose down`, because a rollback recreates it. */
+  async hold(): Promise<void> {
+    const [view, record] = await Promise.all([this.#engine.container(this.name), this.#record.read()]);
+    await this.#hold.take(view, await this.#with(record, await mainOf(view)));
+  }
+
+  async release(): Promise<void> {
+    await this.#hold.release((await this.#look()).view);
+  }
+
+  /** Stops a container that somebody started, or that Compose created, while the node is held. */
+  async stopIfStarted(signal: AbortSignal): Promise<void> {
+    if ((await this.#record.read()).heldPolicy === null || (await this.#look()).state === 'stopped') return;
+    await this.hold();
+    await this.stop(signal);
+  }
+
+  async start(options: StartOptions): Promise<void> {
+    const found = await this.#look();
+    const runs = found.state === 'running' || found.state === 'waiting_restart';
+    if (runs) await this.release();
+    else await this.#launch(found, options.signal);
+    const saidLast = async () => errorLine(await this.logTail(LOG_LINES));
+    const restartsBefore = runs ? (found.view?.RestartCount ?? 0) : 0;
+    await watchStart(this.name, () => this.#require(), { ...options, restartsBefore }, saidLast);
+  }
+
+  async stop(signal: AbortSignal): Promise<void> {
+    // Repeat if someone restarts it meanwhile.
+    for (let look = await this.#look(); look.view !== null && look.state !== 'stopped'; look = await this.#look()) {
+      const { view, main, record } = look;
+      // Recorded before the request, so that a restarted agent does not mistake a stopping container for a running one.
+      await this.#record.change({ askedToStop: runOf(view), processes: await this.#with(record, main) });
+      this.#ask(view);
+      try {
+        await endedOrAborted(this.#stopping ?? Promise.resolve(), signal);
+        await this.#untilGone(signal);
+      } catch (error) {
+        if (!signal.aborted) throw error;
+        await this.#hold.suspend(view);
+        throw stopOverrun(view, error);
+      }
+    }
+  }
+
+  /** Also returns when the container was restarted, since the run that was asked to stop has then exited. */
+  async waitUntilGone(signal: AbortSignal): Promise<void> {
+    const { view, state } = await this.#look();
+    // The agent may have died between recording the stop and requesting it.
+    if (view !== null && state === 'stopping' && this.#stopping === null && !(await this.#wasReported(view)))
+      this.#ask(view);
+    await this.#untilGone(signal);
+    const after = await this.#look();
+    if (after.record.heldPolicy !== null && !isHeld(after.record, after.view)) await this.hold();
+  }
+
+  async logTail(maxLines: number): Promise<string[]> {
+    const { view, record } = await this.#look();
+    if (view === null) return [];
+    const tty = view.Config.Tty === true;
+    return containerLog(this.#engine, { id: view.Id, tty }, maxLines, record.startedAtMs);
+  }
+
+  async #launch(found: StatusSample, signal: AbortSignal): Promise<void> {
+    await this.#requireFence(found);
+    const view = found.view ?? (await this.#require());
+    await setRestartPolicy(this.#engine, view, await this.#hold.operatorsPolicy(view));
+    await this.#record.change({
+      heldPolicy: null,
+      owedPolicy: null,
+      processes: [],
+      askedToStop: null,
+      startedAtMs: Date.now(),
+    });
+    try {
+      await this.#engine.call(`start ${this.name}`, signal, (docker, options) =>
+        docker.getContainer(view.Id).start({ ...options }),
+      );
+    } catch (error) {
+      if (signal.aborted) throw startFailed(this.name, 'it was not running within the start timeout');
+      if (error instanceof DockerError && error.status !== null) throw startFailed(this.name, error.message);
+      throw error;
+    }
+    await clearStaleNeighbours(this.#engine, await this.#require());
+  }
+
+  /** Refuses to start while another instance runs or may restart: two instances of a validator would double-sign. */
+  async #requireFence({ state, record, view }: StatusSample): Promise<void> {
+    const left = await this.#living(record);
+    if (state === 'stopping' || left.length > 0) {
+      const pids = left.map(({ pid }) => pid).join(', ');
+      throw fenceViolated(this.name, `an earlier instance is still running (pid ${pids || view?.State.Pid})`);
+    }
+    const [duplicate] = await this.#instances.duplicates(view);
+    if (duplicate !== undefined) throw fenceViolated(this.name, `the container ${duplicate} is still running`);
+  }
+
+  /** Requests a stop with no timeout, so that Docker never kills. The request outlives the agent's stop timeout. */
+  #ask({ Id }: ContainerView): void {
+    const asked = this.#engine
+      .call(`stop ${this.name}`, null, (docker) => docker.getContainer(Id).stop({ t: -1 }), null)
+      .catch((error) => {
+        if (!hasStatus(error, 304) && !hasStatus(error, 404)) throw error; // it had exited, or was removed
+      })
+      .finally(() => {
+        this.#stopping = null;
+      });
+    asked.catch(() => undefined); // after a stop timeout nothing awaits it
+    this.#stopping = asked;
+  }
+
+  /** Whether Docker has sent the container its stop signal since it last started. */
+  async #wasReported(view: ContainerView): Promise<boolean> {
+    return (await eventsOfRun(this.#engine, view)).some(({ action }) => action === 'kill');
+  }
+
+  async #untilGone(signal: AbortSignal): Promise<void> {
+    for (;;) {
+      const { state, record } = await this.#look();
+      if (state !== 'stopping' && (await this.#living(record)).length === 0) return;
+      signal.throwIfAborted();
+      await sleep(POLL_MS);
+    }
+  }
+
+  async #living({ processes }: ServiceRecord): Promise<ProcessIdentity[]> {
+    const alive = await Promise.all(processes.map(isAlive));
+    return processes.filter((_, index) => alive[index]);
+  }
+
+  async #with(record: ServiceRecord, main: ProcessIdentity | null): Promise<ProcessIdentity[]> {
+    const known = await this.#living(record);
+    return main === null || known.some((other) => isSameProcess(main, other)) ? known : [...known, main];
+  }
+
+  async #require(): Promise<ContainerView> {
+    const { view } = await this.#look();
+    if (view === null) throw this.#notThere();
+    return view;
+  }
+
+  async #look(): Promise<StatusSample> {
+    const [view, record] = await Promise.all([this.#engine.container(this.name), this.#record.read()]);
+    if (view === null) {
+      if (record.heldPolicy === null) throw this.#notThere();
+      return { view, record, main: null, state: 'stopped' };
+    }
+    return { view, record, main: await mainOf(view), state: containerState(view, wasAsked(view, record)) };
+  }
+
+  #notThere(): RuntimeError {
+    return new RuntimeError(
+      'container_not_found',
+      `there is no container ${this.name} at ${this.#engine.socketPath}: create it, or correct runtime.container of the agent's configuration`,
+    );
+  }
+}
+
+/** The record alone is not enough: after a crash during `take`, the restart policy may still be active. */
+function isHeld(record: ServiceRecord, view: ContainerView | null): boolean {
+  return record.heldPolicy !== null && (view === null || isNo(policyOf(view)));
+}
+
+function runOf({ Id, State }: ContainerView): ServiceRecord['askedToStop'] {
+  return { containerId: Id, startedAt: State.StartedAt };
+}
+
+function wasAsked(view: ContainerView, { askedToStop }: ServiceRecord): boolean {
+  return isDeepStrictEqual(runOf(view), askedToStop);
+}
+
+async function mainOf(view: ContainerView | null): Promise<ProcessIdentity | null> {
+  return view !== null && view.State.Pid > 0 ? readProcess(view.State.Pid) : null;
+}
+
+function fenceViolated(name: string, why: string): RuntimeError {
+  return new RuntimeError(
+    'fence_violated',
+    `${name} was not started: ${why}; wait until it has exited, or stop it manually`,
+  );
+}
+
+/** Settles like `work`, or rejects when the signal aborts first. The work then continues. */
+function endedOrAborted(work: Promise<void>, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve, reject) => {
+    work.then(resolve, reject);
+    if (signal.aborted) reject(signal.reason);
+    signal.addEventListener('abort', () => reject(signal.reason), { once: true });
+  });
+}

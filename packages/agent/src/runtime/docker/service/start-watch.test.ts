@@ -1,0 +1,35 @@
+import { describe, expect, it } from 'vitest';
+import { StartEvaluator } from './start-watch.ts';
+
+const RUNNING = {
+  Status: 'running',
+  Running: true,
+  Paused: false,
+  Restarting: false,
+  OOMKilled: false,
+  Dead: false,
+  Pid: 4711,
+  ExitCode: 0,
+  Error: '',
+  StartedAt: '2026-01-01T00:00:00Z',
+  FinishedAt: '0001-01-01T00:00:00Z',
+};
+
+describe('the start of a container', () => {
+  it('fails with the exit code while Docker is about to restart it', () => {
+    const look = { State: { ...RUNNING, Restarting: true, ExitCode: 2 }, RestartCount: 0 };
+    const cause = 'it exited with code 2, and Docker restarted it';
+    expect(new StartEvaluator(1000).evaluate(look, 0)).toEqual({ kind: 'failed', cause });
+  });
+
+  it('fails without a code once it runs again, because Docker then shows 0', () => {
+    const verdict = new StartEvaluator(1000).evaluate({ State: RUNNING, RestartCount: 1 }, 0);
+    expect(verdict).toEqual({ kind: 'failed', cause: 'it exited, and Docker restarted it' });
+  });
+
+  it('is stable once it has run since the same moment for long enough', () => {
+    const evaluate = new StartEvaluator(1000);
+    expect(evaluate.evaluate({ State: RUNNING, RestartCount: 0 }, 0)).toEqual({ kind: 'wait' });
+    expect(evaluate.evaluate({ State: RUNNING, RestartCount: 0 }, 1000)).toEqual({ kind: 'stable' });
+  });
+});

@@ -1,0 +1,80 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RuntimeError, type StartOptions } from '../../contract/runtime-adapter.ts';
+import type { ContainerView } from '../api/docker-api.ts';
+import { describeEnd } from './container-state.ts';
+
+const POLL_MS = 200;
+
+/** The verdict from the polls so far. */
+export type StartVerdict =
+  | { readonly kind: 'stable' }
+  | { readonly kind: 'wait' }
+  | { readonly kind: 'failed'; readonly cause: string };
+
+type StatusSample = Pick<ContainerView, 'State' | 'RestartCount'>;
+
+/**
+ * Evaluates a start from a series of polls, because a successful `docker start` proves nothing. A container is up when
+ * it has run for the stable time without a restart. Times are milliseconds of any clock.
+ */
+export class StartEvaluator {
+  readonly #stableMs: number;
+  readonly #toleratedRestarts: number;
+  /** The restart count of a container that was already running, else 0: Docker resets it at each start. */
+  readonly #restartsBefore: number;
+  #startedAt: string | undefined;
+  #sinceMs = 0;
+
+  constructor(stableMs: number, toleratedRestarts = 0, restartsBefore = 0) {
+    this.#stableMs = stableMs;
+    this.#toleratedRestarts = toleratedRestarts;
+    this.#restartsBefore = restartsBefore;
+  }
+
+  evaluate({ State, RestartCount }: StatusSample, nowMs: number): StartVerdict {
+    const restarts = RestartCount - this.#restartsBefore + Number(State.Restarting);
+    if (restarts > this.#toleratedRestarts) {
+      // Once it runs again, Docker shows exit code 0, whatever the last run exited with.
+      const ended = State.Running && !State.Restarting ? 'it exited' : describeEnd(State);
+      return { kind: 'failed', cause: `${ended}, and ${this.#restarted(restarts)}` };
+    }
+    if (State.Restarting) return { kind: 'wait' };
+    if (!State.Running) return { kind: 'failed', cause: describeEnd(State) };
+    if (this.#startedAt !== State.StartedAt) {
+      this.#startedAt = State.StartedAt;
+      this.#sinceMs = nowMs;
+    }
+    return nowMs - this.#sinceMs >= this.#stableMs ? { kind: 'stable' } : { kind: 'wait' };
+  }
+
+  #restarted(restarts: number): string {
+    if (this.#toleratedRestarts === 0) return 'Docker restarted it';
+    return `Docker restarted it ${restarts} times (the limit is ${this.#toleratedRestarts})`;
+  }
+}
+
+/**
+ * Polls until the start is stable.
+ * @param errorLine returns the log line that best explains why the node exited
+ * @throws RuntimeError `start_failed` with the cause, also when the signal aborts first
+ */
+export async function watchStart(
+  service: string,
+  look: () => Promise<StatusSample>,
+  { stableMs, toleratedRestarts, signal, restartsBefore }: StartOptions & { readonly restartsBefore: number },
+  errorLine: () => Promise<string | undefined>,
+): Promise<void> {
+  const evaluate = new StartEvaluator(stableMs, toleratedRestarts, restartsBefore);
+  for (;;) {
+    const verdict = evaluate.evaluate(await look(), performance.now());
+    if (verdict.kind === 'stable') return;
+    if (verdict.kind === 'failed') throw startFailed(service, verdict.cause, await errorLine());
+    if (signal.aborted) throw startFailed(service, 'it did not become stable within the start timeout');
+    await sleep(Math.min(POLL_MS, stableMs || POLL_MS));
+  }
+}
+
+export function startFailed(service: string, cause: string, said?: string): RuntimeError {
+  const words = said === undefined ? '' : `; its output: ${said}`;
+  return new RuntimeError('start_failed', `${service} did not stay up: ${cause}${words}`);
+}

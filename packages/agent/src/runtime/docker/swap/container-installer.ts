@@ -1,0 +1,77 @@
+import type { DockerApi } from '../api/docker-api.ts';
+import { type KeptBackup, readableBackup } from '../backup/container-backup.ts';
+import { hasLostNetwork } from '../backup/saved-networks.ts';
+import type { ImageHistory } from '../images/image-history.ts';
+import type { ContainerService } from '../service/container-service.ts';
+import { isNo, policyOf } from '../service/restart-policy.ts';
+import type { ServiceRecordFile } from '../service/service-record.ts';
+import type { ContainerSwap } from './container-swap.ts';
+
+/** Timeout for adapter calls that take no signal. The timeout of their action expires sooner. */
+const UNSIGNALLED_MS = 600_000;
+
+export interface InstallerParts {
+  readonly engine: DockerApi;
+  readonly record: ServiceRecordFile;
+  readonly service: ContainerService;
+  readonly swap: ContainerSwap;
+  readonly history: ImageHistory;
+}
+
+/** Installs and restores the held container, whatever Docker or Compose commands run between the stop and the start. */
+export class ContainerInstaller {
+  readonly #parts: InstallerParts;
+
+  constructor(parts: InstallerParts) {
+    this.#parts = parts;
+  }
+
+  /** From now on the container can be created again from this backup. */
+  async noteBackup({ dir, backup }: KeptBackup): Promise<void> {
+    await this.#parts.history.add(backup.container.Image, backup.imageChecksum);
+    await this.#parts.record.change({ source: { backupDir: dir, image: null } });
+  }
+
+  /** The new container is created without a restart policy. The record holds the one to apply later. */
+  async install(kept: KeptBackup, image: string, signal: AbortSignal): Promise<void> {
+    const { record, service, swap } = this.#parts;
+    await service.stopIfStarted(signal);
+    const { heldPolicy } = await record.read();
+    await record.change({
+      heldPolicy: heldPolicy ?? policyOf(kept.backup.container),
+      source: { backupDir: kept.dir, image },
+    });
+    await swap.install(kept, image, signal);
+  }
+
+  async restore(kept: KeptBackup, signal: AbortSignal): Promise<void> {
+    const { record, service, swap } = this.#parts;
+    await this.noteBackup(kept);
+    await swap.restore(kept, signal, async () => {
+      await service.hold();
+      await service.stop(signal);
+      await record.change({ heldPolicy: policyOf(kept.backup.container) });
+    });
+  }
+
+  /** Called after a config change, because a container that someone started during the hold read the old file. */
+  stopIfStartedEarly(): Promise<void> {
+    return this.#parts.service.stopIfStarted(AbortSignal.timeout(UNSIGNALLED_MS));
+  }
+
+  /** A held container is stopped, so `prune` and `compose down` remove it, or its network. */
+  async recreateIfRemoved(signal: AbortSignal = AbortSignal.timeout(UNSIGNALLED_MS)): Promise<void> {
+    const { engine, record, service, swap } = this.#parts;
+    const { heldPolicy, source } = await record.read();
+    if (heldPolicy === null || source === undefined) return;
+    const view = await engine.container(service.name);
+    if (view !== null && (view.State.Running || !(await hasLostNetwork(engine, view)))) return;
+    const backup = await readableBackup(source.backupDir);
+    if (backup === null) return;
+    const kept = { dir: source.backupDir, backup };
+    if (view !== null) await swap.discard(view, kept);
+    // A hold taken after the container was removed could not record its policy.
+    if (isNo(heldPolicy)) await record.change({ heldPolicy: policyOf(backup.container) });
+    await (source.image === null ? this.restore(kept, signal) : swap.install(kept, source.image, signal));
+  }
+}

@@ -1,0 +1,42 @@
+import { open, stat } from 'node:fs/promises';
+import { applyAttributes, attributesOf } from '../../host/atomic-file.ts';
+import { copyAttributes, extendedAttributesOf, refuseSeals } from '../../host/extended-attributes.ts';
+import { requireSameAttributes } from '../backup/file-backup.ts';
+
+/**
+ * Copies the installed binary's attributes to a downloaded one. This happens before the stop, when a failure is
+ * harmless. The swap repeats it only if either file has changed, so it adds no downtime.
+ */
+export class ArtifactAttributes {
+  #given: string | null = null;
+
+  /**
+   * Durable when it resolves. If nothing is installed, the file gets mode 0755 and the agent's user.
+   * @throws HostError `attributes_unsupported` when something can't be carried over
+   */
+  async give(installed: string, acquired: string): Promise<void> {
+    if (this.#given !== null && this.#given === (await look(installed, acquired))) return;
+    const file = await open(acquired, 'r');
+    try {
+      if ((await attributesOf(installed)) === null) {
+        await applyAttributes(file, { mode: 0o755, uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 });
+      } else {
+        const extended = await extendedAttributesOf(installed);
+        refuseSeals(installed, extended);
+        await copyAttributes(installed, acquired);
+        await requireSameAttributes(installed, acquired, extended);
+      }
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    this.#given = await look(installed, acquired);
+  }
+}
+
+/** A fingerprint of both files that changes with their content or attributes; null if nothing is installed. */
+async function look(installed: string, acquired: string): Promise<string | null> {
+  if ((await attributesOf(installed)) === null) return null;
+  const looks = await Promise.all([installed, acquired].map((path) => stat(path, { bigint: true })));
+  return looks.map(({ dev, ino, ctimeNs }) => `${dev}:${ino}:${ctimeNs}`).join(' ');
+}

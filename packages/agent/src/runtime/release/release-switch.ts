@@ -1,0 +1,181 @@
+import { lchown, lstat, lutimes, mkdir, open, readlink, rename, rm, rmdir, symlink } from 'node:fs/promises';
+import { dirname, join, relative } from 'node:path';
+import { errnoOf } from '../../errors/agent-error.ts';
+import {
+  applyAttributes,
+  attributesOf,
+  removeDurably,
+  renameDurably,
+  replaceFile,
+  syncFolder,
+  tempBeside,
+} from '../../host/atomic-file.ts';
+import { HostError } from '../../host/host-error.ts';
+import { readTextIfThere } from '../../host/read-if-there.ts';
+import { BACKUP_FILE_MODE } from '../backup/backup-manifest.ts';
+import { readPlanRecord, writePlanRecord } from '../cosmovisor/plan-record.ts';
+import type { ReleasePath } from './release-path.ts';
+
+/** The `release.json` of a backup. It is written before the first change, so that an undo knows what to remove. */
+export interface ReleaseRecord {
+  readonly format: 1;
+  readonly link: LinkAsFound;
+  /** The binary's new path; null if it already existed. */
+  readonly binary: string | null;
+  /** The directories that did not exist before, outermost first. */
+  readonly folders: readonly string[];
+  /** Under Cosmovisor: the `upgrade-info.json` that an undo leaves in each directory; null removes it. */
+  readonly plans?: readonly { readonly directory: string; readonly text: string | null }[];
+}
+
+interface LinkAsFound {
+  readonly path: string;
+  readonly text: string;
+  readonly uid: number;
+  readonly gid: number;
+  readonly mtimeMs: number;
+}
+
+const NAME = 'release.json';
+
+/**
+ * Moves a downloaded binary to its release path, then points the symlink there. Each step is a rename, and it is safe
+ * to repeat at any point.
+ * @param acquired the binary's current path: the download, or the release path itself
+ * @param plan under Cosmovisor, the `upgrade-info.json` that the release needs before the symlink points to it
+ */
+export async function switchRelease(
+  place: ReleasePath,
+  acquired: string,
+  backupDir: string,
+  plan: string | null = null,
+): Promise<void> {
+  const record = (await readRecord(backupDir)) ?? (await writeRecord(place, backupDir, plan !== null));
+  await installRelease(place, record, acquired);
+  if (plan !== null) await writePlanRecord(place.newRoot, plan);
+  const { path, uid, gid } = record.link;
+  await pointLink({ path, text: place.linkText, uid, gid, mtimeMs: Date.now() });
+}
+
+/** Moves a downloaded binary to its release path without changing the symlink. */
+export async function installRelease(place: ReleasePath, { folders }: ReleaseRecord, acquired: string): Promise<void> {
+  for (const folder of folders) await makeFolderLike(folder, place);
+  if (acquired === place.binary) return;
+  await renameDurably(acquired, place.binary);
+  await syncFolder(dirname(acquired));
+}
+
+/** Restores the symlink and removes what the switch created. Does nothing if there was no switch. */
+export async function undoRelease(backupDir: string): Promise<void> {
+  const record = await readRecord(backupDir);
+  if (record === null) return;
+  for (const { directory, text } of record.plans ?? []) await writePlanRecord(directory, text);
+  await rm(tempBeside(record.link.path), { force: true });
+  if ((await textOf(record.link.path)) !== record.link.text) await pointLink(record.link);
+  const { binary, folders } = record;
+  if (binary !== null && (await attributesOf(binary)) !== null) await removeDurably(binary);
+  for (const folder of folders.toReversed()) await removeIfEmpty(folder);
+}
+
+async function writeRecord(place: ReleasePath, backupDir: string, writesPlan: boolean): Promise<ReleaseRecord> {
+  const { newRoot: directory } = place;
+  const plans = writesPlan && [{ directory, text: (await readPlanRecord(directory))?.text ?? null }];
+  const record = { ...(await surveyRelease(place)), ...(plans && { plans }) };
+  await keepReleaseRecord(backupDir, record);
+  return record;
+}
+
+/** The current symlink, and what a switch to this release would create. */
+export async function surveyRelease(place: ReleasePath): Promise<ReleaseRecord> {
+  const { uid, gid, mtimeMs } = await lstat(place.link);
+  const link = { path: place.link, text: await readlink(place.link), uid, gid, mtimeMs };
+  const binary = (await attributesOf(place.binary)) === null ? place.binary : null;
+  const folders: string[] = [];
+  for (let at = dirname(place.binary); at !== place.folder && (await attributesOf(at)) === null; at = dirname(at)) {
+    folders.unshift(at);
+  }
+  return { format: 1, link, binary, folders };
+}
+
+/** Writes the record that `undoRelease` uses. */
+export async function keepReleaseRecord(backupDir: string, record: ReleaseRecord): Promise<void> {
+  const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
+  await replaceFile(join(backupDir, NAME), `${JSON.stringify(record, null, 2)}\n`, {
+    mode: BACKUP_FILE_MODE,
+    ...owner,
+  });
+}
+
+async function readRecord(backupDir: string): Promise<ReleaseRecord | null> {
+  const path = join(backupDir, NAME);
+  const text = await readTextIfThere(path);
+  if (text === null) return null;
+  try {
+    const record = JSON.parse(text) as ReleaseRecord;
+    if (record.format === 1 && Array.isArray(record.folders)) return record;
+  } catch (error) {
+    throw unreadable(path, error);
+  }
+  throw unreadable(path);
+}
+
+/** Creates a directory with the owner and mode of its counterpart in the current release. */
+async function makeFolderLike(folder: string, { oldRoot, newRoot, inside }: ReleasePath): Promise<void> {
+  try {
+    await mkdir(folder, { mode: 0o700 });
+  } catch (error) {
+    if (errnoOf(error) !== 'EEXIST') throw error;
+  }
+  const like = inside === '' ? dirname(oldRoot) : join(oldRoot, relative(newRoot, folder));
+  const attributes = await attributesOf(like);
+  const handle = await open(folder, 'r');
+  try {
+    if (attributes !== null) {
+      const { mode, uid, gid } = attributes;
+      await applyAttributes(handle, { mode, uid, gid });
+    }
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
+  await syncFolder(dirname(folder));
+}
+
+/** A symlink can't be edited, so a new one is created next to it and renamed over it. */
+export async function pointLink({ path, text, uid, gid, mtimeMs }: LinkAsFound): Promise<void> {
+  const temp = tempBeside(path);
+  await rm(temp, { force: true });
+  await symlink(text, temp);
+  const made = await lstat(temp);
+  if (made.uid !== uid || made.gid !== gid) await lchown(temp, uid, gid);
+  await lutimes(temp, mtimeMs / 1000, mtimeMs / 1000);
+  await rename(temp, path);
+  await syncFolder(dirname(path));
+  if ((await textOf(path)) === text) return;
+  throw new HostError('link_not_replaced', `${path} was pointed to ${text} but reads back differently: check the disk`);
+}
+
+async function textOf(path: string): Promise<string | null> {
+  try {
+    return await readlink(path);
+  } catch (error) {
+    if (errnoOf(error) === 'ENOENT' || errnoOf(error) === 'EINVAL') return null;
+    throw error;
+  }
+}
+
+/** Keeps a directory that someone has added files to. */
+export async function removeIfEmpty(folder: string): Promise<void> {
+  try {
+    await rmdir(folder);
+  } catch (error) {
+    if (errnoOf(error) === 'ENOENT' || errnoOf(error) === 'ENOTEMPTY') return;
+    throw error;
+  }
+  await syncFolder(dirname(folder));
+}
+
+function unreadable(path: string, cause?: unknown): HostError {
+  const sentence = `${path} can't be parsed, so the symlink was not changed: restore it manually`;
+  return new HostError('backup_corrupt', sentence, cause === undefined ? undefined : { cause });
+}

@@ -1,0 +1,82 @@
+import { readdir, readFile, readlink } from 'node:fs/promises';
+import { basename } from 'node:path';
+import { errnoOf } from '../../errors/agent-error.ts';
+import { followLinks } from '../../host/atomic-file.ts';
+import { executableOf, type ProcessIdentity, readProcess } from '../../host/process-table.ts';
+import { RuntimeError } from '../contract/runtime-adapter.ts';
+
+/** Backups are inside the data directory, but a process that writes there is not a node. */
+const NOT_THE_NODES = '/.upgrade-backup/';
+/** Access mode of open(2) in `flags:` of /proc/<pid>/fdinfo, octal: O_RDONLY. */
+const READ_ONLY = 0;
+
+export interface NodeFiles {
+  /** As configured; may be a link. */
+  readonly installPath: string;
+  readonly dataDir: string;
+}
+
+/**
+ * Finds instances of a node that run outside its service, such as a manually started binary or a `.bak` copy. To avoid
+ * refusing a start by mistake, a process must meet two conditions: it runs the installed binary or one named after it
+ * (`node.bak`, `node-v1`), and it has a file in the data directory open for writing. This excludes a query with the
+ * same binary, a backup tool, and a second node with its own data.
+ * @param own processes that belong to the service
+ */
+export async function instancesOutside(files: NodeFiles, own: readonly ProcessIdentity[]): Promise<ProcessIdentity[]> {
+  const names = [basename(files.installPath), basename(await followLinks(files.installPath))];
+  const folder = `${await followLinks(files.dataDir)}/`;
+  const isInstance = async (pid: number) => (await runsOneOf(pid, names)) && (await writesIn(pid, folder));
+  const known = new Set([process.pid, ...own.map(({ pid }) => pid)]);
+  const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name)).map(Number);
+  const found = await Promise.all(
+    pids.filter((pid) => !known.has(pid)).map(async (pid) => ((await isInstance(pid)) ? readProcess(pid) : null)),
+  );
+  return found.flatMap((entry) => (entry && !entry.zombie ? [{ pid: entry.pid, startedAt: entry.startedAt }] : []));
+}
+
+/** @throws RuntimeError `fence_violated` that names the processes */
+export async function requireNoInstanceOutside(
+  service: string,
+  files: NodeFiles,
+  own: readonly ProcessIdentity[],
+): Promise<void> {
+  const outside = await instancesOutside(files, own);
+  if (outside.length === 0) return;
+  const pids = outside.map(({ pid }) => pid).join(', ');
+  throw new RuntimeError(
+    'fence_violated',
+    `another instance of ${service} runs outside the service (pid ${pids}) and writes in ${files.dataDir}, which risks double signing: stop it, then try again`,
+  );
+}
+
+async function runsOneOf(pid: number, programs: readonly string[]): Promise<boolean> {
+  const executable = await executableOf(pid).catch(unlessForeign);
+  return executable !== null && programs.some((program) => isNamedAfter(basename(executable), program));
+}
+
+/** Whether a file name is the binary's, or a variant such as `node.bak` or `node-v1`. */
+export function isNamedAfter(name: string, program: string): boolean {
+  return name === program || (name.startsWith(program) && /^[.\-_]/.test(name.slice(program.length)));
+}
+
+/** Whether the process has a file under the directory open for writing. `folder` must end in a slash. */
+export async function writesIn(pid: number, folder: string): Promise<boolean> {
+  const fds = (await readdir(`/proc/${pid}/fd`).catch(unlessForeign)) ?? [];
+  const written = await Promise.all(fds.map((fd) => isWritten(pid, fd, folder)));
+  return written.includes(true);
+}
+
+async function isWritten(pid: number, fd: string, folder: string): Promise<boolean> {
+  const path = await readlink(`/proc/${pid}/fd/${fd}`).catch(unlessForeign);
+  if (!path?.startsWith(folder) || path.includes(NOT_THE_NODES)) return false;
+  const info = (await readFile(`/proc/${pid}/fdinfo/${fd}`, 'utf8').catch(unlessForeign)) ?? '';
+  const flags = Number.parseInt(/^flags:\s*(\d+)/m.exec(info)?.[1] ?? '0', 8);
+  return (flags & 3) !== READ_ONLY;
+}
+
+/** The process exited between two reads, or belongs to a user whose processes the agent cannot inspect. */
+function unlessForeign(error: unknown): null {
+  if (['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes(errnoOf(error) ?? '')) return null;
+  throw error;
+}

@@ -1,0 +1,24 @@
+/** Words that signal a fatal error. A Go panic is followed by a long stack trace. */
+const GIVING_UP = /\b(panic|fatal|error|failed|cannot|refus\w+)\b/i;
+const PANIC = /^panic:|^fatal error:/i;
+const LONGEST = 500;
+
+/**
+ * The line that best explains why a process exited: the last panic, else the last error, else the last line. Undefined
+ * if there is no output.
+ */
+export function errorLine(lines: readonly string[]): string | undefined {
+  const panic = lines.findLast((line) => PANIC.test(line));
+  return (panic ?? lines.findLast((line) => GIVING_UP.test(line)) ?? lines.at(-1))?.slice(0, LONGEST);
+}
+
+/**
+ * The log lines that explain why a process exited: the last ones, or those starting at a panic that a long stack trace
+ * has pushed further up.
+ */
+export function errorLines(lines: readonly string[], most: number): string[] {
+  const panic = lines.findLastIndex((line) => PANIC.test(line));
+  const last = lines.length - most;
+  const first = Math.max(0, panic === -1 ? last : Math.min(panic, last));
+  return lines.slice(first, first + most);
+}

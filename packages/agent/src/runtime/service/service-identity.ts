@@ -1,0 +1,42 @@
+import { readFile, stat } from 'node:fs/promises';
+import { errnoOf } from '../../errors/agent-error.ts';
+
+/** The user that a service runs as, read from its main process. The same for every runtime. */
+export interface ServiceIdentity {
+  readonly uid: number;
+  readonly gid: number;
+  readonly groups: readonly number[];
+  /** The dynamic loader's variables, which a new binary of the service also needs. */
+  readonly loaderEnv: Readonly<Record<string, string>>;
+  /** The service is not running, so the user was taken from the binary's owner. */
+  readonly guessed: boolean;
+}
+
+const LOADER_VARIABLES = ['LD_LIBRARY_PATH', 'LD_PRELOAD'];
+
+/** The binary's owner, the best guess for the service's user while it is stopped. */
+export async function ownerOf(path: string): Promise<ServiceIdentity> {
+  const { uid, gid } = await stat(path);
+  return { uid, gid, groups: [], loaderEnv: {}, guessed: true };
+}
+
+/** Null if the process has exited or cannot be inspected. */
+export async function identityOfProcess(pid: number): Promise<ServiceIdentity | null> {
+  try {
+    const status = await readFile(`/proc/${pid}/status`, 'utf8');
+    const environ = await readFile(`/proc/${pid}/environ`, 'utf8');
+    const numbers = (name: string) =>
+      (new RegExp(`^${name}:\\s*(.*)$`, 'm').exec(status)?.[1] ?? '').split(/\s+/).filter(Boolean).map(Number);
+    const pairs = environ
+      .split('\0')
+      .map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]);
+    const [, uid] = numbers('Uid'); // real, effective, saved, file system
+    const [, gid] = numbers('Gid');
+    if (uid === undefined || gid === undefined) return null;
+    const loaderEnv = Object.fromEntries(pairs.filter(([name = '']) => LOADER_VARIABLES.includes(name)));
+    return { uid, gid, groups: numbers('Groups'), loaderEnv, guessed: false };
+  } catch (error) {
+    if (['ENOENT', 'ESRCH', 'EACCES'].includes(errnoOf(error) ?? '')) return null;
+    throw error;
+  }
+}

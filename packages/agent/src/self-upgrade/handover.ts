@@ -1,0 +1,105 @@
+import { randomUUID } from 'node:crypto';
+import { mkdir, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { fromJson, type JsonValue, toJson } from '@bufbuild/protobuf';
+import {
+  type Command,
+  type CommandResult,
+  CommandResultSchema,
+  CommandSchema,
+} from '@hoodcloud/contracts/wire/agent-v1';
+import { replaceFile, syncFolder } from '../host/atomic-file.ts';
+import { readTextIfThere } from '../host/read-if-there.ts';
+import { selfUpgradeFolder } from './own-component.ts';
+
+/** A command to upgrade the agent itself, as it is passed to the upgrade process. */
+export interface Handover {
+  readonly command: Command;
+  /** Host's clock, milliseconds since the epoch. */
+  readonly deadlineAtMs: number;
+  /** The installation that received the command. Any other installation ignores it. */
+  readonly installId: string;
+}
+
+/** Stores the request and result of an agent upgrade on disk, because the writer may exit before they are read. */
+export class Handovers {
+  readonly #stateDir: string;
+  readonly #folder: string;
+
+  constructor(stateDir: string) {
+    this.#stateDir = stateDir;
+    this.#folder = selfUpgradeFolder(stateDir);
+  }
+
+  /** A copy of the agent that received the request. It performs the upgrade, whatever happens to the installed one. */
+  get program(): string {
+    return join(this.#folder, 'hoodcloud-agent');
+  }
+
+  /** Creates the directory for the request's files. */
+  async create(): Promise<void> {
+    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
+    await syncFolder(this.#stateDir);
+  }
+
+  /** Null if there is none. An unreadable file is quarantined, and the attempt records show what it started. */
+  async order(): Promise<Handover | null> {
+    const read = await this.#read('order.json');
+    if (read === null) return null;
+    const { command, deadlineAtMs, installId } = read as unknown as Omit<Handover, 'command'> & {
+      command: JsonValue;
+    };
+    return { command: fromJson(CommandSchema, command), deadlineAtMs, installId };
+  }
+
+  /** On the disk when it resolves. */
+  async give({ command, deadlineAtMs, installId }: Handover): Promise<void> {
+    await rm(join(this.#folder, 'result.json'), { force: true });
+    await this.#write('order.json', { command: toJson(CommandSchema, command), deadlineAtMs, installId });
+  }
+
+  /** Null until the upgrade has finished. */
+  async result(): Promise<CommandResult | null> {
+    const read = await this.#read('result.json');
+    return read === null ? null : fromJson(CommandResultSchema, read);
+  }
+
+  /** On the disk when it resolves. */
+  async answer(result: CommandResult): Promise<void> {
+    await this.#write('result.json', toJson(CommandResultSchema, result));
+  }
+
+  /** Removes the request, the result and the copy of the agent. */
+  async clear(): Promise<void> {
+    await rm(this.#folder, { recursive: true, force: true });
+    await syncFolder(this.#stateDir);
+  }
+
+  /** Identifies this installation of the agent. The package creates the id, or else this method does. */
+  async installId(): Promise<string> {
+    const path = join(this.#stateDir, 'install-id');
+    const known = (await readTextIfThere(path))?.trim();
+    if (known) return known;
+    const id = randomUUID();
+    await replaceFile(path, `${id}\n`);
+    return id;
+  }
+
+  async #read(name: string): Promise<JsonValue | null> {
+    const path = join(this.#folder, name);
+    const text = await readTextIfThere(path);
+    if (text === null) return null;
+    try {
+      return JSON.parse(text);
+    } catch (error) {
+      if (!(error instanceof SyntaxError)) throw error;
+      await rename(path, `${path}.unreadable`); // disk corruption must not be fatal
+      return null;
+    }
+  }
+
+  async #write(name: string, content: JsonValue | object): Promise<void> {
+    const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
+    await replaceFile(join(this.#folder, name), `${JSON.stringify(content)}\n`, { mode: 0o600, ...owner });
+  }
+}

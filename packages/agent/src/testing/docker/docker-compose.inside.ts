@@ -1,0 +1,128 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import type { TestRegistry } from '@hoodcloud/testkit/docker-lab/test-registry';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
+import { sh } from './test-agent.ts';
+import { differencesFrom, docker, startRegistry } from './test-container.ts';
+import { NODE, nodeImage, TestNode } from './test-node.ts';
+
+const COMPLETED = { outcome: Outcome.COMPLETED, errorMessage: '' };
+const ROLLED_BACK = { outcome: Outcome.ROLLED_BACK };
+
+let registry: TestRegistry;
+let node: TestNode;
+let v1: WantedArtifact;
+let v2: WantedArtifact;
+beforeAll(async () => {
+  registry = await startRegistry();
+  [v1, v2] = [await nodeImage(registry, 'v1'), await nodeImage(registry, 'v2')];
+});
+afterAll(() => registry.stop());
+beforeEach(async () => {
+  node = await TestNode.create();
+  await writeComposeFile('v1');
+  await compose('up -d');
+});
+afterEach(() => node.dispose());
+
+const compose = (words: string) => sh(`cd ${node.folder}; docker-compose -p chain ${words}`);
+const newConfig = () => ({
+  configFiles: [{ path: join(node.folder, 'config/node.conf'), content: Buffer.from('new\n') }],
+});
+
+function writeComposeFile(tag: string): Promise<void> {
+  const service = {
+    ...{ image: `${registry.address}/noded:${tag}`, container_name: NODE, restart: 'unless-stopped' },
+    ...{ volumes: node.volumes, networks: ['default', 'peers'] },
+  };
+  const file = { version: '2.4', services: { node: service }, networks: { peers: {} } };
+  return writeFile(join(node.folder, 'docker-compose.yml'), JSON.stringify(file));
+}
+
+/** One container, which runs this image with this config, on both its networks and with its restart policy. */
+async function expectOnly({ checksum }: WantedArtifact, lastStart: string): Promise<void> {
+  expect(await node.containers()).toEqual([`${NODE} running`]);
+  expect(await node.agent.adapter().status()).toMatchObject({ runningChecksum: checksum, held: false });
+  const { HostConfig, NetworkSettings } = await docker.getContainer(NODE).inspect();
+  expect(HostConfig.RestartPolicy?.Name).toBe('unless-stopped');
+  expect(Object.keys(NetworkSettings.Networks).sort()).toEqual(['chain_default', 'chain_peers']);
+  await expect.poll(async () => (await node.starts()).at(-1), { timeout: 30_000 }).toBe(lastStart);
+}
+
+describe('a node of a Compose project', () => {
+  it('has one container after an upgrade and after a rollback, whatever is started', async () => {
+    const startEverything = async () => {
+      await compose('restart');
+      await sh('docker start $(docker ps --all --quiet)');
+    };
+    expect(await node.agent.upgrade(v2)).toMatchObject(COMPLETED);
+    await startEverything();
+    await expectOnly(v2, 'v2 old');
+    expect(await node.agent.rollBackLocally()).toMatchObject(COMPLETED);
+    await startEverything();
+    await expectOnly(v1, 'v1 old');
+  });
+
+  it('is stopped again when it is started between the stop and the start, and gets the new config', async () => {
+    const start = () => compose('start');
+    const at = { 'after:stop_node': start, 'after:install_artifact': start, 'before:start_node': start };
+    expect(await node.agent.upgrade(v2, { at, payload: newConfig() })).toMatchObject(COMPLETED);
+    await expectOnly(v2, 'v2 new');
+    const atUndo = { 'after-undo:start_node': start, 'after-undo:write_configs': start };
+    expect(await node.agent.compensate(v2, { at: atUndo })).toMatchObject(ROLLED_BACK);
+    await expectOnly(v1, 'v1 old');
+  });
+
+  it('is upgraded although it is taken down or pruned between the stop and the start', async () => {
+    const at = {
+      'after:stop_node': () => compose('down'),
+      'before:start_node': () => sh('docker system prune --force'),
+    };
+    const keepImage = { 'after:verify_artifact': () => sh(`docker tag ${v2.url} kept`) };
+    expect(await node.agent.upgrade(v2, { at: { ...at, ...keepImage } })).toMatchObject(COMPLETED);
+    await expectOnly(v2, 'v2 old');
+    const atUndo = { 'after-undo:install_artifact': () => sh('docker network prune --force') };
+    expect(await node.agent.compensate(v2, { at: atUndo })).toMatchObject(ROLLED_BACK);
+    await expectOnly(v1, 'v1 old');
+  });
+
+  it('is restored exactly and without the registry when everything is pruned after the stop', async () => {
+    const old = await docker.getContainer(NODE).inspect();
+    const pruneAll = async () => {
+      await registry.stop();
+      await sh('docker system prune --all --force');
+    };
+    const result = await node.agent.upgrade(v2, { at: { 'after:stop_node': pruneAll } });
+    await registry.start();
+    expect(result).toMatchObject({ ...ROLLED_BACK, errorCode: 'artifact_missing' });
+    expect(await differencesFrom(old)).toEqual([]);
+    expect((await docker.getContainer(NODE).inspect()).Config.Image).toBe(old.Config.Image);
+    await expectOnly(v1, 'v1 old');
+  });
+
+  it('is rolled back when Compose has replaced or removed the container during the health check', async () => {
+    await node.agent.upgrade(v2);
+    await writeComposeFile('v2');
+    await compose('up -d --force-recreate');
+    await expectOnly(v2, 'v2 old');
+    expect(await node.agent.compensate(v2)).toMatchObject(ROLLED_BACK);
+    await expectOnly(v1, 'v1 old');
+
+    await node.agent.upgrade(v2);
+    await compose('down');
+    expect(await node.agent.compensate(v2)).toMatchObject(ROLLED_BACK);
+    await expectOnly(v1, 'v1 old');
+  });
+
+  it('shows the old image when Compose goes back to its tag, and a rollback keeps that container', async () => {
+    await node.agent.upgrade(v2);
+    await compose('up -d --force-recreate');
+    await expectOnly(v1, 'v1 old');
+    const { Id } = await docker.getContainer(NODE).inspect();
+    expect(await node.agent.compensate(v2)).toMatchObject(ROLLED_BACK);
+    expect((await docker.getContainer(NODE).inspect()).Id).toBe(Id);
+    await expectOnly(v1, 'v1 old');
+  });
+});

@@ -1,0 +1,17 @@
+import type { UpgradeAction } from '../executor/action.ts';
+import { acquireArtifact } from './acquire-artifact.ts';
+import { backupState, checkBeforeBackup } from './backup-state.ts';
+import { verifyArtifact } from './verify-artifact.ts';
+
+/**
+ * Staging runs the checks for a backup, but does not make one. Otherwise an undo would lose config edits made between
+ * staging and the upgrade.
+ */
+const checkConfigs: UpgradeAction = {
+  ...backupState,
+  isAlreadyDone: async () => false,
+  execute: checkBeforeBackup,
+};
+
+/** The actions that do not need a stopped node, in upgrade order. */
+export const STAGE_ACTIONS: readonly UpgradeAction[] = [checkConfigs, acquireArtifact, verifyArtifact];

@@ -1,0 +1,289 @@
+import { fromJson, toJson } from '@bufbuild/protobuf';
+import { type CommandResult, CommandResultSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import type { OperationOutcome } from '@hoodcloud/domain/state/agent-operation';
+import { confirmationRunsSteps } from '@hoodcloud/domain/state/vendor-hook';
+import { AgentError } from '../../errors/agent-error.ts';
+import { backupRoot } from '../../runtime/backup/backup-root.ts';
+import { actionsWith } from '../actions/action-list.ts';
+import { withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.ts';
+import { wentAllTheWay } from '../executor/attempt-progress.ts';
+import type { Component } from '../executor/component.ts';
+import type { ExecutionProgress } from '../executor/executor.ts';
+import type { AttemptCommand } from '../record/attempt-command.ts';
+import {
+  type AttemptRecord,
+  goBackFromHere,
+  openOperations,
+  reopen,
+  undoneLocally,
+  unknownAttempt,
+} from '../record/attempt-record.ts';
+import { resultOf } from '../record/attempt-result.ts';
+import { neededBackups, pruneBackups } from '../record/backup-retention.ts';
+import { recordedRequest, type UpgradeRequest } from '../record/upgrade-request.ts';
+import { backupDirOf, type RunEnvironment, runAttempt } from './attempt-run.ts';
+import { beginAttempt } from './begin-attempt.ts';
+import { rebuildLostRecord } from './lost-record.ts';
+
+/** The code for an undo that an operator requested on the host. */
+const ROLLED_BACK_LOCALLY = 'rolled_back_by_hand';
+
+type OnProgress = (commandId: string, attemptId: string, progress: ExecutionProgress) => void;
+
+/** Performs each UPGRADE, COMPENSATE and CONFIRM of an attempt once. The caller must serialize the calls. */
+export class AttemptOperations {
+  readonly #environment: RunEnvironment;
+  readonly #onProgress: OnProgress;
+  readonly #underWay = new Set<string>();
+
+  constructor(environment: RunEnvironment, onProgress: OnProgress) {
+    this.#environment = environment;
+    this.#onProgress = onProgress;
+  }
+
+  /** @throws AgentError if the request is refused; nothing has changed then */
+  async perform(order: AttemptCommand): Promise<CommandResult> {
+    const found = await this.#environment.store.load(order.request.attemptId);
+    const again = found?.operations[order.request.operation];
+    if (
+      found !== null &&
+      again?.result &&
+      (again.commandId === order.commandId || (await this.#stands(found, order)))
+    ) {
+      return this.#answerAgain(found, order);
+    }
+    if (this.#environment.now() >= order.deadlineAtMs) {
+      throw new AgentError('expired', 'the command reached this host after its deadline: nothing was started');
+    }
+    switch (order.request.operation) {
+      case 'UPGRADE':
+        return this.#upgrade(order, found);
+      case 'COMPENSATE':
+        return this.#compensate(order, found);
+      case 'CONFIRM':
+        return this.#confirm(order, found);
+    }
+  }
+
+  /** A stored result is reused only while it still matches the host. A failed undo may be retried. */
+  async #stands(record: AttemptRecord, { request, component }: AttemptCommand): Promise<boolean> {
+    if (record.outcome === 'failed_rollback') return request.operation !== 'COMPENSATE';
+    if (request.operation === 'UPGRADE' && record.operations.COMPENSATE !== undefined) return false;
+    if (record.outcome !== 'completed') return true;
+    const wanted = record.progress.installedChecksum;
+    const { installedChecksum, runningChecksum } = await component.runtime.status();
+    if (installedChecksum !== wanted) return false;
+    if (record.before.wantedRunning && runningChecksum !== wanted) return false;
+    const written = request.configFiles
+      .filter(({ restoreAttemptId }) => restoreAttemptId === null)
+      .map(({ path, checksum }) => component.runtime.isConfigWritten(path, checksum));
+    return (await Promise.all(written)).every(Boolean);
+  }
+
+  async #answerAgain(record: AttemptRecord, { commandId, request }: AttemptCommand): Promise<CommandResult> {
+    const operation = record.operations[request.operation];
+    const result = { ...fromJson(CommandResultSchema, operation?.result ?? {}), commandId };
+    if (operation !== undefined) Object.assign(operation, { commandId, acknowledged: false });
+    await this.#environment.store.save(record);
+    return result;
+  }
+
+  async #upgrade(order: AttemptCommand, found: AttemptRecord | null): Promise<CommandResult> {
+    const { request, component, payload } = order;
+    const now = this.#environment.now();
+    const record =
+      found ??
+      (await rebuildLostRecord(component, request.attemptId, payload, now)) ??
+      (await withCosmovisorFork(await beginAttempt(order, now), order));
+    if (record.operations.COMPENSATE !== undefined) {
+      throw new AgentError('attempt_undone', `attempt ${record.attemptId} was rolled back: upgrade with a new attempt`);
+    }
+    if (record.outcome === 'completed') {
+      await this.#requireLatest(record);
+      reopen(record); // the host no longer shows what was done
+    }
+    return this.#run(record, order);
+  }
+
+  async #compensate(order: AttemptCommand, found: AttemptRecord | null): Promise<CommandResult> {
+    const { request, component, payload } = order;
+    const now = this.#environment.now();
+    const record = found ?? (await rebuildLostRecord(component, request.attemptId, payload, now));
+    if (record === null) throw unknownAttempt(request.attemptId);
+    const byHand = undoneLocally(await this.#environment.store.list(), record.attemptId);
+    if (byHand !== undefined) {
+      goBackFromHere(record, ROLLED_BACK_LOCALLY, `an operator rolled it back on the host with ${byHand.attemptId}`);
+      record.outcome = 'rolled_back';
+      return this.#run(record, order);
+    }
+    await this.#requireLatest(record);
+    if (record.outcome !== 'rolled_back') goBackFromHere(record);
+    return this.#run(record, order);
+  }
+
+  /**
+   * Undoes an open attempt, or one whose undo failed, at a local operator's request. The result answers the control
+   * plane's original command, so that its workflow learns what happened.
+   */
+  async takeBack(record: AttemptRecord, component: Component): Promise<CommandResult> {
+    const operation = record.operations.COMPENSATE === undefined ? 'UPGRADE' : 'COMPENSATE';
+    const commanded = record.operations[operation];
+    if (commanded === undefined) throw unknownAttempt(record.attemptId);
+    goBackFromHere(record, ROLLED_BACK_LOCALLY, 'an operator requested the rollback on the host');
+    const request = { ...recordedRequest(record), operation } as const;
+    return this.#run(record, { ...commanded, request, payload: record.payload, component });
+  }
+
+  /** Resumes an interrupted attempt in its recorded direction. */
+  async goOn(record: AttemptRecord, component: Component): Promise<CommandResult> {
+    const [open] = openOperations(record);
+    if (open === undefined) throw unknownAttempt(record.attemptId);
+    const [operation, commanded] = open;
+    const request = { ...recordedRequest(record), operation };
+    return this.resume(record, { ...commanded, request, payload: record.payload, component });
+  }
+
+  /** Whether an operation of the attempt is running right now. */
+  isUnderWay(attemptId: string): boolean {
+    return this.#underWay.has(attemptId);
+  }
+
+  /** Undoing an attempt that a later one builds on would restore an unexpected state. */
+  async #requireLatest(record: AttemptRecord): Promise<void> {
+    const later = (await this.#environment.store.list()).find(
+      (other) =>
+        other.binaryName === record.binaryName &&
+        other.createdAtMs > record.createdAtMs &&
+        other.outcome !== 'rolled_back',
+    );
+    if (later === undefined) return;
+    throw new AgentError(
+      'superseded',
+      `attempt ${later.attemptId} is newer than this one: undo that one, or roll back`,
+    );
+  }
+
+  async #confirm(order: AttemptCommand, record: AttemptRecord | null): Promise<CommandResult> {
+    if (record === null) throw unknownAttempt(order.request.attemptId);
+    await this.#finishUnwritten(record, order.component);
+    if (record.outcome !== 'completed') {
+      throw new AgentError('not_completed', `attempt ${record.attemptId} ended ${record.outcome}: nothing to confirm`);
+    }
+    const upgrade = recordedRequest(record);
+    // A node that was left stopped has had no health check, so its `after_health` hooks do not run.
+    if (record.before.wantedRunning && confirmationRunsSteps(upgrade.hooks)) {
+      const reported = await this.#runStepsOfConfirmation(record, order, upgrade);
+      if (reported !== null) return reported;
+    }
+    await order.component.runtime.confirm(backupDirOf(order.component, record.attemptId));
+    record.confirmed = true;
+    return this.#settle(record, order, 'completed');
+  }
+
+  /**
+   * Runs the `after_health` hooks. As during the upgrade, a failing hook undoes the attempt immediately, and that
+   * becomes the result of the confirmation.
+   * @returns null if all succeed
+   */
+  async #runStepsOfConfirmation(
+    record: AttemptRecord,
+    order: AttemptCommand,
+    upgrade: UpgradeRequest,
+  ): Promise<CommandResult | null> {
+    const { commandId, deadlineAtMs, component } = order;
+    record.operations.CONFIRM = { commandId, deadlineAtMs, result: null, acknowledged: false };
+    const report = (progress: ExecutionProgress) => this.#onProgress(commandId, record.attemptId, progress);
+    this.#underWay.add(record.attemptId);
+    try {
+      const outcome = await runAttempt(this.#environment, component, record, upgrade, report, 'confirmation');
+      if (outcome === 'completed') return null;
+      record.outcome = outcome;
+      return await this.#settle(record, { ...order, request: { ...upgrade, operation: 'CONFIRM' } }, outcome);
+    } finally {
+      this.#underWay.delete(record.attemptId);
+    }
+  }
+
+  /**
+   * An upgrade's result is reported even if it could not be saved, for example on a full disk. A confirmation implies
+   * that it was received, so the record is completed now, regardless of the deadline.
+   */
+  async #finishUnwritten(record: AttemptRecord, component: Component): Promise<void> {
+    const commanded = record.operations.UPGRADE;
+    if (record.outcome !== null || commanded === undefined) return;
+    const request = { ...recordedRequest(record), operation: 'UPGRADE' } as const;
+    await this.#run(record, { ...commanded, request, payload: record.payload, component });
+  }
+
+  /** Runs the attempt in its record's direction and settles the operation. */
+  async #run(record: AttemptRecord, order: AttemptCommand): Promise<CommandResult> {
+    this.#underWay.add(record.attemptId);
+    try {
+      return await this.#runAlone(record, order);
+    } finally {
+      this.#underWay.delete(record.attemptId);
+    }
+  }
+
+  async #runAlone(record: AttemptRecord, order: AttemptCommand): Promise<CommandResult> {
+    const { commandId, deadlineAtMs, request, component } = order;
+    record.operations[request.operation] = { commandId, deadlineAtMs, result: null, acknowledged: false };
+    const report = (progress: ExecutionProgress) => this.#onProgress(commandId, record.attemptId, progress);
+    const upgrade = recordedRequest(record);
+    if (record.outcome === null)
+      record.outcome = await runAttempt(this.#environment, component, record, upgrade, report);
+    await this.#environment.faultPoint('before-outcome');
+    return this.#settle(record, { ...order, request: { ...upgrade, operation: request.operation } }, record.outcome);
+  }
+
+  /** Reports the result even if it cannot be saved, because after a restart the work would be found done anyway. */
+  async #settle(record: AttemptRecord, order: AttemptCommand, outcome: OperationOutcome): Promise<CommandResult> {
+    const { commandId, deadlineAtMs, request, component } = order;
+    const { store, log, faultPoint, now } = this.#environment;
+    const paths = request.configFiles.map(({ path }) => path);
+    const reported = { commandId, operation: request.operation, outcome };
+    const result = await resultOf(reported, record, component.runtime, paths, now());
+    const stored = toJson(CommandResultSchema, result);
+    record.operations[request.operation] = { commandId, deadlineAtMs, result: stored, acknowledged: false };
+    try {
+      await store.save(record);
+      await this.#forgetOld(component);
+    } catch (error) {
+      log.error({ err: error, attempt: record.attemptId }, 'the result could not be written to the disk');
+    }
+    await faultPoint('after-outcome');
+    return result;
+  }
+
+  /** Prunes old backups and records, except those needed by an open attempt, a rollback or the last good version. */
+  async #forgetOld(component: Component): Promise<void> {
+    const { store, log } = this.#environment;
+    const records = (await store.list()).filter(({ binaryName }) => binaryName === component.binaryName);
+    const protectedDirs = new Set(neededBackups(records).map((attemptId) => backupDirOf(component, attemptId)));
+    const { dataDir, runtime } = component;
+    const { removed, stayed } = await pruneBackups(backupRoot(dataDir), protectedDirs, runtime);
+    if (removed.length > 0) log.info({ removed }, 'old backups were removed');
+    for (const { dir, error } of stayed) log.warn({ err: error, dir }, 'an old backup could not be removed yet');
+    await store.prune(component.binaryName);
+  }
+
+  /**
+   * Resumes an upgrade or undo after a crash. An upgrade that had completed in time is only reported, because the
+   * control plane may already have its result and be about to confirm it.
+   */
+  async resume(record: AttemptRecord, order: AttemptCommand): Promise<CommandResult> {
+    const { operation } = order.request;
+    if (operation === 'CONFIRM') return this.#confirm(order, record);
+    if (record.cosmovisor !== undefined) return this.#run(record, order); // Cosmovisor ignores the deadline
+    const { direction } = record.progress;
+    const unfinished = direction === 'forward' && !wentAllTheWay(record.progress, actionsWith(order.request.hooks));
+    if (operation === 'UPGRADE' && unfinished && this.#environment.now() > order.deadlineAtMs) {
+      goBackFromHere(
+        record,
+        'expired',
+        'the command expired while the agent was down, so its changes were rolled back',
+      );
+    }
+    return this.#run(record, order);
+  }
+}

@@ -1,0 +1,60 @@
+import { fromJson } from '@bufbuild/protobuf';
+import { UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import { readBackupManifest } from '../../runtime/backup/backup-manifest.ts';
+import { undoableActions } from '../actions/action-list.ts';
+import type { Component } from '../executor/component.ts';
+import type { AttemptRecord } from '../record/attempt-record.ts';
+import { readPayload } from '../record/upgrade-request.ts';
+import { backupDirOf } from './attempt-run.ts';
+import { shouldRun } from './begin-attempt.ts';
+
+/**
+ * Rebuilds the record of an attempt that has a backup but whose record was quarantined as unreadable. Its progress is
+ * unknown, and starting over could back up a half-upgraded host, so it is undone with every step in doubt.
+ * @returns a record that can only be undone; null if the attempt never started on this host
+ */
+export async function rebuildLostRecord(
+  component: Component,
+  attemptId: string,
+  payload: AttemptRecord['payload'],
+  now: number,
+): Promise<AttemptRecord | null> {
+  const manifest = await readBackupManifest(backupDirOf(component, attemptId));
+  if (manifest === null) return null;
+  const { hooks } = readPayload(fromJson(UpgradePayloadSchema, payload));
+  const status = await component.runtime.status();
+  return {
+    format: 1,
+    attemptId,
+    binaryName: component.binaryName,
+    payload,
+    before: {
+      wantedRunning: shouldRun(status) || status.held, // held: the attempt stopped it
+      mainPid: null,
+      mainPidStartedAt: null,
+      installedChecksum: manifest.artifact?.content?.originalChecksum ?? null,
+      runningChecksum: null,
+    },
+    progress: {
+      direction: 'undo',
+      steps: undoableActions(hooks).map(({ name }) => ({
+        name,
+        state: 'intended',
+        startedAtMs: now,
+        durationMs: 0,
+        errorMessage: null,
+      })),
+      installedChecksum: null,
+      failure: {
+        code: 'record_lost',
+        message: 'the record of this attempt was unreadable, so everything was restored from its backup',
+        action: null,
+      },
+    },
+    outcome: null,
+    operations: {},
+    logTail: [],
+    confirmed: false,
+    createdAtMs: now,
+  };
+}

@@ -1,0 +1,95 @@
+import type { UpgradeStepName } from '@hoodcloud/domain/state/upgrade-phase';
+import type { RuntimeAdapter, WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
+import type { DriftReporting } from './drift-reporting.ts';
+
+/** One primitive of an upgrade (spec "UpgradeAction Interface"): what happens; the adapter knows how. */
+export interface UpgradeAction {
+  readonly name: UpgradeStepName;
+  /** The timeout in milliseconds, from the chain's settings. */
+  readonly timeoutMs: (params: Pick<ActionParams, 'budgets'>) => number;
+  /** Whether the host already shows the result; then it is not executed, and not undone either. */
+  readonly isAlreadyDone: (params: ActionParams) => Promise<boolean>;
+  /**
+   * True if a crash during the action leaves nothing to undo. Its intent is then saved with the next action's, because
+   * a separate write would only add downtime.
+   */
+  readonly leavesNothingInDoubt?: (params: Pick<ActionParams, 'configFiles'>) => boolean;
+  readonly execute: (params: ActionParams) => Promise<void>;
+  /** Safe when `execute` ran fully, partly, twice or not at all. A no-op says why. */
+  readonly compensate: (params: ActionParams) => Promise<void>;
+  /**
+   * The undo's timeout in milliseconds, by default the action's. It is `null` for an undo that waits for a stopping
+   * process, which must not be cut short. That undo must set its own timeouts for its other work.
+   */
+  readonly undoTimeoutMs?: (params: Pick<ActionParams, 'budgets'>) => number | null;
+  /** Undone after all other actions, so that the service starts only once everything is restored. */
+  readonly undoneLast?: boolean;
+}
+
+/** An action's input. Earlier state comes from the attempt's record or the host, never from memory. */
+export interface ActionParams {
+  readonly runtime: RuntimeAdapter;
+  readonly artifact: WantedArtifact;
+  readonly configFiles: readonly ConfigFileToWrite[];
+  readonly driftPolicy: 'fail' | 'overwrite';
+  readonly driftReporting: DriftReporting;
+  /** `{data_dir}/.upgrade-backup/{attempt_id}` */
+  readonly backupDir: string;
+  /** Backups of earlier attempts, newest first. */
+  readonly earlierBackupDirs: readonly string[];
+  readonly budgets: ActionBudgets;
+  /** The service's state before the upgrade, recorded first. */
+  readonly before: BeforeState;
+  /** Checksum of what gets installed, as soon as it is known: an archive's member differs from the archive. */
+  readonly installedChecksum: string | null;
+  /**
+   * The record has this action's intent but no result, so the agent died during it. The host may show half-done work,
+   * and someone may have started the node since.
+   */
+  readonly inDoubt: boolean;
+  /** Keeps what an action learned in the attempt's record, written with the action's result. */
+  readonly learn: (learned: Pick<ActionParams, 'installedChecksum'>) => void;
+  /** Aborts at the action's timeout. */
+  readonly signal: AbortSignal;
+  readonly onProgress: (progressPct: number, note: string) => void;
+  /** Adds a fact about the undo to the attempt's error message. */
+  readonly noteUndo?: (note: string) => void;
+}
+
+export interface ConfigFileToWrite {
+  readonly path: string;
+  /** The backup directory to restore the file from, instead of writing `content`. */
+  readonly restoreFrom?: string;
+  readonly content: Uint8Array;
+  /** `sha256:<hex>` of `content`. */
+  readonly checksum: string;
+  /** The checksum of what the agent last wrote there; null if it never did. */
+  readonly lastWrittenChecksum: string | null;
+}
+
+/** Times in milliseconds. Defaults are the specification's. */
+export interface ActionBudgets {
+  readonly backupMs: number;
+  readonly acquireMs: number;
+  readonly verifyMs: number;
+  readonly stopMs: number;
+  readonly installMs: number;
+  readonly configsMs: number;
+  readonly reloadMs: number;
+  readonly startMs: number;
+  readonly stableMs: number;
+  /** The restarts allowed before a start fails, also in an undo. */
+  readonly toleratedRestarts: number;
+}
+
+export interface BeforeState {
+  readonly wantedRunning: boolean;
+  /**
+   * It had crashed or was crash-looping, so an undo cannot be expected to get it running. Absent in records of 0.1.0.
+   */
+  readonly crashed?: boolean;
+  readonly mainPid: number | null;
+  readonly mainPidStartedAt: number | null;
+  readonly installedChecksum: string | null;
+  readonly runningChecksum: string | null;
+}

@@ -1,0 +1,54 @@
+import type { UpgradeStepName } from '@hoodcloud/domain/state/upgrade-phase';
+
+/** An attempt's progress as recorded on disk. It is all the state that the executor has after a crash. */
+export interface AttemptProgress {
+  /** Becomes `undo` after a failure or a COMPENSATE, and never changes back. */
+  direction: 'forward' | 'undo';
+  /** In the order in which they started. */
+  steps: StepEntry[];
+  /** What `acquire_artifact` learned. */
+  installedChecksum: string | null;
+  /** The reason for the undo; null while the attempt goes forward. */
+  failure: AttemptFailure | null;
+}
+
+/**
+ * `intended` and `undo_intended` are written before the work, and the others after it. Finding one of the first two on
+ * disk means that the agent died during the step.
+ */
+export type StepState =
+  | 'intended'
+  | 'executed'
+  | 'already_done'
+  | 'failed'
+  | 'undo_intended'
+  | 'compensated'
+  | 'compensate_failed';
+
+export interface StepEntry {
+  readonly name: UpgradeStepName;
+  state: StepState;
+  /** Milliseconds since the epoch, the host's clock. */
+  startedAtMs: number;
+  durationMs: number;
+  errorMessage: string | null;
+}
+
+export interface AttemptFailure {
+  readonly code: string;
+  /** Shown to the operator. */
+  readonly message: string;
+  /** Null if no action failed: the command expired, or a COMPENSATE requested the undo. */
+  readonly action: UpgradeStepName | null;
+}
+
+/** The progress of an attempt that has not started. */
+export function newProgress(): AttemptProgress {
+  return { direction: 'forward', steps: [], installedChecksum: null, failure: null };
+}
+
+/** Whether every action is done, so that only reporting the result remains. */
+export function wentAllTheWay({ steps }: AttemptProgress, actions: readonly Pick<StepEntry, 'name'>[]): boolean {
+  const done = steps.filter(({ state }) => state === 'executed' || state === 'already_done').map(({ name }) => name);
+  return actions.every(({ name }) => done.includes(name));
+}

@@ -1,0 +1,206 @@
+import { phaseOfStep, type UpgradePhase } from '@hoodcloud/domain/state/upgrade-phase';
+import { describeError } from '../../errors/agent-error.ts';
+import type { FaultPoint } from '../../host/fault-point.ts';
+import type { ActionParams, UpgradeAction } from './action.ts';
+import {
+  type AttemptFailure,
+  type AttemptProgress,
+  type StepEntry,
+  type StepState,
+  wentAllTheWay,
+} from './attempt-progress.ts';
+import { withinBudget } from './time-limit.ts';
+
+export type ExecutionOutcome = 'completed' | 'rolled_back' | 'failed_rollback';
+
+/** The progress of an execution, for display: the current action, the percentage done and a one-line note. */
+export interface ExecutionProgress {
+  readonly actionIndex: number;
+  readonly action: UpgradeAction['name'];
+  /** 0 to 100 over the whole list. */
+  readonly progressPct: number;
+  readonly phase: UpgradePhase;
+  readonly note: string;
+}
+
+/** What the actions get from outside; the executor adds the rest. */
+export type ExecutionParams = Omit<ActionParams, 'signal' | 'onProgress' | 'learn' | 'inDoubt' | 'installedChecksum'>;
+
+export interface Execution {
+  readonly actions: readonly UpgradeAction[];
+  /** All actions that may need an undo, in order, if there are more than `actions`. */
+  readonly undo?: readonly UpgradeAction[];
+  readonly params: ExecutionParams;
+  /** The record's progress, which the execution updates in place. */
+  readonly progress: AttemptProgress;
+  /** Writes the record; on the disk when it resolves. */
+  readonly save: () => Promise<void>;
+  /** A failed write stops an upgrade, but never an undo. */
+  readonly onSaveFailed: (error: unknown) => void;
+  /** Before the first undo: the failed version's log is still there. Must not reject. */
+  readonly beforeUndo: () => Promise<void>;
+  readonly onProgress: (progress: ExecutionProgress) => void;
+  readonly faultPoint: FaultPoint;
+  readonly now: () => number;
+}
+
+/**
+ * Runs a list of actions or undoes them, from the start or from where a crash left the record. This is the only code
+ * that sequences, times out, records and compensates actions, and it knows no specific action or runtime. It returns
+ * every expected outcome and does not throw.
+ */
+export async function execute(execution: Execution): Promise<ExecutionOutcome> {
+  const { progress } = execution;
+  if (progress.direction === 'forward') {
+    const failure = await goForward(execution);
+    if (failure === null) return 'completed';
+    progress.direction = 'undo';
+    progress.failure = failure;
+    await saveDuringRollback(execution);
+  }
+  await execution.faultPoint('before-undo');
+  await execution.beforeUndo();
+  return goBack(execution);
+}
+
+/** @returns the failure; null when the last action is done */
+async function goForward(execution: Execution): Promise<AttemptFailure | null> {
+  if (wentAllTheWay(execution.progress, execution.actions)) return null; // may be reported already, so never undo it
+  for (const action of execution.actions) {
+    const found = entryOf(execution, action)?.state;
+    if (found === 'executed' || found === 'already_done') continue;
+    const inDoubt = found === 'intended';
+    const entry = begin(execution, action, 'intended');
+    try {
+      // One write saves the previous action's result and this action's intent. The read-only check runs concurrently
+      // with it, because between stop and start every wait is downtime.
+      const intentWritten = action.leavesNothingInDoubt?.(execution.params) ? undefined : execution.save();
+      const [isDone] = await Promise.all([look(execution, action, inDoubt), intentWritten]);
+      await execution.faultPoint(`before:${action.name}`);
+      const state = isDone ? foundDone(inDoubt) : await run(execution, action, inDoubt);
+      await execution.faultPoint(`after:${action.name}`);
+      end(execution, entry, state, null);
+    } catch (error) {
+      const { code, message } = describeError(error);
+      end(execution, entry, 'failed', message);
+      return { code, message, action: action.name };
+    }
+  }
+  return lastSave(execution);
+}
+
+/** A completion is reported only once it is on disk, because a crash would otherwise lose it. */
+async function lastSave({ save }: Execution): Promise<AttemptFailure | null> {
+  try {
+    await save();
+    return null;
+  } catch (error) {
+    return { ...describeError(error), action: null };
+  }
+}
+
+function look(execution: Execution, action: UpgradeAction, inDoubt: boolean): Promise<boolean> {
+  return withinBudget(action.name, action.timeoutMs(execution.params), (signal) => {
+    const full = paramsOf(execution, action, signal, inDoubt);
+    full.onProgress(0, '');
+    return action.isAlreadyDone(full);
+  });
+}
+
+/** Work done by an interrupted run counts as executed, so that it is undone if the attempt fails. */
+function foundDone(inDoubt: boolean): StepState {
+  return inDoubt ? 'executed' : 'already_done';
+}
+
+async function run(execution: Execution, action: UpgradeAction, inDoubt: boolean): Promise<StepState> {
+  return withinBudget<StepState>(action.name, action.timeoutMs(execution.params), async (signal) => {
+    void execution.faultPoint(`during:${action.name}`);
+    await action.execute(paramsOf(execution, action, signal, inDoubt));
+    return 'executed';
+  });
+}
+
+/** Undoes the started actions in reverse, including the one that failed, but not those that were already done. */
+async function goBack(execution: Execution): Promise<ExecutionOutcome> {
+  for (const action of inUndoOrder(execution.undo ?? execution.actions)) {
+    const found = entryOf(execution, action)?.state;
+    if (found === undefined || found === 'already_done' || found === 'compensated') continue;
+    const entry = begin(execution, action, 'undo_intended');
+    await saveDuringRollback(execution);
+    await execution.faultPoint(`before-undo:${action.name}`);
+    try {
+      const budget = (action.undoTimeoutMs ?? action.timeoutMs)(execution.params);
+      await withinBudget(`undo of ${action.name}`, budget, async (signal) => {
+        const full = paramsOf(execution, action, signal, true);
+        full.onProgress(0, `undoing ${action.name}`);
+        void execution.faultPoint(`during-undo:${action.name}`);
+        await action.compensate(full);
+      });
+    } catch (error) {
+      // Stop here: an old binary with a new config is worse than a stopped node (spec "Per-Action Compensation").
+      end(execution, entry, 'compensate_failed', describeError(error).message);
+      await saveDuringRollback(execution);
+      return 'failed_rollback';
+    }
+    await execution.faultPoint(`after-undo:${action.name}`);
+    end(execution, entry, 'compensated', null);
+  }
+  await saveDuringRollback(execution);
+  return 'rolled_back';
+}
+
+/** Reverse order, except that the start comes last, once everything is restored. */
+function inUndoOrder(actions: readonly UpgradeAction[]): UpgradeAction[] {
+  const reversed = actions.toReversed();
+  return [...reversed.filter(({ undoneLast }) => !undoneLast), ...reversed.filter(({ undoneLast }) => undoneLast)];
+}
+
+function paramsOf(execution: Execution, action: UpgradeAction, signal: AbortSignal, inDoubt: boolean): ActionParams {
+  const { params, progress } = execution;
+  const actions = progress.direction === 'undo' ? (execution.undo ?? execution.actions) : execution.actions;
+  const actionIndex = actions.indexOf(action);
+  const phase = progress.direction === 'undo' ? 'ROLLBACKING' : phaseOfStep(action.name);
+  return {
+    ...params,
+    installedChecksum: progress.installedChecksum,
+    inDoubt,
+    signal,
+    learn: ({ installedChecksum }) => {
+      progress.installedChecksum = installedChecksum;
+    },
+    noteUndo: (note) => {
+      const { failure } = progress;
+      if (failure !== null) progress.failure = { ...failure, message: `${failure.message}; ${note}` };
+    },
+    onProgress: (ownPct, note) => {
+      const progressPct = Math.floor((100 * actionIndex + ownPct) / actions.length);
+      execution.onProgress({ actionIndex, action: action.name, progressPct, phase, note });
+    },
+  };
+}
+
+async function saveDuringRollback({ save, onSaveFailed }: Execution): Promise<void> {
+  try {
+    await save();
+  } catch (error) {
+    onSaveFailed(error); // a full disk must not keep a node down, and repeating an undo is safe
+  }
+}
+
+function entryOf({ progress }: Execution, action: UpgradeAction): StepEntry | undefined {
+  return progress.steps.find(({ name }) => name === action.name);
+}
+
+/** Marks an action as started. A retry or undo keeps the original start time. */
+function begin(execution: Execution, action: UpgradeAction, state: StepState): StepEntry {
+  const known = entryOf(execution, action);
+  if (known !== undefined) return Object.assign(known, { state });
+  const entry = { name: action.name, state, startedAtMs: execution.now(), durationMs: 0, errorMessage: null };
+  execution.progress.steps.push(entry);
+  return entry;
+}
+
+function end({ now }: Execution, entry: StepEntry, state: StepState, errorMessage: string | null): void {
+  Object.assign(entry, { state, errorMessage: errorMessage ?? entry.errorMessage });
+  if (state !== 'compensated' && state !== 'compensate_failed') entry.durationMs = now() - entry.startedAtMs;
+}

@@ -1,0 +1,19 @@
+import type { JsonValue } from '@bufbuild/protobuf';
+import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
+import type { Component } from '../executor/component.ts';
+import type { UpgradeRequest } from './upgrade-request.ts';
+
+/** A command that passed its checks, with the component that it is for. */
+export interface AttemptCommand {
+  readonly commandId: string;
+  readonly deadlineAtMs: number;
+  readonly request: UpgradeRequest;
+  readonly payload: JsonValue;
+  readonly component: Component;
+  /** For a manual rollback: the attempt that it rolls back. */
+  readonly undoes?: string;
+  /** Whether the node was meant to run before it stopped by itself for this upgrade. */
+  readonly wantedRunning?: boolean;
+  /** What staging found under Cosmovisor, which may have switched since. */
+  readonly stagedFork?: CosmovisorFork | null;
+}

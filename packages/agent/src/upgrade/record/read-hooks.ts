@@ -1,0 +1,58 @@
+import { type Hook, HookPoint } from '@hoodcloud/contracts/wire/agent-v1';
+import type { VendorHook } from '@hoodcloud/domain/state/vendor-hook';
+import { AgentError } from '../../errors/agent-error.ts';
+
+const NAME = /^[a-z0-9][a-z0-9-]{0,39}$/;
+const POINTS: Readonly<Partial<Record<HookPoint, VendorHook['at']>>> = {
+  [HookPoint.BEFORE_STOP]: 'before_stop',
+  [HookPoint.AFTER_INSTALL]: 'after_install',
+  [HookPoint.DUTY]: 'duty',
+  [HookPoint.AFTER_HEALTH]: 'after_health',
+  [HookPoint.ON_ERROR]: 'on_error',
+};
+
+/**
+ * Validates the hooks of a command. The control plane validates them too, but the agent does not rely on that.
+ * @throws AgentError `invalid_payload` that names the field; nothing was touched then
+ */
+export function readHooks(hooks: readonly Hook[]): VendorHook[] {
+  const names = new Set<string>();
+  return hooks.map(({ name, point, command, timeoutMs, undo, repeatable, askAgain, acceptedExitCodes }, index) => {
+    const field = `hooks[${index}]`;
+    const at = POINTS[point];
+    if (!NAME.test(name)) throw invalid(`${field}.name`, `"${name.slice(0, 80)}" isn't a safe file name`);
+    if (names.has(name)) throw invalid(`${field}.name`, `${name} is listed twice`);
+    names.add(name);
+    if (at === undefined) throw invalid(`${field}.point`, `${point} is not supported by this agent: upgrade the agent`);
+    if (timeoutMs === 0) throw invalid(`${field}.timeout_ms`, 'a hook must have a timeout');
+    if (!isCommand(command)) throw invalid(`${field}.command`, 'it must begin with {binary} or an absolute path');
+    if (undo.length > 0 && !isCommand(undo)) {
+      throw invalid(`${field}.undo`, 'it must begin with {binary} or an absolute path');
+    }
+    if (at === 'on_error' && undo.length > 0) throw invalid(`${field}.undo`, 'an on_error hook cannot have an undo');
+    if ((at === 'duty') !== (askAgain !== undefined)) {
+      throw invalid(`${field}.ask_again`, 'it is required for a duty check and not allowed for other hooks');
+    }
+    if (acceptedExitCodes.some((code) => code > 255)) {
+      throw invalid(`${field}.accepted_exit_codes`, 'an exit status is at most 255');
+    }
+    return {
+      ...(acceptedExitCodes.length > 0 && { acceptedExitCodes }),
+      name,
+      at,
+      command,
+      timeoutMs,
+      undo: undo.length === 0 ? null : undo,
+      repeatable,
+      askAgain: askAgain ? { exitCodes: askAgain.exitCodes, longestWaitMs: askAgain.longestWaitMs } : null,
+    };
+  });
+}
+
+function isCommand([program = '']: readonly string[]): boolean {
+  return program === '{binary}' || program.startsWith('/');
+}
+
+function invalid(field: string, why: string): AgentError {
+  return new AgentError('invalid_payload', `the command is refused, ${field}: ${why}`);
+}

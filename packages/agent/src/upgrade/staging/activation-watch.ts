@@ -1,0 +1,136 @@
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isPermanentError } from '@hoodcloud/domain/attempt/permanent-error';
+import type { Logger } from 'pino';
+import { describeError } from '../../errors/agent-error.ts';
+import { type Activation, evaluateActivation, type NodeSight } from '../fork/activation-trigger.ts';
+import { NodeObserver, type WatchedComponent } from '../fork/node-observer.ts';
+import { hasCosmovisorSwitched } from './cosmovisor-staging.ts';
+import type { StagedCommand, StagedCommands } from './staged-commands.ts';
+import { activationOf } from './staging.ts';
+
+const FAR_MS = 2_000;
+const UNKNOWN_MS = 250;
+const NEAR_MS = 100;
+/** Within this many blocks of the height, the node is polled at the fastest rate. */
+const NEAR_BLOCKS = 30;
+
+export interface ActivationWatchParts {
+  readonly orders: StagedCommands;
+  readonly components: readonly WatchedComponent[];
+  /** Performs the staged upgrade, unless it was canceled in the meantime. */
+  readonly activate: (order: StagedCommand) => Promise<void>;
+  /** Reports to the control plane that the node has a different plan; once per plan. */
+  readonly reportOtherPlan: (order: StagedCommand, message: string) => void;
+  /** Reports that the height was reached but the swap could not start; once per cause. */
+  readonly reportRefusal?: (order: StagedCommand, error: { code: string; message: string }) => void;
+  /** Milliseconds since the epoch. */
+  readonly now: () => number;
+  readonly log: Logger;
+}
+
+/** A component's state between polls. It survives the renewal of a request for the same fork. */
+interface Remembered {
+  readonly fork: string;
+  readonly observer: NodeObserver;
+  reported: string | null;
+  /** The reason that the request staged at this time could not be performed. */
+  refused: { readonly stagedAtMs: number; readonly code: string } | null;
+}
+
+/**
+ * Watches the nodes with armed upgrades and swaps as soon as the height is reached. It needs only the host, because a
+ * halted chain must not wait for a control plane that may be unreachable.
+ */
+export class ActivationWatch {
+  readonly #parts: ActivationWatchParts;
+  readonly #remembered = new Map<string, Remembered>();
+
+  constructor(parts: ActivationWatchParts) {
+    this.#parts = parts;
+  }
+
+  /** Runs until the signal aborts. A failed poll is logged and retried. */
+  async run(signal: AbortSignal): Promise<void> {
+    if (signal.aborted) return;
+    // A swap can wait hours for Cosmovisor's backup. The agent's next start resumes it, so a shutdown does not wait.
+    for (const component of this.#parts.components) void this.#watch(component, signal);
+    await once(signal, 'abort');
+  }
+
+  /** Each component has its own loop, so that one slow probe or swap delays no other. */
+  async #watch(component: WatchedComponent, signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      // Only the signal ends it early.
+      await sleep(await this.#lookSafely(component, signal), undefined, { signal }).catch(() => undefined);
+    }
+  }
+
+  async #lookSafely(component: WatchedComponent, signal: AbortSignal): Promise<number> {
+    try {
+      return await this.#look(component, signal);
+    } catch (error) {
+      this.#parts.log.warn(
+        { err: error, component: component.binaryName },
+        'could not poll the node of an armed upgrade',
+      );
+      return FAR_MS;
+    }
+  }
+
+  /** @returns the milliseconds until the next poll */
+  async #look(component: WatchedComponent, signal: AbortSignal): Promise<number> {
+    const { orders, reportOtherPlan, now, log } = this.#parts;
+    const order = await orders.of(component.binaryName);
+    const activation = order && activationOf(order);
+    if (!order || !activation) return FAR_MS;
+    const memory = this.#memoryOf(component, order, activation);
+    const observed = await memory.observer.observe(order.stagedAtMs, now);
+    const switched = await hasCosmovisorSwitched(order, component.runtime);
+    const seen = { ...observed, switched, swappedBefore: order.swappedBefore ?? false };
+    if (signal.aborted) return FAR_MS;
+    const verdict = evaluateActivation(activation, seen, now());
+    if (verdict.kind === 'other_plan' && memory.reported !== `${order.stagedAtMs} ${verdict.message}`) {
+      // Again after a renewal, whose result clears the message in the control plane.
+      memory.reported = `${order.stagedAtMs} ${verdict.message}`;
+      log.error({ component: component.binaryName, attempt: order.attemptId }, verdict.message);
+      reportOtherPlan(order, verdict.message);
+    }
+    if (verdict.kind === 'lapsed') return FAR_MS;
+    if (verdict.kind !== 'swap') return pollDelay(activation, seen);
+    await this.#swap(seen.haltMessage?.exitsCleanly ? { ...order, wantedRunning: true } : order, verdict.why, memory);
+    return FAR_MS;
+  }
+
+  /** After a permanent error, only a new request triggers another try. */
+  async #swap(order: StagedCommand, why: string, memory: Remembered): Promise<void> {
+    const { activate, reportRefusal, log } = this.#parts;
+    const { binaryName: component, attemptId: attempt, stagedAtMs } = order;
+    const refusedFor = memory.refused?.stagedAtMs === stagedAtMs ? memory.refused.code : null;
+    if (isPermanentError(refusedFor)) return;
+    if (refusedFor === null) log.info({ component, attempt, why }, 'activation height reached');
+    try {
+      await activate(order);
+    } catch (error) {
+      const { code, message } = describeError(error);
+      memory.refused = { stagedAtMs, code };
+      if (code === refusedFor) return;
+      log.error({ err: error, component, attempt }, 'could not start the swap');
+      reportRefusal?.(order, { code, message: `the height was reached, but the swap could not start: ${message}` });
+    }
+  }
+
+  #memoryOf(component: WatchedComponent, { attemptId }: StagedCommand, activation: Activation): Remembered {
+    const fork = JSON.stringify([attemptId, activation.height, activation.planName, activation.heightMetric]);
+    const known = this.#remembered.get(component.binaryName);
+    if (known?.fork === fork) return known;
+    const memory = { fork, observer: new NodeObserver(component, activation), reported: null, refused: null };
+    this.#remembered.set(component.binaryName, memory);
+    return memory;
+  }
+}
+
+function pollDelay({ height }: Activation, seen: NodeSight): number {
+  if (seen.height === null) return UNKNOWN_MS;
+  return height - seen.height <= NEAR_BLOCKS ? NEAR_MS : FAR_MS;
+}

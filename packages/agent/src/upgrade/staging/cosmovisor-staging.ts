@@ -1,0 +1,40 @@
+import type { RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
+import { downloadName } from '../../runtime/files/file-adapter.ts';
+import { cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
+import { needsStoppedNode } from '../cosmovisor/cosmovisor-fork.ts';
+import type { ExecutionParams } from '../executor/executor.ts';
+import type { UpgradeRequest } from '../record/upgrade-request.ts';
+import type { StagedCommand } from './staged-commands.ts';
+
+/**
+ * Places a staged release where Cosmovisor looks for it, or removes it. Cosmovisor starts whatever is there at the
+ * height, so it is there only while the upgrade is armed and the new binary needs nothing else.
+ */
+export async function offerToCosmovisor(
+  order: StagedCommand,
+  isArmed: boolean,
+  hooks: UpgradeRequest['hooks'],
+  params: ExecutionParams,
+): Promise<void> {
+  const { runtime, artifact } = params;
+  const move = order.cosmovisor?.move;
+  if (!move || move.followsFailure) return;
+  if (!isArmed || (await needsStoppedNode(hooks, params))) return withdrawFromCosmovisor(order, runtime);
+  const handle = await runtime.findAcquiredArtifact({ ...artifact, installedChecksum: order.installedChecksum });
+  if (handle !== null) await (await cosmovisorOf(runtime))?.place(move, handle.location);
+}
+
+/** The release stays on the disk as a download. */
+export async function withdrawFromCosmovisor(order: StagedCommand, runtime: RuntimeAdapter): Promise<void> {
+  const move = order.cosmovisor?.move;
+  if (!move) return;
+  await (await cosmovisorOf(runtime))?.withdraw(move, order.installedChecksum, downloadName(order.binaryName));
+}
+
+/** Whether Cosmovisor has moved on to the staged release by itself. */
+export async function hasCosmovisorSwitched(order: StagedCommand, runtime: RuntimeAdapter): Promise<boolean> {
+  if (order.cosmovisor === undefined) return false;
+  const { move } = order.cosmovisor;
+  if (move !== null && !(await (await cosmovisorOf(runtime))?.hasSwitched(move))) return false;
+  return runtime.isArtifactInstalled(order.installedChecksum);
+}

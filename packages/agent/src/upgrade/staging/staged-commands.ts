@@ -1,0 +1,85 @@
+import { mkdir, readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { JsonValue } from '@bufbuild/protobuf';
+import { errnoOf } from '../../errors/agent-error.ts';
+import { removeDurably, replaceFile, syncFolder } from '../../host/atomic-file.ts';
+import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
+
+const SUFFIX = '.json';
+
+/** A staged UPGRADE. Each component has at most one, and the newest wins. */
+export interface StagedCommand {
+  readonly format: 1;
+  /** The id of the future UPGRADE's attempt. */
+  readonly attemptId: string;
+  readonly binaryName: string;
+  /** The UPGRADE's payload as protobuf JSON, with the activation. */
+  readonly payload: JsonValue;
+  /** `sha256:<hex>` of what was acquired: an archive's member is found again by it. */
+  readonly installedChecksum: string;
+  /** Whether the node was running when it was staged. If so, it is started again after it stops at the height. */
+  readonly wantedRunning: boolean;
+  /** An earlier attempt has swapped the node for the same fork. */
+  readonly swappedBefore?: boolean;
+  /** Of an upgrade for a plan on a node under Cosmovisor. */
+  readonly cosmovisor?: CosmovisorFork;
+  /** Milliseconds since the epoch, the host's clock. */
+  readonly stagedAtMs: number;
+}
+
+/** This host's staged upgrades, one file each in `{state_dir}/staged`, replaced atomically and fsynced. */
+export class StagedCommands {
+  readonly #folder: string;
+
+  private constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  static async open(stateDir: string): Promise<StagedCommands> {
+    const folder = join(stateDir, 'staged');
+    await mkdir(folder, { recursive: true, mode: 0o700 });
+    await syncFolder(stateDir);
+    return new StagedCommands(folder);
+  }
+
+  /** Null if nothing is staged for the component, or if its file is invalid and it must be staged again. */
+  async of(binaryName: string): Promise<StagedCommand | null> {
+    try {
+      return parseStagedCommand(await readFile(this.#pathOf(binaryName), 'utf8'));
+    } catch (error) {
+      if (errnoOf(error) === 'ENOENT') return null;
+      throw error;
+    }
+  }
+
+  async list(): Promise<StagedCommand[]> {
+    const names = (await readdir(this.#folder)).filter((name) => name.endsWith(SUFFIX));
+    const orders = await Promise.all(names.map(async (name) => readFile(join(this.#folder, name), 'utf8')));
+    return orders.map(parseStagedCommand).filter((order) => order !== null);
+  }
+
+  /** On the disk when it resolves. */
+  async keep(order: StagedCommand): Promise<void> {
+    const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
+    await replaceFile(this.#pathOf(order.binaryName), `${JSON.stringify(order)}\n`, { mode: 0o600, ...owner });
+  }
+
+  async forget(binaryName: string): Promise<void> {
+    await removeDurably(this.#pathOf(binaryName));
+  }
+
+  #pathOf(binaryName: string): string {
+    return join(this.#folder, `${encodeURIComponent(binaryName)}${SUFFIX}`);
+  }
+}
+
+/** A corrupted file is ignored, and its upgrade is staged again. */
+function parseStagedCommand(text: string): StagedCommand | null {
+  try {
+    const order = JSON.parse(text) as StagedCommand;
+    return order.format === 1 ? order : null;
+  } catch (error) {
+    if (error instanceof SyntaxError) return null;
+    throw error;
+  }
+}

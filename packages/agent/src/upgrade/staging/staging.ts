@@ -1,0 +1,207 @@
+import { randomUUID } from 'node:crypto';
+import { create, fromJson, type JsonValue, toJson } from '@bufbuild/protobuf';
+import {
+  type CommandResult,
+  CommandResultSchema,
+  Operation,
+  Outcome,
+  type UpgradePayload,
+  UpgradePayloadSchema,
+} from '@hoodcloud/contracts/wire/agent-v1';
+import { AgentError, describeError } from '../../errors/agent-error.ts';
+import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
+import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
+import { STAGE_ACTIONS } from '../actions/stage-actions.ts';
+import { paramsOfAttempt, type RunEnvironment } from '../attempt/attempt-run.ts';
+import { beginAttempt } from '../attempt/begin-attempt.ts';
+import { artifactFor, withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.ts';
+import type { Component } from '../executor/component.ts';
+import { type ExecutionProgress, execute } from '../executor/executor.ts';
+import type { Activation } from '../fork/activation-trigger.ts';
+import { earlierSwap } from '../fork/earlier-swap.ts';
+import type { AttemptCommand } from '../record/attempt-command.ts';
+import type { AttemptRecord } from '../record/attempt-record.ts';
+import { refusal, resultOf } from '../record/attempt-result.ts';
+import { readPayload, type UpgradeRequest } from '../record/upgrade-request.ts';
+import { offerToCosmovisor, withdrawFromCosmovisor } from './cosmovisor-staging.ts';
+import type { StagedCommand, StagedCommands } from './staged-commands.ts';
+
+/** A STAGE or UNSTAGE that passed its checks. */
+export type StageCommand = Omit<AttemptCommand, 'undoes' | 'wantedRunning'>;
+
+type OnProgress = (commandId: string, attemptId: string, progress: ExecutionProgress) => void;
+
+/**
+ * Runs the part of an upgrade that needs no stop, and keeps the result on disk so that the UPGRADE downloads nothing.
+ * It does not touch the node. The caller must serialize the calls for a component.
+ */
+export class Staging {
+  readonly #environment: RunEnvironment;
+  readonly #orders: StagedCommands;
+  readonly #onProgress: OnProgress;
+
+  constructor(environment: RunEnvironment, orders: StagedCommands, onProgress: OnProgress) {
+    this.#environment = environment;
+    this.#orders = orders;
+    this.#onProgress = onProgress;
+  }
+
+  /**
+   * Stages an upgrade, replacing one for another attempt. Repeating it only verifies again, which is cheap. On failure,
+   * the result has the reason and nothing is left on disk.
+   * @throws AgentError `already_begun`, `host_unsettled`
+   */
+  async stage(order: StageCommand): Promise<CommandResult> {
+    const { commandId, request, component, payload } = order;
+    const { attemptId, binaryName } = request;
+    await this.#refuseBegun(attemptId);
+    const found = await this.#orders.of(binaryName);
+    const renewed = found?.attemptId === attemptId ? found : null;
+    if (found !== null && renewed === null) await this.#discard(found, component);
+    // Nothing counts as staged until it is verified again. Under Cosmovisor the request is kept, because only it
+    // records which files are the agent's.
+    if (!renewed?.cosmovisor) await this.#orders.forget(binaryName);
+    const begun = await beginAttempt(order, this.#environment.now());
+    const record = await withCosmovisorFork(begun, { ...order, stagedFork: renewed?.cosmovisor ?? null });
+    const params = await paramsOfAttempt(this.#environment, component, record, request);
+    const outcome = await execute({
+      actions: STAGE_ACTIONS,
+      params,
+      progress: record.progress,
+      save: async () => undefined, // after a crash, staging starts over
+      onSaveFailed: () => undefined,
+      beforeUndo: async () => undefined,
+      onProgress: (progress) => this.#onProgress(commandId, attemptId, progress),
+      faultPoint: this.#environment.faultPoint,
+      now: this.#environment.now,
+    });
+    const { failure, installedChecksum } = record.progress;
+    if (outcome !== 'completed' || installedChecksum === null) {
+      if (renewed?.cosmovisor) await this.#discard(renewed, component);
+      const why = failure ?? describeError(new Error('the downloaded artifact has no checksum'));
+      return refusal({ commandId, attemptId, operation: Operation.STAGE }, why);
+    }
+    const stagedAtMs = this.#environment.now();
+    const { cosmovisor } = record;
+    const staged: StagedCommand = {
+      format: 1,
+      attemptId,
+      binaryName,
+      payload,
+      installedChecksum,
+      ...(await this.#history(record, renewed)),
+      ...(cosmovisor && { cosmovisor }),
+      stagedAtMs,
+    };
+    await this.#orders.keep(staged);
+    try {
+      await offerToCosmovisor(staged, activationOf(staged) !== null, request.hooks, params);
+    } catch (error) {
+      await this.#discard(staged, component);
+      throw error;
+    }
+    const reported = { commandId, operation: 'STAGE', outcome } as const;
+    const result = await resultOf(reported, record, component.runtime, [], stagedAtMs);
+    return { ...result, installedChecksum };
+  }
+
+  /** Removes a staged upgrade so that it cannot activate. Also succeeds if nothing is staged for the attempt. */
+  async unstage({ commandId, request, component }: StageCommand): Promise<CommandResult> {
+    const { attemptId } = request;
+    await this.#refuseBegun(attemptId);
+    const found = await this.#orders.of(request.binaryName);
+    if (found?.attemptId === attemptId) await this.#discard(found, component);
+    const reported = { commandId, attemptId, operation: Operation.UNSTAGE, outcome: Outcome.COMPLETED };
+    return create(CommandResultSchema, reported);
+  }
+
+  /** Adds the installed checksum from staging to an UPGRADE payload, so that an archive member is found again. */
+  async withLearned(payload: UpgradePayload): Promise<UpgradePayload> {
+    const staged = await this.#orders.of(payload.binaryName);
+    if (staged === null || payload.artifact === undefined || payload.artifact.installedChecksum !== '') return payload;
+    const { artifact } = fromJson(UpgradePayloadSchema, staged.payload);
+    const same = artifact?.checksum === payload.artifact.checksum && artifact.member === payload.artifact.member;
+    if (!same) return payload;
+    return { ...payload, artifact: { ...payload.artifact, installedChecksum: staged.installedChecksum } };
+  }
+
+  /** Whether the request is unchanged and still armed. It may have just been canceled or disarmed. */
+  async stillArmed(order: StagedCommand): Promise<boolean> {
+    const now = await this.#orders.of(order.binaryName);
+    return now?.attemptId === order.attemptId && now.stagedAtMs === order.stagedAtMs && activationOf(now) !== null;
+  }
+
+  /** Cleans up after an upgrade: the staged release is either installed or no longer useful. */
+  async used(component: Component): Promise<void> {
+    const staged = await this.#orders.of(component.binaryName);
+    if (staged === null) return;
+    if (!(await component.runtime.isArtifactInstalled(staged.installedChecksum)))
+      return this.#discard(staged, component);
+    await this.#orders.forget(component.binaryName);
+  }
+
+  /** The Cosmovisor state that staging found for this UPGRADE's release. A different staged release is discarded. */
+  async forkFor({ artifact }: UpgradeRequest, component: Component): Promise<CosmovisorFork | null> {
+    const staged = await this.#orders.of(component.binaryName);
+    if (!staged?.cosmovisor) return null;
+    if (stagedArtifact(staged).checksum === artifact.checksum) return staged.cosmovisor;
+    await this.#discard(staged, component);
+    return null;
+  }
+
+  /** What earlier requests and attempts show about a node that is being staged. */
+  async #history(
+    { binaryName, payload, before, cosmovisor }: AttemptRecord,
+    renewed: StagedCommand | null,
+  ): Promise<Pick<StagedCommand, 'wantedRunning' | 'swappedBefore'>> {
+    const { activation } = fromJson(UpgradePayloadSchema, payload);
+    const records = activation ? await this.#environment.store.list() : [];
+    const earlier = earlierSwap(records, binaryName, Number(activation?.height));
+    // A failed rollback leaves the service stopped, although nobody wanted that.
+    const leftDown = earlier?.outcome === 'failed_rollback' && earlier.before.wantedRunning;
+    return {
+      // A renewal may find a node that has exited at the height a moment ago.
+      wantedRunning: before.wantedRunning || leftDown || (renewed?.wantedRunning ?? false),
+      swappedBefore: earlier !== undefined || cosmovisor?.move === null,
+    };
+  }
+
+  async #discard(order: StagedCommand, { runtime }: Component): Promise<void> {
+    await withdrawFromCosmovisor(order, runtime);
+    await this.#orders.forget(order.binaryName);
+    await runtime.discardArtifact(stagedArtifact(order));
+  }
+
+  async #refuseBegun(attemptId: string): Promise<void> {
+    if ((await this.#environment.store.load(attemptId)) === null) return;
+    throw new AgentError('already_begun', `attempt ${attemptId} has already started on this host: see its result`);
+  }
+}
+
+function stagedArtifact({ payload, cosmovisor }: StagedCommand): WantedArtifact {
+  return artifactFor(readPayload(fromJson(UpgradePayloadSchema, payload)).artifact, cosmovisor);
+}
+
+/** When the agent should perform a staged upgrade by itself; null if it waits for a command. */
+export function activationOf({ payload, stagedAtMs }: StagedCommand): Activation | null {
+  const { activation } = fromJson(UpgradePayloadSchema, payload);
+  if (activation === undefined) return null;
+  const { height, planName, heightMetric, lapseAfterSeconds } = activation;
+  const expiresAtMs = lapseAfterSeconds === 0 ? null : stagedAtMs + lapseAfterSeconds * 1000;
+  return { height: Number(height), planName: planName || null, heightMetric: heightMetric || null, expiresAtMs };
+}
+
+/** The payload of the UPGRADE that a STAGE is for, as it is kept. */
+export function upgradeOf(payload: UpgradePayload): JsonValue {
+  return toJson(UpgradePayloadSchema, { ...payload, operation: Operation.UPGRADE });
+}
+
+/** Reports, without a command, that a node stopped for a different plan than the one it is armed for. */
+export function otherPlan(order: StagedCommand, message: string): CommandResult {
+  return notSwapped(order, { code: 'other_plan', message });
+}
+
+/** Reports, without a command, why an armed node is not swapped. */
+export function notSwapped({ attemptId }: StagedCommand, why: { code: string; message: string }): CommandResult {
+  return refusal({ commandId: randomUUID(), attemptId, operation: Operation.STAGE }, why);
+}

@@ -1,0 +1,16 @@
+import type { ReasonView } from '@hoodcloud/contracts/common/fields';
+import { nextStep } from '@hoodcloud/contracts/http/view-text';
+
+interface WithReasons {
+  readonly why: readonly ReasonView[];
+  readonly status_reason?: ReasonView | null;
+}
+
+/** Renders the waiting reasons and the next step, omitting the reason that is already shown as the status reason. */
+export function reasonLines({ why, status_reason: shown = null }: WithReasons): string[] {
+  const lines = why
+    .filter(({ sentence }) => sentence !== shown?.sentence)
+    .map(({ sentence }) => `Waiting: ${sentence}\n`);
+  const next = nextStep(why);
+  return next === null ? lines : [...lines, `What to do: ${next}\n`];
+}

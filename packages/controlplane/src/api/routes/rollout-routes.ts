@@ -1,0 +1,313 @@
+import { idParamsSchema } from '@hoodcloud/contracts/common/fields';
+import {
+  rolloutBatchesSchema,
+  rolloutNodeListQuerySchema,
+  rolloutNodeLogsSchema,
+  rolloutNodePageSchema,
+  rolloutNodeParamsSchema,
+} from '@hoodcloud/contracts/http/rollout-node-views';
+import { rolloutPlanSchema } from '@hoodcloud/contracts/http/rollout-plan';
+import { controlRequestSchema, createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
+import {
+  type RolloutDetail,
+  rolloutDetailSchema,
+  rolloutListQuerySchema,
+  rolloutPageSchema,
+} from '@hoodcloud/contracts/http/rollout-views';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { Database, Db } from '../../db/database.ts';
+import { actorOf, mayCreate } from '../../http/actor.ts';
+import { requireMatch } from '../../http/etag.ts';
+import { conditionalMutationSchema, mutate, mutationSchema } from '../../http/mutation.ts';
+import { notFound } from '../../http/problem-error.ts';
+import { needs } from '../../http/route-scope.ts';
+import { typedRoutes } from '../../http/typed-routes.ts';
+import { planRollout } from '../../plans/rollout-plan.ts';
+import { type ControlCall, requestControl } from '../../rollouts/control/request-control.ts';
+import { createRollout } from '../../rollouts/create/create-rollout.ts';
+import type { RolloutSources } from '../../rollouts/create/prepare-rollout.ts';
+import { findRolloutBatches } from '../../rollouts/read/rollout-batches.ts';
+import { rolloutEtag } from '../../rollouts/read/rollout-etag.ts';
+import { findRolloutNodeLogs, listRolloutNodes } from '../../rollouts/read/rollout-node-read-model.ts';
+import {
+  findRollout,
+  listRollouts,
+  type RolloutReadSources,
+  rolloutExists,
+} from '../../rollouts/read/rollout-read-model.ts';
+import { lockRollout } from '../../rollouts/store/rollout-row.ts';
+import { CONTROL_DESCRIPTIONS } from './control-descriptions.ts';
+
+export interface RolloutRouteParts {
+  readonly db: Database;
+  readonly sources: RolloutSources;
+  readonly reads: RolloutReadSources;
+}
+
+const tags = ['rollouts'];
+
+/** Controls of a whole rollout, keyed by the last path segment (spec "Rollout Endpoints"). */
+const CONTROLS = {
+  start: 'start',
+  pause: 'pause',
+  resume: 'resume',
+  cancel: 'cancel',
+  force: 'force',
+  approve: 'approve_canary',
+  rollback: 'rollback',
+} as const;
+
+/** Every endpoint of a rollout but its events. */
+export function rolloutRoutes(parts: RolloutRouteParts): (api: FastifyInstance) => void {
+  return (api) => {
+    addCreation(api, parts);
+    addReads(api, parts);
+    addControls(api, parts);
+    addNodeRoutes(api, parts);
+  };
+}
+
+function addCreation(api: FastifyInstance, { db, sources, reads }: RolloutRouteParts): void {
+  const routes = typedRoutes(api);
+  routes.post(
+    '/rollouts',
+    {
+      ...needs('admin'),
+      schema: {
+        operationId: 'createRollout',
+        summary: 'Create a rollout',
+        description:
+          'Creates a pending rollout from a manifest (`upgrade_id`) or from the fields of the request. No node ' +
+          'changes until the rollout is started. A chain can have only one active rollout or group. All ' +
+          'validation errors are returned together. With `dry_run`, returns the plan (200) and creates nothing.',
+        tags,
+        ...mutationSchema,
+        body: createRolloutSchema,
+        response: { 200: rolloutPlanSchema, 201: rolloutDetailSchema },
+      },
+    },
+    async (request, reply) => {
+      if (request.query.dry_run) return planRollout(db, sources, request.body, { mayCreate: true });
+      return mutate(db, {
+        request,
+        reply,
+        status: 201,
+        work: async (tx) => {
+          const id = await createRollout(tx, sources, request.body, actorOf(request));
+          return rolloutById(tx, reads, id);
+        },
+      });
+    },
+  );
+  routes.post(
+    '/rollouts/plan',
+    {
+      ...needs('read'),
+      schema: {
+        operationId: 'planRollout',
+        summary: 'Preview a rollout',
+        description:
+          'Returns what a rollout would do: batches, skipped nodes, config diffs, a time estimate and warnings. ' +
+          'Nothing is changed. Broken rules are listed in `violations` and do not fail the request. Artifact ' +
+          'URLs that do not come from a manifest are probed only if the caller may create rollouts.',
+        tags,
+        body: createRolloutSchema,
+        response: { 200: rolloutPlanSchema },
+      },
+    },
+    (request) => planRollout(db, sources, request.body, { mayCreate: mayCreate(request) }),
+  );
+}
+
+function addReads(api: FastifyInstance, { db, reads }: RolloutRouteParts): void {
+  const routes = typedRoutes(api);
+  routes.get(
+    '/rollouts',
+    {
+      ...needs('read'),
+      schema: {
+        operationId: 'listRollouts',
+        summary: 'List rollouts',
+        description: 'Returns one page of rollouts, newest first, including those that are components of a group.',
+        tags,
+        querystring: rolloutListQuerySchema,
+        response: { 200: rolloutPageSchema },
+      },
+    },
+    ({ query }) => listRollouts(db, query),
+  );
+  routes.get(
+    '/rollouts/:id',
+    {
+      ...needs('read'),
+      schema: {
+        operationId: 'getRollout',
+        summary: 'Get a rollout',
+        description:
+          'Returns the rollout with its progress, the reasons it is waiting and the actions that are currently ' +
+          'allowed. Send the ETag as If-Match with an action to have it rejected if the status changed or ' +
+          'someone else acted in the meantime. Node progress does not change the ETag.',
+        tags,
+        params: idParamsSchema,
+        response: { 200: rolloutDetailSchema },
+      },
+    },
+    async ({ params }, reply) => {
+      const rollout = await rolloutById(db, reads, params.id);
+      reply.header('etag', await rolloutEtag(db, params.id));
+      return rollout;
+    },
+  );
+}
+
+function addControls(api: FastifyInstance, parts: RolloutRouteParts): void {
+  const routes = typedRoutes(api);
+  for (const [path, kind] of Object.entries(CONTROLS)) {
+    routes.post(
+      `/rollouts/:id/${path}`,
+      {
+        ...needs(path === 'force' ? 'admin' : 'operate'),
+        schema: {
+          operationId: `${path}Rollout`,
+          ...CONTROL_DESCRIPTIONS[path as keyof typeof CONTROLS],
+          tags,
+          params: idParamsSchema,
+          ...conditionalMutationSchema,
+          body: controlRequestSchema,
+          response: { 200: rolloutDetailSchema },
+        },
+      },
+      (request, reply) =>
+        order(parts, request, reply, {
+          rolloutId: request.params.id,
+          kind,
+          reason: request.body.reason,
+        }),
+    );
+  }
+}
+
+function addNodeRoutes(api: FastifyInstance, parts: RolloutRouteParts): void {
+  const { db, reads } = parts;
+  const routes = typedRoutes(api);
+  routes.get(
+    '/rollouts/:id/nodes',
+    {
+      ...needs('read'),
+      schema: {
+        operationId: 'listRolloutNodes',
+        summary: 'List the nodes of a rollout',
+        description:
+          'Returns one page of nodes with their status, current step and reasons, ordered by batch and then by ' +
+          'name. Nodes skipped at the start have batch -1 and come last. The list is empty until the rollout ' +
+          'has started and selected its nodes.',
+        tags,
+        params: idParamsSchema,
+        querystring: rolloutNodeListQuerySchema,
+        response: { 200: rolloutNodePageSchema },
+      },
+    },
+    async ({ params, query }) => {
+      await requireRollout(db, params.id);
+      return listRolloutNodes(db, reads.chains, params.id, query);
+    },
+  );
+  routes.get(
+    '/rollouts/:id/batches',
+    {
+      ...needs('read'),
+      schema: {
+        operationId: 'getRolloutBatches',
+        summary: 'Get the progress of each batch',
+        description:
+          'Returns node counts by status for the batches of a rollout, without listing the nodes. An item can ' +
+          'cover a range of consecutive batches.',
+        tags,
+        params: idParamsSchema,
+        response: { 200: rolloutBatchesSchema },
+      },
+    },
+    async ({ params }) => {
+      await requireRollout(db, params.id);
+      return findRolloutBatches(db, params.id);
+    },
+  );
+  routes.get(
+    '/rollouts/:id/nodes/:nodeId/logs',
+    {
+      ...needs('operate'),
+      schema: {
+        operationId: 'getRolloutNodeLogs',
+        summary: 'Get the log of a failed node',
+        description:
+          'Returns the last log lines that the agent collected when the upgrade failed on this node. If a local ' +
+          'config edit blocked the upgrade and the chain allows it, the diff comes first. This is not a live ' +
+          'log; `lines` is empty if nothing was collected.',
+        tags,
+        params: rolloutNodeParamsSchema,
+        response: { 200: rolloutNodeLogsSchema },
+      },
+    },
+    async ({ params }) => {
+      const logs = await findRolloutNodeLogs(db, params.id, params.nodeId);
+      if (!logs) throw notFound('rollout_node', params.nodeId);
+      return logs;
+    },
+  );
+  for (const kind of ['retry', 'skip'] as const) {
+    routes.post(
+      `/rollouts/:id/nodes/:nodeId/${kind}`,
+      {
+        ...needs('operate'),
+        schema: {
+          operationId: `${kind}RolloutNode`,
+          ...CONTROL_DESCRIPTIONS[kind],
+          tags,
+          params: rolloutNodeParamsSchema,
+          ...conditionalMutationSchema,
+          body: controlRequestSchema,
+          response: { 200: rolloutDetailSchema },
+        },
+      },
+      (request, reply) =>
+        order(parts, request, reply, {
+          rolloutId: request.params.id,
+          kind,
+          nodeId: request.params.nodeId,
+          reason: request.body.reason,
+        }),
+    );
+  }
+}
+
+/** Applies a control and returns the updated rollout. */
+async function order(
+  { db, sources, reads }: RolloutRouteParts,
+  request: FastifyRequest,
+  reply: FastifyReply,
+  what: Omit<ControlCall, 'actor'>,
+): Promise<RolloutDetail> {
+  await requireRollout(db, what.rolloutId);
+  return mutate(db, {
+    request,
+    reply,
+    status: 200,
+    work: async (tx) => {
+      await lockRollout(tx, what.rolloutId);
+      requireMatch(request, await rolloutEtag(tx, what.rolloutId));
+      await requestControl(tx, sources, { ...what, actor: actorOf(request) });
+      reply.header('etag', await rolloutEtag(tx, what.rolloutId));
+      return rolloutById(tx, reads, what.rolloutId);
+    },
+  });
+}
+
+async function rolloutById(db: Db, reads: RolloutReadSources, id: string): Promise<RolloutDetail> {
+  const rollout = await findRollout(db, reads, id);
+  if (!rollout) throw notFound('rollout', id);
+  return rollout;
+}
+
+async function requireRollout(db: Db, id: string): Promise<void> {
+  if (!(await rolloutExists(db, id))) throw notFound('rollout', id);
+}

@@ -1,0 +1,156 @@
+import type { Client } from '@temporalio/client';
+import { eventRoutes } from '../api/routes/event-routes.ts';
+import { nodeRoutes } from '../api/routes/node-routes.ts';
+import { overrideRoutes } from '../api/routes/override-routes.ts';
+import { rolloutRoutes } from '../api/routes/rollout-routes.ts';
+import { approvalRoutes } from '../approvals/approval-routes.ts';
+import { accessRoutes } from '../auth/access-routes.ts';
+import { chainRoutes } from '../chains/chain-routes.ts';
+import { commandExpiry } from '../commands/command-expiry.ts';
+import type { Config } from '../config/config.ts';
+import type { Notifications } from '../db/notifications.ts';
+import { eventRelay } from '../events/event-relay.ts';
+import { natsPublication } from '../events/nats-publication.ts';
+import type { NatsPublisher } from '../events/nats-publisher.ts';
+import type { Feature, Services } from '../feature/feature.ts';
+import type { ChainHealthSource } from '../health/chain-health.ts';
+import { healthFeature } from '../health/health-feature.ts';
+import { incidentRoutes } from '../incidents/incident-routes.ts';
+import type { ChainFiles } from '../manifests/chain-files.ts';
+import type { ManifestReader } from '../manifests/manifest-reader.ts';
+import { channelDispatch } from '../notifications/channel-dispatch.ts';
+import { channelRegistration } from '../notifications/channel-registration.ts';
+import { notificationRoutes } from '../notifications/notification-routes.ts';
+import type { OpenChannel } from '../notifications/open-channels.ts';
+import { planRoutes } from '../plans/saved/plan-routes.ts';
+import { policyRoutes } from '../policies/policy-routes.ts';
+import { retention } from '../retention/retention-loop.ts';
+import { groupFeature } from '../rollout-groups/group-feature.ts';
+import { maintenanceCleanup } from '../rollouts/attempt/maintenance-cleanup.ts';
+import { nodeUpgradeActivities } from '../rollouts/attempt/node-upgrade-activities.ts';
+import { silentHosts } from '../rollouts/attempt/silent-hosts.ts';
+import type { RolloutSources } from '../rollouts/create/prepare-rollout.ts';
+import { heightWatchdog } from '../rollouts/monitoring/height-watchdog.ts';
+import { rolloutMetrics } from '../rollouts/monitoring/rollout-metrics.ts';
+import { stopWatchdog } from '../rollouts/monitoring/stop-watchdog.ts';
+import { rolloutActivities } from '../rollouts/progress/rollout-activities.ts';
+import type { TargetSources } from '../rollouts/targets/evaluate-targets.ts';
+import { stagingLoop } from '../staging/staging-loop.ts';
+import { queueMetrics } from '../telemetry/queue-metrics.ts';
+import { metrics } from '../telemetry/registry.ts';
+import { activityHeartbeats } from '../temporal/activity-heartbeats.ts';
+import { temporalRelay } from '../temporal/temporal-relay.ts';
+import { temporalSweep } from '../temporal/temporal-sweep.ts';
+import { traceExport } from '../tracing/trace-export.ts';
+
+/** What the features of one process share. */
+export interface Parts extends Services {
+  readonly config: Config;
+  readonly engine: Client;
+  readonly chains: ChainFiles;
+  readonly manifests: ManifestReader;
+  readonly notifications: Pick<Notifications, 'listen'>;
+  readonly targets: TargetSources;
+  readonly plans: RolloutSources['plans'];
+  readonly chainHealth: ChainHealthSource;
+  /** Null: NATS is not configured. */
+  readonly eventPublisher: NatsPublisher | null;
+  /** Only the reconciler opens channels, so other roles do not need their secrets. */
+  readonly channels?: readonly OpenChannel[];
+}
+
+/** Every feature of the control plane. Each role picks the parts that it runs. */
+export function composeFeatures(parts: Parts): Feature[] {
+  const { db, chains, chainHealth, manifests } = parts;
+  return [
+    rolloutsFeature(parts),
+    groupFeature(db, sourcesOf(parts)),
+    plansFeature(parts),
+    { name: 'policies', routes: policyRoutes(db) },
+    { name: 'overrides', routes: overrideRoutes(db, chains) },
+    { name: 'nodes', routes: nodeRoutes(db, chains) },
+    { name: 'approvals', routes: approvalRoutes(db) },
+    { name: 'manifests', routes: chainRoutes({ db, chains, manifests }) },
+    { name: 'incidents', routes: incidentRoutes(db, parts.config.runbooks) },
+    healthFeature(parts, chainHealth),
+    eventsFeature(parts),
+    notificationsFeature(parts),
+    temporalFeature(parts),
+    { name: 'auth', routes: accessRoutes(db) },
+    { name: 'staging', reconcilers: [stagingLoop(db, parts.targets, parts.log)] },
+    retentionFeature(parts),
+    tracingFeature(parts),
+  ];
+}
+
+function sourcesOf({ chains, manifests, targets, plans }: Parts): RolloutSources {
+  return { files: { chains, manifests }, targets, plans };
+}
+
+function rolloutsFeature(parts: Parts): Feature {
+  const { db, targets, config, chains, manifests } = parts;
+  const sources = sourcesOf(parts);
+  return {
+    name: 'rollouts',
+    routes: rolloutRoutes({ db, sources, reads: { chains, manifests } }),
+    activities: { ...rolloutActivities(db, targets), ...nodeUpgradeActivities(db, targets) },
+    reconcilers: [
+      maintenanceCleanup(db, config.maintenanceCleanupMs),
+      heightWatchdog(db),
+      stopWatchdog(db),
+      rolloutMetrics(db, metrics),
+    ],
+  };
+}
+
+function plansFeature(parts: Parts): Feature {
+  const { db, chains, manifests } = parts;
+  const routes = planRoutes({ db, sources: sourcesOf(parts), reads: { chains, manifests } });
+  return { name: 'rollout-plans', routes };
+}
+
+function eventsFeature({ db, log, notifications, eventPublisher }: Parts): Feature {
+  return {
+    name: 'events',
+    routes: eventRoutes({ db, notifications, log }),
+    reconcilers: [eventRelay(db), ...(eventPublisher ? [natsPublication(db, eventPublisher)] : [])],
+  };
+}
+
+function retentionFeature({ db, config }: Parts): Feature {
+  const consumers = { nats: config.nats !== null, traces: config.tracesUrl !== null };
+  return { name: 'retention', reconcilers: [retention(db, config.keep, consumers)] };
+}
+
+function tracingFeature({ db, config }: Parts): Feature {
+  const url = config.tracesUrl;
+  if (url === null) return { name: 'tracing' };
+  const open = async () => new (await import('../tracing/otlp-exporter.ts')).OtlpExporter(url);
+  return { name: 'tracing', reconcilers: [traceExport(db, open)] };
+}
+
+function notificationsFeature({ db, log, channels = [] }: Parts): Feature {
+  return {
+    name: 'notifications',
+    routes: notificationRoutes(db),
+    reconcilers: [
+      channelRegistration(db, channels),
+      ...channels.map(({ config, channel }) => channelDispatch({ db, log }, config, channel)),
+    ],
+  };
+}
+
+function temporalFeature(parts: Parts): Feature {
+  const { db, engine, config } = parts;
+  return {
+    name: 'engine',
+    reconcilers: [
+      temporalRelay(parts, engine, config.engine.taskQueue),
+      activityHeartbeats(db, engine),
+      temporalSweep(db),
+      commandExpiry(db),
+      silentHosts(db),
+      queueMetrics(db, metrics),
+    ],
+  };
+}

@@ -1,0 +1,75 @@
+import { sql } from 'kysely';
+import type { Config } from '../config/config.ts';
+import { GoTemplateRenderer } from '../config-rendering/go-template-renderer.ts';
+import { renderForNodes } from '../config-rendering/render-for-nodes.ts';
+import { openDatabase, openPool } from '../db/database.ts';
+import { Notifications } from '../db/notifications.ts';
+import { payloadCipher } from '../db/payload-cipher.ts';
+import { NatsPublisher } from '../events/nats-publisher.ts';
+import type { Logger } from '../feature/feature.ts';
+import type { ChainHealthSource } from '../health/chain-health.ts';
+import { ChainFiles } from '../manifests/chain-files.ts';
+import { ConfigFileNotFoundError } from '../manifests/config-dir.ts';
+import { FileReader } from '../manifests/file-reader.ts';
+import { probeArtifactByHead } from '../plans/probe-artifact.ts';
+import { openTemporalClient } from '../temporal/temporal-connection.ts';
+import type { Parts } from './compose.ts';
+
+/** What the roles of one process share. */
+export interface ProcessParts extends Parts {
+  /** Rejects while the database is unavailable. */
+  ready(): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** Opens what every role needs. Connections are lazy, so a role can start while Postgres or Temporal is down. */
+export async function openProcessParts(config: Config, log: Logger): Promise<ProcessParts> {
+  const pool = openPool(config.databaseUrl, {
+    max: config.databaseConnections,
+    onIdleError: (error) => log.warn({ err: error }, 'idle database connection lost; the next query reconnects'),
+  });
+  const db = openDatabase(pool);
+  const chains = new ChainFiles(() => config.configDir, config.manifestKeys);
+  const renderer = new GoTemplateRenderer();
+  const engine = openTemporalClient(config.engine);
+  const eventPublisher = config.nats && new NatsPublisher(config.nats);
+  const notifications = await Notifications.open(config.databaseUrl, (error) =>
+    log.warn({ err: error }, 'Postgres LISTEN connection lost; reconnecting'),
+  );
+  return {
+    config,
+    log,
+    db,
+    chains,
+    manifests: new FileReader(() => config.configDir, config.manifestKeys),
+    notifications,
+    engine: engine.client,
+    chainHealth: chainHealthSource(chains),
+    eventPublisher,
+    targets: { chains, renderConfigs: renderForNodes(renderer), payloads: payloadCipher(config.payloadKeys) },
+    plans: { renderer, probeArtifact: probeArtifactByHead() },
+    ready: async () => {
+      await sql`select 1`.execute(db);
+    },
+    close: async () => {
+      await notifications.close();
+      await eventPublisher?.close();
+      await engine.close();
+      await renderer.close();
+      await db.destroy();
+    },
+  };
+}
+
+/** The health rules of a chain's profile. Null for a chain without a profile, whose health is not evaluated. */
+function chainHealthSource(chains: ChainFiles): ChainHealthSource {
+  return async (chainProfileId) => {
+    try {
+      const { health, binaries, duties, quorum } = (await chains.profile(chainProfileId)).profile;
+      return { ...health, binaries, duties, quorum };
+    } catch (error) {
+      if (error instanceof ConfigFileNotFoundError) return null;
+      throw error;
+    }
+  };
+}

@@ -1,0 +1,197 @@
+import { DEFAULT_RUNBOOKS } from '@hoodcloud/contracts/http/incidents';
+import { minisignKey } from '@hoodcloud/contracts/signature/minisign';
+import { z } from 'zod';
+import { JWT_VARIABLES } from '../auth/jwt-settings.ts';
+
+const port = z.coerce.number({ error: 'must be a port number' }).int().min(0).max(65_535);
+const listen = z.string().regex(/^.+:\d+$/, 'must be host:port, such as 0.0.0.0:8080');
+const httpUrl = z.string().regex(/^https?:\/\/[^/]/, 'must be an http:// or https:// URL');
+const text = z.string().min(1);
+const days = (usual: number) =>
+  z.coerce.number({ error: 'must be a number of days' }).min(1, 'must be 1 or more').default(usual);
+
+const payloadKeys = z
+  .string()
+  .transform((keys) => keys.split(',').map((key) => Buffer.from(key.trim(), 'base64')))
+  .refine(
+    (keys) => keys.every((key) => key.length === 32),
+    'must be 32 bytes in base64 each, e.g. openssl rand -base64 32',
+  );
+const natsUrls = z
+  .string()
+  .transform((urls) => urls.split(',').map((url) => url.trim()))
+  .refine(
+    (urls) => urls.every((url) => /^(nats|tls):\/\/[^/]+$/.test(url)),
+    'must be nats:// or tls:// URLs, separated by commas',
+  );
+const manifestKeys = z
+  .string()
+  .transform((keys) => keys.split(',').map((key) => minisignKey(key)))
+  .refine((keys) => keys.every((key) => key !== null), 'must be minisign public keys (RW…), separated by commas');
+
+/** The settings of all roles. The descriptions generate `docs/reference/configuration.md`. */
+export const SETTINGS = z.object({
+  DATABASE_URL: z
+    .string()
+    .regex(/^postgres(ql)?:\/\//, 'must begin with postgres://')
+    .describe('Postgres connection URL, such as `postgres://user:secret@host:5432/name`.'),
+  HOODCLOUD_DATABASE_PASSWORD: text
+    .optional()
+    .describe('Password for `DATABASE_URL`. Replaces any password in the URL.'),
+  HOODCLOUD_DATABASE_CONNECTIONS: z.coerce
+    .number()
+    .int()
+    .min(2)
+    .default(20)
+    .describe('Size of the Postgres connection pool of each process.'),
+  TEMPORAL_ADDRESS: listen.default('127.0.0.1:7233').describe('Address (host:port) of the Temporal frontend.'),
+  TEMPORAL_NAMESPACE: text
+    .default('default')
+    .describe('Temporal namespace. It must have the required [search attributes](../operations/install.md).'),
+  HOODCLOUD_TASK_QUEUE: text
+    .default('hoodcloud')
+    .describe('Temporal task queue. Must be the same for the worker and reconciler roles.'),
+  HOODCLOUD_CONFIG_DIR: text.describe(
+    'Directory with chain profiles, templates and `upgrades/`. See `examples/chains`.',
+  ),
+  HOODCLOUD_API_LISTEN: listen.default('0.0.0.0:8080').describe('Listen address (host:port) of the API.'),
+  HOODCLOUD_GATEWAY_LISTEN: listen
+    .default('0.0.0.0:9090')
+    .describe('Listen address (host:port) for agent connections.'),
+  HOODCLOUD_METRICS_LISTEN: listen
+    .default('0.0.0.0:9091')
+    .describe(
+      'Listen address (host:port) for health checks and metrics. The `api` role serves them on the API port instead.',
+    ),
+  HOODCLOUD_GATEWAY_TLS_KEY: text
+    .optional()
+    .describe(
+      'PEM file with the gateway’s private key, reloaded every 10 seconds. Without a key and certificate the gateway does not use TLS, which is for development only.',
+    ),
+  HOODCLOUD_GATEWAY_TLS_CERT: text.optional().describe('PEM file with the gateway’s certificate.'),
+  HOODCLOUD_GATEWAY_TLS_CLIENT_CA: text
+    .optional()
+    .describe('PEM file with a CA certificate. If set, agents must present a client certificate signed by this CA.'),
+  HOODCLOUD_PAYLOAD_KEYS: payloadKeys
+    .default([])
+    .describe(
+      'Comma-separated keys that encrypt stored agent commands, including rendered configs. Each is 32 bytes in base64 (`openssl rand -base64 32`). The first key encrypts and any key can decrypt. The worker and gateway need the same keys. Without a key, commands are stored unencrypted.',
+    ),
+  HOODCLOUD_API_REQUESTS_PER_MINUTE: z.coerce
+    .number()
+    .int()
+    .min(1)
+    .default(6000)
+    .describe(
+      'Rate limit for each API key or user, per API process. Requests over the limit get 429 with `Retry-After`.',
+    ),
+  ...JWT_VARIABLES,
+  HOODCLOUD_MAINTENANCE_CLEANUP_MINUTES: z.coerce
+    .number()
+    .positive()
+    .default(30)
+    .describe('How often to check for nodes that are still in maintenance after their upgrade attempt has finished.'),
+  HOODCLOUD_HEARTBEAT_SECONDS: z.coerce
+    .number()
+    .min(1)
+    .max(10)
+    .default(5)
+    .describe('Agent heartbeat interval, from 1 to 10. A node is offline after 30 s without a heartbeat.'),
+  HOODCLOUD_KEEP_HEARTBEATS_HOURS: z.coerce
+    .number({ error: 'must be a number of hours' })
+    .min(1, 'must be 1 or more')
+    .default(24)
+    .describe('How long raw heartbeats are kept. See [retention](../operations/backup.md).'),
+  HOODCLOUD_KEEP_SESSIONS_DAYS: days(30).describe('How long agent sessions are kept after they close.'),
+  HOODCLOUD_KEEP_ROLLOUT_DETAILS_DAYS: days(180).describe(
+    'How long finished commands, health checks and step logs are kept after their rollout finishes. Rollouts and their per-node results are kept indefinitely.',
+  ),
+  HOODCLOUD_KEEP_EVENTS_DAYS: days(365).describe(
+    'How long events caused by the control plane itself are kept. An event is not deleted until every subscriber has received it.',
+  ),
+  HOODCLOUD_KEEP_AUDIT_DAYS: days(1825).describe(
+    'How long events caused by users (the audit log) are kept. Must be at least `HOODCLOUD_KEEP_EVENTS_DAYS`.',
+  ),
+  HOODCLOUD_LOG_LEVEL: z
+    .enum(['trace', 'debug', 'info', 'warn', 'error'])
+    .default('info')
+    .describe('Log level: `trace`, `debug`, `info`, `warn` or `error`.'),
+  HOODCLOUD_WORKER_BUILD_ID: z
+    .string()
+    .max(100)
+    .optional()
+    .describe(
+      'Temporal build ID of this worker release. If unset, workers are unversioned. See [upgrading](../operations/upgrade.md).',
+    ),
+  HOODCLOUD_CACHE_DIR: text
+    .optional()
+    .describe(
+      'Directory where a worker that runs from source caches its workflow bundle. A production build includes the bundle.',
+    ),
+  HOODCLOUD_DASHBOARD_DIR: text
+    .optional()
+    .describe(
+      'Directory of the built dashboard that the `api` role serves. Defaults to `dashboard` next to the executable, or `dist/dashboard` in the source tree.',
+    ),
+  HOODCLOUD_RUNBOOKS: text
+    .default(DEFAULT_RUNBOOKS)
+    .describe('Base URL or path of the runbooks. Each incident links to the page of its category under it.'),
+  HOODCLOUD_NATS_URL: natsUrls
+    .optional()
+    .describe('Comma-separated URLs of the NATS servers that events are published to. JetStream must be enabled.'),
+  HOODCLOUD_NATS_STREAM: z
+    .string()
+    .regex(/^[A-Za-z0-9_-]{1,100}$/, 'must be a stream name')
+    .default('HOODCLOUD_EVENTS')
+    .describe('Name of the JetStream stream for events.'),
+  HOODCLOUD_NATS_CREDENTIALS: text.optional().describe('NATS user credentials file.'),
+  HOODCLOUD_NATS_CA: text.optional().describe('PEM file with the CA certificate of the NATS servers.'),
+  HOODCLOUD_NOTIFICATIONS_FILE: text
+    .optional()
+    .describe('YAML file that defines the notification channels. Only the reconciler role reads it.'),
+  HOODCLOUD_MANIFEST_KEYS: manifestKeys
+    .default([])
+    .describe(
+      'Comma-separated minisign public keys. If set, each [upgrade manifest](../guides/manifests.md) needs a `.minisig` file signed by one of them.',
+    ),
+  OTEL_EXPORTER_OTLP_ENDPOINT: httpUrl
+    .optional()
+    .describe(
+      'Base URL of an OTLP receiver, such as `http://collector:4318`. The reconciler sends it a [trace](../operations/monitoring.md) of each node upgrade.',
+    ),
+  OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: httpUrl
+    .optional()
+    .describe('Full URL for traces, used without appending a path. Overrides `OTEL_EXPORTER_OTLP_ENDPOINT`.'),
+});
+
+/** Settings that can also be read from the file named by `NAME_FILE`. A trailing newline is ignored. */
+export const SECRETS = [
+  'DATABASE_URL',
+  'HOODCLOUD_DATABASE_PASSWORD',
+  'HOODCLOUD_PAYLOAD_KEYS',
+  'HOODCLOUD_NATS_URL',
+] as const;
+
+/** The settings of the dev role. It chooses the others itself. */
+export const DEV_SETTINGS = z.object({
+  HOODCLOUD_API_PORT: port.default(8080).describe('API port, on loopback.'),
+  HOODCLOUD_GATEWAY_PORT: port.default(9090).describe('Port for agent connections, on loopback.'),
+  HOODCLOUD_GATEWAY_LISTEN: listen
+    .optional()
+    .describe(
+      'Listen address (host:port) for agents on other hosts. Requires a TLS key and certificate; see the [tutorial](../tutorials/first-rollout-systemd.md).',
+    ),
+  HOODCLOUD_GATEWAY_TLS_KEY: text
+    .optional()
+    .describe('PEM file with the gateway’s private key. Also set `HOODCLOUD_GATEWAY_TLS_CERT`.'),
+  HOODCLOUD_TEMPORAL_UI_PORT: port.default(8233).describe('Port of the Temporal web UI.'),
+  HOODCLOUD_DATA_DIR: text
+    .optional()
+    .describe(
+      'Data directory. Defaults to `/var/lib/hoodcloud-dev` for root, and to `hoodcloud-dev` in the user’s XDG data directory otherwise.',
+    ),
+  TEMPORAL_ADDRESS: listen.optional().describe('Address of an existing Temporal server. If unset, one is started.'),
+  HOODCLOUD_CONFIG_DIR: text
+    .optional()
+    .describe('Directory with chain profiles, templates and `upgrades/`. Defaults to `chains` in the data directory.'),
+});

@@ -1,0 +1,67 @@
+import { NotAuthenticatedError } from '../../commands/gateway-error.ts';
+import { batched } from '../../db/batched.ts';
+import type { Db } from '../../db/database.ts';
+import { hashAgentSecret, sameHash } from '../../nodes/agent-secret.ts';
+
+/** The node that a credential belongs to. */
+export interface AuthenticatedNode {
+  readonly nodeId: string;
+  readonly nodeName: string;
+  readonly chainProfileId: string;
+  readonly credentialId: string;
+  /** Sessions before this moment belonged to another credential. */
+  readonly credentialCreatedAt: Date;
+}
+
+/** @throws NotAuthenticatedError when the credential is unknown or revoked, or the node is terminated or failed */
+export type AuthenticateAgent = (secret: string) => Promise<AuthenticatedNode>;
+
+/** Agents that connect within this interval share the same database statements. */
+const REST_MS = 100;
+
+/** Looks up the credentials of many agents in one query. */
+export function agentAuthenticator(db: Db): AuthenticateAgent {
+  const find = batched((hashes: Buffer[]) => findCredentials(db, hashes), { restMs: REST_MS });
+  return async (secret) => nodeOf(await find(hashAgentSecret(secret)));
+}
+
+async function findCredentials(db: Db, hashes: readonly Buffer[]) {
+  const rows = await db
+    .selectFrom('agent_credentials')
+    .innerJoin('nodes', 'nodes.id', 'agent_credentials.node_id')
+    .select([
+      'nodes.id',
+      'nodes.name',
+      'nodes.state',
+      'nodes.chain_profile_id',
+      'agent_credentials.id as credential_id',
+      'agent_credentials.secret_hash',
+      'agent_credentials.created_at',
+      'agent_credentials.revoked_at',
+    ])
+    .where('secret_hash', 'in', hashes)
+    .execute();
+  return hashes.map((hash) => rows.find((row) => sameHash(row.secret_hash, hash)));
+}
+
+function nodeOf(row: Awaited<ReturnType<typeof findCredentials>>[number]): AuthenticatedNode {
+  if (!row) throw new NotAuthenticatedError(`the credential is unknown: ${REJOIN}`);
+  if (row.revoked_at) throw new NotAuthenticatedError(revokedMessage(row.name));
+  if (row.state === 'terminated' || row.state === 'failed') {
+    throw new NotAuthenticatedError(`node ${row.name} is ${row.state}: its agent can no longer connect`);
+  }
+  return {
+    nodeId: row.id,
+    nodeName: row.name,
+    chainProfileId: row.chain_profile_id,
+    credentialId: row.credential_id,
+    credentialCreatedAt: row.created_at,
+  };
+}
+
+const REJOIN = 'create a join token with `hoodctl node join-token` and join the agent again';
+
+/** The error message for a credential that a later join replaced. */
+export function revokedMessage(nodeName: string): string {
+  return `the credential of ${nodeName} was revoked when the node joined again: ${REJOIN}`;
+}

@@ -1,0 +1,129 @@
+import type { Hello } from '@hoodcloud/contracts/wire/agent-v1';
+import { sql } from 'kysely';
+import type { Database, Db } from '../../db/database.ts';
+import { platformOf, storableJson, storableText } from '../../db/storable-json.ts';
+import { dropMissingComponents, upsertComponents } from '../../health/component-store.ts';
+import { closeStreamsOfNode, endSessionsOfNodes, notifyGateways } from '../../nodes/agent-session-store.ts';
+import type { AuthenticatedNode } from './authenticate-agent.ts';
+import { alternates, quarantineClone } from './identity-quarantine.ts';
+
+/** An authenticated agent that has sent hello. */
+export interface Arrival {
+  readonly node: AuthenticatedNode;
+  readonly hello: Hello;
+}
+
+interface NewSession {
+  readonly nodeId: string;
+  readonly sessionId: string;
+  /** Increases with each session of a node. */
+  readonly openedAt: number;
+}
+
+/** `credential_revoked` means that the node has joined again since it was authenticated. */
+export type OpenedSession = NewSession | 'quarantined' | 'credential_revoked';
+
+/**
+ * Opens sessions and stores their components in one transaction with a constant number of statements. A node's existing
+ * session is superseded on any gateway, because half-open connections are normal. A session is refused if the node is
+ * quarantined or the session reveals a cloned host.
+ * @param arrivals at most one per node
+ * @returns the results in the order of `arrivals`
+ */
+export function openSessions(db: Database, gatewayId: string, arrivals: readonly Arrival[]): Promise<OpenedSession[]> {
+  return db.transaction().execute(async (tx) => {
+    const quarantined = await lockNodes(tx, arrivals);
+    const nonces = await noncesOfValidCredentials(tx, arrivals);
+    const admitted = arrivals.filter(({ node }) => nonces.has(node.nodeId) && !quarantined.has(node.nodeId));
+    await endSessionsOfNodes(tx, nodeIdsOf(admitted), 'superseded');
+    const sessions = await insertSessions(tx, gatewayId, admitted);
+    for (const { node, hello } of admitted) {
+      if (!alternates(nonces.get(node.nodeId) ?? [], hello.instanceNonce)) continue;
+      await quarantineClone(tx, node, hello);
+      await closeStreamsOfNode(tx, node.nodeId, 'quarantined');
+      sessions.delete(node.nodeId);
+    }
+    const welcome = admitted.filter(({ node }) => sessions.has(node.nodeId));
+    await storeHosts(tx, welcome);
+    await notifyGateways(
+      tx,
+      [...sessions.values()].map(({ nodeId, sessionId }) => ({
+        nodeId,
+        keepSessionId: sessionId,
+        reason: 'superseded',
+      })),
+    );
+    return nodeIdsOf(arrivals).map((id) => sessions.get(id) ?? (nonces.has(id) ? 'quarantined' : 'credential_revoked'));
+  });
+}
+
+function nodeIdsOf(arrivals: readonly Arrival[]): string[] {
+  return arrivals.map(({ node }) => node.nodeId);
+}
+
+/**
+ * Serializes connects per node, so that the second sees the first one's session.
+ * @returns the quarantined nodes
+ */
+async function lockNodes(tx: Db, arrivals: readonly Arrival[]): Promise<Set<string>> {
+  const rows = await tx
+    .selectFrom('nodes')
+    .select(['id', 'quarantined_at'])
+    .where('id', 'in', nodeIdsOf(arrivals))
+    .orderBy('id')
+    .forNoKeyUpdate()
+    .execute();
+  return new Set(rows.filter((row) => row.quarantined_at).map(({ id }) => id));
+}
+
+/** The nonces of each node's sessions with its credential, newest first. Omits nodes whose credential is revoked. */
+async function noncesOfValidCredentials(tx: Db, arrivals: readonly Arrival[]): Promise<Map<string, string[]>> {
+  const { rows } = await sql<{ node_id: string; nonces: string[] }>`
+    select c.node_id, array(select s.instance_nonce from agent_sessions s
+                             where s.node_id = c.node_id and s.connected_at >= c.created_at
+                             order by s.connected_at desc limit 50) as nonces
+      from agent_credentials c
+     where c.id = any(${arrivals.map(({ node }) => node.credentialId)}::uuid[]) and c.revoked_at is null`.execute(tx);
+  return new Map(rows.map(({ node_id, nonces }) => [node_id, nonces]));
+}
+
+/** @returns by node */
+async function insertSessions(
+  tx: Db,
+  gatewayId: string,
+  arrivals: readonly Arrival[],
+): Promise<Map<string, NewSession>> {
+  const said = arrivals.map(({ node, hello }) => ({
+    node_id: node.nodeId,
+    instance_nonce: hello.instanceNonce,
+    boot_id: storableText(hello.bootId, 100),
+    agent_version: storableText(hello.agentVersion, 50),
+    hostname: storableText(hello.hostname, 255),
+    os: storableText(hello.platform?.os ?? '', 20),
+    arch: storableText(hello.platform?.arch ?? '', 20),
+  }));
+  // Not now(): two transactions that waited for one another may carry start times in the wrong order.
+  const { rows } = await sql<NewSession>`
+    insert into agent_sessions (gateway_id, connected_at, node_id, instance_nonce, boot_id, agent_version, hostname, os, arch)
+    select ${gatewayId}, clock_timestamp(), s.*
+      from jsonb_to_recordset(${storableJson(said)}::jsonb)
+           as s(node_id uuid, instance_nonce text, boot_id text, agent_version text, hostname text, os text, arch text)
+    returning node_id as "nodeId", id as "sessionId", extract(epoch from connected_at)::float8 as "openedAt"`.execute(
+    tx,
+  );
+  return new Map(rows.map((row) => [row.nodeId, row]));
+}
+
+/** A host may have been replaced, so the agent's hello overwrites the stored platform and components. */
+async function storeHosts(tx: Db, arrivals: readonly Arrival[]): Promise<void> {
+  const platforms = arrivals.map(({ hello }) => platformOf(hello.platform));
+  await sql`
+    update nodes set platform = said.platform
+      from unnest(${nodeIdsOf(arrivals)}::uuid[], ${platforms}::text[]) as said(id, platform)
+     where nodes.id = said.id and said.platform is not null and nodes.platform is distinct from said.platform`.execute(
+    tx,
+  );
+  const reports = arrivals.map(({ node, hello }) => ({ nodeId: node.nodeId, components: hello.components }));
+  await upsertComponents(tx, reports);
+  await dropMissingComponents(tx, reports);
+}

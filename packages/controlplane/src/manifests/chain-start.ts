@@ -1,0 +1,35 @@
+import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
+import type { ChainRuntime } from '@hoodcloud/contracts/files/chain-runtime';
+import type { TrustRules } from '@hoodcloud/domain/release/trust-rules';
+
+const HOUR_MS = 3_600_000;
+
+/** How to test-run a new binary before the node is stopped; null uses the agent's default. */
+export function dryStartOf(
+  runtime: ChainRuntime | null,
+  binaryName: string,
+): { readonly args: readonly string[]; readonly timeoutMs: number } | null {
+  const said = runtime?.binaries[binaryName]?.dry_start ?? runtime?.dry_start;
+  return said === undefined ? null : { args: said.args, timeoutMs: Math.round(said.timeout_seconds * 1000) };
+}
+
+/** The chain's signature policy for a binary. */
+export function signaturesOf(
+  runtime: ChainRuntime | null,
+  binaryName: string,
+): { readonly required: boolean; readonly publicKeys: readonly string[] } {
+  const said = runtime?.binaries[binaryName]?.signatures ?? runtime?.signatures;
+  return { required: said?.policy === 'required', publicKeys: said?.public_keys ?? [] };
+}
+
+/** The chain's trust rules for a release of one of its binaries. */
+export function trustRulesOf(profile: ChainProfile, runtime: ChainRuntime | null, binaryName: string): TrustRules {
+  const { minimum_release_age_hours: hours, allowed_origins: origins } = profile.trust;
+  return {
+    minimumAgeMs: hours === undefined || hours === 0 ? null : hours * HOUR_MS,
+    allowedOrigins: origins ?? null,
+    signatureRequired: signaturesOf(runtime, binaryName).required,
+    manifestKeys: null, // not from the chain's files, whose authors must not choose the trusted keys
+    twoPersons: profile.trust.approvals === 'two_persons',
+  };
+}

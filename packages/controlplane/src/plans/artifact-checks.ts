@@ -1,0 +1,40 @@
+import type { PlannedArtifactView } from '@hoodcloud/contracts/http/rollout-plan';
+import type { TargetArtifacts } from '@hoodcloud/domain/release/target-artifact';
+import type { RolloutDraft } from '../rollouts/create/rollout-draft.ts';
+import type { ArtifactProbe, ProbeArtifact } from '../rollouts/release/artifact-probe.ts';
+import { targetArtifacts } from '../rollouts/release/target-artifacts.ts';
+
+const notAsked = (remark: string): ArtifactProbe => ({ state: 'not_asked', size_bytes: null, remark });
+
+/**
+ * Probes every artifact of a rollout.
+ * @param mayName whether the caller may create rollouts. If not, URLs given in the request are not probed, so that a
+ * read-only caller cannot make the control plane contact arbitrary addresses
+ */
+export async function artifactChecks(
+  probe: ProbeArtifact,
+  { upgrade, request, artifactKind }: RolloutDraft,
+  mayName: boolean,
+): Promise<PlannedArtifactView[]> {
+  const artifacts = named(targetArtifacts(upgrade));
+  const ask = async (url: string): Promise<ArtifactProbe> => {
+    if (artifactKind === 'image')
+      return notAsked('An image is pulled by the host from its registry; its digest pins it.');
+    if (request.upgrade_id === undefined && !mayName)
+      return notAsked(
+        'Not checked: a URL that does not come from a manifest is probed only for callers who may create rollouts.',
+      );
+    return probe(url);
+  };
+  return Promise.all(
+    artifacts.map(async ({ platform, url, checksum }) => ({ platform, url, checksum, ...(await ask(url)) })),
+  );
+}
+
+function named(targets: TargetArtifacts): { platform: string | null; url: string; checksum: string }[] {
+  if (targets.kind === 'by_platform') {
+    return Object.entries(targets.artifacts).map(([platform, { url, checksum }]) => ({ platform, url, checksum }));
+  }
+  const { url, checksum } = targets.artifact;
+  return url === '' ? [] : [{ platform: null, url, checksum }];
+}

@@ -1,0 +1,160 @@
+import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
+import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
+import { heldReason } from '@hoodcloud/domain/node/node-hold';
+import { endangersQuorum } from '@hoodcloud/domain/plan/plan-share';
+import { messageOf } from '@hoodcloud/domain/reasons/reasons';
+import { namedBatchText, UNNAMED_BATCH } from '@hoodcloud/domain/rollout/batching/batch-order';
+import { mayComeLate } from '@hoodcloud/domain/rollout/batching/late-nodes';
+import { cooldownReason } from '@hoodcloud/domain/rollout/gates/trust';
+import type { Db } from '../db/database.ts';
+import { loadHolds } from '../nodes/node-holds.ts';
+import { forkWarnings } from '../rollouts/create/fork-request.ts';
+import type { PlannedNode, PreparedRollout } from '../rollouts/create/prepare-rollout.ts';
+import { isKnownFork } from '../rollouts/create/stage-problems.ts';
+import { loadTrust } from '../rollouts/release/release-trust.ts';
+
+/**
+ * What a plan points out although it breaks no rule.
+ * @param isDrawnAgain the rollout has no id yet, so its random canaries will differ from those shown
+ */
+export async function planWarnings(
+  db: Db,
+  prepared: PreparedRollout,
+  view: Omit<RolloutPlanView, 'warnings'>,
+  isDrawnAgain: boolean,
+): Promise<string[]> {
+  const { draft, nodes } = prepared;
+  const { request, upgrade } = draft;
+  const eligible = nodes.filter(({ eligibility }) => eligibility.kind === 'eligible');
+  const random =
+    request.strategy === 'canary' &&
+    request.canary_node_ids === undefined &&
+    eligible.length > request.canary_size &&
+    isDrawnAgain;
+  // A fork halts every node anyway, so the share that is down at once is no risk of the rollout.
+  const shares = isKnownFork(draft) ? [] : view.shares;
+  return [
+    ...warnings(prepared, eligible, random),
+    ...forkWarnings(draft),
+    ...lateWarnings(prepared),
+    ...(await cooldownWarnings(db, prepared)),
+    ...approvalWarnings(prepared),
+    ...(await heldWarnings(db, eligible)),
+    ...orderWarnings(request, view.batches),
+    ...risks({ ...view, shares }, upgrade.drift_policy),
+  ];
+}
+
+/** Warns about empty batches, and about nodes that go last because no batch selects them. */
+function orderWarnings({ batches: named = [] }: CreateRolloutRequest, planned: RolloutPlanView['batches']): string[] {
+  const found = named.flatMap((batch, position) => {
+    const text = namedBatchText(batch);
+    if (planned.some(({ of }) => of === text)) return [];
+    return [
+      `batches.${position} (${text}) is empty: no eligible node matches it that is not already in an earlier batch.`,
+    ];
+  });
+  const rest = planned.filter(({ of }) => of === UNNAMED_BATCH).flatMap(({ nodes }) => nodes);
+  if (rest.length === 0) return found;
+  return [
+    ...found,
+    `${rest.length === 1 ? '1 node matches no batch and goes' : `${rest.length} nodes match no batch and go`} last.`,
+  ];
+}
+
+function warnings({ draft }: PreparedRollout, eligible: readonly PlannedNode[], randomCanaries: boolean): string[] {
+  const { request, upgrade } = draft;
+  const found: string[] = [];
+  if (upgrade.migration_type === 'compatible' && request.strategy !== 'canary' && !isKnownFork(draft)) {
+    found.push('The upgrade includes a compatible migration: the canary strategy is recommended.');
+  }
+  if (randomCanaries) {
+    found.push('The canaries are drawn at random when the rollout starts; the nodes shown are one such draw.');
+  }
+  if (eligible.length === 0) found.push('No node can be upgraded now, so a start would be refused.');
+  const unknown = eligible.filter(({ version }) => version === null);
+  if (unknown.length > 0) {
+    const names = unknown.map(({ name }) => name).join(', ');
+    found.push(`No version is recorded for ${names}: a rollback needs the backup on the host.`);
+  }
+  const others = eligible.filter(({ version }) => version !== null && version !== request.source_version);
+  if (request.source_version !== undefined && others.length > 0) {
+    found.push(
+      `${others.map(({ name, version }) => `${name} (${version})`).join(', ')} do not run ${request.source_version}.`,
+    );
+  }
+  return found;
+}
+
+/** Names the nodes that are unavailable now but may be added later. */
+function lateWarnings({ draft, nodes }: PreparedRollout): string[] {
+  if (draft.request.late_nodes === 'ignore') return [];
+  const away = nodes.flatMap(({ name, eligibility }) =>
+    eligibility.kind === 'skipped' && mayComeLate(eligibility.reason.code) ? [name] : [],
+  );
+  const them = away.length === 0 ? 'Nodes' : `${away.join(', ')}, and nodes`;
+  return [`${them} that join or reconnect before the rollout finishes are upgraded last.`];
+}
+
+/** A release below the minimum age can be planned and created, but its nodes wait. */
+async function cooldownWarnings(db: Db, { draft }: PreparedRollout): Promise<string[]> {
+  const { trust, upgrade, artifactKind } = draft;
+  const facts = await loadTrust(db, trust, {
+    ...upgrade,
+    artifact_kind: artifactKind,
+    upgrade_id: draft.request.upgrade_id ?? null,
+  });
+  const young = cooldownReason(facts, Date.now());
+  return young === null ? [] : [messageOf(young.reason)];
+}
+
+/** Warns that a second person is needed, so that one can be arranged before the start. */
+function approvalWarnings({ draft }: PreparedRollout): string[] {
+  if (!draft.startApproval) return [];
+  const setting = draft.trust.twoPersons ? 'trust.approvals' : 'two_person_approval';
+  return [
+    `The chain requires a second person (${setting}): someone other than the rollout's creator must approve it before the first node starts.`,
+  ];
+}
+
+/** Held nodes stay in the plan, but wait until their hold ends. */
+async function heldWarnings(db: Db, eligible: readonly PlannedNode[]): Promise<string[]> {
+  const holds = await loadHolds(
+    db,
+    eligible.map(({ id }) => id),
+  );
+  return eligible.flatMap(({ id, name }) => {
+    const held = heldReason(name, holds.get(id), Date.now());
+    return held === null ? [] : [`${messageOf(held)}. Its upgrade waits until the hold ends.`];
+  });
+}
+
+/** Risks that follow from the plan's shares, config diffs and artifact checks. */
+function risks(
+  plan: Pick<RolloutPlanView, 'shares' | 'config_diffs' | 'artifact_checks'>,
+  driftPolicy: 'fail' | 'overwrite',
+): string[] {
+  const found: string[] = [];
+  for (const { measure, zone, batch_index, down, total } of plan.shares) {
+    if (!endangersQuorum({ down, of: total })) continue;
+    if (measure === 'power') {
+      const held = 'the quorum guard will delay some of its nodes.';
+      found.push(`Batch ${batch_index} is ${Math.ceil((100 * down) / total)} % of the voting power: ${held}`);
+      continue;
+    }
+    const where = zone === null ? 'of this chain and type' : `in zone ${zone}`;
+    const share = Math.round((100 * down) / total);
+    found.push(`Batch ${batch_index} takes ${down} of ${total} nodes ${where} down at once (${share} %).`);
+  }
+  for (const { path, nodes, change, edited_on_host } of plan.config_diffs) {
+    if (!edited_on_host || change === 'unchanged') continue;
+    const names = nodes.map(({ node_name }) => node_name).join(', ');
+    const then =
+      driftPolicy === 'fail' ? 'the upgrade fails there before anything is stopped' : 'the edit is overwritten';
+    found.push(`${path} was edited on ${names}: ${then}.`);
+  }
+  for (const { url, state, remark } of plan.artifact_checks) {
+    if (state === 'refused' || state === 'unreachable') found.push(`${url}: ${remark}`);
+  }
+  return found;
+}

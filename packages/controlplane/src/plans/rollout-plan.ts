@@ -1,0 +1,168 @@
+import { randomUUID } from 'node:crypto';
+import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
+import type { CreateRolloutBody, CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
+import { estimateRollout } from '@hoodcloud/domain/plan/plan-estimate';
+import { rollbackTier } from '@hoodcloud/domain/release/rollback-tier';
+import { namedBatchText, selectorText, UNNAMED_BATCH } from '@hoodcloud/domain/rollout/batching/batch-order';
+import { type BatchPlanInput, type BatchSource, plannedBatches } from '@hoodcloud/domain/rollout/batching/batch-plan';
+import type { Db } from '../db/database.ts';
+import { reasonView } from '../http/reason-view.ts';
+import { powerShares } from '../rollouts/create/power-shares.ts';
+import {
+  type PlannedNode,
+  type PreparedRollout,
+  prepareRollout,
+  type RolloutSources,
+} from '../rollouts/create/prepare-rollout.ts';
+import { batchOrderOf } from '../rollouts/store/batch-order-of.ts';
+import { artifactChecks } from './artifact-checks.ts';
+import { configDiffs } from './config-diffs.ts';
+import { pastUpgrades } from './past-upgrades.ts';
+import { planSchedule } from './plan-schedule.ts';
+import { planShares } from './plan-shares.ts';
+import { planWarnings } from './plan-warnings.ts';
+
+export interface PlanOptions {
+  /** The caller may create rollouts, so URLs given in the request are probed too. */
+  readonly mayCreate: boolean;
+  /** The rollout's id, if already known. The canaries shown are then the ones that it will pick. */
+  readonly id?: string;
+}
+
+/** What a rollout would do and every rule it breaks; changes nothing. Without an id, the canaries are only a sample. */
+export async function planRollout(
+  db: Db,
+  sources: RolloutSources,
+  request: CreateRolloutBody,
+  options: PlanOptions,
+): Promise<RolloutPlanView> {
+  const prepared = await prepareRollout(db, sources, request, options.id ?? randomUUID());
+  return planView(db, sources, prepared, options);
+}
+
+/** The API view of a prepared rollout. */
+export async function planView(
+  db: Db,
+  { plans }: RolloutSources,
+  prepared: PreparedRollout,
+  { mayCreate, id }: PlanOptions,
+): Promise<RolloutPlanView> {
+  const { draft, nodes, violations } = prepared;
+  const { request, upgrade } = draft;
+  const eligible = nodes.filter(({ eligibility }) => eligibility.kind === 'eligible');
+  const planned = batches(request, eligible, id ?? 'plan');
+  const [checks, diffs, estimate, shares, schedule] = await Promise.all([
+    artifactChecks(plans.probeArtifact, draft, mayCreate),
+    configDiffs(db, plans.renderer, prepared),
+    estimateOf(db, prepared, planned),
+    planShares(db, request, planned),
+    planSchedule(
+      db,
+      request,
+      {
+        first: planned[0]?.nodes.map(({ node_id }) => node_id) ?? [],
+        all: new Map(eligible.map(({ id, scoped }) => [id, scoped])),
+      },
+      new Date(),
+    ),
+  ]);
+  const view = {
+    chain_profile_id: request.chain_profile_id,
+    binary_name: upgrade.binary_name,
+    target_version: upgrade.target_version,
+    target_binary_url: upgrade.target_binary_url,
+    target_binary_checksum: upgrade.target_binary_checksum || null,
+    artifacts: (upgrade.artifacts ?? null) as RolloutPlanView['artifacts'],
+    ...(upgrade.fork && { fork: upgrade.fork }),
+    migration_type: upgrade.migration_type,
+    rollback_tier: rollbackTier(upgrade.migration_type).tier,
+    manifest_content_hash: upgrade.manifest_content_hash,
+    config_paths: draft.configChanges.map(({ path }) => path),
+    hooks: upgrade.hooks.map(({ name, at, command, timeoutMs, undo, askAgain, acceptedExitCodes }) => ({
+      name,
+      at,
+      command: [...command],
+      timeout_ms: timeoutMs,
+      undo: undo === null ? null : [...undo],
+      ...(acceptedExitCodes && { accepted_exit_codes: [...acceptedExitCodes] }),
+      ...(askAgain && { ask_again: { exit_codes: [...askAgain.exitCodes], longest_wait_ms: askAgain.longestWaitMs } }),
+    })),
+    config_diffs: diffs,
+    artifact_checks: checks,
+    estimate,
+    shares: [...shares, ...powerShares(prepared.power, request, planned)],
+    schedule,
+    batches: planned,
+    ineligible: nodes.flatMap(({ id, name, eligibility }) =>
+      eligibility.kind === 'skipped' ? [{ node_id: id, node_name: name, reason: reasonView(eligibility.reason) }] : [],
+    ),
+    sources: sourcesOf(eligible),
+    failures_allowed: failuresAllowed(request, eligible.length),
+    violations: [...violations],
+  };
+  return { ...view, warnings: await planWarnings(db, prepared, view, id === undefined) };
+}
+
+async function estimateOf(
+  db: Db,
+  { draft }: PreparedRollout,
+  planned: RolloutPlanView['batches'],
+): Promise<RolloutPlanView['estimate']> {
+  const { request, upgrade, healthWaitMs } = draft;
+  const past = await pastUpgrades(db, request.chain_profile_id, upgrade.binary_name ?? '');
+  if (!past) return { past_upgrades: 0, node_ms: null, downtime_ms: null, rollout_ms: null };
+  const { nodeMs, rolloutMs } = estimateRollout({
+    strategy: request.strategy,
+    batchSizes: planned.map(({ nodes }) => nodes.length),
+    maxInFlight: request.max_in_flight ?? null,
+    healthWaitMs,
+    skipValidation: request.skip_validation,
+    past,
+  });
+  return { past_upgrades: past.upgrades, node_ms: nodeMs, downtime_ms: past.downtimeMs, rollout_ms: rolloutMs };
+}
+
+function batches(
+  request: CreateRolloutRequest,
+  eligible: readonly PlannedNode[],
+  seed: string,
+): RolloutPlanView['batches'] {
+  const byId = new Map(eligible.map((node) => [node.id, node]));
+  return plannedBatches(planInput(request, eligible, seed)).map(({ source, nodeIds }, index) => ({
+    index,
+    canary: source.kind === 'canary',
+    of: batchOf(request, source),
+    nodes: nodeIds.flatMap((id) => {
+      const node = byId.get(id);
+      if (!node) return [];
+      return [{ node_id: id, node_name: node.name, source_version: node.version, online: node.online }];
+    }),
+  }));
+}
+
+function planInput(request: CreateRolloutRequest, eligible: readonly PlannedNode[], seed: string): BatchPlanInput {
+  const { strategy, batch_size: batchSize, canary_size: canarySize } = request;
+  const facts = new Map(eligible.map(({ id, scoped }) => [id, scoped]));
+  return { strategy, batchSize, canarySize, seed, nodes: [...facts.keys()], facts, order: batchOrderOf(request) };
+}
+
+/** Describes which nodes a batch selects, when the request defines batches. */
+function batchOf({ batches: named, canary_selector }: CreateRolloutRequest, source: BatchSource): string | null {
+  if (source.kind === 'canary') return canary_selector === undefined ? null : selectorText(canary_selector);
+  if (named === undefined) return null;
+  const batch = source.kind === 'named' ? named[source.position] : undefined;
+  return batch === undefined ? UNNAMED_BATCH : namedBatchText(batch);
+}
+
+function sourcesOf(nodes: readonly PlannedNode[]): RolloutPlanView['sources'] {
+  const counts = new Map<string | null, number>();
+  for (const { version } of nodes) counts.set(version, (counts.get(version) ?? 0) + 1);
+  return [...counts].map(([version, count]) => ({ version, nodes: count }));
+}
+
+/** How many failures are allowed once all nodes have been attempted; null means no limit. */
+function failuresAllowed(request: CreateRolloutRequest, eligible: number): number | null {
+  if (request.force_continue) return null;
+  const byRatio = Math.floor(request.failure_threshold * eligible + 1e-9);
+  return Math.min(byRatio, request.max_failures ?? byRatio);
+}

@@ -1,0 +1,94 @@
+import { FileFormatError } from '@hoodcloud/contracts/files/yaml-file';
+import type { FieldError } from '@hoodcloud/contracts/http/problem';
+import { planDifferences } from '@hoodcloud/domain/plan/plan-differences';
+import { TemplateError } from '../../config-rendering/go-template-renderer.ts';
+import type { Db } from '../../db/database.ts';
+import { databaseNow } from '../../db/database-clock.ts';
+import { appendEvent } from '../../events/append-event.ts';
+import { ConfigFileNotFoundError } from '../../manifests/config-dir.ts';
+import { requestControl } from '../../rollouts/control/request-control.ts';
+import { createPrepared } from '../../rollouts/create/create-rollout.ts';
+import { type PreparedRollout, prepareRollout, type RolloutSources } from '../../rollouts/create/prepare-rollout.ts';
+import { PlanRefusedError } from './plan-errors.ts';
+import { planFacts } from './plan-facts.ts';
+import { lockPlan, type SavedPlanRow } from './saved-plan-row.ts';
+
+export interface PlanStart {
+  readonly planId: string;
+  readonly actor: string;
+  readonly reason?: string | undefined;
+}
+
+/**
+ * Creates and starts the rollout of a saved plan in the caller's transaction, provided the plan's facts are unchanged.
+ * The rollout covers only the planned nodes, even if others join later.
+ * @returns the rollout's id
+ * @throws PlanRefusedError with every difference; RolloutActiveError when the chain is taken; as `requestControl`
+ */
+export async function startPlan(tx: Db, sources: RolloutSources, order: PlanStart): Promise<string> {
+  const plan = await lockPlan(tx, order.planId);
+  await refuseOver(tx, plan);
+  const { prepared, differences } = await comparePlan(tx, sources, plan);
+  if (prepared === null || differences.length > 0) throw changed(differences);
+  const { actor, reason } = order;
+  const { rolloutId } = plan;
+  await createPrepared(tx, onlyPlanned(prepared, plan), { id: rolloutId, actor });
+  await requestControl(tx, sources, { rolloutId, kind: 'start', actor, reason });
+  await tx
+    .updateTable('rollout_plans')
+    .set({ started_by: actor, started_at: new Date(await databaseNow(tx)) })
+    .where('id', '=', plan.id)
+    .execute();
+  await appendEvent(tx, {
+    kind: 'rollout_plan_started',
+    subjectType: 'rollout_plan',
+    subjectId: plan.id,
+    rolloutId,
+    actor,
+    data: { saved_by: plan.savedBy, reason: reason ?? null },
+  });
+  return rolloutId;
+}
+
+export interface Comparison {
+  /** Null when the request can no longer be planned at all. */
+  readonly prepared: PreparedRollout | null;
+  readonly differences: readonly FieldError[];
+}
+
+/** What has changed since the plan was saved. */
+export async function comparePlan(
+  db: Db,
+  sources: RolloutSources,
+  { request, rolloutId, facts }: Pick<SavedPlanRow, 'request' | 'rolloutId' | 'facts'>,
+): Promise<Comparison> {
+  try {
+    const prepared = await prepareRollout(db, sources, request, rolloutId);
+    return { prepared, differences: planDifferences(facts, await planFacts(db, prepared)) };
+  } catch (error) {
+    const gone = error instanceof ConfigFileNotFoundError || error instanceof TemplateError;
+    if (gone) return { prepared: null, differences: [{ field: '', code: error.code, message: error.message }] };
+    if (!(error instanceof FileFormatError)) throw error;
+    const { code } = error;
+    return { prepared: null, differences: error.problems.map((message) => ({ field: '', code, message })) };
+  }
+}
+
+async function refuseOver(tx: Db, { startedAt, expiresAt, rolloutId }: SavedPlanRow): Promise<void> {
+  if (startedAt !== null) {
+    const message = `The plan was already started as rollout ${rolloutId}: save another one.`;
+    throw new PlanRefusedError('plan_started', message, { details: { rollout_id: rolloutId } });
+  }
+  if (expiresAt.getTime() > (await databaseNow(tx))) return;
+  throw new PlanRefusedError('plan_expired', `The plan expired at ${expiresAt.toISOString()}: plan again and save it.`);
+}
+
+function changed(errors: readonly FieldError[]): PlanRefusedError {
+  const what = errors.length === 1 ? 'One thing has' : `${errors.length} things have`;
+  return new PlanRefusedError('plan_changed', `${what} changed since the plan was saved; plan again.`, { errors });
+}
+
+function onlyPlanned(prepared: PreparedRollout, { facts }: SavedPlanRow): PreparedRollout {
+  const request = { ...prepared.draft.request, node_ids: Object.keys(facts.nodes) };
+  return { ...prepared, draft: { ...prepared.draft, request } };
+}

@@ -1,0 +1,162 @@
+import type { ConfigDrift } from '@hoodcloud/contracts/wire/agent-v1';
+import { messageOf, type Reason } from '@hoodcloud/domain/reasons/reasons';
+import { isAbandoned } from '@hoodcloud/domain/rollout/decide/stalled-answer';
+import type { Database, Db } from '../../db/database.ts';
+import { json } from '../../db/json.ts';
+import { openIncident } from '../../incidents/open-incident.ts';
+import { leaveMaintenance } from '../../nodes/node-transition.ts';
+import { wakeRollout } from '../../temporal/temporal-outbox.ts';
+import type { AttemptRef } from '../../workflows/activity-types.ts';
+import { wantedVersion } from '../release/upgrade-command.ts';
+import {
+  type AgentCommandRow,
+  attemptIdOf,
+  findCommand,
+  findValidation,
+  resultOf,
+  takeResults,
+} from '../store/attempt-rows.ts';
+import { transitionRolloutNode } from '../store/rollout-node-transition.ts';
+import { lockRolloutNode, type RolloutNodeRow, type RolloutRow } from '../store/rollout-row.ts';
+import { type AttemptEnd, type AttemptEvidence, type CommandEvidence, evaluateAttemptEnd } from './attempt-end.ts';
+import { priorState } from './node-upgrade-steps.ts';
+
+const ACTOR = 'system:rollout';
+
+/**
+ * Spec `MarkNodeUpgradeFailed`: finishes an unsuccessful attempt. One transaction records the status, phase, node state
+ * and installed version, opens an incident if an operator is needed, and wakes the rollout. Idempotent.
+ */
+export async function markNodeUpgradeFailed(db: Database, ref: AttemptRef, error: string | undefined): Promise<void> {
+  await db.transaction().execute(async (tx) => {
+    const row = await lockRolloutNode(tx, ref);
+    if (row?.attempt_count !== ref.attempt) return;
+    if (row.status !== 'in_progress' && row.status !== 'validating') return;
+    await takeResults(tx, ref);
+    const evidence = await loadEvidence(tx, ref, row, error ?? null);
+    const end = evaluateAttemptEnd(evidence);
+    const rollout = await tx
+      .selectFrom('rollouts')
+      .selectAll()
+      .where('id', '=', ref.rolloutId)
+      .executeTakeFirstOrThrow();
+    await transitionRolloutNode(tx, {
+      ...ref,
+      from: row.status,
+      to: end.status,
+      ...(end.phase && { phase: end.phase }),
+      reason: end.reason,
+      actor: ACTOR,
+      facts: {
+        error_message: messageOf(end.reason),
+        error_code: await errorCode(tx, ref),
+        log_tail: json(await failureLog(tx, ref)),
+      },
+    });
+    await leaveMaintenance(tx, {
+      nodeId: ref.nodeId,
+      rolloutId: ref.rolloutId,
+      reason: end.reason,
+      actor: ACTOR,
+      to: end.nodeState === 'prior' ? await priorState(tx, ref.nodeId) : end.nodeState,
+    });
+    if (end.undone && row.attempt_direction === 'upgrade') await recordPreviousVersion(tx, rollout, row);
+    if (end.incident) await raiseIncident(tx, ref, rollout, end, end.incident);
+    await wakeRollout(tx, ref.rolloutId);
+  });
+}
+
+async function loadEvidence(
+  tx: Db,
+  ref: AttemptRef,
+  row: RolloutNodeRow,
+  controlPlaneError: string | null,
+): Promise<AttemptEvidence> {
+  const validation = await findValidation(tx, ref);
+  const reasons = (validation?.reasons ?? []) as readonly Reason[];
+  return {
+    direction: row.attempt_direction,
+    upgrade: commandEvidence(await findCommand(tx, ref, 'UPGRADE')),
+    compensate: commandEvidence(await findCommand(tx, ref, 'COMPENSATE')),
+    confirmation: commandEvidence(await findCommand(tx, ref, 'CONFIRM')),
+    healthFailure: validation?.status === 'failed' ? reasons.map(messageOf).join(' ') : null,
+    abandoned: isAbandoned(reasons),
+    controlPlaneError,
+  };
+}
+
+function commandEvidence(command: AgentCommandRow | null): CommandEvidence | null {
+  if (!command) return null;
+  const { errorMessage = '', steps = [] } = resultOf(command) ?? {};
+  const begun = steps.map(({ actionName }) => actionName);
+  return { status: command.status, outcome: command.outcome, error: errorMessage, begun };
+}
+
+/**
+ * The last log lines of the failed version, from the undo if there was one, otherwise from the upgrade. If a local
+ * config edit blocked the upgrade and the chain allows it, the diff comes first.
+ */
+async function failureLog(tx: Db, ref: AttemptRef): Promise<readonly string[]> {
+  for (const operation of ['COMPENSATE', 'CONFIRM', 'UPGRADE'] as const) {
+    const { logTail = [], configDrifts = [] } = resultOf(await findCommand(tx, ref, operation)) ?? {};
+    const drift = configDrifts.filter(({ overwritten }) => !overwritten).flatMap(diffOf);
+    const lines = [...drift, ...logTail];
+    if (lines.length > 0) return lines;
+  }
+  return [];
+}
+
+/** The agent's error code for the upgrade command; null when it reported none. */
+async function errorCode(tx: Db, ref: AttemptRef): Promise<string | null> {
+  const { errorCode: code = '' } = resultOf(await findCommand(tx, ref, 'UPGRADE')) ?? {};
+  return code === '' ? null : code.slice(0, 60);
+}
+
+function diffOf({ path, diff }: ConfigDrift): string[] {
+  return diff.length === 0 ? [] : [`--- ${path} as last written`, `+++ ${path} on the host`, ...diff];
+}
+
+/** Restores the recorded version after an undo. */
+async function recordPreviousVersion(tx: Db, rollout: RolloutRow, row: RolloutNodeRow): Promise<void> {
+  await tx
+    .updateTable('node_config_state')
+    .set({
+      binary_version: row.previous_version,
+      binary_url: row.previous_binary_url,
+      binary_checksum: row.previous_checksum,
+      artifact_member: row.previous_artifact_member,
+      installed_checksum: row.previous_installed_checksum,
+      rolled_out_checksum: row.previous_installed_checksum,
+      config_hashes: json(row.previous_config_hashes),
+      updated_at: new Date(),
+    })
+    .where('node_id', '=', row.node_id)
+    .where('binary_name', '=', rollout.binary_name)
+    .where('binary_checksum', '=', wantedVersion(rollout, row).checksum)
+    .execute();
+}
+
+async function raiseIncident(
+  tx: Db,
+  ref: AttemptRef,
+  rollout: RolloutRow,
+  end: AttemptEnd,
+  category: 'upgrade_failed' | 'upgrade_rollback_failed',
+): Promise<void> {
+  const { name } = await tx.selectFrom('nodes').select('name').where('id', '=', ref.nodeId).executeTakeFirstOrThrow();
+  const what =
+    category === 'upgrade_failed'
+      ? `The upgrade of ${name} to ${rollout.target_version} failed and could not be rolled back`
+      : `The rollback of ${name} from ${rollout.target_version} failed`;
+  await openIncident(tx, {
+    category,
+    severity: 'critical',
+    nodeId: ref.nodeId,
+    rolloutId: ref.rolloutId,
+    dedupeKey: attemptIdOf(ref),
+    summary: `${what}. ${messageOf(end.reason)} No further automatic action is taken: log in to the host and investigate.`,
+    recoveryPlan: rollout.recovery_plan,
+    reason: end.reason,
+    actor: ACTOR,
+  });
+}

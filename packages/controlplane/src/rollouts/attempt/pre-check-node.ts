@@ -1,0 +1,201 @@
+import { maySwapByItself } from '@hoodcloud/domain/fork/staging';
+import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
+import { artifactFor, type TargetArtifact } from '@hoodcloud/domain/release/target-artifact';
+import { evaluateAttemptStart } from '@hoodcloud/domain/rollout/decide/attempt-start';
+import { purposeOf } from '@hoodcloud/domain/rollout/gates/start-gate';
+import { hasUnknownOutcome } from '@hoodcloud/domain/rollout/snapshot/rollout-rows';
+import { DomainError } from '@hoodcloud/domain/state/errors';
+import type { Database, Db } from '../../db/database.ts';
+import { databaseNow } from '../../db/database-clock.ts';
+import { json } from '../../db/json.ts';
+import { wakeRollout } from '../../temporal/temporal-outbox.ts';
+import type { AttemptRef, PreCheck } from '../../workflows/activity-types.ts';
+import { targetArtifacts } from '../release/target-artifacts.ts';
+import { loadControls } from '../snapshot/load-rollout-snapshot.ts';
+import { nodeFacts, rolloutFacts } from '../snapshot/rollout-facts.ts';
+import { attemptIdOf } from '../store/attempt-rows.ts';
+import { newerRolloutOfNode } from '../store/newer-rollouts.ts';
+import { restateSkipped, skipNodes, transitionRolloutNode } from '../store/rollout-node-transition.ts';
+import { lockRolloutNode, type RolloutNodeRow, type RolloutRow, shareRollout } from '../store/rollout-row.ts';
+import { evaluateTargets, type TargetSources } from '../targets/evaluate-targets.ts';
+import { previousVersions } from '../targets/resolve-targets.ts';
+import { failOfflineRollback, isOffline } from './offline-rollback.ts';
+import { reserveStart } from './reserve-start.ts';
+import { resumeAttempt } from './resume-attempt.ts';
+
+const ACTOR = 'system:rollout';
+
+/** Reasons that fail a repeated attempt immediately. With any other reason the attempt goes ahead. */
+const HOPELESS: readonly Reason['code'][] = [
+  'never_joined',
+  'node_ineligible',
+  'node_quarantined',
+  'binary_missing',
+  'no_artifact_for_platform',
+  'internal_error',
+];
+
+/**
+ * Spec `PreCheckNode`: starts the attempt exactly once, if the row requests it and the node may still be changed. An
+ * attempt already in progress continues; for one that is not requested, the workflow exits.
+ */
+export async function preCheckNode(db: Database, sources: TargetSources, ref: AttemptRef): Promise<PreCheck> {
+  try {
+    return await db.transaction().execute((tx) => checkAndBegin(tx, sources, ref));
+  } catch (error) {
+    // Another rollout has an attempt in progress on the node. This one is offered again later.
+    if (isUniqueViolation(error, 'one_change_per_node')) return { kind: 'nothing_to_do' };
+    throw error;
+  }
+}
+
+async function checkAndBegin(tx: Db, sources: TargetSources, ref: AttemptRef): Promise<PreCheck> {
+  const rollout = await shareRollout(tx, ref.rolloutId);
+  const row = await lockRolloutNode(tx, ref);
+  if (!rollout || !row) return { kind: 'nothing_to_do' };
+  const go: PreCheck = { kind: 'go', direction: row.attempt_direction, attemptId: attemptIdOf(ref) };
+  if (hasUnknownOutcome(nodeFacts(row))) return (await resumeAttempt(tx, ref, row)) ? go : { kind: 'nothing_to_do' };
+  const controls = await loadControls(tx, ref.rolloutId);
+  const start = evaluateAttemptStart({
+    rollout: rolloutFacts(rollout),
+    controls,
+    row: nodeFacts(row),
+    attempt: ref.attempt,
+    now: await databaseNow(tx),
+  });
+  if (start.kind === 'under_way') return go;
+  if (start.kind === 'refused') return { kind: 'nothing_to_do' };
+  return (await beginIfEligible(tx, sources, rollout, row, ref, startReason(row, controls)))
+    ? go
+    : { kind: 'nothing_to_do' };
+}
+
+/** @returns whether the attempt is in flight now; otherwise the row was skipped, failed or left as it was */
+async function beginIfEligible(
+  tx: Db,
+  sources: TargetSources,
+  rollout: RolloutRow,
+  row: RolloutNodeRow,
+  ref: AttemptRef,
+  why: Reason,
+): Promise<boolean> {
+  if (row.attempt_direction === 'rollback' && rollout.offline_policy === 'skip' && (await isOffline(tx, row.node_id))) {
+    await begin(tx, rollout, row, ref, why);
+    await failOfflineRollback(tx, ref);
+    await wakeRollout(tx, ref.rolloutId);
+    return false;
+  }
+  const found = await whyNot(tx, sources, rollout, row);
+  const held = found?.code === 'already_at_target' && maySwapByItself(row.stage_state) ? null : found;
+  if (held && purposeOf(nodeFacts(row)) === 'first' && held.code !== 'internal_error') {
+    if (row.status === 'skipped') await restateSkipped(tx, ref, held, ACTOR);
+    else await skipNodes(tx, ref.rolloutId, new Map([[ref.nodeId, held]]));
+    await wakeRollout(tx, ref.rolloutId);
+    return false;
+  }
+  const hopeless = held !== null && HOPELESS.includes(held.code);
+  if (!hopeless && !(await reserveStart(tx, sources.chains, row))) {
+    await giveUpOffer(tx, ref);
+    return false;
+  }
+  await begin(tx, rollout, row, ref, why);
+  if (!hopeless) return true;
+  const facts = { error_message: messageOf(held) };
+  await transitionRolloutNode(tx, { ...ref, from: 'in_progress', to: 'failed', reason: held, actor: ACTOR, facts });
+  await wakeRollout(tx, ref.rolloutId);
+  return false;
+}
+
+/** Withdraws the offer and wakes the rollout, whose next evaluation records what the node is waiting for. */
+async function giveUpOffer(tx: Db, ref: AttemptRef): Promise<void> {
+  await tx
+    .updateTable('rollout_nodes')
+    .set({ offered_at: null })
+    .where('rollout_id', '=', ref.rolloutId)
+    .where('node_id', '=', ref.nodeId)
+    .execute();
+  await wakeRollout(tx, ref.rolloutId);
+}
+
+/** Why the node may not be changed now, by the same eligibility rule that selected it. */
+async function whyNot(
+  tx: Db,
+  sources: TargetSources,
+  rollout: RolloutRow,
+  row: RolloutNodeRow,
+): Promise<Reason | null> {
+  // A retry may have waited at a gate for so long that its version would now be a downgrade.
+  if (row.status === 'skipped' && (await newerRolloutOfNode(tx, rollout.id, row.node_id))) return reason('superseded');
+  try {
+    const judged = await evaluateTargets(tx, sources, rollout, [row.node_id], await databaseNow(tx));
+    const eligibility = judged.get(row.node_id);
+    return eligibility?.kind === 'skipped' ? eligibility.reason : null;
+  } catch (error) {
+    // A node whose configs cannot be rendered counts as failed, not skipped.
+    if (error instanceof DomainError) return reason('internal_error', { error: error.message });
+    throw error;
+  }
+}
+
+function startReason(row: RolloutNodeRow, controls: Awaited<ReturnType<typeof loadControls>>): Reason {
+  if (row.attempt_direction === 'rollback') {
+    const order = controls.findLast(({ kind }) => kind === 'rollback');
+    return reason('rollback_by_operator', { actor: order?.actor ?? ACTOR, why: order?.reason ?? 'no reason given' });
+  }
+  if (row.status === 'pending') return reason('batch_started', { batch: row.batch_index });
+  const order = controls.findLast(({ kind, nodeId }) => kind === 'retry' && nodeId === row.node_id);
+  return reason('retry_by_operator', { actor: order?.actor ?? ACTOR, attempt: row.requested_attempt });
+}
+
+async function begin(tx: Db, rollout: RolloutRow, row: RolloutNodeRow, ref: AttemptRef, why: Reason): Promise<void> {
+  const upgrade = row.attempt_direction === 'upgrade';
+  const artifact = upgrade ? await artifactOfNode(tx, rollout, row.node_id) : null;
+  const before = artifact ? await versionToReturnTo(tx, rollout, row.node_id, artifact) : undefined;
+  await transitionRolloutNode(tx, {
+    ...ref,
+    from: row.status,
+    to: 'in_progress',
+    phase: 'PREPARING',
+    reason: why,
+    actor: ACTOR,
+    facts: {
+      ...before,
+      ...(artifact && { target_artifact: json(artifact) }),
+      attempt_count: ref.attempt,
+      requested_attempt: ref.attempt,
+      left_stopped: false,
+      downtime_ms: null,
+      installed_checksum: null,
+      running_checksum: null,
+    },
+  });
+}
+
+/**
+ * The artifact for the node's platform, which is stored in its row. Null when there is none; the attempt then fails.
+ */
+async function artifactOfNode(tx: Db, rollout: RolloutRow, nodeId: string): Promise<TargetArtifact | null> {
+  const { platform } = await tx
+    .selectFrom('nodes')
+    .select('platform')
+    .where('id', '=', nodeId)
+    .executeTakeFirstOrThrow();
+  return artifactFor(targetArtifacts(rollout), platform);
+}
+
+/** The node's current version, unless that is already the target; then the recorded rollback version is kept. */
+async function versionToReturnTo(tx: Db, rollout: RolloutRow, nodeId: string, artifact: TargetArtifact) {
+  const now = (await previousVersions(tx, rollout.binary_name, [nodeId])).get(nodeId);
+  return now?.previous_checksum === artifact.checksum ? undefined : now;
+}
+
+/** Whether Postgres refused a second row of a unique index. */
+function isUniqueViolation(error: unknown, constraint: string): boolean {
+  return (
+    error instanceof Error &&
+    'code' in error &&
+    error.code === '23505' &&
+    'constraint' in error &&
+    error.constraint === constraint
+  );
+}

@@ -1,0 +1,72 @@
+import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
+import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
+import type { Db } from '../../db/database.ts';
+import { databaseNow } from '../../db/database-clock.ts';
+import { startNodeUpgrade } from '../../temporal/temporal-outbox.ts';
+import { suspendAttempt } from '../attempt/suspend-attempt.ts';
+import { nameNodesIn } from '../store/name-nodes.ts';
+import { ControlRefusedError } from '../store/rollout-errors.ts';
+import { restateSkipped, skipNodes } from '../store/rollout-node-transition.ts';
+import { lockRolloutNode, type RolloutNodeRow, type RolloutRow } from '../store/rollout-row.ts';
+import { evaluateTargets, type TargetSources } from '../targets/evaluate-targets.ts';
+
+async function lockRow(tx: Db, rollout: RolloutRow, nodeId: string): Promise<RolloutNodeRow> {
+  const row = await lockRolloutNode(tx, { rolloutId: rollout.id, nodeId });
+  if (!row) throw new Error(`node ${nodeId} vanished from rollout ${rollout.id}`);
+  return row;
+}
+
+/**
+ * Requests the node's next attempt in the rollout's current direction, even if the rollout has finished.
+ * @throws ControlRefusedError for a skipped node that would only be skipped again
+ */
+export async function requestRetry(
+  tx: Db,
+  sources: TargetSources,
+  rollout: RolloutRow,
+  { nodeId, actor }: { readonly nodeId: string; readonly actor: string },
+): Promise<void> {
+  const row = await lockRow(tx, rollout, nodeId);
+  const attempt = row.attempt_count + 1;
+  await tx
+    .updateTable('rollout_nodes')
+    .set({ requested_attempt: attempt, attempt_direction: rollout.direction, offered_at: null, updated_at: new Date() })
+    .where('id', '=', row.id)
+    .execute();
+  if (row.status !== 'skipped') return startNodeUpgrade(tx, rollout.id, nodeId);
+  if (rollout.direction === 'upgrade') await refuseIneligible(tx, sources, rollout, row.node_id);
+  // The rollout offers it when its turn comes.
+  await restateSkipped(tx, { rolloutId: rollout.id, nodeId }, reason('retry_by_operator', { actor, attempt }), actor);
+}
+
+/** An offline agent may be back by the node's turn, so that is left to the pre-check. */
+async function refuseIneligible(tx: Db, sources: TargetSources, rollout: RolloutRow, nodeId: string): Promise<void> {
+  const judged = (await evaluateTargets(tx, sources, rollout, [nodeId], await databaseNow(tx))).get(nodeId);
+  if (judged?.kind !== 'skipped' || judged.reason.code === 'agent_offline') return;
+  const [why = judged.reason] = await nameNodesIn(tx, [judged.reason]);
+  const message = `The node would be skipped again. ${messageOf(why)}`;
+  throw new ControlRefusedError('retry', { code: 'node_not_retryable', message });
+}
+
+/**
+ * Skips a node that is pending or whose agent is offline, or withdraws an attempt that has not started.
+ * @throws ControlRefusedError when the attempt has advanced since the control was validated
+ */
+export async function skipNode(tx: Db, rollout: RolloutRow, nodeId: string, why: Reason, actor: string): Promise<void> {
+  const row = await lockRow(tx, rollout, nodeId);
+  const node = { rolloutId: rollout.id, nodeId: row.node_id };
+  if (row.status === 'pending') return skipNodes(tx, rollout.id, new Map([[row.node_id, why]]), actor);
+  if (row.status === 'skipped') return restateSkipped(tx, node, why, actor);
+  if (isInFlight(row.status)) {
+    if (await suspendAttempt(tx, node, why, actor)) return;
+    const message =
+      'The attempt is between two steps: try again in a moment. If this persists, check that a worker is running.';
+    throw new ControlRefusedError('skip', { code: 'node_not_pending', message });
+  }
+  // The row keeps its status, which says what is on the host.
+  await tx
+    .updateTable('rollout_nodes')
+    .set({ requested_attempt: row.attempt_count, offered_at: null, updated_at: new Date() })
+    .where('id', '=', row.id)
+    .execute();
+}

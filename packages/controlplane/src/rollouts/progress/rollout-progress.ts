@@ -1,0 +1,180 @@
+import { asksForApproval } from '@hoodcloud/domain/reasons/approval-reasons';
+import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
+import { acceptsLateNodes } from '@hoodcloud/domain/rollout/batching/late-nodes';
+import { controlReason } from '@hoodcloud/domain/rollout/decide/active-pause';
+import { decideNext } from '@hoodcloud/domain/rollout/decide/decide-next';
+import { SUMMARIES } from '@hoodcloud/domain/rollout/decide/rollout-outcome';
+import { silentAttempts } from '@hoodcloud/domain/rollout/decide/silent-attempts';
+import { decisionContext } from '@hoodcloud/domain/rollout/snapshot/decision-context';
+import type { RolloutDecision } from '@hoodcloud/domain/rollout/snapshot/rollout-decision';
+import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
+import { attemptId } from '@hoodcloud/domain/state/agent-operation';
+import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
+import { sql } from 'kysely';
+import type { Database, Db } from '../../db/database.ts';
+import { databaseNow } from '../../db/database-clock.ts';
+import { json } from '../../db/json.ts';
+import { appendEvent } from '../../events/append-event.ts';
+import type { RolloutAnswer, SignalledControl } from '../../workflows/activity-types.ts';
+import { suspendAttempt } from '../attempt/suspend-attempt.ts';
+import type { ChainFiles } from '../snapshot/chain-facts.ts';
+import { DECISION, loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
+import { nameNodesOf } from '../store/name-nodes.ts';
+import { recountRollout } from '../store/recount-rollout.ts';
+import { requestRollbacks } from '../store/request-rollbacks.ts';
+import { lockRollout, type RolloutRow } from '../store/rollout-row.ts';
+import { transitionRollout } from '../store/rollout-transition.ts';
+import { storeSignalledControls } from '../store/signalled-controls.ts';
+import { pickUpLateNodes } from '../targets/pick-up-late-nodes.ts';
+
+/**
+ * Spec `UpdateRolloutProgress`, the workflow's evaluation step: recounts the rows, takes a snapshot, calls
+ * `decideNext`, updates the rollout's row and returns what the workflow must do. A retry after a crash sees its own
+ * writes and returns the same result.
+ */
+export async function updateRolloutProgress(
+  db: Database,
+  chains: ChainFiles,
+  rolloutId: string,
+  controlsByHand: readonly SignalledControl[],
+): Promise<RolloutAnswer> {
+  return db.transaction().execute(async (tx) => {
+    const locked = await lockRollout(tx, rolloutId);
+    await storeSignalledControls(tx, locked, controlsByHand);
+    const now = await databaseNow(tx);
+    // An upgrade that was suspended may have succeeded since the rollback began.
+    if (locked.direction === 'rollback' && !isEndedRollout(locked.status))
+      await requestRollbacks(tx, locked, ['upgrade']);
+    let snapshot = await snapshotOf(tx, rolloutId, chains, now);
+    if (await suspendSilentAttempts(tx, snapshot, now)) snapshot = await snapshotOf(tx, rolloutId, chains, now);
+    let rollout = await recountRollout(tx, locked);
+    let decided = decideNext(snapshot, now);
+    if (acceptsLateNodes(snapshot.rollout, decided) && (await pickUpLateNodes(tx, rollout, now)) > 0) {
+      rollout = await recountRollout(tx, rollout);
+      snapshot = await snapshotOf(tx, rolloutId, chains, now);
+      decided = decideNext(snapshot, now);
+    }
+    const decision = await nameNodesOf(tx, decided);
+    await applyStatus(tx, rollout, decision, snapshot);
+    if (decision.kind === 'finish' && isEndedRollout(rollout.status)) await updateSummary(tx, rollout, decision.reason);
+    await reportApprovalIsDue(tx, rollout, decision);
+    await rememberDecision(tx, rollout.id, decision, now);
+    return answerOf(rollout, decision, now);
+  });
+}
+
+/**
+ * A cancel or a rollback does not wait for offline hosts.
+ * @returns whether any attempt was suspended
+ */
+async function suspendSilentAttempts(tx: Db, snapshot: RolloutSnapshot, now: number): Promise<boolean> {
+  const context = decisionContext(snapshot, now);
+  const { cancel, rollback } = context.controls;
+  const cause = controlReason(cancel ? 'canceled_by_operator' : 'rollback_by_operator', cancel ?? rollback);
+  let changed = false;
+  for (const { nodeId } of silentAttempts(context)) {
+    if (await suspendAttempt(tx, { rolloutId: snapshot.rollout.id, nodeId }, cause, actorOf(cause))) changed = true;
+  }
+  return changed;
+}
+
+async function snapshotOf(tx: Db, rolloutId: string, chains: ChainFiles, now: number): Promise<RolloutSnapshot> {
+  const snapshot = await loadRolloutSnapshot(tx, rolloutId, chains, new Date(now), DECISION);
+  if (!snapshot) throw new Error(`rollout ${rolloutId} vanished while its row was locked`);
+  return snapshot;
+}
+
+/** Writes the decision's status if it differs from the row's. `FinalizeRollout` writes terminal statuses. */
+async function applyStatus(db: Db, rollout: RolloutRow, decision: RolloutDecision, snapshot: RolloutSnapshot) {
+  if (decision.kind === 'finish' || decision.kind === 'roll_back' || decision.status === rollout.status) return;
+  const why = decision.kind === 'pause' ? decision.reason : reasonToRun(rollout, snapshot);
+  await transitionRollout(db, {
+    rolloutId: rollout.id,
+    from: rollout.status,
+    to: decision.status,
+    reason: why,
+    actor: actorOf(why),
+  });
+}
+
+/** Keeps the summary current, because retries and late reports change rows after the rollout has finished. */
+async function updateSummary(db: Db, rollout: RolloutRow, { code, params }: Reason): Promise<void> {
+  const isSummary = SUMMARIES[code] !== undefined || code === 'canceled_by_operator';
+  if (!isSummary || rollout.status_reason !== code) return;
+  await db
+    .updateTable('rollouts')
+    .set({ status_reason_params: json(params) })
+    .where('id', '=', rollout.id)
+    .execute();
+}
+
+/** Attributes the start or resume of a rollout to the latest control that could have caused it. */
+export function reasonToRun(rollout: Pick<RolloutRow, 'status'>, snapshot: Pick<RolloutSnapshot, 'controls'>): Reason {
+  const kinds = rollout.status === 'pending' ? ['start'] : ['resume', 'force'];
+  const control = snapshot.controls.findLast(({ kind }) => kinds.includes(kind));
+  const code = rollout.status === 'pending' ? 'started_by_operator' : 'resumed_by_operator';
+  return reason(code, { actor: control?.actor ?? 'system:rollout' });
+}
+
+/** The operator that a reason names, or the rollout itself. */
+export function actorOf({ code, params }: Reason): string {
+  return code.endsWith('_by_operator') && typeof params.actor === 'string' ? params.actor : 'system:rollout';
+}
+
+/** Appends one event when an approval becomes due, so that approvers are notified, but not at every evaluation. */
+async function reportApprovalIsDue(db: Db, rollout: RolloutRow, decision: RolloutDecision): Promise<void> {
+  if (decision.kind !== 'wait') return;
+  const due = decision.reasons.find(({ code }) => asksForApproval(code));
+  const before = rollout.last_decision as { readonly reasons?: readonly Reason[] } | null;
+  if (!due || before?.reasons?.some(({ code }) => code === due.code)) return;
+  await appendEvent(db, {
+    kind: 'rollout_waiting_for_approval',
+    subjectType: 'rollout',
+    subjectId: rollout.id,
+    rolloutId: rollout.id,
+    reason: due,
+    actor: 'system:rollout',
+  });
+}
+
+async function rememberDecision(db: Db, rolloutId: string, decision: RolloutDecision, now: number): Promise<void> {
+  const reasons = 'reasons' in decision ? decision.reasons : [decision.reason];
+  const until = decision.kind === 'wait' && decision.until !== null ? new Date(decision.until).toISOString() : null;
+  await db
+    .updateTable('rollouts')
+    .set({ last_decision: json({ kind: decision.kind, until, reasons }), updated_at: new Date(now) })
+    .where('id', '=', rolloutId)
+    .execute();
+  if (decision.kind !== 'run') return;
+  await db
+    .updateTable('rollout_nodes')
+    .set({ offered_at: new Date(now) })
+    .where('rollout_id', '=', rolloutId)
+    .where('node_id', '=', sql<string>`any(${decision.nodes.map((node) => node.nodeId)}::uuid[])`)
+    .execute();
+}
+
+function answerOf(rollout: RolloutRow, decision: RolloutDecision, now: number): RolloutAnswer {
+  const gatherMs = gatherTimeMs(rollout.total_nodes);
+  switch (decision.kind) {
+    case 'run': {
+      const nodes = decision.nodes.map((node) => ({
+        ...node,
+        attemptId: attemptId(rollout.id, node.nodeId, node.attempt),
+      }));
+      return { kind: 'run', nodes };
+    }
+    case 'wait':
+      if (decision.reasons.some(({ code }) => code === 'targets_unresolved')) return { kind: 'resolve_targets' };
+      return { kind: 'wait', forMs: decision.until === null ? null : Math.max(0, decision.until - now), gatherMs };
+    case 'pause':
+      return { kind: 'wait', forMs: null, gatherMs };
+    default:
+      return decision;
+  }
+}
+
+/** An evaluation reads every row, so large rollouts are evaluated less often: at most every 2 s for 10,000 nodes. */
+function gatherTimeMs(nodes: number): number {
+  return nodes < 50 ? 0 : Math.min(2_000, Math.ceil(nodes / 5));
+}

@@ -1,0 +1,74 @@
+import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
+import type { ChainRuntime } from '@hoodcloud/contracts/files/chain-runtime';
+import type { VendorHookFile } from '@hoodcloud/contracts/files/vendor-hook';
+import { MAX_HOOKS } from '@hoodcloud/contracts/files/vendor-hook';
+import type { FieldError } from '@hoodcloud/contracts/http/problem';
+import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
+import type { VendorHook } from '@hoodcloud/domain/state/vendor-hook';
+import type { RolloutRow } from '../store/rollout-row.ts';
+
+/** The hooks of one upgrade in order: the chain's, the binary's, then the manifest's. */
+export function hooksOf(
+  runtime: ChainRuntime | null,
+  binaryName: string,
+  ofManifest: readonly VendorHookFile[],
+): VendorHook[] {
+  const files = [...(runtime?.hooks ?? []), ...(runtime?.binaries[binaryName]?.hooks ?? []), ...ofManifest];
+  return files.map(({ name, at, command, timeout_seconds, undo, repeatable, accepted_exit_codes }) => ({
+    name,
+    at,
+    command,
+    timeoutMs: Math.round(timeout_seconds * 1000),
+    undo: undo === 'none' ? null : undo,
+    repeatable,
+    ...(accepted_exit_codes && { acceptedExitCodes: accepted_exit_codes }),
+  }));
+}
+
+/** The duty checks that run on the host before the node is stopped. An agent upgrade stops no node, so it has none. */
+export function dutyQuestions({ duties }: Pick<ChainProfile, 'duties'>, binaryName: string | null): VendorHook[] {
+  if (binaryName === null || binaryName === AGENT_BINARY_NAME) return [];
+  return duties.flatMap(({ name, ask }) => {
+    if (!ask || (ask.binaries && !ask.binaries.includes(binaryName))) return [];
+    return [
+      {
+        name,
+        at: 'duty',
+        command: ask.command,
+        timeoutMs: Math.round(ask.timeout_seconds * 1000),
+        undo: null,
+        repeatable: true,
+        askAgain: { exitCodes: ask.ask_again, longestWaitMs: Math.round(ask.longest_wait_seconds * 1000) },
+      },
+    ];
+  });
+}
+
+/** The hooks stored at creation; later changes to the files do not affect the rollout. */
+export function storedHooks({ hooks }: Pick<RolloutRow, 'hooks'>): readonly VendorHook[] {
+  return hooks as unknown as VendorHook[];
+}
+
+/** Validates the hooks of a rollout. */
+export function hookProblems(hooks: readonly VendorHook[], rollout: { readonly acknowledged: boolean }): FieldError[] {
+  if (hooks.length === 0) return [];
+  const problems: FieldError[] = [];
+  const found = (field: string, code: string, message: string) => problems.push({ field, code, message });
+  const names = hooks.map(({ name }) => name);
+  const twice = names.find((name, index) => names.indexOf(name) !== index);
+  if (twice !== undefined) {
+    found(
+      'hooks',
+      'hook_named_twice',
+      `The chain's files and the manifest define two hooks or duties named ${twice}: rename one.`,
+    );
+  }
+  if (hooks.length > MAX_HOOKS)
+    found('hooks', 'too_many_hooks', `There are ${hooks.length} hooks; the limit is ${MAX_HOOKS}.`);
+  const forGood = hooks.filter(({ at, undo }) => undo === null && at !== 'duty').map(({ name }) => name);
+  if (forGood.length > 0 && !rollout.acknowledged) {
+    const message = `These hooks have no undo, so their changes remain after a rollback: ${forGood.join(', ')}. Set acknowledge_state_risk: true.`;
+    found('acknowledge_state_risk', 'hook_undo_not_acknowledged', message);
+  }
+  return problems;
+}

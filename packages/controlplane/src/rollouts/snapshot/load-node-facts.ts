@@ -1,0 +1,50 @@
+import type { RolloutNodeFacts } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
+import type { Db } from '../../db/database.ts';
+import type { RolloutRow } from '../store/rollout-row.ts';
+import { NODE_FACTS, nodeFacts } from './rollout-facts.ts';
+
+/** Selects the node rows that a decision needs, in batch order. */
+export function selectNodeFacts(db: Db, rolloutId: string) {
+  return db
+    .selectFrom('rollout_nodes')
+    .select(NODE_FACTS)
+    .where('rollout_id', '=', rolloutId)
+    .orderBy('batch_index')
+    .orderBy('node_id');
+}
+
+/** What a decision knows of the rows of a rollout. */
+export async function loadNodeFacts(db: Db, rolloutId: string): Promise<RolloutNodeFacts[]> {
+  return (await selectNodeFacts(db, rolloutId).execute()).map(nodeFacts);
+}
+
+/**
+ * The rows that the gates need to start one node: its own, one node that has started, and, if `max_in_flight` is set,
+ * those in flight. Without a limit, each of 10,000 starts could otherwise read 10,000 rows.
+ */
+export async function loadFactsOfStart(
+  db: Db,
+  rollout: Pick<RolloutRow, 'id' | 'max_in_flight'>,
+  nodeId: string,
+): Promise<RolloutNodeFacts[]> {
+  const rows = await selectNodeFacts(db, rollout.id)
+    .where((where) =>
+      where.or([
+        where('node_id', 'in', [nodeId, oneBegun(db, rollout.id)]),
+        ...(rollout.max_in_flight === null ? [] : [where('status', 'in', ['in_progress', 'validating'])]),
+      ]),
+    )
+    .execute();
+  return rows.map(nodeFacts);
+}
+
+/** One started node is enough, because rules only check whether any exists. */
+function oneBegun(db: Db, rolloutId: string) {
+  return db
+    .selectFrom('rollout_nodes')
+    .select('node_id')
+    .where('rollout_id', '=', rolloutId)
+    .where('attempt_count', '>', 0)
+    .orderBy('node_id') // the order in which nodes start
+    .limit(1);
+}

@@ -1,0 +1,267 @@
+import type { ChainFacts } from '@hoodcloud/domain/health/chain-facts';
+import type { QuorumRule } from '@hoodcloud/domain/policy/quorum-facts';
+import type { RuleOverride } from '@hoodcloud/domain/policy/rule-override';
+import {
+  demandsNothing,
+  NO_TRUST_RULES,
+  type TrustFacts,
+  type TrustRules,
+} from '@hoodcloud/domain/release/trust-rules';
+import { askedNodes, type FleetlessSnapshot } from '@hoodcloud/domain/rollout/decide/asked-nodes';
+import type { FleetNodeFacts, RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
+import type { RolloutControl } from '@hoodcloud/domain/state/rollout-control';
+import { type Selectable, sql } from 'kysely';
+import type { Db } from '../../db/database.ts';
+import type { RolloutControlsTable, RolloutsTable } from '../../db/generated/tables.ts';
+import { isOnline, silenceCountsFrom } from '../../nodes/liveness.ts';
+import { loadDuties } from '../../nodes/node-duties.ts';
+import { loadHolds } from '../../nodes/node-holds.ts';
+import { VOTING_POWER } from '../../nodes/voting-power.ts';
+import { loadBudgets } from '../../policies/load-budgets.ts';
+import { loadPolicies } from '../../policies/load-policies.ts';
+import { loadQuorum } from '../../policies/load-quorum.ts';
+import { loadTrust } from '../release/release-trust.ts';
+import { withForkPositions } from './load-fork-positions.ts';
+import { loadHealthHolds } from './load-health-holds.ts';
+import { loadFactsOfStart, loadNodeFacts } from './load-node-facts.ts';
+import { rolloutFacts } from './rollout-facts.ts';
+import { loadStartApproval } from './start-approval.ts';
+import { watchedNodeFacts } from './watched-node-facts.ts';
+
+/** What the snapshot needs to know of a chain's files. */
+export interface ChainLimits {
+  /** `health.max_block_interval_seconds` of the profile in milliseconds; null when the chain has none. */
+  maxBlockIntervalMs(chainProfileId: string): Promise<number | null>;
+  /** The chain's trust rules for a release of the binary; null when it has no profile. */
+  trustRules(chainProfileId: string, binaryName: string): Promise<TrustRules | null>;
+  /** Duties that a node must be free of before it is stopped. Absent means none. */
+  dutyNames?(chainProfileId: string): Promise<readonly string[]>;
+  /** The profile's `quorum`. Null or absent means the chain has no quorum guard. */
+  quorum?(chainProfileId: string): Promise<QuorumRule | null>;
+}
+
+/** Which nodes the snapshot loads fleet facts for. */
+export type SnapshotScope =
+  /** The nodes that `decideNext` may need, plus these. */
+  | { readonly asked: readonly string[] }
+  /** Every node of the rollout, for callers that evaluate the gates for each. */
+  | 'whole'
+  /** Only the node that is about to start, and only the rows that its gates need. */
+  | { readonly only: string };
+
+/** The scope for callers that only run `decideNext` or `controlVerdict`. */
+export const DECISION: SnapshotScope = { asked: [] };
+
+/**
+ * Loads the input of `decideNext` and `controlVerdict`. If the decision is written in a transaction, load the snapshot
+ * in the same one.
+ * @returns null when there is no such rollout
+ */
+export async function loadRolloutSnapshot(
+  db: Db,
+  rolloutId: string,
+  chains: ChainLimits,
+  now: Date,
+  scope: SnapshotScope,
+): Promise<RolloutSnapshot | null> {
+  const rollout = await db
+    .selectFrom('rollouts as r')
+    .leftJoin('rollout_groups as g', 'g.id', 'r.group_id')
+    .selectAll('r')
+    .select('g.failure_policy')
+    .where('r.id', '=', rolloutId)
+    .executeTakeFirst();
+  if (!rollout) return null;
+  const only = onlyOf(scope);
+  const own = {
+    rollout: { ...rolloutFacts(rollout), groupFailurePolicy: rollout.failure_policy },
+    nodes: await loadRows(db, rollout, only),
+    controls: await loadControls(db, rolloutId),
+  };
+  const { chain_profile_id: chainId } = rollout;
+  const fleet = await withDuties(
+    db,
+    (await chains.dutyNames?.(chainId)) ?? [],
+    await loadFleet(db, rolloutId, now, fleetOf(scope, own, now)),
+  );
+  const chain = await loadChain(db, chainId, chains);
+  const quorum = (await chains.quorum?.(chainId)) ?? null;
+  return {
+    ...own,
+    ...(only === null && (await loadHealthHolds(db, rolloutId))),
+    chain,
+    fleet: await withForkPositions(db, rollout, chain, fleet),
+    overrides: await loadOverrides(db, rolloutId),
+    trust: await loadTrustOf(db, rollout, chains),
+    windows: await loadPolicies(db, 'maintenance_window'),
+    freezes: await loadPolicies(db, 'freeze'),
+    budgets: await loadBudgets(db, chainId, now, only === null ? undefined : fleet.get(only)),
+    quorum: quorum && (await loadQuorum(db, chainId, quorum, now)),
+    silenceCountsFrom: await silenceCountsFrom(db, now),
+  };
+}
+
+/** A transaction bypasses the cache, so that its decision rests only on its own reads. */
+function loadRows(db: Db, rollout: Selectable<RolloutsTable>, only: string | null): Promise<RolloutSnapshot['nodes']> {
+  if (only !== null) return loadFactsOfStart(db, rollout, only);
+  return db.isTransaction ? loadNodeFacts(db, rollout.id) : watchedNodeFacts(db, rollout.id);
+}
+
+function onlyOf(scope: SnapshotScope): string | null {
+  return scope !== 'whole' && 'only' in scope ? scope.only : null;
+}
+
+/** Ids of the nodes to load fleet facts for. */
+function fleetOf(scope: SnapshotScope, own: FleetlessSnapshot, now: Date): readonly string[] {
+  if (scope === 'whole') return own.nodes.map(({ nodeId }) => nodeId);
+  if ('only' in scope) return [scope.only];
+  return [...new Set([...askedNodes(own, now.getTime()), ...scope.asked])];
+}
+
+/**
+ * Trust is checked only before the first node. Returns null if no trust rule applies now and no start approval was
+ * required at creation.
+ */
+export async function loadTrustOf(
+  db: Db,
+  rollout: Selectable<RolloutsTable>,
+  chains: ChainLimits,
+): Promise<TrustFacts | null> {
+  const rules = await chains.trustRules(rollout.chain_profile_id, rollout.binary_name);
+  if ((rules === null || demandsNothing(rules)) && !rollout.start_approval) return null;
+  const approval = await loadStartApproval(db, rollout, rules?.twoPersons ?? false);
+  return loadTrust(db, rules ?? NO_TRUST_RULES, rollout, approval);
+}
+
+/** All controls of a rollout, oldest first. */
+export async function loadControls(db: Db, rolloutId: string): Promise<RolloutControl[]> {
+  const rows = await db
+    .selectFrom('rollout_controls')
+    .selectAll()
+    .where('rollout_id', '=', rolloutId)
+    .orderBy('seq')
+    .execute();
+  return rows.map((row: Selectable<RolloutControlsTable>) => ({
+    id: row.id,
+    kind: row.kind,
+    actor: row.actor,
+    reason: row.reason,
+    createdAt: row.created_at.getTime(),
+    nodeId: row.node_id,
+    failuresAcknowledged: row.failures_acknowledged,
+  }));
+}
+
+async function loadChain(db: Db, chainProfileId: string, chains: ChainLimits): Promise<ChainFacts> {
+  const heights = await db
+    .selectFrom('chain_heights')
+    .select(['best_height', 'grew_at', 'block_interval_ms'])
+    .select(({ selectFrom }) =>
+      selectFrom('node_components as c')
+        .innerJoin('nodes as n', 'n.id', 'c.node_id')
+        .select(({ fn }) => fn.max('c.halt_height').as('height'))
+        .where('c.halt_height', 'is not', null)
+        .where('n.chain_profile_id', '=', chainProfileId)
+        .where('n.state', 'not in', ['terminated', 'failed'])
+        .as('halt_height'),
+    )
+    .where('chain_profile_id', '=', chainProfileId)
+    .executeTakeFirst();
+  return {
+    chainProfileId,
+    bestHeight: heights?.best_height ?? null,
+    heightGrewAt: heights?.grew_at.getTime() ?? null,
+    blockIntervalMs: heights?.block_interval_ms ?? null,
+    haltNoticeHeight: heights?.halt_height ?? null,
+    maxBlockIntervalMs: await chains.maxBlockIntervalMs(chainProfileId),
+  };
+}
+
+/** Adds each node's duties. */
+async function withDuties(
+  db: Db,
+  names: readonly string[],
+  fleet: Map<string, FleetNodeFacts>,
+): Promise<Map<string, FleetNodeFacts>> {
+  if (names.length === 0) return fleet;
+  const duties = await loadDuties(db, names, [...fleet.keys()]);
+  return new Map([...fleet].map(([id, node]) => [id, { ...node, duties: duties.get(id) ?? [] }]));
+}
+
+/** The rollout whose suspended attempt may still be running on node `n`. */
+const SUSPENDED_IN = sql<string | null>`(select s.rollout_id from rollout_nodes s
+  where s.node_id = n.id and s.status = 'skipped' and s.status_reason = 'outcome_unknown' limit 1)`;
+
+async function loadFleet(
+  db: Db,
+  rolloutId: string,
+  now: Date,
+  nodeIds: readonly string[],
+): Promise<Map<string, FleetNodeFacts>> {
+  if (nodeIds.length === 0) return new Map();
+  const rows = await db
+    .selectFrom('nodes as n')
+    .select([
+      'n.id',
+      'n.name',
+      'n.chain_profile_id',
+      'n.node_type',
+      'n.labels',
+      'n.state',
+      'n.last_heartbeat_at',
+      'n.application_health',
+      'n.quarantined_at',
+    ])
+    .select(VOTING_POWER.as('power'))
+    .select(({ selectFrom }) =>
+      selectFrom('rollout_nodes as other') // one at most
+        .select('other.rollout_id')
+        .whereRef('other.node_id', '=', 'n.id')
+        .where('other.rollout_id', '<>', rolloutId)
+        .where('other.status', 'in', ['in_progress', 'validating'])
+        .as('busy'),
+    )
+    .select(SUSPENDED_IN.as('suspended_in'))
+    .where('n.id', '=', sql<string>`any(${nodeIds}::uuid[])`)
+    .execute();
+  const holds = await loadHolds(
+    db,
+    rows.map(({ id }) => id),
+  );
+  return new Map(
+    rows.map((row) => [
+      row.id,
+      {
+        nodeId: row.id,
+        name: row.name,
+        chainProfileId: row.chain_profile_id,
+        nodeType: row.node_type,
+        labels: row.labels as FleetNodeFacts['labels'],
+        state: row.state,
+        online: isOnline(row.last_heartbeat_at, now),
+        lastHeartbeatAt: row.last_heartbeat_at?.getTime() ?? null,
+        reportsFault: row.application_health === 'critical' || row.application_health === 'degraded',
+        quarantined: row.quarantined_at !== null,
+        // While the node is offline, a suspended attempt blocks no other rollout; the offline policy applies.
+        busyWithRolloutId: row.busy ?? (isOnline(row.last_heartbeat_at, now) ? row.suspended_in : null),
+        hold: holds.get(row.id) ?? null,
+        votingPower: row.power === null ? null : BigInt(row.power),
+      },
+    ]),
+  );
+}
+
+/** The rule overrides of a rollout, oldest first, including expired ones. */
+export async function loadOverrides(db: Db, rolloutId: string): Promise<RuleOverride[]> {
+  const rows = await db
+    .selectFrom('rule_overrides')
+    .select(['rule', 'actor', 'reason', 'created_at', 'expires_at'])
+    .where('rollout_id', '=', rolloutId)
+    .orderBy('created_at')
+    .execute();
+  return rows.map(({ created_at, expires_at, ...said }) => ({
+    ...said,
+    createdAt: created_at.getTime(),
+    expiresAt: expires_at.getTime(),
+  }));
+}

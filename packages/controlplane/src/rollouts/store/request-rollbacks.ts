@@ -1,0 +1,30 @@
+import type { RolloutDirection } from '@hoodcloud/domain/state/rollout-status';
+import { sql } from 'kysely';
+import type { Db } from '../../db/database.ts';
+import type { RolloutRow } from './rollout-row.ts';
+
+/**
+ * Requests a rollback attempt for every node that succeeded and that no newer rollout has changed since. In a group, a
+ * node keeps this component while a later component is still not rolled back on it because it was offline.
+ * @param directions of the rows to include; a succeeded row with `rollback` was requested before, and perhaps skipped
+ */
+export async function requestRollbacks(
+  tx: Db,
+  rollout: RolloutRow,
+  directions: readonly RolloutDirection[],
+): Promise<void> {
+  await sql`
+    update rollout_nodes as mine
+       set requested_attempt = attempt_count + 1, attempt_direction = 'rollback', offered_at = null, updated_at = now()
+     where rollout_id = ${rollout.id} and status = 'succeeded' and attempt_direction = any(${directions}::text[])
+       and not exists (select 1 from rollout_nodes newer join rollouts r on r.id = newer.rollout_id
+                        where newer.node_id = mine.node_id and newer.attempt_count > 0
+                          and r.binary_name = ${rollout.binary_name} and newer.started_at > mine.ended_at
+                          and newer.rollout_id <> mine.rollout_id)
+       and not exists (select 1 from rollouts r join rollout_nodes later on later.rollout_id = r.id
+                        where r.group_id = ${rollout.group_id} and r.component_index > ${rollout.component_index}
+                          and r.direction = 'rollback' and later.node_id = mine.node_id
+                          and (later.status in ('succeeded', 'in_progress', 'validating')
+                               or later.status_reason = 'outcome_unknown'
+                               or (later.status = 'failed' and later.status_reason = 'agent_offline')))`.execute(tx);
+}

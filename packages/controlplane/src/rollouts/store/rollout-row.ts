@@ -1,0 +1,36 @@
+import type { Selectable } from 'kysely';
+import type { Db } from '../../db/database.ts';
+import type { RolloutNodesTable, RolloutsTable } from '../../db/generated/tables.ts';
+
+export type RolloutRow = Selectable<RolloutsTable>;
+export type RolloutNodeRow = Selectable<RolloutNodesTable>;
+
+/** Locks a rollout's row to serialize its evaluations and controls. */
+export async function lockRollout(db: Db, rolloutId: string): Promise<RolloutRow> {
+  return db.selectFrom('rollouts').selectAll().where('id', '=', rolloutId).forUpdate().executeTakeFirstOrThrow();
+}
+
+/**
+ * Reads a rollout's row with a shared lock, which blocks controls and evaluations until the transaction ends. An
+ * attempt started under this lock has therefore started before any later cancel returns. Null when there is no such
+ * rollout.
+ */
+export async function shareRollout(db: Db, rolloutId: string): Promise<RolloutRow | null> {
+  const row = await db.selectFrom('rollouts').selectAll().where('id', '=', rolloutId).forShare().executeTakeFirst();
+  return row ?? null;
+}
+
+/** Locks a node's row in a rollout; null when there is none. */
+export async function lockRolloutNode(
+  db: Db,
+  ref: { readonly rolloutId: string; readonly nodeId: string },
+): Promise<RolloutNodeRow | null> {
+  const row = await db
+    .selectFrom('rollout_nodes')
+    .selectAll()
+    .where('rollout_id', '=', ref.rolloutId)
+    .where('node_id', '=', ref.nodeId)
+    .forUpdate()
+    .executeTakeFirst();
+  return row ?? null;
+}

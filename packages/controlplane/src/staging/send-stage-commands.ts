@@ -1,0 +1,231 @@
+import { permanentStageError } from '@hoodcloud/domain/attempt/permanent-error';
+import { ARMED_FOR_MS, goalToSend, type StagedRollout, type StageGoal } from '@hoodcloud/domain/fork/staging';
+import { artifactFor } from '@hoodcloud/domain/release/target-artifact';
+import { mayArm } from '@hoodcloud/domain/rollout/gates/start-gates';
+import { decisionContext } from '@hoodcloud/domain/rollout/snapshot/decision-context';
+import { attemptId } from '@hoodcloud/domain/state/agent-operation';
+import { DomainError } from '@hoodcloud/domain/state/errors';
+import { sql } from 'kysely';
+import { OPEN_COMMAND_STATUSES } from '../commands/command-store.ts';
+import type { Database, Db } from '../db/database.ts';
+import { PLAIN_PAYLOADS } from '../db/payload-cipher.ts';
+import type { Logger } from '../feature/feature.ts';
+import { isOnline } from '../nodes/liveness.ts';
+import { lastWrittenChecksums, type NodeStepSources } from '../rollouts/attempt/node-upgrade-steps.ts';
+import { planNameOf } from '../rollouts/release/plan-name.ts';
+import { storedHooks } from '../rollouts/release/rollout-hooks.ts';
+import { targetArtifacts } from '../rollouts/release/target-artifacts.ts';
+import { commandBudgetMs, upgradePayload } from '../rollouts/release/upgrade-command.ts';
+import { loadForkOfNode } from '../rollouts/snapshot/load-fork-positions.ts';
+import { loadRolloutSnapshot } from '../rollouts/snapshot/load-rollout-snapshot.ts';
+import { isTrustedRelease } from '../rollouts/snapshot/trusted-release.ts';
+import { type RolloutNodeRow, type RolloutRow, shareRollout } from '../rollouts/store/rollout-row.ts';
+
+/** Limits concurrent downloads per rollout, since they share the release server and the chain's bandwidth. */
+export const STAGED_AT_ONCE = 20;
+
+type StagedNode = RolloutNodeRow & {
+  readonly last_heartbeat_at: Date | null;
+  readonly platform: string | null;
+  readonly has_open_command: boolean;
+};
+
+/**
+ * Sends the stage and unstage commands that are due.
+ * @returns how many were sent
+ */
+export async function sendStageCommands(
+  db: Database,
+  sources: NodeStepSources,
+  log: Logger,
+  now: Date,
+): Promise<number> {
+  let reported = 0;
+  for (const rolloutId of await rolloutsToStage(db)) {
+    reported += await db.transaction().execute((tx) => sendForRollout(tx, sources, log, rolloutId, now));
+  }
+  return reported;
+}
+
+/** Rollouts that are staging, and finished or rolled back ones that still have staged nodes. */
+async function rolloutsToStage(db: Db): Promise<string[]> {
+  const { rows } = await sql<{ id: string }>`
+    select id from rollouts
+     where stage and status in ('running', 'paused') and targets_resolved_at is not null
+    union
+    select r.id from rollouts r join rollout_nodes n on n.rollout_id = r.id
+     where (n.stage_goal in ('staged', 'armed') and n.stage_state is distinct from 'activated' or (n.stage_goal = 'unstaged' and n.stage_state not in ('unstaged', 'activated')))
+       and n.status in ('pending', 'skipped')
+       and (r.status in ('completed', 'failed', 'canceled', 'rolled_back') or r.direction = 'rollback')
+    order by 1`.execute(db);
+  return rows.map(({ id }) => id);
+}
+
+async function sendForRollout(
+  tx: Db,
+  sources: NodeStepSources,
+  log: Logger,
+  rolloutId: string,
+  now: Date,
+): Promise<number> {
+  const rollout = await shareRollout(tx, rolloutId);
+  if (!rollout) return 0;
+  const nodes = await stagedNodes(tx, rolloutId);
+  const trusted = await isTrustedRelease(tx, sources.chains, rollout, now);
+  const activatesOnHost = rollout.activation !== 'rollout';
+  const facts: StagedRollout = { ...rollout, stage: rollout.stage && trusted, activatesOnHost };
+  const armable =
+    activatesOnHost && facts.status === 'running' ? await armableNodes(tx, sources, rolloutId, now) : NONE;
+  let downloading = nodes.filter((node) => node.has_open_command && node.stage_goal !== 'unstaged').length;
+  let reported = 0;
+  for (const node of nodes) {
+    const goal = goalToSend(facts, factsOf(node, now, armable), now.getTime());
+    if (goal === null) continue;
+    const downloads = goal !== 'unstaged' && node.stage_state !== 'staged' && node.stage_state !== 'armed';
+    if (downloads && downloading >= STAGED_AT_ONCE) continue;
+    await sendStageCommand(tx, sources, { rollout, node, goal, now }).catch((error: unknown) =>
+      refuse(tx, log, node, goal, error),
+    );
+    downloading += downloads ? 1 : 0;
+    reported += 1;
+  }
+  return reported;
+}
+
+const NONE: ReadonlySet<string> = new Set();
+
+/** Ids of the nodes that no hold, freeze, window or trust rule prevents from swapping on their own. */
+async function armableNodes(tx: Db, { chains }: NodeStepSources, rolloutId: string, now: Date): Promise<Set<string>> {
+  const snapshot = await loadRolloutSnapshot(tx, rolloutId, chains, now, 'whole');
+  if (snapshot === null) return new Set();
+  const context = decisionContext(snapshot, now.getTime());
+  const armable = snapshot.nodes.filter((row) => mayArm({ row, purpose: 'first' }, context));
+  return new Set(armable.map(({ nodeId }) => nodeId));
+}
+
+function factsOf(node: StagedNode, now: Date, armable: ReadonlySet<string>) {
+  return {
+    status: node.status,
+    stageGoal: node.stage_goal,
+    stageState: node.stage_state,
+    stageChangedAt: node.stage_changed_at?.getTime() ?? null,
+    stageErrorPermanent: node.stage_error_permanent,
+    hasOpenCommand: node.has_open_command,
+    online: isOnline(node.last_heartbeat_at, now),
+    mayArm: armable.has(node.node_id),
+  };
+}
+
+async function stagedNodes(tx: Db, rolloutId: string): Promise<StagedNode[]> {
+  return tx
+    .selectFrom('rollout_nodes as rn')
+    .innerJoin('nodes as n', 'n.id', 'rn.node_id')
+    .leftJoin('agent_commands as c', 'c.id', 'rn.stage_command_id')
+    .selectAll('rn')
+    .select(['n.last_heartbeat_at', 'n.platform'])
+    .select((eb) =>
+      eb
+        .and([eb('c.id', 'is not', null), eb('c.result_taken_at', 'is', null)])
+        .$castTo<boolean>()
+        .as('has_open_command'),
+    )
+    .where('rn.rollout_id', '=', rolloutId)
+    .where((eb) => eb.or([eb('rn.status', '=', 'pending'), eb('rn.stage_goal', 'is not', null)]))
+    .orderBy('rn.batch_index')
+    .orderBy('rn.node_id')
+    .forUpdate('rn')
+    .execute();
+}
+
+interface StageTarget {
+  readonly rollout: RolloutRow;
+  readonly node: StagedNode;
+  readonly goal: StageGoal;
+  readonly now: Date;
+}
+
+async function sendStageCommand(
+  tx: Db,
+  sources: NodeStepSources,
+  { rollout, node, goal, now }: StageTarget,
+): Promise<void> {
+  const operation = goal === 'unstaged' ? 'UNSTAGE' : 'STAGE';
+  const attempt = attemptId(rollout.id, node.node_id, node.attempt_count + 1);
+  const runtime = await sources.chains.runtime(rollout.chain_profile_id);
+  const target = artifactFor(targetArtifacts(rollout), node.platform);
+  const configs = (await sources.renderConfigs(tx, rollout, [node.node_id])).get(node.node_id) ?? [];
+  const payload = upgradePayload({
+    attemptId: attempt,
+    operation,
+    rollout,
+    row: { ...node, target_artifact: target === null ? null : { ...target } },
+    runtime,
+    stableMs: await sources.chains.stableMs(rollout.chain_profile_id),
+    configs: operation === 'STAGE' ? configs.map(({ path, content }) => ({ path, content })) : [],
+    lastWritten: await lastWrittenChecksums(tx, node.node_id, rollout.binary_name),
+    fork: await loadForkOfNode(tx, rollout, node.node_id),
+    ...(goal === 'armed' && { activation: await activationOf(sources, rollout) }),
+  });
+  await giveUpEarlier(tx, node.stage_command_id);
+  const { id } = await tx
+    .insertInto('agent_commands')
+    .values({
+      node_id: node.node_id,
+      rollout_id: rollout.id,
+      rollout_node_id: node.id,
+      attempt_id: attempt,
+      operation,
+      payload: (sources.payloads ?? PLAIN_PAYLOADS).seal(payload),
+      workflow_id: '',
+      deadline_at: new Date(now.getTime() + commandBudgetMs(operation, runtime, storedHooks(rollout))),
+    })
+    .returning('id')
+    .executeTakeFirstOrThrow();
+  await tx
+    .updateTable('rollout_nodes')
+    .set({ stage_goal: goal, stage_command_id: id, stage_state: node.stage_state ?? 'staging' })
+    .set({ stage_changed_at: sql<Date>`clock_timestamp()` })
+    .where('id', '=', node.id)
+    .execute();
+}
+
+/** The condition, observable on the host, on which the agent swaps the binary itself. */
+async function activationOf({ chains }: NodeStepSources, rollout: RolloutRow) {
+  return {
+    height: BigInt(rollout.start_at_height ?? 0),
+    lapseAfterSeconds: ARMED_FOR_MS / 1000,
+    planName: planNameOf(rollout) ?? '',
+    heightMetric: (await chains.heightMetric(rollout.chain_profile_id)) ?? '',
+  };
+}
+
+/** Supersedes the previous command if it is still open, so that its result is ignored. */
+async function giveUpEarlier(tx: Db, commandId: string | null): Promise<void> {
+  if (commandId === null) return;
+  await tx
+    .updateTable('agent_commands')
+    .set({ status: 'superseded', ended_at: sql<Date>`clock_timestamp()`, result_taken_at: new Date() })
+    .where('id', '=', commandId)
+    .where('status', 'in', OPEN_COMMAND_STATUSES)
+    .execute();
+}
+
+/** Marks a node whose configs cannot be rendered as not ready, with the error. */
+async function refuse(tx: Db, log: Logger, node: StagedNode, goal: StageGoal, error: unknown): Promise<void> {
+  if (!(error instanceof DomainError)) throw error;
+  log.warn(
+    { err: error, node_id: node.node_id, rollout_id: node.rollout_id },
+    'could not send the staging command to a node',
+  );
+  await tx
+    .updateTable('rollout_nodes')
+    .set({
+      stage_goal: goal,
+      stage_state: 'not_ready',
+      stage_error: permanentStageError(error.message),
+      stage_error_permanent: true,
+    })
+    .set({ stage_changed_at: sql<Date>`clock_timestamp()` })
+    .where('id', '=', node.id)
+    .execute();
+}

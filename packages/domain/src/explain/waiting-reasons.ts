@@ -1,0 +1,299 @@
+import { REASONS, type ReasonCode } from '../reasons/reasons.ts';
+
+/** The sources of waiting reasons. */
+export const WAITING_SOURCES = {
+  control: 'an operator',
+  rollout: 'the rollout as a whole',
+  batches: 'the strategy and its batches',
+  gate: 'a start gate',
+  limit: 'a failure limit',
+  command: 'the command sent to the agent',
+  proof: 'the health check',
+  targets: 'node selection',
+  end: 'the end of the attempt',
+  group: 'the group',
+} as const;
+export type WaitingSource = keyof typeof WAITING_SOURCES;
+
+interface WaitingReason {
+  readonly from: WaitingSource;
+  /** What the operator should do. It starts with "Nothing" when no action is needed, and clients rely on that. */
+  readonly next: string;
+}
+
+const NOTHING = 'Nothing: it continues automatically.';
+const READ_LOG = 'Read its log (hoodctl rollout logs), then retry it or leave it as it is.';
+const RETRY_SKIPPED = 'If the node should be upgraded, fix the cause and retry it (hoodctl rollout retry).';
+const CHECK_HOST = 'Check the host: its agent is down or cannot reach the gateway.';
+const CHECK_NODE = "Read the node's log. If the health check times out, the upgrade is rolled back automatically.";
+const READ_NODE_LOG = "Read the node's log.";
+const INVESTIGATE = 'Find out why they failed, then resume, force or roll back.';
+const CANARY = 'Check the canary, then resume to continue anyway, or roll back.';
+const COMPONENT = "Check that component's rollout.";
+
+/**
+ * Every reason that can explain why a rollout, a node or a group is waiting, with the next step. The compiler requires
+ * each reason to be either here or in `HISTORY_ONLY`, and `why-cases.ts` must have a state that produces each one here.
+ */
+export const WAITING_REASONS = {
+  // operator controls
+  not_started: { from: 'control', next: 'Start it (hoodctl rollout start, group start).' },
+  started_by_operator: { from: 'control', next: NOTHING },
+  resumed_by_operator: { from: 'control', next: NOTHING },
+  paused_by_operator: { from: 'control', next: 'Ask whoever paused it, then resume it.' },
+  pausing: { from: 'control', next: NOTHING },
+  canceling: { from: 'control', next: NOTHING },
+  canceled_by_operator: { from: 'control', next: 'Create another rollout for the remaining nodes, or roll back.' },
+  rollback_draining: { from: 'control', next: NOTHING },
+  rollback_by_operator: { from: 'control', next: NOTHING },
+  retry_by_operator: { from: 'control', next: NOTHING },
+  skipped_by_operator: { from: 'control', next: RETRY_SKIPPED },
+  // the rollout
+  targets_unresolved: { from: 'rollout', next: 'Nothing; if this persists, check that a worker is running.' },
+  nodes_in_flight: { from: 'rollout', next: NOTHING },
+  nodes_offered: { from: 'rollout', next: 'Nothing; if this persists, check that a worker is running.' },
+  internal_error: { from: 'rollout', next: "Read the worker's log, fix the cause, then resume or retry." },
+  all_nodes_ended: { from: 'rollout', next: 'Nothing, or retry failed and skipped nodes (hoodctl rollout retry).' },
+  no_eligible_targets: { from: 'rollout', next: 'See why each node was skipped (hoodctl rollout nodes).' },
+  rollback_completed: { from: 'rollout', next: 'Nothing: it has finished.' },
+  rollback_incomplete: {
+    from: 'rollout',
+    next: 'See which nodes failed (hoodctl rollout nodes), and roll back again.',
+  },
+  // strategy and batches
+  batch_waits: { from: 'batches', next: NOTHING },
+  batch_started: { from: 'batches', next: NOTHING },
+  start_offered: { from: 'batches', next: 'Nothing; if this persists, check that a worker is running.' },
+  rollback_turn: { from: 'batches', next: NOTHING },
+  canary_observation: { from: 'batches', next: NOTHING },
+  waiting_for_approval: { from: 'batches', next: 'Check the canaries, then approve (hoodctl rollout approve).' },
+  second_person_needed: { from: 'batches', next: 'Ask a colleague to approve it with a key of their own.' },
+  canary_failed: { from: 'batches', next: CANARY },
+  canary_not_proven: { from: 'batches', next: CANARY },
+  canary_unhealthy: { from: 'batches', next: CANARY },
+  // gates
+  max_in_flight_reached: { from: 'gate', next: NOTHING },
+  quorum_at_risk: {
+    from: 'gate',
+    next: 'Nothing if those nodes are being upgraded. Otherwise fix them, or override the quorum guard for this rollout.',
+  },
+  voting_power_unknown: {
+    from: 'gate',
+    next: 'Check that the metrics of these nodes can be read, or set their voting power manually (label voting_power).',
+  },
+  disruption_budget_reached: {
+    from: 'gate',
+    next: 'Nothing if those nodes are being upgraded. Otherwise fix them, or override the disruption budget for this rollout.',
+  },
+  agent_offline: { from: 'gate', next: CHECK_HOST },
+  agent_reconnecting: { from: 'gate', next: 'Nothing; if this persists, check that a gateway is running.' },
+  node_busy: { from: 'gate', next: 'Wait for that rollout, or see why it waits (hoodctl rollout status).' },
+  node_held: {
+    from: 'gate',
+    next: 'Ask whoever holds it, then release it (hoodctl node release) or override the hold for this rollout.',
+  },
+  on_duty: { from: 'gate', next: NOTHING },
+  duty_unknown: {
+    from: 'gate',
+    next: 'Check that the node reports that metric, or override the duty for this rollout.',
+  },
+  node_quarantined: { from: 'gate', next: 'Stop the copy of the host, then join the real one again.' },
+  frozen: {
+    from: 'gate',
+    next: 'Nothing: it continues automatically. In an emergency, two people can override the freeze (hoodctl rollout override).',
+  },
+  outside_window: {
+    from: 'gate',
+    next: 'Nothing: it continues automatically. An operator can override the window (hoodctl rollout override).',
+  },
+  waiting_for_start_time: {
+    from: 'gate',
+    next: 'Nothing: it continues automatically. An operator can override the start time (hoodctl rollout override).',
+  },
+  waiting_for_height: { from: 'gate', next: NOTHING },
+  staging_nodes: {
+    from: 'gate',
+    next: 'Nothing. To see which nodes are not ready and why, run hoodctl rollout nodes.',
+  },
+  armed_for_height: { from: 'gate', next: 'Nothing; a pause or a cancel before the height disarms them.' },
+  node_before_height: {
+    from: 'gate',
+    next: 'Nothing while it catches up. If it is stuck, repair it or skip it (hoodctl rollout skip).',
+  },
+  no_halt_at_height: {
+    from: 'gate',
+    next: 'If the plan was moved or canceled, cancel the rollout. If the node has crossed the fork, override start_at_height.',
+  },
+  chain_height_unknown: {
+    from: 'gate',
+    next: "Check the chain's height expression, and that a node's metrics can be read.",
+  },
+  release_too_young: {
+    from: 'gate',
+    next: 'Nothing: it continues automatically. If it cannot wait, two people can override trust/cooldown for this rollout.',
+  },
+  origin_not_allowed: {
+    from: 'gate',
+    next: "Find out who added that URL, then fix the manifest or the chain's trust.allowed_origins.",
+  },
+  manifest_signer_untrusted: {
+    from: 'gate',
+    next: 'Cancel it, have the manifest signed by a key in HOODCLOUD_MANIFEST_KEYS, and create it again.',
+  },
+  start_approval_needed: {
+    from: 'gate',
+    next: 'Ask a colleague to review and approve it with a key of their own (hoodctl rollout approve).',
+  },
+  signature_demanded: { from: 'gate', next: 'Cancel it, add the signature to the manifest, and create it again.' },
+  chain_halted: { from: 'gate', next: 'The chain has halted. Investigate, or force the rollout to continue.' },
+  catching_up: {
+    from: 'gate',
+    next: 'Nothing: the next batch starts when the node is synced. To continue sooner, override catching-up (hoodctl rollout override).',
+  },
+  catch_up_timed_out: {
+    from: 'gate',
+    next: 'Investigate the node, then resume to wait another hour, or roll back.',
+  },
+  // limits
+  failure_threshold_exceeded: { from: 'limit', next: INVESTIGATE },
+  failure_class_limit: { from: 'limit', next: INVESTIGATE },
+  max_failures_exceeded: { from: 'limit', next: INVESTIGATE },
+  // the command
+  command_being_made: { from: 'command', next: 'Nothing; if this persists, check that a worker is running.' },
+  command_undelivered: { from: 'command', next: CHECK_HOST },
+  command_unacknowledged: { from: 'command', next: CHECK_HOST },
+  command_begins: { from: 'command', next: NOTHING },
+  stop_timed_out: {
+    from: 'command',
+    next: 'Read its log on the host: wait if it is still flushing, otherwise kill the process yourself.',
+  },
+  agent_step: { from: 'command', next: 'Nothing; if it takes much longer than usual, check the host.' },
+  agent_silent: { from: 'command', next: CHECK_HOST },
+  result_arrived: {
+    from: 'command',
+    next: 'Nothing; if this persists, check that a worker and a reconciler are running.',
+  },
+  // the health check
+  proof_begins: { from: 'proof', next: 'Nothing; if this persists, check that a reconciler is running.' },
+  health_window: { from: 'proof', next: NOTHING },
+  not_stable_yet: { from: 'proof', next: NOTHING },
+  no_fresh_heartbeat: { from: 'proof', next: CHECK_HOST },
+  heartbeats_stopped: { from: 'proof', next: CHECK_HOST },
+  wrong_version_running: { from: 'proof', next: CHECK_NODE },
+  application_critical: { from: 'proof', next: CHECK_NODE },
+  application_unknown: { from: 'proof', next: "Check that the node's metrics can be read from its host." },
+  sync_stalled: { from: 'proof', next: CHECK_NODE },
+  sync_unknown: { from: 'proof', next: "Check that the node's metrics can be read from its host." },
+  node_down: { from: 'proof', next: CHECK_NODE },
+  crash_loop: { from: 'proof', next: CHECK_NODE },
+  no_main_process: { from: 'proof', next: CHECK_NODE },
+  not_ready: { from: 'proof', next: CHECK_NODE },
+  health_passed: { from: 'proof', next: NOTHING },
+  node_starting: { from: 'proof', next: 'Nothing: the health wait starts when the node first responds.' },
+  startup_timed_out: { from: 'proof', next: READ_NODE_LOG },
+  probe_failed: { from: 'proof', next: "Check metrics_url in agent.yaml and the metric names in the chain's profile." },
+  health_regressed: { from: 'proof', next: READ_NODE_LOG },
+  container_unhealthy: { from: 'proof', next: "Read the container's health log (docker inspect)." },
+  other_component_down: { from: 'proof', next: "Read that component's log." },
+  waiting_for_block: { from: 'proof', next: 'Nothing; if this persists, check whether the chain is producing blocks.' },
+  duplicate_instance: { from: 'proof', next: 'Stop one of the instances now.' },
+  health_check_stalled: {
+    from: 'proof',
+    next: "Read the node's log, then wait, accept it (force), roll it back (rollback) or leave it (cancel).",
+  },
+  passed_syncing: { from: 'end', next: 'Nothing: it catches up by itself.' },
+  passed_no_worse: { from: 'end', next: 'Investigate the node: its problem is older than the upgrade.' },
+  passed_degraded: { from: 'end', next: READ_NODE_LOG },
+  passed_on_halted_chain: { from: 'end', next: 'Check the node again when the chain produces blocks.' },
+  passed_by_operator: { from: 'end', next: 'Check the node yourself.' },
+  health_check_abandoned: {
+    from: 'end',
+    next: 'Check the node yourself, and roll out a fixed release if it needs one.',
+  },
+  // skipped
+  already_at_target: { from: 'targets', next: 'Nothing: it is up to date.' },
+  node_ineligible: { from: 'targets', next: RETRY_SKIPPED },
+  node_type_mismatch: { from: 'targets', next: RETRY_SKIPPED },
+  binary_missing: { from: 'targets', next: RETRY_SKIPPED },
+  runtime_mismatch: {
+    from: 'targets',
+    next: 'Make the host and the chain profile agree, then upgrade the node with another rollout.',
+  },
+  no_artifact_for_platform: { from: 'targets', next: 'Add an artifact for the platform to the manifest.' },
+  node_pinned: { from: 'targets', next: 'Ask whoever pinned it, then release it (hoodctl node release).' },
+  never_joined: { from: 'targets', next: 'Install the agent on its host and join it (hoodctl node join-token).' },
+  earlier_component_failed: { from: 'targets', next: COMPONENT },
+  failed_this_version: {
+    from: 'targets',
+    next: 'See why it failed in that rollout, fix the cause, then create a rollout with retry_failed (--retry-failed).',
+  },
+  // finished
+  attempt_ended: { from: 'end', next: 'Nothing: it has finished.' },
+  left_stopped: { from: 'end', next: 'Start the node yourself when it should run.' },
+  validation_skipped: { from: 'end', next: 'Check the health of the node yourself.' },
+  upgrade_rolled_back: { from: 'end', next: READ_LOG },
+  upgrade_untouched: { from: 'end', next: READ_LOG },
+  upgrade_refused: { from: 'end', next: 'Fix the cause of the refusal, then retry the node.' },
+  health_failed: { from: 'end', next: READ_LOG },
+  failed_rollback: { from: 'end', next: 'Go to the host and follow the incident (hoodctl incident list).' },
+  agent_unreachable: { from: 'end', next: CHECK_HOST },
+  outcome_unknown: {
+    from: 'end',
+    next: 'Bring its agent back online. The attempt then finishes with the result that the agent reports.',
+  },
+  attempt_not_started: { from: 'end', next: 'Retry it when its agent is back (hoodctl rollout retry).' },
+  superseded: { from: 'end', next: 'Nothing: the newer attempt replaces this one.' },
+  not_in_rollout: { from: 'end', next: 'Nothing: plan a rollout to upgrade it.' },
+  // the group
+  component_running: { from: 'group', next: COMPONENT },
+  component_gate: { from: 'group', next: 'Check those nodes. The next component starts when they are healthy.' },
+  component_unhealthy: { from: 'group', next: 'Fix those nodes, then resume or skip the component, or roll back.' },
+  component_failed: { from: 'group', next: 'Skip the component, or roll the group back.' },
+  component_paused: { from: 'group', next: 'Resolve the cause of the pause, then resume the group.' },
+  component_pausing: { from: 'group', next: NOTHING },
+  component_resuming: { from: 'group', next: NOTHING },
+  component_canceling: { from: 'group', next: NOTHING },
+  component_skipping: { from: 'group', next: NOTHING },
+  component_rolling_back: { from: 'group', next: COMPONENT },
+  all_components_ended: { from: 'group', next: 'Nothing: it has finished.' },
+  all_components_skipped: { from: 'group', next: 'Nothing: it has finished.' },
+  group_rolled_back: { from: 'group', next: 'Nothing: it has finished.' },
+  group_rollback_incomplete: { from: 'group', next: COMPONENT },
+} as const satisfies Readonly<Partial<Record<ReasonCode, WaitingReason>>>;
+
+export type WaitingReasonCode = keyof typeof WAITING_REASONS;
+
+/** Reasons that appear only in the history, because the state that follows has a different reason. */
+export const HISTORY_ONLY: Readonly<Record<Exclude<ReasonCode, WaitingReasonCode>, string>> = {
+  started_by_group: 'the component starts at once',
+  agent_completed: 'its health check starts at once',
+  height_passed_idle: 'reported by its incident; whatever blocks the rollout has its own reason',
+  attempt_resumed: 'the attempt has its own reasons from then on',
+  picked_up_late: 'its batch and its gates have their own reasons',
+  maintenance_released: 'describes the state of a node',
+  health_observed: 'describes the state of a node',
+  component_not_running: 'describes the state of a node',
+  crash_looping: 'describes the state of a node',
+  version_drift: 'describes an incident',
+};
+
+/** The next step for a reason; null when the code comes from a newer server or appears only in the history. */
+export function nextStepOf(code: string): string | null {
+  return Object.hasOwn(WAITING_REASONS, code) ? WAITING_REASONS[code as WaitingReasonCode].next : null;
+}
+
+/** Whether the reason can explain a wait. */
+export function isWaitingReason(code: string): code is WaitingReasonCode {
+  return Object.hasOwn(REASONS, code) && Object.hasOwn(WAITING_REASONS, code);
+}
+
+/** Whether the reason comes from a start gate that stops the whole rollout. */
+export function stopsAllNodes(code: ReasonCode): boolean {
+  return code === 'chain_halted' || code === 'catch_up_timed_out';
+}
+
+/** Whether the reason comes from a start gate that blocks individual nodes and lets the others start. */
+export function holdsSomeNodes(code: ReasonCode): boolean {
+  const waiting: Partial<Record<ReasonCode, WaitingReason>> = WAITING_REASONS;
+  return waiting[code]?.from === 'gate' && !stopsAllNodes(code);
+}

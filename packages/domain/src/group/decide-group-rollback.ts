@@ -1,0 +1,66 @@
+import { messageOf, type Reason, reason } from '../reasons/reasons.ts';
+import { isEndedRollout } from '../state/rollout-status.ts';
+import { type GroupContext, groupControlReason, type StartedComponent, steer, waitFor } from './group-context.ts';
+import { type ComponentCommand, GROUP_ACTOR, type GroupDecision } from './group-decision.ts';
+import { obeyPause, obeyResume } from './group-pause.ts';
+
+/** Why the group is rolling back: an operator requested it, or the failure policy did. */
+function rollbackReason({ snapshot, controls }: GroupContext): Reason {
+  if (controls.rollback) return groupControlReason('rollback_by_operator', controls.rollback);
+  return snapshot.group.statusReason ?? reason('internal_error', { error: 'no reason was recorded' });
+}
+
+function backwards(context: GroupContext, component: StartedComponent): ComponentCommand {
+  const actor = context.controls.rollback?.actor ?? GROUP_ACTOR;
+  return { componentIndex: component.index, control: 'rollback', actor, why: messageOf(rollbackReason(context)) };
+}
+
+/** Whether the component's rollback, during this rollback of the group, finished without restoring every node. */
+function endedIncomplete({ snapshot }: GroupContext, { rollout }: StartedComponent): boolean {
+  const since = snapshot.group.rollbackBeganAt ?? 0;
+  const inThisTurn = rollout.direction === 'rollback' && rollout.statusChangedAt >= since;
+  return inThisTurn && (rollout.status === 'failed' || rollout.status === 'canceled');
+}
+
+/** The next step to roll the component back; null when there is none. */
+function bringBack(context: GroupContext, component: StartedComponent): GroupDecision | null {
+  const { rollout, binaryName: binary } = component;
+  const goingBack = reason('component_rolling_back', { binary });
+  if (!isEndedRollout(rollout.status) && rollout.direction === 'rollback') {
+    return obeyResume(context, component) ?? waitFor(context, goingBack, 'running');
+  }
+  if (rollout.rollbackRequested) return waitFor(context, goingBack, 'running');
+  // A running rollout has nodes in flight that may still succeed. It waits for them and rolls them back itself.
+  if (!isEndedRollout(rollout.status)) return steer(context, backwards(context, component), goingBack, 'running');
+  if (endedIncomplete(context, component)) {
+    if (rollout.leftOnlySilentNodes) return null;
+    const why = reason('group_rollback_incomplete', { binary, why: rollout.why });
+    return { kind: 'finish', status: 'failed', reason: why };
+  }
+  if (rollout.status === 'rolled_back' || rollout.succeededNodes === 0) return null;
+  return steer(context, backwards(context, component), goingBack, 'running');
+}
+
+/**
+ * The next step of a group rollback: first the failed component, then the upgraded ones in reverse order, one at a
+ * time. If a component cannot be fully rolled back, the group stops, because it depends on the earlier components.
+ * Unreachable hosts are the exception: they keep the earlier components, and the other nodes continue.
+ */
+export function decideGroupRollback(context: GroupContext): GroupDecision {
+  const paused = obeyPause(context);
+  if (paused) return paused;
+  const begun = context.snapshot.components.filter(
+    (component): component is StartedComponent => component.rollout !== null,
+  );
+  for (const component of begun.toReversed()) {
+    const decision = bringBack(context, component);
+    if (decision) return decision;
+  }
+  const incomplete = begun.findLast(({ rollout }) => rollout.leftOnlySilentNodes);
+  if (incomplete) {
+    const params = { binary: incomplete.binaryName, where: 'on those nodes', why: incomplete.rollout.why };
+    return { kind: 'finish', status: 'failed', reason: reason('group_rollback_incomplete', params) };
+  }
+  const why = reason('group_rolled_back', { why: messageOf(rollbackReason(context)) });
+  return { kind: 'finish', status: 'rolled_back', reason: why };
+}

@@ -1,0 +1,75 @@
+import { type Reason, type ReasonCode, reason } from '../reasons/reasons.ts';
+import {
+  type EffectiveGroupControls,
+  effectiveGroupControls,
+  type RolloutGroupControl,
+} from '../state/rollout-group-control.ts';
+import { isEndedRollout } from '../state/rollout-status.ts';
+import type { ComponentCommand, GroupDecision } from './group-decision.ts';
+import type { ComponentRolloutFacts, GroupComponentFacts, GroupSnapshot } from './group-snapshot.ts';
+
+/** A component whose rollout has been created. */
+export interface StartedComponent extends GroupComponentFacts {
+  readonly rollout: ComponentRolloutFacts;
+}
+
+/** A snapshot plus the derived values that every rule needs, computed once per decision. */
+export interface GroupContext {
+  readonly snapshot: GroupSnapshot;
+  /** Epoch milliseconds. */
+  readonly now: number;
+  readonly controls: EffectiveGroupControls;
+  /** The component whose rollout has not ended; there is at most one. */
+  readonly active: StartedComponent | null;
+}
+
+export function groupContext(snapshot: GroupSnapshot, now: number): GroupContext {
+  const active = snapshot.components.find(
+    (component): component is StartedComponent =>
+      component.rollout !== null && !isEndedRollout(component.rollout.status),
+  );
+  return { snapshot, now, controls: effectiveGroupControls(snapshot.controls), active: active ?? null };
+}
+
+/** The reason for an operator's control. */
+export function groupControlReason(code: ReasonCode, control: RolloutGroupControl | null): Reason {
+  return reason(code, { actor: control?.actor ?? 'an operator', why: control?.reason ?? 'no reason given' });
+}
+
+/** The status of a waiting group: paused stays paused, and anything else is running. */
+function standing({ snapshot }: GroupContext): 'running' | 'paused' {
+  return snapshot.group.status === 'paused' ? 'paused' : 'running';
+}
+
+/** Waits for the next wake-up; the status stays unless it is given. */
+export function waitFor(
+  context: GroupContext,
+  why: Reason,
+  status: 'running' | 'paused' = standing(context),
+): GroupDecision {
+  return { kind: 'wait', status, until: null, reasons: [why] };
+}
+
+/** Sends a control to a component's rollout. */
+export function steer(
+  context: GroupContext,
+  order: ComponentCommand,
+  why: Reason,
+  status: 'running' | 'paused' = standing(context),
+): GroupDecision {
+  return { kind: 'steer', status, order, reasons: [why] };
+}
+
+/** Forwards an operator's control to a component. */
+export function passOn(
+  component: GroupComponentFacts,
+  control: ComponentCommand['control'],
+  by: RolloutGroupControl,
+): ComponentCommand {
+  return { componentIndex: component.index, control, actor: by.actor, why: by.reason ?? 'requested for the group' };
+}
+
+/** Pauses the group, or keeps it paused. */
+export function pauseGroup(why: Reason): GroupDecision {
+  return { kind: 'pause', status: 'paused', reason: why, reasons: [why] };
+}

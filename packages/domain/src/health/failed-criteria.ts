@@ -1,0 +1,71 @@
+import { type Reason, reason } from '../reasons/reasons.ts';
+import { CRITERIA, failingCriteria, type HealthCriterionName } from './health-criteria.ts';
+import type { HealthInput, HealthReading } from './health-input.ts';
+import { currentProcess } from './process-history.ts';
+
+/** The last readings, enough in number and time span to fail a criterion; empty when there are too few. */
+function decidingReadings(readings: readonly HealthReading[], { policy }: HealthInput): readonly HealthReading[] {
+  const latest = readings.at(-1);
+  if (latest === undefined || readings.length < policy.consecutive) return [];
+  const enough = readings.findLastIndex(({ receivedAt }) => latest.receivedAt - receivedAt >= policy.failingMs);
+  return enough < 0 ? [] : readings.slice(Math.min(enough, readings.length - policy.consecutive));
+}
+
+/** Criteria that failed in each of the last readings. */
+export function persistentFailures(readings: readonly HealthReading[], input: HealthInput): Reason[] {
+  const last = decidingReadings(readings, input);
+  const [first, ...others] = last.map((reading) => failingCriteria(reading, input));
+  const inAll = (first ?? []).filter((name) => others.every((names) => names.includes(name)));
+  const latest = last.at(-1);
+  if (latest === undefined || latest.sessionId !== input.sessionId) return [];
+  return inAll.map((name) => CRITERIA[name].reasonOf(latest, input));
+}
+
+/** Criteria that any of the last readings failed, each with the newest reading that did. */
+function recentFailures(readings: readonly HealthReading[], input: HealthInput): Reason[] {
+  const found = new Map<HealthCriterionName, Reason>();
+  for (const reading of readings.slice(-input.policy.consecutive)) {
+    for (const name of failingCriteria(reading, input)) found.set(name, CRITERIA[name].reasonOf(reading, input));
+  }
+  return [...found.values()];
+}
+
+/** Why the readings are stale; empty when the last one is recent and from the agent's current session. */
+export function silence(readings: readonly HealthReading[], { now, policy, sessionId }: HealthInput): Reason[] {
+  const last = readings.at(-1);
+  if (last === undefined || last.sessionId !== sessionId) return [reason('no_fresh_heartbeat')];
+  const age = now - last.receivedAt;
+  return age > policy.maxReadingAgeMs ? [reason('heartbeats_stopped', { seconds: Math.floor(age / 1000) })] : [];
+}
+
+function isDown({ nodeState }: HealthInput): boolean {
+  return nodeState === 'down' || nodeState === 'failed';
+}
+
+/** What is failing or still uncertain in the latest readings. */
+export function doubts(readings: readonly HealthReading[], input: HealthInput): Reason[] {
+  const { policy, nodeState } = input;
+  const down = isDown(input) ? [reason('node_down', { state: nodeState })] : [];
+  const found = [...down, ...silence(readings, input), ...recentFailures(readings, input)];
+  if (found.length > 0) return found;
+  const life = currentProcess(readings, input);
+  const stableMs = (life.at(-1)?.receivedAt ?? 0) - (life[0]?.receivedAt ?? 0);
+  if (stableMs >= policy.minStableMs) return [];
+  const wanted = Math.ceil(policy.minStableMs / 1000);
+  return [reason('not_stable_yet', { seconds: Math.floor(stableMs / 1000), wanted })];
+}
+
+/**
+ * When the node was last good in consecutive readings; 0 if it never was. The grace time counts from there, so that one
+ * failed probe does not fail a node whose check has been open for long.
+ */
+export function lastGoodAt(readings: readonly HealthReading[], input: HealthInput): number {
+  if (isDown(input)) return 0;
+  let run = 0;
+  let at = 0;
+  for (const reading of readings) {
+    run = failingCriteria(reading, input).length === 0 ? run + 1 : 0;
+    if (run >= input.policy.consecutive) at = reading.receivedAt;
+  }
+  return at;
+}

@@ -1,0 +1,122 @@
+import type { ApplicationHealth, NodeState, SyncStatus } from '../state/node-state.ts';
+import type { Baseline } from './baseline.ts';
+import type { ChainFacts } from './chain-facts.ts';
+import type { UpgradeKind } from './startup.ts';
+
+/** One raw heartbeat of a component, as the control plane evaluated it. Times are epoch milliseconds. */
+export interface HealthReading {
+  /** Server receive time: the agent's clock is shown, never trusted. */
+  readonly receivedAt: number;
+  readonly sessionId: string;
+  /** The runtime calls the service active. */
+  readonly active: boolean;
+  readonly mainPid: number | null;
+  readonly mainPidStartedAt: number | null;
+  /** The runtime's own count of restarts; null when it has none. */
+  readonly restarts: number | null;
+  /** SHA-256 of the running executable or the image's digest; null when nothing runs. */
+  readonly runningSha256: string | null;
+  readonly applicationHealth: ApplicationHealth;
+  readonly syncStatus: SyncStatus;
+  readonly height: number | null;
+  /** Whether `ready_expression` holds; null when the chain has none or its metrics are missing. */
+  readonly ready: boolean | null;
+  /** Why the health or the height is unknown: a timeout, a status, a size, a missing series. */
+  readonly probeError?: string | null;
+  /** The runtime is still running the service's start job, such as a migration before the main process. */
+  readonly activating?: boolean;
+  /** The node's process has exited by itself, though a wrapper may live on. */
+  readonly crashed?: boolean;
+  /** The result of the runtime's own health check; null or omitted if it has none. */
+  readonly runtimeHealth?: 'starting' | 'healthy' | 'unhealthy' | null;
+  /** The start period of that check, in milliseconds. */
+  readonly startPeriodMs?: number;
+  /** Further instances of the component that are running. */
+  readonly otherInstances?: readonly string[];
+  /** Other components of the node that are not running. */
+  readonly othersDown?: readonly string[];
+}
+
+/** What the chain's other nodes report now. */
+export interface PeerHeights {
+  readonly bestHeight: number;
+  /** The best height among those that this rollout has not changed; null when there are none. */
+  readonly untouchedHeight: number | null;
+  /** When one of these last grew. */
+  readonly untouchedGrewAt: number | null;
+}
+
+/** How strict a validation is; a chain's files may give other numbers. Durations in milliseconds. */
+export interface HealthPolicy {
+  /** `health_wait_duration`: no node passes before it has elapsed. */
+  readonly waitMs: number;
+  /** Extra time after the wait for missing or inconclusive evidence, before the node fails. */
+  readonly graceMs: number;
+  /** The same process must stay up for at least this long. */
+  readonly minStableMs: number;
+  /** More new restarts than this are a crash loop. */
+  readonly maxRestarts: number;
+  /** No main process for this long is a crash. */
+  readonly noMainProcessMs: number;
+  /** This many consecutive readings must fail a criterion. */
+  readonly consecutive: number;
+  /** They must also span this long: agents report more often after a change, which must not fail a node sooner. */
+  readonly failingMs: number;
+  /** A last reading older than this is stale. */
+  readonly maxReadingAgeMs: number;
+  /** The chain has a `healthy_expression`, so an unknown value does not pass. */
+  readonly checksApplication: boolean;
+  /** The chain has a `synced_expression`. */
+  readonly checksSync: boolean;
+  /** The chain has a `ready_expression`. */
+  readonly checksReady: boolean;
+  /** The chain has a `height_metric`. */
+  readonly checksHeight: boolean;
+  /** A node whose `healthy_expression` was true before and is false now passes as degraded. */
+  readonly toleratesDegraded: boolean;
+  readonly kind: UpgradeKind;
+  /** How long a node may take until its first answer; null: the default for its kind of upgrade. */
+  readonly startupTimeoutMs: number | null;
+}
+
+export const DEFAULT_HEALTH_POLICY: HealthPolicy = {
+  waitMs: 60_000,
+  graceMs: 30_000,
+  minStableMs: 10_000,
+  maxRestarts: 3,
+  noMainProcessMs: 10_000,
+  consecutive: 2,
+  failingMs: 5_000,
+  maxReadingAgeMs: 30_000,
+  checksApplication: false,
+  checksSync: false,
+  checksReady: false,
+  checksHeight: false,
+  toleratesDegraded: false,
+  kind: 'none',
+  startupTimeoutMs: null,
+};
+
+export interface HealthInput {
+  /** Epoch milliseconds. */
+  readonly now: number;
+  /** When the command's result was written: only what came after counts. */
+  readonly commandEndedAt: number;
+  /** The agent's current session; null when it has none, and then no reading counts. */
+  readonly sessionId: string | null;
+  /** SHA-256 or digest that must be running; null when only configs changed and none is known. */
+  readonly expectedSha256: string | null;
+  readonly nodeState: NodeState;
+  /** The runtime's restart count when the command ended, so that restarts before the first reading count too. */
+  readonly restartsAtStart?: number | null;
+  /** Raw heartbeats of the component, in any order. */
+  readonly readings: readonly HealthReading[];
+  /** Omitted when nothing is known about the node before its upgrade. */
+  readonly baseline?: Baseline;
+  /** Null or omitted when no other node reports a height. */
+  readonly peers?: PeerHeights | null;
+  /** Missing heartbeats fail no node before this time, because the control plane was unreachable. */
+  readonly silenceCountsFrom?: number;
+  readonly chain: ChainFacts;
+  readonly policy: HealthPolicy;
+}

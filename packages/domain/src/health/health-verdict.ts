@@ -1,0 +1,178 @@
+import { type Reason, reason } from '../reasons/reasons.ts';
+import { renderDuration } from '../time/duration-text.ts';
+import { isoTime } from '../time/iso-time.ts';
+import { growthTimes, STALL_TOLERANCE_MS } from './baseline.ts';
+import { doubts, lastGoodAt, persistentFailures, silence } from './failed-criteria.ts';
+import type { HealthInput, HealthReading } from './health-input.ts';
+import { type HeightProgress, heightProgress } from './height-progress.ts';
+import { crashOf, currentProcess, restartsSinceStart } from './process-history.ts';
+import { isAnswered, mayBeMigrating, mayBeStarting, startupDeadline } from './startup.ts';
+
+export { DEFAULT_HEALTH_POLICY, type HealthInput, type HealthPolicy, type HealthReading } from './health-input.ts';
+
+export type HealthVerdict =
+  /** `catchingUp`: it was synced before and is not yet again, so the next batch waits for it. */
+  | { readonly kind: 'healthy'; readonly reason: Reason; readonly catchingUp: boolean }
+  | { readonly kind: 'failed'; readonly reasons: readonly Reason[] }
+  /** Past its timeout without passing or failing. An operator must decide, and the check continues meanwhile. */
+  | { readonly kind: 'stalled'; readonly reasons: readonly Reason[] }
+  | { readonly kind: 'wait'; readonly reasons: readonly Reason[]; readonly until: number };
+
+/** Docker ends `starting` by itself after its retries; this bounds a check whose interval is very long. */
+const RUNTIME_CHECK_MS = 300_000;
+
+/**
+ * Whether an upgraded node is as healthy as it was before (spec "WaitForHealthValidation"). A crash fails it at once.
+ * It passes only after one process has lasted a whole health wait, counted from its first response. Unknown is never
+ * healthy.
+ */
+export function evaluateHealth(input: HealthInput): HealthVerdict {
+  const readings = input.readings
+    .filter((reading) => reading.receivedAt > input.commandEndedAt)
+    .toSorted((a, b) => a.receivedAt - b.receivedAt);
+  const crash = crashOf(readings, input);
+  if (crash) return { kind: 'failed', reasons: [crash] };
+  const life = currentProcess(readings, input);
+  const firstAnswer = life.findIndex((reading) => isAnswered(reading, input));
+  const answered = firstAnswer < 0 ? [] : life.slice(firstAnswer);
+  const last = readings.at(-1);
+  const starting = answered.length === 0 && last !== undefined && mayBeStarting(last, input);
+  const verdict = starting ? whileStarting(readings, last, input) : afterStart(readings, answered, input);
+  if (verdict.kind !== 'failed' || mayBeStopped(readings, answered, input)) return verdict;
+  return { kind: 'stalled', reasons: verdict.reasons };
+}
+
+/**
+ * Whether a node that has not crashed may be failed, and so stopped and rolled back. After a fork the old binary can't
+ * run. A breaking migration is over only when the node shows new blocks, or answers at all if it has no height.
+ */
+function mayBeStopped(
+  readings: readonly HealthReading[],
+  answered: readonly HealthReading[],
+  { policy }: HealthInput,
+): boolean {
+  if (!mayBeMigrating(policy)) return true;
+  if (policy.kind === 'fork') return false;
+  return policy.checksHeight ? growthTimes(readings).length > 0 : answered.length > 0;
+}
+
+function whileStarting(readings: readonly HealthReading[], last: HealthReading, input: HealthInput): HealthVerdict {
+  const { now, policy } = input;
+  const silent = silence(readings, input);
+  const cause = last.probeError ?? 'its process has not started yet';
+  const startedBy = startupDeadline(input, last);
+  if (now < startedBy) {
+    return { kind: 'wait', reasons: [reason('node_starting', { cause }), ...silent], until: startedBy };
+  }
+  if (silent.length > 0) return failAt(Math.max(startedBy, graceEnd(last.receivedAt, input)), silent, input);
+  const timedOut = reason('startup_timed_out', { timeout: renderDuration(startedBy - input.commandEndedAt) });
+  const persistent = persistentFailures(readings, input);
+  if (persistent.length > 0) return { kind: 'failed', reasons: [...persistent, timedOut] };
+  return failAt(startedBy + policy.graceMs, [...doubts(readings, input), timedOut], input);
+}
+
+function afterStart(
+  readings: readonly HealthReading[],
+  answered: readonly HealthReading[],
+  input: HealthInput,
+): HealthVerdict {
+  const { now, policy } = input;
+  const windowEnd = waitBeganAt(readings, answered, input) + policy.waitMs;
+  const open = doubts(readings, input);
+  if (now < windowEnd) {
+    const watching = reason('health_window', { until: isoTime(windowEnd) });
+    return { kind: 'wait', reasons: [watching, ...open], until: windowEnd };
+  }
+  const last = answered.at(-1);
+  if (last?.runtimeHealth === 'starting' && silence(readings, input).length === 0) {
+    const until = startupDeadline(input, last) + RUNTIME_CHECK_MS;
+    const cause = "the container's health check has not passed yet";
+    if (now < until) return { kind: 'wait', reasons: [reason('node_starting', { cause })], until };
+  }
+  if (open.length === 0 && last !== undefined) return byHeight(answered, last, input);
+  // No node is ready without new blocks, so the height must first show whether the node or its chain has stopped.
+  const onlyNotReady = last !== undefined && open.every(({ code }) => code === 'not_ready');
+  if (onlyNotReady && mustGrow(input) && heightProgress(answered, input).kind !== 'growing') {
+    return byHeight(answered, last, input);
+  }
+  // Until a node that may be migrating has made a block, it is given its whole startup timeout.
+  const patient = mayBeMigrating(policy) && policy.checksHeight && growthTimes(readings).length === 0;
+  const startedBy = patient ? startupDeadline(input, last) : 0;
+  const persistent = now < startedBy ? [] : persistentFailures(readings, input);
+  if (persistent.length > 0) return { kind: 'failed', reasons: persistent };
+  const since = Math.max(windowEnd, lastGoodAt(readings, input));
+  return failAt(Math.max(startedBy, graceEnd(since, input)), open, input);
+}
+
+/** At the first answer of the current process; at the end of the command for a node that answered from the start. */
+function waitBeganAt(
+  readings: readonly HealthReading[],
+  answered: readonly HealthReading[],
+  input: HealthInput,
+): number {
+  const [first] = answered;
+  if (first === undefined) return input.commandEndedAt;
+  return first === readings[0] && restartsSinceStart(readings, input) === 0 ? input.commandEndedAt : first.receivedAt;
+}
+
+/** An outage of the control plane postpones it: no heartbeat could arrive meanwhile. */
+function graceEnd(since: number, { policy, silenceCountsFrom = 0 }: HealthInput): number {
+  return Math.max(since + policy.graceMs, silenceCountsFrom);
+}
+
+function failAt(deadline: number, reasons: readonly Reason[], { now }: HealthInput): HealthVerdict {
+  return now < deadline ? { kind: 'wait', reasons, until: deadline } : { kind: 'failed', reasons };
+}
+
+function mustGrow({ baseline, policy }: HealthInput): boolean {
+  return policy.checksHeight && (baseline?.heightGrowing === true || policy.kind === 'fork');
+}
+
+/** Every other criterion passes, so the height decides. */
+function byHeight(answered: readonly HealthReading[], last: HealthReading, input: HealthInput): HealthVerdict {
+  const { policy, now } = input;
+  if (last.otherInstances?.length) {
+    return { kind: 'stalled', reasons: [reason('duplicate_instance', { others: last.otherInstances.join(', ') })] };
+  }
+  const progress = mustGrow(input) ? heightProgress(answered, input) : null;
+  if (progress === null || progress.kind === 'growing') return passed(answered, last, input, progress);
+  const height = last.height ?? 'unknown';
+  const causes = last.height === null && last.probeError ? [reason('probe_failed', { cause: last.probeError })] : [];
+  const waiting = [reason('waiting_for_block', { height }), ...causes];
+  // After a fork the chain waits for two thirds of the voting power, and a node may answer while it migrates.
+  const patient = mayBeMigrating(policy) && growthTimes(answered).length === 0;
+  const until = Math.max(
+    patient ? startupDeadline(input, last) : 0,
+    progress.kind === 'undecided' ? progress.until : 0,
+  );
+  if (now < until || progress.kind === 'undecided') return { kind: 'wait', reasons: waiting, until };
+  if (progress.kind === 'stalled') return { kind: 'failed', reasons: [reason('sync_stalled', { height }), ...causes] };
+  // The gate for a halted chain holds the next batch, but only a profile with a longest block interval has that gate.
+  const gated = progress.kind === 'chain_halted' && !patient && input.chain.maxBlockIntervalMs !== null;
+  return gated ? passed(answered, last, input, progress) : { kind: 'stalled', reasons: waiting };
+}
+
+/** Only a node that passes every criterion is reported as healthy. */
+function passed(
+  answered: readonly HealthReading[],
+  last: HealthReading,
+  { baseline, policy }: HealthInput,
+  progress: HeightProgress | null,
+): HealthVerdict {
+  const syncing = last.syncStatus === 'syncing';
+  const catchingUp = syncing && baseline?.synced === true;
+  const verdict = (why: Reason): HealthVerdict => ({ kind: 'healthy', reason: why, catchingUp });
+  if (progress?.kind === 'chain_halted')
+    return verdict(reason('passed_on_halted_chain', { height: last.height ?? '?' }));
+  if (last.applicationHealth === 'degraded' && baseline?.healthy === true) return verdict(reason('passed_degraded'));
+  const watchedMs = last.receivedAt - (answered[0]?.receivedAt ?? last.receivedAt);
+  const noBlock = last.height !== null && watchedMs > STALL_TOLERANCE_MS && growthTimes(answered).length === 0;
+  const unwell = [
+    last.applicationHealth === 'degraded' && 'healthy_expression is false',
+    last.runtimeHealth === 'unhealthy' && "the container's health check fails",
+    policy.checksReady && last.ready !== true && 'ready_expression is not true',
+    (noBlock || last.syncStatus === 'stalled') && 'its height is not increasing',
+  ].filter((text) => text !== false);
+  if (unwell.length > 0) return verdict(reason('passed_no_worse', { what: unwell.join(' and ') }));
+  return verdict(reason(syncing ? 'passed_syncing' : 'health_passed'));
+}

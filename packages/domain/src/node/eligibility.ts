@@ -1,0 +1,136 @@
+import { type Reason, reason } from '../reasons/reasons.ts';
+import { bareSha256 } from '../release/checksum.ts';
+import type { NodeState } from '../state/node-state.ts';
+import { isoTime } from '../time/iso-time.ts';
+import { type NodePin, pinnedReason } from './node-hold.ts';
+
+/** An attempt that failed or that the agent rolled back. */
+export interface FailedVersion {
+  readonly rolloutId: string;
+  /** Epoch milliseconds. */
+  readonly at: number;
+}
+
+/** Path of a config file to the SHA-256 of its content. */
+export type ConfigHashes = Readonly<Record<string, string>>;
+
+/** One component of a node as its agent reports it. */
+export interface ComponentFacts {
+  /** `systemd`, `docker`, `process` or a later one; compared, never interpreted. */
+  readonly runtimeType: string;
+  /** SHA-256 of the running executable or the image's digest, `sha256:` prefix allowed; null when nothing runs. */
+  readonly runningDigest: string | null;
+  /** Hashes of the config files now on the host, as far as known. */
+  readonly configHashes: ConfigHashes;
+}
+
+export interface NodeEligibilityFacts {
+  readonly nodeId: string;
+  readonly nodeType: string;
+  readonly state: NodeState;
+  /** The rollout or operator that keeps the node in `maintenance`; null when there is none. */
+  readonly maintenanceOwner: string | null;
+  /** An agent has joined for the node. */
+  readonly joined: boolean;
+  readonly online: boolean;
+  /** An outage of the control plane explains its silence, so it does not count as offline yet. */
+  readonly reconnecting?: boolean;
+  /** Epoch milliseconds by the server's clock. */
+  readonly lastHeartbeatAt: number | null;
+  readonly quarantined: boolean;
+  /** `linux/amd64`, as the agent reports it; null when it never did. */
+  readonly platform: string | null;
+  /** The component that the rollout's `binary_name` names; null when the node has none. */
+  readonly component: ComponentFacts | null;
+  /** An earlier component of the rollout's group that failed on this node; null or omitted if none did. */
+  readonly failedBefore?: string | null;
+  /**
+   * How the component's latest upgrade to the target version failed in another rollout; null or omitted if it did not.
+   */
+  readonly failedVersion?: FailedVersion | null;
+  /** An operator's pin on the component; null or omitted if there is none. */
+  readonly pin?: NodePin | null;
+}
+
+export interface RolloutTargetFacts {
+  readonly rolloutId: string;
+  /** Node type the rollout is for; null: any. */
+  readonly nodeType: string | null;
+  readonly binaryName: string;
+  readonly targetVersion: string;
+  /** The time of the evaluation, in epoch milliseconds. */
+  readonly now: number;
+  /** The runtime that the chain's files specify for the component; null when they specify none. */
+  readonly runtimeType: string | null;
+  /** Digests that identify the running target: the checksum and, for an archive, the member's checksum. */
+  readonly targetDigests: readonly string[];
+  /** The platforms that have an artifact; null when one artifact serves all. */
+  readonly platforms: readonly string[] | null;
+  /** Hashes of the config files as they would be rendered for this node; empty without config changes. */
+  readonly targetConfigHashes: ConfigHashes;
+  readonly offlinePolicy: 'skip' | 'wait';
+  /** An operator asked to include nodes that failed this version before. */
+  readonly retryFailed: boolean;
+}
+
+export type Eligibility = { readonly kind: 'eligible' } | { readonly kind: 'skipped'; readonly reason: Reason };
+
+/** States in which a node can be upgraded: it is running, healthy or not, and has not been decommissioned. */
+const ELIGIBLE_STATES: readonly NodeState[] = ['syncing', 'healthy', 'degraded', 'down'];
+
+/** Whether the node runs the target with the target's configs. It compares hashes, not version strings. */
+export function isAtTarget(component: ComponentFacts, target: RolloutTargetFacts): boolean {
+  const running = component.runningDigest;
+  if (running === null || !target.targetDigests.some((digest) => bareSha256(digest) === bareSha256(running)))
+    return false;
+  return Object.entries(target.targetConfigHashes).every(([path, hash]) => {
+    const actual = component.configHashes[path];
+    return actual !== undefined && bareSha256(actual) === bareSha256(hash);
+  });
+}
+
+function isFreeState(node: NodeEligibilityFacts, rolloutId: string): boolean {
+  if (ELIGIBLE_STATES.includes(node.state)) return true;
+  return node.state === 'maintenance' && node.maintenanceOwner === rolloutId;
+}
+
+function skipReason(node: NodeEligibilityFacts, target: RolloutTargetFacts): Reason | null {
+  const { nodeId, component, nodeType } = node;
+  if (target.nodeType !== null && nodeType !== target.nodeType) {
+    return reason('node_type_mismatch', { actual: nodeType, wanted: target.nodeType });
+  }
+  if (!node.joined) return reason('never_joined');
+  if (!isFreeState(node, target.rolloutId)) return reason('node_ineligible', { state: node.state });
+  if (node.quarantined) return reason('node_quarantined', { node: nodeId });
+  if (component === null) return reason('binary_missing', { binary: target.binaryName });
+  if (target.runtimeType !== null && component.runtimeType !== target.runtimeType) {
+    const { runtimeType: actual } = component;
+    return reason('runtime_mismatch', { binary: target.binaryName, actual, wanted: target.runtimeType });
+  }
+  if (target.platforms !== null && (node.platform === null || !target.platforms.includes(node.platform))) {
+    const known = target.platforms.join(', ');
+    return reason('no_artifact_for_platform', { platform: node.platform ?? 'an unknown platform', known });
+  }
+  if (isAtTarget(component, target)) return reason('already_at_target');
+  const pinned = pinnedReason(node.pin, target.targetVersion, target.now);
+  if (pinned) return pinned;
+  if (node.failedBefore) return reason('earlier_component_failed', { binary: node.failedBefore });
+  if (node.failedVersion && !target.retryFailed) {
+    const { rolloutId, at } = node.failedVersion;
+    return reason('failed_this_version', { version: target.targetVersion, rollout: rolloutId, at: isoTime(at) });
+  }
+  if (!node.online && !node.reconnecting && target.offlinePolicy === 'skip') {
+    const since = node.lastHeartbeatAt;
+    return reason('agent_offline', { node: nodeId, since: since === null ? 'ever' : isoTime(since) });
+  }
+  return null;
+}
+
+/**
+ * Whether a rollout may change the node, and the reason if not. Evaluated when the targets are resolved, and again just
+ * before the node starts, since much may have changed. Causes that waiting cannot fix are reported first.
+ */
+export function evaluateEligibility(node: NodeEligibilityFacts, target: RolloutTargetFacts): Eligibility {
+  const why = skipReason(node, target);
+  return why === null ? { kind: 'eligible' } : { kind: 'skipped', reason: why };
+}

@@ -1,0 +1,34 @@
+import type { ReasonDefinition } from './reason-definition.ts';
+
+/** Reasons of staging and of upgrades at a block height. */
+export const FORK_REASONS = {
+  waiting_for_height: {
+    severity: 'info',
+    sentence: 'Waiting for height {height}: the chain is at {best}, {left blocks} to go; {eta}.',
+  },
+  staging_nodes: {
+    severity: 'info',
+    sentence: 'Staging: {ready} of {count nodes} staged, {not_ready} not ready.',
+  },
+  armed_for_height: {
+    severity: 'info',
+    sentence: 'The agents switch versions on their own at height {height}: {armed} of {count nodes} are armed.',
+  },
+  node_before_height: {
+    severity: 'info',
+    sentence: 'The chain has reached height {height}. Waiting for {node}, which is at {at}.',
+  },
+  no_halt_at_height: {
+    severity: 'warning',
+    sentence:
+      '{node} is at height {at} and was not seen halting for the upgrade plan at height {height}, so it is not upgraded.',
+  },
+  chain_height_unknown: {
+    severity: 'warning',
+    sentence: "Waiting for height {height}, but no node reports the chain's height.",
+  },
+  height_passed_idle: {
+    severity: 'critical',
+    sentence: 'The chain reached height {height} at {since}, but no node of the rollout has started: {why}',
+  },
+} as const satisfies Readonly<Record<string, ReasonDefinition>>;

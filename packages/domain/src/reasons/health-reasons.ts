@@ -1,0 +1,63 @@
+import type { ReasonDefinition } from './reason-definition.ts';
+
+/** Reasons that a health check or a node's heartbeats give. */
+export const HEALTH_REASONS = {
+  no_fresh_heartbeat: { severity: 'warning', sentence: 'No heartbeat since the command finished.' },
+  wrong_version_running: { severity: 'warning', sentence: 'The running executable is {actual}, not {expected}.' },
+  application_critical: { severity: 'warning', sentence: 'application_health is critical.' },
+  sync_stalled: { severity: 'warning', sentence: 'sync_status is stalled at height {height}.' },
+  node_down: { severity: 'warning', sentence: 'The node is {state}.' },
+  crash_loop: { severity: 'warning', sentence: '{restarts restarts} since the upgrade.' },
+  no_main_process: { severity: 'warning', sentence: 'No main process for {seconds} s.' },
+  heartbeats_stopped: { severity: 'warning', sentence: 'The last heartbeat is {seconds} s old.' },
+  application_unknown: { severity: 'warning', sentence: 'application_health is unknown: its metrics are missing.' },
+  sync_unknown: { severity: 'warning', sentence: 'sync_status is unknown: its metrics are missing.' },
+  not_stable_yet: { severity: 'info', sentence: 'The process has been up for {seconds} s of the required {wanted} s.' },
+  health_window: { severity: 'info', sentence: 'Checking health until {until}.' },
+  health_observed: {
+    severity: 'info',
+    sentence: 'Its heartbeats show application_health {application_health} and sync_status {sync_status}.',
+  },
+  component_not_running: { severity: 'warning', sentence: 'A component of {node} is not running.' },
+  not_ready: { severity: 'warning', sentence: 'ready_expression is {ready}.' },
+  node_starting: { severity: 'info', sentence: 'The node is starting: {cause}.' },
+  startup_timed_out: { severity: 'warning', sentence: 'The node has not finished starting within {timeout}.' },
+  probe_failed: { severity: 'warning', sentence: 'The probe failed: {cause}.' },
+  health_regressed: {
+    severity: 'warning',
+    sentence: 'healthy_expression was true before the upgrade and is false now.',
+  },
+  container_unhealthy: { severity: 'warning', sentence: "The container's own health check fails." },
+  other_component_down: {
+    severity: 'warning',
+    sentence: '{binary} was running before the upgrade and is not running now.',
+  },
+  waiting_for_block: { severity: 'info', sentence: 'No new block yet: the node is at height {height}.' },
+  duplicate_instance: { severity: 'critical', sentence: 'A second instance of the node is running: {others}.' },
+  passed_syncing: { severity: 'info', sentence: 'Upgraded and still syncing.' },
+  passed_no_worse: { severity: 'warning', sentence: 'No worse than before the upgrade, but not healthy: {what}.' },
+  passed_degraded: {
+    severity: 'warning',
+    sentence: 'Degraded: healthy_expression has been false since the upgrade, which the profile tolerates.',
+  },
+  passed_on_halted_chain: {
+    severity: 'warning',
+    sentence: 'The node runs, but its chain has halted at height {height}, so no new block has confirmed the upgrade.',
+  },
+  passed_by_operator: { severity: 'warning', sentence: 'Accepted by {actor} without a passed health check.' },
+  health_check_stalled: {
+    severity: 'warning',
+    sentence: 'The health check of {node} has stalled; the node keeps running and is still checked. {why}',
+  },
+  health_check_abandoned: {
+    severity: 'warning',
+    sentence: 'The health check was ended without a result. The node was left running on the new version.',
+  },
+  catching_up: {
+    severity: 'info',
+    sentence: 'Waiting up to {left} more for {node} to catch up: it was synced before its upgrade.',
+  },
+  catch_up_timed_out: { severity: 'warning', sentence: '{node} has not caught up in time after its upgrade.' },
+  crash_looping: { severity: 'warning', sentence: 'A component of {node} keeps crashing and restarting.' },
+  version_drift: { severity: 'warning', sentence: '{binary} on {node} {what}.' },
+} as const satisfies Readonly<Record<string, ReasonDefinition>>;

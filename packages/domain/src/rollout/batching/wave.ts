@@ -1,0 +1,24 @@
+import { MAX_NODES_PER_ANSWER, OFFER_AGAIN_AFTER_MS } from '../snapshot/rollout-decision.ts';
+import { isOffered } from '../snapshot/rollout-rows.ts';
+import type { RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
+
+/** Outstanding offers allowed until Temporal's pace is known. At four nodes a second it takes them all in time. */
+const FIRST_WAVE = 100;
+/** Temporal can repeat the starts of this period before an offer expires, even at half the pace. */
+const PACE_MS = OFFER_AGAIN_AFTER_MS / 2;
+
+/** A node that starts does not wake the rollout, so it polls at this interval in milliseconds during a wave. */
+export const NEXT_WAVE_MS = 1_000;
+
+/**
+ * How many more nodes of a batch may be offered now. A large batch is offered in waves that Temporal can handle, since
+ * an offer that expires in its queue costs a workflow and starts nothing. Nodes in flight are not limited.
+ * @param now epoch milliseconds
+ * @returns 0 until half of the wave is taken, since each decision has a fixed cost however few nodes it starts
+ */
+export function roomInWave(rows: readonly RolloutNodeFacts[], now: number): number {
+  const begun = rows.filter(({ startedAt }) => startedAt !== null && now - startedAt < PACE_MS).length;
+  const wave = Math.min(MAX_NODES_PER_ANSWER, Math.max(FIRST_WAVE, begun));
+  const out = rows.filter((row) => isOffered(row, now)).length;
+  return out > wave / 2 ? 0 : wave - out;
+}

@@ -1,0 +1,64 @@
+import { REASONS, type Reason, type ReasonCode, reason } from '../../reasons/reasons.ts';
+import type { RolloutControl } from '../../state/rollout-control.ts';
+import { catchUpTimedOut } from '../gates/catching-up.ts';
+import { chainHaltedReason } from '../gates/chain-halted.ts';
+import type { DecisionContext } from '../snapshot/decision-context.ts';
+import { stalledReason } from '../snapshot/health-holds.ts';
+import { canaryPauseReason } from '../strategy/canary.ts';
+import { classReason, maxFailuresReason, ratioReason } from './failure-threshold.ts';
+
+/** The pauses that `force` lifts, because it overrides their cause. */
+const LIFTED_BY_FORCE: readonly string[] = [
+  'failure_threshold_exceeded',
+  'max_failures_exceeded',
+  'failure_class_limit',
+  'chain_halted',
+];
+
+/** Whether the text is the code of a reason. */
+export function isReasonCode(code: string | null): code is ReasonCode {
+  return code !== null && Object.hasOwn(REASONS, code);
+}
+
+/** The reason for a control, with the parameters that its message in `reasons.ts` needs. */
+export function controlReason(code: ReasonCode, control: RolloutControl | null): Reason {
+  return reason(code, { actor: control?.actor ?? 'an operator', why: control?.reason ?? 'no reason given' });
+}
+
+/**
+ * Whether the rollout's pause was lifted by something newer than it: a resume, or a force where force counts. A pause
+ * for a stalled health check ends with that check.
+ */
+function isLifted({ snapshot, controls }: DecisionContext): boolean {
+  const { statusChangedAt, statusReason } = snapshot.rollout;
+  if (statusReason === 'health_check_stalled') return stalledReason(snapshot) === null;
+  // A resume in the same millisecond counts, since the cause of the pause is evaluated again anyway.
+  const resumed = controls.resume !== null && controls.resume.createdAt >= statusChangedAt;
+  const forced = controls.force !== null && controls.force.createdAt >= statusChangedAt;
+  return resumed || (forced && LIFTED_BY_FORCE.includes(statusReason ?? ''));
+}
+
+function reasonAgain(context: DecisionContext): Reason {
+  const code = context.snapshot.rollout.statusReason;
+  if (code === 'failure_threshold_exceeded') return ratioReason(context);
+  if (code === 'max_failures_exceeded') return maxFailuresReason(context);
+  if (code === 'failure_class_limit') return classReason(context) ?? reason(code);
+  if (code === 'chain_halted') return chainHaltedReason(context);
+  if (code === 'catch_up_timed_out') return catchUpTimedOut(context);
+  if (code === 'health_check_stalled') return stalledReason(context.snapshot) ?? reason(code);
+  const ofCanaries = code === null ? null : canaryPauseReason(code, context);
+  if (ofCanaries) return ofCanaries;
+  if (isReasonCode(code) && code !== 'paused_by_operator') return reason(code);
+  const lastPause = context.snapshot.controls.findLast((control) => control.kind === 'pause');
+  return controlReason('paused_by_operator', lastPause ?? null);
+}
+
+/**
+ * Why the rollout is or must be paused regardless of its nodes: an operator's pause, or any earlier pause that has not
+ * been lifted. The reason stays the same on every call.
+ */
+export function activePause(context: DecisionContext): Reason | null {
+  if (context.controls.pause) return controlReason('paused_by_operator', context.controls.pause);
+  if (context.snapshot.rollout.status !== 'paused' || isLifted(context)) return null;
+  return reasonAgain(context);
+}

@@ -1,0 +1,33 @@
+import { effectiveControls } from '../../state/effective-controls.ts';
+import { isInFlight } from '../../state/node-upgrade-status.ts';
+import { roomInWave } from '../batching/wave.ts';
+import { wantsAttempt } from '../snapshot/rollout-rows.ts';
+import type { RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
+import { STRATEGIES } from '../strategy/strategies.ts';
+import { currentBatch } from './decide-upgrade.ts';
+import { waitsForAttempts } from './silent-attempts.ts';
+
+/** A snapshot whose fleet has not been loaded yet. */
+export type FleetlessSnapshot = Pick<RolloutSnapshot, 'rollout' | 'nodes' | 'controls'>;
+
+/**
+ * Ids of the nodes whose fleet data `decideNext` may read: the current batch, retries, nodes to roll back, canaries,
+ * nodes that a cancel or a rollback waits for, and all nodes of a rollout that stages. A snapshot with only these nodes
+ * gives the same decision, so a rollout of ten thousand nodes need not load them all for each decision.
+ * @param now epoch milliseconds, the same value that the decision uses
+ */
+export function askedNodes(snapshot: FleetlessSnapshot, now: number): ReadonlySet<string> {
+  const { rollout, nodes } = snapshot;
+  if (rollout.stage) return new Set(nodes.map(({ nodeId }) => nodeId));
+  const batch = roomInWave(nodes, now) > 0 ? currentBatch({ snapshot, now }, new Set()) : null;
+  const { hasCanaries } = STRATEGIES[rollout.strategy];
+  const watchesAttempts = waitsForAttempts(snapshot, effectiveControls(snapshot.controls));
+  const asked = nodes.filter((row) => {
+    if (watchesAttempts && isInFlight(row.status)) return true;
+    if (hasCanaries && row.batchIndex === 0) return true;
+    if (!wantsAttempt(row)) return false;
+    // An outstanding offer counts as starting, whatever its batch.
+    return row.status !== 'pending' || row.batchIndex === batch || row.offeredAt !== null;
+  });
+  return new Set(asked.map(({ nodeId }) => nodeId));
+}

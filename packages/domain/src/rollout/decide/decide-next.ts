@@ -1,0 +1,102 @@
+import { type Reason, type ReasonCode, reason } from '../../reasons/reasons.ts';
+import { isEndedRollout, ROLLOUT_TRANSITIONS, type RolloutStatus } from '../../state/rollout-status.ts';
+import { canTransition } from '../../state/transition.ts';
+import { type DecisionContext, decisionContext } from '../snapshot/decision-context.ts';
+import { drain, underwayCount, waitForUnderway } from '../snapshot/drain.ts';
+import { pauseIfStalled } from '../snapshot/health-holds.ts';
+import type { RolloutDecision } from '../snapshot/rollout-decision.ts';
+import type { RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
+import { controlReason, isReasonCode } from './active-pause.ts';
+import { selectRetries } from './decide-retries.ts';
+import { decideRollback } from './decide-rollback.ts';
+import { decideUpgrade } from './decide-upgrade.ts';
+import { SUMMARIES, withUnknownOutcomes } from './rollout-outcome.ts';
+import { rollbackIsDue } from './silent-attempts.ts';
+
+/** The fallback reason for a finished rollout that recorded none. */
+const DEFAULT_END: Readonly<Partial<Record<RolloutStatus, ReasonCode>>> = {
+  completed: 'all_nodes_ended',
+  failed: 'internal_error',
+  canceled: 'canceled_by_operator',
+  rolled_back: 'rollback_completed',
+};
+
+function endReason({ snapshot, controls }: DecisionContext): Reason {
+  const { status, statusReason } = snapshot.rollout;
+  const code = isReasonCode(statusReason) ? statusReason : (DEFAULT_END[status] ?? 'internal_error');
+  if (code === 'canceled_by_operator') return withUnknownOutcomes(controlReason(code, controls.cancel), snapshot.nodes);
+  return SUMMARIES[code]?.(snapshot.nodes) ?? reason(code);
+}
+
+/** A finished rollout stays finished. Only retries that an operator requested still run, and never after a cancel. */
+function decideEnded(context: DecisionContext): RolloutDecision {
+  const { status } = context.snapshot.rollout;
+  if (status !== 'canceled') {
+    const { chosen, waiting, until } = selectRetries(context);
+    if (chosen.length > 0) return { kind: 'run', status, nodes: chosen, reasons: waiting };
+    if (underwayCount(context) > 0 || waiting.length > 0) return waitForUnderway(context, status, waiting, until);
+  }
+  return { kind: 'finish', status, reason: endReason(context) };
+}
+
+function beginRollback(context: DecisionContext): RolloutDecision {
+  const draining = reason('rollback_draining', { count: underwayCount(context) });
+  const why = controlReason('rollback_by_operator', context.controls.rollback);
+  return drain(context, context.snapshot.rollout.status, [draining], { kind: 'roll_back', reason: why });
+}
+
+/** Finishes a canceled rollout once nothing is in progress. A node is never interrupted mid-upgrade. */
+function cancel(context: DecisionContext): RolloutDecision {
+  const canceling = reason('canceling', { count: underwayCount(context) });
+  const why = withUnknownOutcomes(
+    controlReason('canceled_by_operator', context.controls.cancel),
+    context.snapshot.nodes,
+  );
+  return drain(context, context.snapshot.rollout.status, [canceling], {
+    kind: 'finish',
+    status: 'canceled',
+    reason: why,
+  });
+}
+
+/** A start first sets the rollout to `running`, since only `running` and `canceled` can follow `pending`. */
+function decidePending({ controls: { start }, now }: DecisionContext): RolloutDecision {
+  if (start === null) return { kind: 'wait', status: 'pending', until: null, reasons: [reason('not_started')] };
+  const reasons = [reason('started_by_operator', { actor: start.actor })];
+  return { kind: 'wait', status: 'running', until: now, reasons };
+}
+
+/** A resumed rollout with nothing left to do passes through `running`, because it cannot complete from `paused`. */
+function throughRunning(context: DecisionContext, decision: RolloutDecision): RolloutDecision {
+  const { status } = context.snapshot.rollout;
+  if (decision.kind !== 'finish' || status !== 'paused') return decision;
+  if (canTransition(ROLLOUT_TRANSITIONS, status, decision.status)) return decision;
+  const by = context.controls.resume ?? context.controls.force;
+  const reasons = [reason('resumed_by_operator', { actor: by?.actor ?? 'an operator' })];
+  return { kind: 'wait', status: 'running', until: context.now, reasons };
+}
+
+/**
+ * What the rollout does next, from its rows alone. Pure: the same snapshot and time always give the same decision, so
+ * the workflow, the plan, the dashboard and the simulation all use it.
+ *
+ * The caller applies the decision. `run`: write `offeredAt` of the nodes and start their child workflows. `roll_back`:
+ * set the direction to `rollback` and the status to `running`, and request the next attempt of every succeeded node, in
+ * that direction and with its offer cleared; a retry that has not started is dropped. `wait` with `until` equal to now:
+ * write the status and decide again.
+ * @param now epoch milliseconds
+ */
+export function decideNext(snapshot: RolloutSnapshot, now: number): RolloutDecision {
+  const context = decisionContext(snapshot, now);
+  const { rollout } = snapshot;
+  if (rollbackIsDue(rollout, context.controls)) return beginRollback(context);
+  if (isEndedRollout(rollout.status)) return decideEnded(context);
+  if (context.controls.cancel) return cancel(context);
+  if (rollout.status === 'pending') return decidePending(context);
+  if (rollout.direction === 'rollback')
+    return throughRunning(context, pauseIfStalled(context, decideRollback(context)));
+  if (!rollout.targetsResolved) {
+    return { kind: 'wait', status: 'running', until: null, reasons: [reason('targets_unresolved')] };
+  }
+  return throughRunning(context, pauseIfStalled(context, decideUpgrade(context)));
+}

@@ -1,0 +1,78 @@
+import { describe, expect, it } from 'vitest';
+import { messageOf, severityOf } from '../../reasons/reasons.ts';
+import { aControl, aRow, aSnapshot, ended, inFlight, type SnapshotParts } from '../../testing/snapshot-builder.ts';
+import type { RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
+import { decideNext } from './decide-next.ts';
+import { allNodesEnded } from './rollout-outcome.ts';
+
+const NOW = 10_000_000;
+const skipped = (id: string, statusReason: string, over: Partial<RolloutNodeFacts> = {}) =>
+  aRow(id, { status: 'skipped', statusReason, batchIndex: -1, ...over });
+const retried = (id: string, batchIndex = -1) => skipped(id, 'retry_by_operator', { batchIndex });
+
+/** The nodes that start, or else the reasons. */
+function next(parts: SnapshotParts): string[] {
+  const decision = decideNext(aSnapshot(parts), NOW);
+  if (decision.kind === 'run') return decision.nodes.map(({ nodeId }) => nodeId);
+  return ('reasons' in decision ? decision.reasons : [decision.reason]).map(({ code }) => code);
+}
+
+describe('the retry of a skipped node', () => {
+  it('starts after the end, one batch at a time', () => {
+    const rollout = { status: 'completed', batchSize: 2 } as const;
+    expect(next({ rollout, nodes: [retried('a'), retried('b'), retried('c')] })).toEqual(['a', 'b']);
+    expect(next({ rollout, nodes: [inFlight('a', { batchIndex: -1 }), retried('b'), retried('c')] })).toEqual(['b']);
+  });
+
+  it('starts in a paused rollout', () => {
+    const parts = { rollout: { status: 'paused' }, controls: [aControl('pause', 1)] } as const;
+    expect(next({ ...parts, nodes: [retried('a'), aRow('b')] })).toEqual(['a']);
+  });
+
+  it('overlaps no other batch, and overtakes none', () => {
+    expect(next({ nodes: [retried('a'), inFlight('b')] })).toEqual(['nodes_in_flight']);
+    expect(next({ nodes: [retried('a'), aRow('b')] })).toEqual(['a']);
+    expect(next({ nodes: [aRow('b'), retried('a', 1)] })).toEqual(['b']);
+  });
+
+  it('waits for the canaries and their approval', () => {
+    const rollout = { strategy: 'canary', migrationType: 'breaking' } as const;
+    expect(next({ rollout, nodes: [retried('a'), aRow('b')] })).toEqual(['b']);
+    expect(next({ rollout, nodes: [retried('a'), ended('b', 'succeeded')] })).toEqual(['waiting_for_approval']);
+  });
+
+  it('waits for the scheduled height and time', () => {
+    const nodes = [retried('a')];
+    expect(next({ rollout: { startAtHeight: 500 }, chain: { bestHeight: 7 }, nodes })).toEqual(['waiting_for_height']);
+    expect(next({ rollout: { status: 'completed', startAt: NOW + 1 }, nodes })).toEqual(['waiting_for_start_time']);
+  });
+
+  it('starts on a halted chain, which may be waiting for it', () => {
+    const chain = { bestHeight: 7, heightGrewAt: 0, maxBlockIntervalMs: 1_000 };
+    expect(next({ rollout: { status: 'completed' }, chain, nodes: [retried('a')] })).toEqual(['a']);
+  });
+});
+
+describe('the end of a rollout that skipped nodes', () => {
+  const done = [ended('a', 'succeeded'), skipped('b', 'already_at_target')];
+
+  it('is a warning that says how many still need the upgrade, and why', () => {
+    const left = [skipped('c', 'agent_offline'), skipped('d', 'node_pinned'), skipped('e', 'agent_offline')];
+    const why = allNodesEnded([...done, ...left]);
+    expect(messageOf(why)).toBe(
+      'All nodes have finished: 1 succeeded, 0 failed, 4 skipped. ' +
+        '3 skipped nodes still need the upgrade: 2 offline (c, e), 1 pinned (d).',
+    );
+    expect(severityOf(why)).toBe('warning');
+  });
+
+  it('adds nothing for nodes that run the target already', () => {
+    expect(messageOf(allNodesEnded(done))).toBe('All nodes have finished: 1 succeeded, 0 failed, 1 skipped.');
+    expect(severityOf(allNodesEnded(done))).toBe('info');
+  });
+
+  it('stays short for a large fleet', () => {
+    const rows = Array.from({ length: 5_000 }, (_, index) => skipped(`n${index}`, 'agent_offline'));
+    expect(messageOf(allNodesEnded(rows))).toMatch(/5000 offline \(n0, .*, n9, 4990 more\)\.$/);
+  });
+});

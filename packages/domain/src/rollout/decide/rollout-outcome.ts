@@ -1,0 +1,143 @@
+import { type Reason, type ReasonCode, reason } from '../../reasons/reasons.ts';
+import { hasUnknownOutcome, isFailure } from '../snapshot/rollout-rows.ts';
+import type { RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
+
+type Rows = readonly RolloutNodeFacts[];
+
+/** The most nodes that a message names. The rest are counted. */
+const NAMED_IN_MESSAGE = 10;
+
+/** A node that was skipped for one of these reasons does not need the upgrade. */
+const NOT_NEEDED: readonly string[] = [
+  'already_at_target',
+  'node_type_mismatch',
+  'binary_missing',
+] satisfies ReasonCode[];
+
+const SKIP_LABELS: Readonly<Record<string, string>> = {
+  agent_offline: 'offline',
+  never_joined: 'never joined',
+  node_ineligible: 'in an ineligible state',
+  node_quarantined: 'quarantined',
+  node_pinned: 'pinned',
+  runtime_mismatch: 'with another runtime',
+  no_artifact_for_platform: 'without an artifact for the platform',
+  earlier_component_failed: 'with a failed earlier component',
+  failed_this_version: 'failed this version before',
+  skipped_by_operator: 'skipped by an operator',
+  outcome_unknown: 'unreachable during the attempt',
+  attempt_not_started: 'unreachable before the attempt',
+} satisfies Partial<Record<ReasonCode, string>>;
+
+/** Whether a node that was skipped for this reason is left without an upgrade that was meant for it. */
+export function needsUpgrade(skipReason: string | null | undefined): boolean {
+  return typeof skipReason === 'string' && !NOT_NEEDED.includes(skipReason);
+}
+
+function named(rows: Rows): string {
+  const names = rows.slice(0, NAMED_IN_MESSAGE).map(({ nodeId }) => nodeId);
+  return [...names, ...(rows.length > names.length ? [`${rows.length - names.length} more`] : [])].join(', ');
+}
+
+/** A labelled list of nodes as one sentence; nothing when there are none. */
+function listed(label: string, rows: Rows): string[] {
+  return rows.length === 0 ? [] : [`${label}: ${named(rows)}.`];
+}
+
+function detail(sentences: readonly string[]): Reason['params'] {
+  return sentences.length === 0 ? {} : { detail: sentences.join(' ') };
+}
+
+/** How many skipped nodes still need the upgrade, and why they were skipped. */
+function notUpgraded(rows: Rows): Reason['params'] {
+  const left = rows.filter((row) => row.status === 'skipped' && needsUpgrade(row.statusReason));
+  if (left.length === 0) return {};
+  const labelOf = ({ statusReason }: RolloutNodeFacts) => SKIP_LABELS[statusReason ?? ''] ?? 'not started';
+  const causes = [...new Set(left.map(labelOf))].map((label) => {
+    const group = left.filter((row) => labelOf(row) === label);
+    return `${group.length} ${label} (${named(group)})`;
+  });
+  const subject = left.length === 1 ? '1 skipped node still needs' : `${left.length} skipped nodes still need`;
+  return { not_upgraded: left.length, detail: `${subject} the upgrade: ${causes.join(', ')}.` };
+}
+
+/** The reason of an upgrade in which every node has ended. */
+export function allNodesEnded(rows: Rows): Reason {
+  return reason('all_nodes_ended', {
+    succeeded: rows.filter((row) => row.status === 'succeeded').length,
+    failed: rows.filter(isFailure).length,
+    skipped: rows.filter((row) => row.status === 'skipped').length,
+    ...notUpgraded(rows),
+  });
+}
+
+/** The reason of an upgrade that skipped every node. Retries may have upgraded some since. */
+export function noEligibleTargets(rows: Rows): Reason {
+  const left = notUpgraded(rows);
+  const since = listed(
+    'Upgraded since',
+    rows.filter((row) => row.status === 'succeeded'),
+  );
+  return reason('no_eligible_targets', { ...left, ...detail([...since, ...(left.detail ? [`${left.detail}`] : [])]) });
+}
+
+/** Adds to the reason of a cancel the nodes whose attempt it did not wait for. */
+export function withUnknownOutcomes({ code, params }: Reason, rows: Rows): Reason {
+  return reason(code, {
+    ...params,
+    ...detail(listed('Outcome unknown, agent unreachable', rows.filter(hasUnknownOutcome))),
+  });
+}
+
+/** Nodes that are not rolled back: they run the new version, or their version is unknown. */
+export function notRolledBack(rows: Rows): Rows {
+  return rows.filter(
+    (row) =>
+      row.status === 'succeeded' ||
+      hasUnknownOutcome(row) ||
+      (row.status === 'failed' && row.attemptDirection === 'rollback'),
+  );
+}
+
+/** Upgrades that failed because the agent never answered: no rollback covers them, and they may have gone through. */
+function unanswered(rows: Rows): Rows {
+  return rows.filter(
+    (row) => row.status === 'failed' && row.attemptDirection === 'upgrade' && row.statusReason === 'agent_unreachable',
+  );
+}
+
+/** For a node that is not rolled back: whether no rollback command ever reached it. */
+function isUntouched(row: RolloutNodeFacts): boolean {
+  return row.status === 'succeeded' || row.statusReason === 'agent_offline';
+}
+
+/** Whether a rollback left nodes behind, and none of them because its rollback was tried and failed. */
+export function leftOnlySilentNodes(rows: Rows): boolean {
+  const left = notRolledBack(rows);
+  return left.length > 0 && left.every((row) => isUntouched(row) || hasUnknownOutcome(row));
+}
+
+export function rollbackIncomplete(rows: Rows): Reason {
+  const left = notRolledBack(rows);
+  const failed = left.filter((row) => !isUntouched(row) && !hasUnknownOutcome(row));
+  const sentences = [
+    ...listed('Still on the new version', left.filter(isUntouched)),
+    ...listed('Rollback failed', failed),
+    ...listed('May be on the new version', [...left.filter(hasUnknownOutcome), ...unanswered(rows)]),
+  ];
+  const ids = left.map(({ nodeId }) => nodeId);
+  return reason('rollback_incomplete', { count: left.length, ...detail(sentences) }, ids);
+}
+
+export function rollbackCompleted(rows: Rows): Reason {
+  const count = rows.filter((row) => row.status === 'rolled_back' && row.attemptDirection === 'rollback').length;
+  return reason('rollback_completed', { count, ...detail(listed('May be on the new version', unanswered(rows))) });
+}
+
+/** Final reasons that summarize the rows. They are recomputed when a retry or a late report changes a row. */
+export const SUMMARIES: Readonly<Partial<Record<ReasonCode, (rows: Rows) => Reason>>> = {
+  all_nodes_ended: allNodesEnded,
+  no_eligible_targets: noEligibleTargets,
+  rollback_completed: rollbackCompleted,
+  rollback_incomplete: rollbackIncomplete,
+};

@@ -1,0 +1,73 @@
+import { hasStoodFor, isSameHeight } from '../../fork/fork-position.ts';
+import { expectedAt } from '../../health/block-rate.ts';
+import { reason } from '../../reasons/reasons.ts';
+import { isoTime } from '../../time/iso-time.ts';
+import { isHaltedForFork, isLeftAtFork } from '../snapshot/halted-node.ts';
+import type { RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
+import { type GateContext, type GateVerdict, OPEN, type StartGate, wait } from './start-gate.ts';
+
+/** How long the rollout may sleep before it checks the height again, in milliseconds. */
+const SHORTEST_SLEEP_MS = 1_000;
+const LONGEST_SLEEP_MS = 600_000;
+const SLEEP_WITHOUT_RATE_MS = 15_000;
+const SLEEP_FOR_LAGGING_NODE_MS = 2_000;
+/** A node whose height has not grown for this long is not catching up. */
+const CATCHING_UP_WITHIN_MS = 120_000;
+const RULE = { name: 'start_at_height', persons: 1 } as const;
+
+/**
+ * No node starts before it reaches the rollout's height, or has halted for a fork at that height. An unknown height
+ * waits and is reported. A retry is an operator's request to act now, and a rollback may be the fix, so both pass.
+ */
+export const scheduledHeight: StartGate = ({ row, purpose }, context) => {
+  const { snapshot, now } = context;
+  const { rollout, chain } = snapshot;
+  const height = rollout.startAtHeight ?? null;
+  if (height === null || purpose !== 'first' || isHaltedForFork(row.nodeId, snapshot)) return OPEN;
+  const { bestHeight } = chain;
+  if (bestHeight === null) {
+    return wait({ reason: reason('chain_height_unknown', { height }), until: now + SLEEP_WITHOUT_RATE_MS, rule: RULE });
+  }
+  if (bestHeight >= height) return untilNodeArrives(row.nodeId, height, context);
+  const expected = expectedAt(height, chain);
+  const eta = expected === null ? 'no time estimate yet' : `about ${isoTime(expected)}`;
+  return wait({
+    reason: reason('waiting_for_height', { height, best: bestHeight, left: height - bestHeight, eta }),
+    until: now + (bestHeight === height - 1 ? SHORTEST_SLEEP_MS : sleepBefore(expected, now)),
+    rule: RULE,
+  });
+};
+
+/**
+ * The chain is at the height, but this node may lag, and a fork's new binary crashes on the blocks before the fork.
+ * Where nothing points to a fork, only a node that is catching up is waited for: a stuck one may need this very
+ * upgrade.
+ */
+function untilNodeArrives(nodeId: string, height: number, { snapshot, now }: GateContext): GateVerdict {
+  const position = snapshot.fleet.get(nodeId)?.fork;
+  if (position === undefined || position.height === null) return OPEN;
+  if (isLeftAtFork(position, height, snapshot.chain.bestHeight, now)) return OPEN;
+  const params = { node: nodeId, at: position.height, height };
+  const until = now + SLEEP_FOR_LAGGING_NODE_MS;
+  if (position.height > height && snapshot.rollout.activation === 'plan') {
+    // A plan can be moved or canceled, so a node past its height has crossed it only if it was swapped there.
+    const hasCrossed =
+      position.swappedBefore ||
+      (position.binaryChanged && position.notice !== null && isSameHeight(position.notice.height, height));
+    return hasCrossed ? OPEN : wait({ reason: reason('no_halt_at_height', params), until, rule: RULE });
+  }
+  if (position.height >= height && snapshot.rollout.activation !== 'plan') return OPEN;
+  if (!pointsToFork(snapshot, height) && hasStoodFor(position, CATCHING_UP_WITHIN_MS, now)) return OPEN;
+  return wait({ reason: reason('node_before_height', params), until, rule: RULE });
+}
+
+function pointsToFork({ rollout, chain }: RolloutSnapshot, height: number): boolean {
+  const announced = chain.haltNoticeHeight ?? null;
+  return (rollout.activation ?? 'rollout') !== 'rollout' || (announced !== null && isSameHeight(announced, height));
+}
+
+/** Half of the time that is left: the rate may change meanwhile, and near the height every second counts. */
+function sleepBefore(expected: number | null, now: number): number {
+  if (expected === null) return SLEEP_WITHOUT_RATE_MS;
+  return Math.min(LONGEST_SLEEP_MS, Math.max(SHORTEST_SLEEP_MS, Math.round((expected - now) / 2)));
+}

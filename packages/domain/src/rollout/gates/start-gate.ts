@@ -1,0 +1,57 @@
+import type { OverridableRule } from '../../policy/rule-override.ts';
+import type { Reason } from '../../reasons/reasons.ts';
+import type { DecisionContext } from '../snapshot/decision-context.ts';
+import type { RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
+
+/** Why a node is about to start: its first attempt (also after a skip), a retry after a failure, or a rollback. */
+export type StartPurpose = 'first' | 'retry' | 'rollback';
+
+/** Why the row's requested attempt is about to start. */
+export function purposeOf({ attemptDirection, status }: RolloutNodeFacts): StartPurpose {
+  if (attemptDirection === 'rollback') return 'rollback';
+  return status === 'pending' || status === 'skipped' ? 'first' : 'retry';
+}
+
+/** A row that would start now if every gate lets it. */
+export interface StartCandidate {
+  readonly row: RolloutNodeFacts;
+  readonly purpose: StartPurpose;
+}
+
+/** One thing that keeps a node from starting now. */
+export interface Hold {
+  readonly reason: Reason;
+  /** When to evaluate again, in epoch milliseconds; omitted when something else wakes the rollout. */
+  readonly until?: number;
+  /** The rule that an operator may override for this rollout; omitted when it cannot be overridden. */
+  readonly rule?: OverridableRule;
+  /** The part of the rule, such as one zone of a per-zone budget. Each part is reported separately. */
+  readonly part?: string;
+}
+
+/**
+ * `open`: this gate allows the start. `wait`: this node must wait. `stop`: no node may start, and the rollout pauses
+ * with the reason once nothing is in flight.
+ */
+export type GateVerdict =
+  | { readonly kind: 'open' }
+  | { readonly kind: 'wait'; readonly holds: readonly Hold[] }
+  | { readonly kind: 'stop'; readonly reason: Reason };
+
+export const OPEN: GateVerdict = { kind: 'open' };
+
+/** The verdict of a gate that holds a node back; open when nothing does. */
+export function wait(...holds: readonly Hold[]): GateVerdict {
+  return holds.length === 0 ? OPEN : { kind: 'wait', holds };
+}
+
+/** A gate's input: the decision context, and what is or is about to be in flight. */
+export interface GateContext extends DecisionContext {
+  /** How many nodes of the rollout are in progress, including those that this decision starts. */
+  readonly underway: number;
+  /** Ids of the nodes that this decision has already selected. */
+  readonly chosen: readonly string[];
+}
+
+/** A precondition for starting a node. Pure, and evaluated for each candidate in the order of the map. */
+export type StartGate = (candidate: StartCandidate, context: GateContext) => GateVerdict;

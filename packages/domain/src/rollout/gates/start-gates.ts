@@ -1,0 +1,183 @@
+import { isOverridden } from '../../policy/rule-override.ts';
+import { type Reason, reason } from '../../reasons/reasons.ts';
+import type { DecisionContext } from '../snapshot/decision-context.ts';
+import { isHaltedForFork } from '../snapshot/halted-node.ts';
+import { MAX_NODES_PER_ANSWER, type NodeToRun } from '../snapshot/rollout-decision.ts';
+import { nextAttempt } from '../snapshot/rollout-rows.ts';
+import { activationOnHost } from './activation-on-host.ts';
+import { agentOffline, waitingOutAnOutage } from './agent-offline.ts';
+import { catchingUp } from './catching-up.ts';
+import { chainHalted } from './chain-halted.ts';
+import { disruptionBudget } from './disruption-budget.ts';
+import { freeze } from './freeze.ts';
+import { maintenanceWindow } from './maintenance-window.ts';
+import { maxInFlight } from './max-in-flight.ts';
+import { nodeBusy } from './node-busy.ts';
+import { nodeHeld } from './node-held.ts';
+import { nodeQuarantined } from './node-quarantined.ts';
+import { onDuty } from './on-duty.ts';
+import { quorumGuard } from './quorum-guard.ts';
+import { scheduledHeight } from './scheduled-height.ts';
+import { scheduledStart } from './scheduled-start.ts';
+import { stagingAhead } from './staging-ahead.ts';
+import type { GateContext, Hold, StartCandidate, StartGate } from './start-gate.ts';
+import { trust } from './trust.ts';
+
+/** The gate names, in the order in which their reasons are reported. */
+export const START_GATE_NAMES = [
+  'chain_halted',
+  'catching_up',
+  'trust',
+  'freeze',
+  'maintenance_window',
+  'scheduled_start',
+  'scheduled_height',
+  'staging_ahead',
+  'activation_on_host',
+  'node_quarantined',
+  'node_held',
+  'node_busy',
+  'agent_offline',
+  'on_duty',
+  'quorum_guard',
+  'disruption_budget',
+  'max_in_flight',
+] as const;
+export type StartGateName = (typeof START_GATE_NAMES)[number];
+/** A node that swapped on its own is not stopped again. Only its result is collected and its health checked. */
+const GATES_AFTER_A_SWAP: readonly StartGateName[] = ['node_quarantined', 'node_busy'];
+
+/** A skipped node that is retried was neither staged nor armed, and its upgrade may be what a halted chain needs. */
+const NOT_AFTER_A_SKIP: readonly StartGateName[] = ['chain_halted', 'staging_ahead', 'activation_on_host'];
+
+/** These protect what a running node does. A node that has halted for a fork does nothing until it is upgraded. */
+const GATES_OF_AVAILABILITY: readonly StartGateName[] = [
+  'chain_halted',
+  'on_duty',
+  'quorum_guard',
+  'disruption_budget',
+];
+const GATES_AT_A_FORK = START_GATE_NAMES.filter((name) => !GATES_OF_AVAILABILITY.includes(name));
+
+/** The gates that must be open before an agent is armed, because no gate can stop its swap afterwards. */
+const GATES_OF_ARMING: readonly StartGateName[] = [
+  'trust',
+  'freeze',
+  'maintenance_window',
+  'scheduled_start',
+  'node_quarantined',
+  'node_held',
+];
+
+const START_GATES: Readonly<Record<StartGateName, StartGate>> = {
+  chain_halted: waitingOutAnOutage(chainHalted),
+  catching_up: catchingUp,
+  trust,
+  freeze,
+  maintenance_window: maintenanceWindow,
+  scheduled_start: scheduledStart,
+  scheduled_height: scheduledHeight,
+  staging_ahead: stagingAhead,
+  activation_on_host: activationOnHost,
+  node_quarantined: nodeQuarantined,
+  node_held: nodeHeld,
+  node_busy: nodeBusy,
+  agent_offline: agentOffline,
+  on_duty: onDuty,
+  quorum_guard: quorumGuard,
+  disruption_budget: disruptionBudget,
+  max_in_flight: maxInFlight,
+};
+
+/** The result of evaluating the gates for a set of candidates. */
+export interface GateSelection {
+  readonly chosen: readonly NodeToRun[];
+  /** One reason per code and rule. `nodeIds` lists the nodes that it blocks. */
+  readonly waiting: readonly Reason[];
+  /** Set when a gate stops the whole rollout. */
+  readonly stop: Reason | null;
+  /** When a gate may open on its own, in epoch milliseconds; null if no gate gives a time. */
+  readonly until: number | null;
+}
+
+/** Everything that blocks one candidate, in gate order. */
+export interface GateAnswer {
+  readonly holds: readonly Hold[];
+  readonly stop: Reason | null;
+}
+
+/** Whether the candidate may start now, and everything that blocks it. Overridden rules do not block. */
+export function askGates(candidate: StartCandidate, context: GateContext): GateAnswer {
+  const { nodeId, stageState, status } = candidate.row;
+  if (stageState === 'activated') return ask(GATES_AFTER_A_SWAP, candidate, context);
+  const names = isHaltedForFork(nodeId, context.snapshot) ? GATES_AT_A_FORK : START_GATE_NAMES;
+  return ask(
+    status === 'skipped' ? names.filter((name) => !NOT_AFTER_A_SKIP.includes(name)) : names,
+    candidate,
+    context,
+  );
+}
+
+/** Whether the candidate's agent may be armed to swap at the height: no hold or time rule blocks the node. */
+export function mayArm(candidate: StartCandidate, context: DecisionContext): boolean {
+  const { holds, stop } = ask(GATES_OF_ARMING, candidate, { ...context, underway: 0, chosen: [] });
+  return holds.length === 0 && stop === null;
+}
+
+function ask(names: readonly StartGateName[], candidate: StartCandidate, context: GateContext): GateAnswer {
+  const holds: Hold[] = [];
+  let stop: Reason | null = null;
+  for (const name of names) {
+    const verdict = START_GATES[name](candidate, context);
+    if (verdict.kind === 'stop') stop ??= verdict.reason;
+    if (verdict.kind === 'wait') holds.push(...verdict.holds.filter((hold) => !hasOverride(hold, context)));
+  }
+  return { holds, stop };
+}
+
+function hasOverride({ rule }: Hold, { snapshot, now }: GateContext): boolean {
+  return rule !== undefined && isOverridden(rule, snapshot.overrides, now);
+}
+
+/** Groups the holds of many candidates, keeping the first one's reason and the id of every node blocked by it. */
+class HeldNodes {
+  readonly #byKind = new Map<string, { reason: Reason; nodeIds: string[] }>();
+  until: number | null = null;
+
+  add(nodeId: string, { reason: why, rule, part, until }: Hold): void {
+    const kind = `${why.code} ${rule?.name ?? ''} ${part ?? ''}`;
+    const known = this.#byKind.get(kind);
+    if (!known) this.#byKind.set(kind, { reason: why, nodeIds: [nodeId] });
+    else if (known.nodeIds.at(-1) !== nodeId) known.nodeIds.push(nodeId);
+    if (until !== undefined) this.until = Math.min(until, this.until ?? until);
+  }
+
+  reasons(): Reason[] {
+    return [...this.#byKind.values()].map(({ reason: { code, params }, nodeIds }) => reason(code, params, nodeIds));
+  }
+}
+
+/** Picks the candidates that may start now, in the given order: at `most` this many, counting those chosen `before`. */
+export function selectStarts(
+  candidates: readonly StartCandidate[],
+  context: DecisionContext,
+  before: readonly NodeToRun[] = [],
+  most = MAX_NODES_PER_ANSWER,
+): GateSelection {
+  const chosen: NodeToRun[] = [];
+  const chosenIds = before.map(({ nodeId }) => nodeId);
+  const held = new HeldNodes();
+  let stopped: Reason | null = null;
+  for (const candidate of candidates) {
+    if (chosenIds.length >= most) break;
+    const underway = context.inFlight.length + context.offered.length + chosenIds.length;
+    const { holds, stop } = askGates(candidate, { ...context, underway, chosen: chosenIds });
+    const { nodeId } = candidate.row;
+    for (const hold of holds) held.add(nodeId, hold);
+    stopped ??= stop;
+    if (stopped || holds.length > 0) continue;
+    chosen.push({ nodeId, attempt: nextAttempt(candidate.row) });
+    chosenIds.push(nodeId);
+  }
+  return { chosen: stopped ? [] : chosen, waiting: held.reasons(), stop: stopped, until: held.until };
+}

@@ -1,0 +1,88 @@
+import { isOverridden, type RuleOverride } from '../../policy/rule-override.ts';
+import { type Reason, reason } from '../../reasons/reasons.ts';
+import {
+  ageStart,
+  cooldownEnd,
+  foreignArtifacts,
+  isSignerUntrusted,
+  type TrustFacts,
+} from '../../release/trust-rules.ts';
+import { isoTime } from '../../time/iso-time.ts';
+import type { RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
+import { oncePerDecision } from './once-per-decision.ts';
+import { type Hold, OPEN, type StartGate, wait } from './start-gate.ts';
+
+const HOUR_MS = 3_600_000;
+
+/**
+ * Checks the chain's trust rules again before a rollout's first node, since they may have become stricter and the
+ * release may have become old enough. They are not checked once a node has started, or in a rollback.
+ */
+export const trust: StartGate = ({ purpose }, { snapshot, now }) =>
+  purpose === 'rollback' ? OPEN : beforeTheFirst(snapshot, now);
+
+const beforeTheFirst = oncePerDecision((snapshot: RolloutSnapshot, now) => {
+  const facts = snapshot.trust ?? null;
+  return facts === null || hasBegun(snapshot) ? OPEN : wait(...trustHolds(facts, now));
+});
+
+/** Whether the rollout has started no node and still needs a second person's approval. */
+export function startApprovalDue(snapshot: RolloutSnapshot): boolean {
+  const { direction } = snapshot.rollout;
+  return direction === 'upgrade' && approvalHold(snapshot.trust ?? null) !== null && !hasBegun(snapshot);
+}
+
+function hasBegun({ nodes }: RolloutSnapshot): boolean {
+  return nodes.some(({ attemptCount }) => attemptCount > 0);
+}
+
+/** Whether the release satisfies every trust rule of the chain that is not overridden. */
+export function isTrusted(facts: TrustFacts, overrides: readonly RuleOverride[], now: number): boolean {
+  return trustHolds(facts, now).every(({ rule }) => rule !== undefined && isOverridden(rule, overrides, now));
+}
+
+/**
+ * Every trust rule that the release currently fails. A missing signature cannot be overridden, because hosts require it
+ * too. Neither can an approval, because anyone who could override it can give it.
+ */
+function trustHolds(facts: TrustFacts, now: number): Hold[] {
+  const { rules, artifacts } = facts;
+  const holds: Hold[] = [];
+  const unsigned = rules.signatureRequired ? artifacts.filter(({ signed }) => !signed) : [];
+  if (unsigned.length > 0) holds.push({ reason: reason('signature_demanded', { url: listed(unsigned) }) });
+  if (isSignerUntrusted(facts)) {
+    const signer = facts.manifest?.key ?? null;
+    const who = signer === null ? 'no key' : `minisign key ${signer}`;
+    holds.push({ reason: reason('manifest_signer_untrusted', { signer: who }) });
+  }
+  const foreign = foreignArtifacts(facts, artifacts);
+  if (foreign.length > 0) {
+    const why = reason('origin_not_allowed', { url: listed(foreign) });
+    holds.push({ reason: why, rule: { name: 'trust/origin', persons: 2 } });
+  }
+  const tooYoung = cooldownReason(facts, now);
+  if (tooYoung !== null) holds.push({ ...tooYoung, rule: { name: 'trust/cooldown', persons: 2 } });
+  const approval = approvalHold(facts);
+  if (approval !== null) holds.push(approval);
+  return holds;
+}
+
+function approvalHold(facts: TrustFacts | null): Hold | null {
+  const { approval = null } = facts ?? {};
+  if (approval === null || approval.approvedBy !== null) return null;
+  return { reason: reason('start_approval_needed', { creator: approval.creator }) };
+}
+
+/** Why a release is too new, and until when; null if it is old enough. */
+export function cooldownReason(facts: TrustFacts, now: number): { reason: Reason; until: number } | null {
+  const until = cooldownEnd(facts, now);
+  if (until === null) return null;
+  const { at, known } = ageStart(facts, now);
+  const hours = Math.round(((facts.rules.minimumAgeMs ?? 0) / HOUR_MS) * 100) / 100;
+  const params = { known, since: isoTime(at), hours, until: isoTime(until) };
+  return { reason: reason('release_too_young', params), until };
+}
+
+function listed(artifacts: readonly { readonly url: string }[]): string {
+  return artifacts.map(({ url }) => url).join(', ');
+}
