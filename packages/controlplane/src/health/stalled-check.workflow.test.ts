@@ -4,11 +4,11 @@ import { ComponentReportSchema, RuntimeType } from '@hoodcloud/contracts/wire/ag
 import { RolloutLab } from '@hoodcloud/testkit/rollout-lab';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { ReconcilerRunner } from '../app/reconciler-runner.ts';
+import { chainHealth } from '../testing/health/health-fixture.ts';
 import { catchUpWatch } from './catch-up.ts';
 import { ChainEvaluators } from './chain-evaluators.ts';
 import { healthValidation } from './health-validation.ts';
 import { storeHeartbeats } from './heartbeat-ingest.ts';
-import { chainHealth } from '../testing/health/health-fixture.ts';
 
 const log = { info: () => undefined, warn: () => undefined, error: () => undefined };
 const rules = chainHealth({ startup_timeout_seconds: 0.1, stable_seconds: 0 });
