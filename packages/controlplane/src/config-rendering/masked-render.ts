@@ -1,5 +1,5 @@
+import { isSecretVariable, maskLiterals, maskOf } from '@hoodcloud/domain/config/secret-masks';
 import { type RenderedNode, type RenderedRollout, templateVars } from './render-configs.ts';
-import { isSecretVariable, maskLiterals, maskOf } from './secret-masks.ts';
 import type { StoredConfigChange } from './stored-config-change.ts';
 
 /** The inputs that determine one config file for one node in one rollout. */

@@ -10,7 +10,16 @@ describe('secrets in a config file', () => {
     ['ExecStart=/bin/noded --rpc.password=hunter2 --peers 4', 'ExecStart=/bin/noded --rpc.password=<secret> --peers 4'],
     ['ExecStart=/bin/noded --wallet-passphrase hunter2', 'ExecStart=/bin/noded --wallet-passphrase <secret>'],
     ['psql-conn = "postgres://indexer:hunter2@db/chain"', 'psql-conn = "postgres://indexer:<secret>@db/chain"'],
-  ])('%s is shown as %s', (line, shown) => {
+    ['#rpcpassword=hunter2\r', '#rpcpassword=<secret>\r'],
+    ['rpcauth=user:hunter2', 'rpcauth=<secret>'],
+    ['{"port":1,"token":"hunter2","peers":4}', '{"port":1,"token":<secret>,"peers":4}'],
+    ['db = { user = "a", password = "hunter2" }', 'db = { user = "a", password = <secret> }'],
+    ['url = "https://rpc.example/?apikey=hunter2&a=1"', 'url = "https://rpc.example/?apikey=<secret>&a=1"'],
+    ['url = "https://rpc.example/v2/hunter2hunter2hunter2"', 'url = "https://rpc.example/v2/<secret>"'],
+    ['mnemonic: |\n  hunter2\n  hunter3\npeers: 4', 'mnemonic: <secret>\n  <secret>\n  <secret>\npeers: 4'],
+    ['mnemonic = """\nhunter2\n"""\npeers = 4', 'mnemonic = <secret>\n<secret>\n<secret>\npeers = 4'],
+    ['tokens = [\n"hunter2",\n]', 'tokens = <secret>\n<secret>\n<secret>'],
+  ])('%j is shown as %j', (line, shown) => {
     expect(maskLiterals(line, null).text).toBe(shown);
   });
 
