@@ -67,7 +67,7 @@ function masks(
 }
 
 /** Masks copies of a secret value that appear in the template text or in another variable. */
-function withoutValues(text: string, secrets: readonly (readonly [string, string])[]): string {
+export function withoutValues(text: string, secrets: readonly (readonly [string, string])[]): string {
   return secrets.reduce(
     (masked, [name, value]) =>
       value.length < LEAST_SECRET_LENGTH ? masked : masked.replaceAll(value, maskOf(name, false)),
