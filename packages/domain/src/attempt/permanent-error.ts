@@ -2,9 +2,13 @@ import { type AgentErrorCode, failureClassOf } from './failure-class.ts';
 
 /** Errors outside the class `artifact` that come from how a host or unit is set up, which only an operator changes. */
 const SETUP_ERRORS: ReadonlySet<string> = new Set<AgentErrorCode>([
+  'agent_outdated',
+  'arguments_refused',
   'attributes_unsupported',
   'auto_remove',
+  'compose_refused',
   'config_drift',
+  'config_edit_refused',
   'dangling_link',
   'depended_upon',
   'hook_not_allowed',
@@ -19,6 +23,7 @@ const SETUP_ERRORS: ReadonlySet<string> = new Set<AgentErrorCode>([
   'other_file_system',
   'path_refused',
   'permission_denied',
+  'probe_unmatched',
   'registry_credentials',
   'registry_refused',
   'release_exists',

@@ -1,0 +1,146 @@
+import { type ConfigFormat, parseKey } from '@hoodcloud/domain/config/config-key';
+import { describe, expect, it } from 'vitest';
+import { ConfigDocument } from './config-document.ts';
+import type { ConfigValue } from './config-syntax.ts';
+
+type Keys = Readonly<Record<string, ConfigValue | undefined>>;
+const REMOVE = undefined;
+
+async function edit(format: ConfigFormat, content: string | Buffer, keys: Keys): Promise<Buffer> {
+  const document = await ConfigDocument.parse('/etc/node/config', format, Buffer.from(content));
+  return document.edit(Object.entries(keys).map(([key, value]) => ({ path: parseKey(key) ?? [], value }))).content;
+}
+
+const EDITS: Readonly<Record<ConfigFormat, readonly (readonly [string, string, Keys, string])[]>> = {
+  toml: [
+    ['one of two keys with the same name', 'a = 1\n[t]\na  =  1 # why\n', { 't.a': 2 }, 'a = 1\n[t]\na  =  2 # why\n'],
+    ['a key that also appears in a string', 's = """\na = 1\n"""\na = 1\n', { a: 2 }, 's = """\na = 1\n"""\na = 2\n'],
+    [
+      'a new key, above the next table',
+      '[t]\n  a = 1\n\n# u\n[u]\n',
+      { 't.b': true },
+      '[t]\n  a = 1\n  b = true\n\n# u\n[u]\n',
+    ],
+    ['a new top-level key', '[t]\na = 1\n', { b: 'x' }, 'b = "x"\n[t]\na = 1\n'],
+    ['a new table', 'a = 1\n', { 't.u.b': [1, 'x'] }, 'a = 1\n\n[t.u]\nb = [1, "x"]\n'],
+    ['a parent of an existing table', '[t.u]\na = 1\n', { 't.b': 1 }, '[t.u]\na = 1\n\n[t]\nb = 1\n'],
+    ['dotted keys', 't.a = 1\nu.a = 1\n', { 't.b': 2, 'u.a': REMOVE }, 't.a = 1\nt.b = 2\n'],
+    ['an inline table', 't = { a = 1, b = 2 }\n', { 't.a': REMOVE, 't.c': 3 }, 't = { b = 2, c = 3 }\n'],
+    ['an array of tables', '[[p]]\na = 1\n[[p]]\na = 1\n', { 'p[1].a': 2 }, '[[p]]\na = 1\n[[p]]\na = 2\n'],
+    ['a float, which stays one', 'a = 1.5\nb = 1.0\n', { a: 2, b: 1 }, 'a = 2.0\nb = 1.0\n'],
+    ['quotes', `a = 'x'\n"b.c" = 'x'\n`, { a: 'y', '"b.c"': `it's` }, `a = 'y'\n"b.c" = "it's"\n`],
+    ['a removed table', '[t]\na = [\n 1,\n]\n[t.u]\nb = 1\n# v\n[v]\n', { t: REMOVE, x: REMOVE }, '# v\n[v]\n'],
+    ['a key named like a property of objects', '', { toString: 1, constructor: 2 }, 'toString = 1\nconstructor = 2\n'],
+  ],
+  yaml: [
+    ['a nested key', 'a:\n    b:   1 # why\n    c: 0x0f\n', { 'a.b': 2 }, 'a:\n    b:   2 # why\n    c: 0x0f\n'],
+    [
+      'strings that look like other types',
+      'a: x\nb: x\nc: x\n',
+      { a: 'no', b: '0x1f', c: '1.0' },
+      'a: "no"\nb: "0x1f"\nc: "1.0"\n',
+    ],
+    [
+      'a new key',
+      'a:\n  b: |\n    text\n# c\nc: 1\n',
+      { 'a.d.e': 1 },
+      'a:\n  b: |\n    text\n  d:\n    e: 1\n# c\nc: 1\n',
+    ],
+    ['empty values', 'a:\nb: # why\nc:\n', { a: 1, b: 2, 'c.d': 3 }, 'a: 1\nb: 2 # why\nc: {"d": 3}\n'],
+    ['a file of comments', '# only\n', { 'a.b': 1 }, '# only\na:\n  b: 1\n'],
+    ['a block scalar', 'a: >\n  x\n  y\n\nb: 1\n', { a: 'z' }, 'a: z\n\nb: 1\n'],
+    [
+      'a list with comments',
+      'a:\n- x # 1\n# 2\n- y\n- z\nb: 1\n',
+      { a: ['x', 'y', 'w'] },
+      'a:\n- x # 1\n# 2\n- y\n- w\nb: 1\n',
+    ],
+    ['a list that becomes empty', 'a: # why\n- x\nb: 1\n', { a: [] }, 'a: [] # why\nb: 1\n'],
+    ['the first key of a list item', 'l:\n- a: 1\n  b: 2\n', { 'l[0].a': REMOVE }, 'l:\n- b: 2\n'],
+    ['the last key of a mapping', 'a:\n  b: 1\nc: 1\n', { 'a.b': REMOVE }, 'a: {}\nc: 1\n'],
+    ['a merged key', 'x: &x\n  a: 1\nz:\n  <<: *x\n', { 'z.a': 2 }, 'x: &x\n  a: 1\nz:\n  <<: *x\n  a: 2\n'],
+  ],
+  json: [
+    [
+      'a key beside a large number',
+      '{"a":1,"n":12345678901234567890}',
+      { a: null },
+      '{"a":null,"n":12345678901234567890}',
+    ],
+    ['a new key', '{\n\t"a": 1 // why, not\n}\n', { 'b.c': 2 }, '{\n\t"a": 1, // why, not\n\t"b": {"c": 2}\n}\n'],
+    ['a trailing comma', '{\n  "a": 1,\n}', { b: 2 }, '{\n  "a": 1,\n  "b": 2,\n}'],
+    ['the last key', '{\n  "a": 1, // why\n  "b": 2\n}', { b: REMOVE }, '{\n  "a": 1 // why\n}'],
+    ['a repeated key', '{"a": 1, "b": 1, "a": 2, "b": 2}', { a: 3, b: REMOVE }, '{"a": 1, "a": 3}'],
+  ],
+  env: [
+    ['the last of two assignments', 'A=1\n#A=0\nexport A=2 # why\n', { A: 3 }, 'A=1\n#A=0\nexport A=3 # why\n'],
+    ['a name inside a value', 'B="x\nA=1"\nA=1\nAA=1\n', { A: REMOVE }, 'B="x\nA=1"\nAA=1\n'],
+    ['values that need quotes', 'A=\nB="x"\n', { A: 'a b', B: 'y', C: '$x' }, `A="a b"\nB="y"\nC='$x'\n`],
+    ['a file without a final line break', 'export A=1', { B: true }, 'export A=1\nexport B=true'],
+  ],
+  ini: [
+    ['a key in a section', 'a=1\n[main]\na = 1 ; why\n', { 'main.a': 2 }, 'a=1\n[main]\na = 2 ; why\n'],
+    [
+      'new keys',
+      'a=1\n[main]\n\n[test]\n',
+      { b: 1, 'main.c': 1, 'x.d': 1 },
+      'a=1\nb=1\n[main]\nc=1\n\n[test]\n\n[x]\nd=1\n',
+    ],
+    ['a repeated key', 'n=a\nx=1\nn=b\n', { n: ['a', 'c', 'd'] }, 'n=a\nx=1\nn=c\nn=d\n'],
+    [
+      'a dotted key',
+      '[Application Options]\ndb.backend=a\n',
+      { 'Application Options.db.backend': 'b' },
+      '[Application Options]\ndb.backend=b\n',
+    ],
+    ['keys without a value', 'a\nb\nn=1\nn=2\n', { a: 1, b: REMOVE, n: REMOVE }, 'a=1\n'],
+  ],
+};
+
+describe.each(Object.keys(EDITS) as ConfigFormat[])('editing %s', (format) => {
+  it.each(EDITS[format])('%s', async (_, before, keys, after) => {
+    const windows = (text: string) => `\ufeff${text.replaceAll('\n', '\r\n')}`;
+    expect(String(await edit(format, before, keys))).toBe(after);
+    expect(String(await edit(format, after, keys))).toBe(after);
+    if (before.includes('\n')) expect(String(await edit(format, windows(before), keys))).toBe(windows(after));
+  });
+});
+
+it('keeps bytes that are not UTF-8', async () => {
+  const latin1 = (text: string) => Buffer.from(text, 'latin1');
+  expect(await edit('ini', latin1('# für\na=1\n'), { a: 2 })).toEqual(latin1('# für\na=2\n'));
+});
+
+it.each<[ConfigFormat, string | Buffer, Keys, string]>([
+  ['toml', 'a = 1\nb = \n', { a: 2 }, '/etc/node/config cannot be edited: line 2 is not valid TOML'],
+  ['toml', 'a = 1\n', { 'a.b': 2 }, 'a.b cannot be set in /etc/node/config: a is a value, which has no keys'],
+  ['toml', '[t]\na = 1\n', { t: 2 }, 't cannot be set in /etc/node/config: it is a table'],
+  ['toml', '[[p]]\na = 1\n', { 'p.a': 2 }, 'p is a list'],
+  ['toml', '[[p]]\na = 1\n', { 'p[1].a': 2 }, 'p has no item [1]'],
+  ['toml', '', { a: null }, 'TOML has no null'],
+  ['toml', Buffer.from('\ufeffa = 1\n', 'utf16le'), { a: 2 }, 'save it as UTF-8'],
+  ['yaml', 'a: &x 1\nb: *x\n', { a: 2 }, 'other keys would change too'],
+  ['yaml', 'a: &x\n  c: 1\nb: *x\n', { 'b.c': 2 }, 'behind the alias *x'],
+  [
+    'yaml',
+    'a: &x\n  c: 1\nb:\n  <<: *x\n',
+    { 'b.c': REMOVE },
+    'b.c cannot be removed from /etc/node/config: it comes from a merge key',
+  ],
+  ['yaml', 'a: 1\n---\na: 2\n', { a: 2 }, 'more than one YAML document'],
+  ['yaml', 'a: 1\na: 2\n', { a: 2 }, 'line 2 is not valid YAML (duplicate key)'],
+  ['json', '{\n"a": 1\n"b": 2}', { a: 2 }, 'line 3 is not valid JSON'],
+  ['json', '[1]', { a: 2 }, 'the file is a list'],
+  ['env', 'A=1\nB="x\n', { A: 2 }, 'line 2 opens a quote'],
+  ['env', 'A=1\n', { A: [1] }, 'must be a string, a number or a boolean'],
+  ['env', 'A=1\n', { 'A B': 1 }, 'not a valid variable name'],
+  ['ini', 'a=1\n', { a: 'x\nb=2' }, 'must be on one line'],
+  ['ini', 'a=1\n', { a: 'x ; y' }, 'would not read back'],
+  ['ini', 'a=1\rb=1\r', { a: 2 }, 'ends with CR alone'],
+  ['ini', Buffer.from('# ü\n', 'latin1'), { a: 'ü' }, 'only ASCII'],
+])('refuses %s %j with %j', async (format, content, keys, message) => {
+  await expect(edit(format, content, keys)).rejects.toMatchObject({
+    code: 'config_edit_refused',
+    message: expect.stringContaining(message),
+  });
+});

@@ -1,0 +1,136 @@
+import { type ConfigSyntax, ConfigSyntaxError, isList } from './config-syntax.ts';
+import { scalarText } from './env-syntax.ts';
+import {
+  addLinesAfter,
+  appendLines,
+  lineNumber,
+  prependLines,
+  type Range,
+  removeLines,
+  replaceRange,
+} from './text-ranges.ts';
+
+interface Setting {
+  /** `section.key`, or `key` before the first section. */
+  readonly name: string;
+  readonly indent: string;
+  readonly key: string;
+  /** The equals sign with the spaces around it; empty for a key without a value. */
+  readonly separator: string;
+  /** The value as it is written. */
+  readonly source: string;
+  /** The line without its comment. */
+  readonly range: Range;
+}
+
+interface Section {
+  /** Empty for the lines before the first header. */
+  readonly name: string;
+  /** Offset of the header; null if there is none. */
+  readonly header: number | null;
+  readonly settings: Setting[];
+}
+
+const HEADER = /^\s*\[([^\]]+)\]\s*(?:[#;].*)?$/;
+const WORDS = String.raw`(?:\S|[ \t]+(?=[^\s#;]))*`;
+const SETTING = new RegExp(
+  String.raw`^([ \t]*)([^\s=#;[](?:[^\s=]|[ \t]+(?=[^\s=#;]))*)(?:([ \t]*=(?:[ \t]+(?=[^\s#;]))?)((?:"[^"]*")?${WORDS}))?`,
+);
+
+/**
+ * `key = value` lines under optional `[section]` headers. A key that is repeated, like `addnode` in `bitcoin.conf`, is
+ * a list.
+ */
+export const iniSyntax: ConfigSyntax = {
+  normalize({ path, value }) {
+    if (path.some((part) => typeof part === 'number')) throw new ConfigSyntaxError('set the whole list instead');
+    const values = value === undefined ? [] : isList(value) ? value : [value];
+    return { path: [path.join('.')], value: values.length > 1 ? values.map(scalarText) : values.map(scalarText)[0] };
+  },
+
+  read(text) {
+    const byName = new Map<string, string[]>();
+    for (const { name, source } of settingsOf(text)) {
+      byName.set(name, [...(byName.get(name) ?? []), source.replace(/^"([^"]*)"$/, '$1')]);
+    }
+    return Object.fromEntries(
+      [...byName].map(([name, values]) => [name, values.length > 1 ? values : values.join('')]),
+    );
+  },
+
+  set(text, [name], value) {
+    const values = (isList(value) ? value : [value]).map(String);
+    if (values.some((one) => /\p{Cc}/u.test(one))) throw new ConfigSyntaxError('the value must be on one line');
+    const found = settingsOf(text).filter((one) => one.name === name);
+    const last = found.at(-1);
+    if (last === undefined) return addSetting(text, String(name), values);
+    const added = values.slice(found.length).map((one) => lineOf(last, one));
+    return found.reduceRight(
+      (rest, setting, index) => {
+        const one = values[index];
+        return one === undefined
+          ? removeLines(rest, [setting.range])
+          : replaceRange(rest, setting.range, lineOf(setting, one));
+      },
+      addLinesAfter(text, last.range[1], added),
+    );
+  },
+
+  remove(text, [name]) {
+    const ranges = settingsOf(text).flatMap((one) => (one.name === name ? [one.range] : []));
+    return removeLines(text, ranges);
+  },
+};
+
+function settingsOf(text: string): Setting[] {
+  return sectionsOf(text).flatMap(({ settings }) => settings);
+}
+
+function sectionsOf(text: string): Section[] {
+  let section: Section = { name: '', header: null, settings: [] };
+  const sections = [section];
+  for (const { 0: line, index } of text.matchAll(/[^\r\n]+/g)) {
+    const name = HEADER.exec(line)?.[1]?.trim();
+    if (name !== undefined) {
+      section = { name, header: index, settings: [] };
+      sections.push(section);
+    } else if (/^\s*\[/.test(line)) {
+      throw new ConfigSyntaxError(`line ${lineNumber(text, index)} is not a valid section header`);
+    }
+    const [whole, indent = '', key = '', separator = '', source = ''] = SETTING.exec(line) ?? [];
+    if (whole === undefined) continue;
+    const range: Range = [index, index + whole.length];
+    section.settings.push({ name: prefixOf(section) + key, indent, key, separator, source, range });
+  }
+  return sections;
+}
+
+/** Adds to the section with the longest matching name, or to a new one that the first part of the name gives. */
+function addSetting(text: string, name: string, values: readonly string[]): string {
+  const sections = sectionsOf(text);
+  const section = sections
+    .filter((one) => name.startsWith(prefixOf(one)))
+    .reduce((best, one) => (one.name.length >= best.name.length ? one : best));
+  const above = section.settings.at(-1);
+  const separator = settingsOf(text).find(({ source }) => source !== '')?.separator ?? '=';
+  const lines = (key: string) =>
+    values.map((one) => lineOf({ indent: above?.indent ?? '', key, separator, source: '' }, one));
+  const key = name.slice(prefixOf(section).length);
+  const dot = key.indexOf('.');
+  const hasDottedKeys = section.settings.some((one) => one.key.includes('.'));
+  if (section.header === null && dot !== -1 && !hasDottedKeys) {
+    return appendLines(text, ['', `[${key.slice(0, dot)}]`, ...lines(key.slice(dot + 1))]);
+  }
+  const offset = above?.range[1] ?? section.header;
+  return offset === null ? prependLines(text, lines(key)) : addLinesAfter(text, offset, lines(key));
+}
+
+function prefixOf({ name }: Section): string {
+  return name === '' ? '' : `${name}.`;
+}
+
+/** Quotes are kept but never added, because many programs take them as part of the value. */
+function lineOf({ indent, key, separator, source }: Omit<Setting, 'name' | 'range'>, value: string): string {
+  const line = `${indent}${key}${separator || '='}${/^"[^"]*"$/.test(source) ? `"${value}"` : value}`;
+  return value === '' ? line.trimEnd() : line;
+}
