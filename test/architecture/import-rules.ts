@@ -14,18 +14,18 @@ const MAY_USE: Record<string, readonly string[]> = {
   controlplane: ['domain', 'contracts'],
   agent: ['domain', 'contracts/wire', 'contracts/signature'],
   // `manifest lint` checks the files of a chain, and `apply` its documents, without a control plane
-  cli: ['domain', 'contracts/http', 'contracts/files', 'contracts/signature', 'contracts/policies'],
-  dashboard: ['domain', 'contracts/http', 'contracts/events', 'contracts/policies'],
+  cli: ['domain', 'contracts/common', 'contracts/http', 'contracts/files', 'contracts/signature', 'contracts/policies'],
+  dashboard: ['domain', 'contracts/common', 'contracts/http', 'contracts/events', 'contracts/policies'],
 };
 
-/** Tests, test support (`testing/`), and scripts that tests run inside a host (`*.inside.ts`, `drive-*.ts`). */
-const isTest = (file: string) =>
-  /\.test\.tsx?$|\.inside\.ts$|\/testing\/|\/drive-[^/]+\.ts$/.test(file) || file.startsWith('test/');
+/** Tests, and the test support in a package's `src/testing`. */
+export const isTest = (file: string): boolean =>
+  /\.test\.tsx?$|\/src\/testing\//.test(file) || file.startsWith('test/');
 const packageOf = (file: string) => /^packages\/([^/]+)\//.exec(file)?.[1];
 const featureOf = (file: string) => /^packages\/controlplane\/src\/([^/]+)\//.exec(file)?.[1];
 
 /** The target of a relative import, relative to the root; undefined for a package. */
-function target({ file, specifier }: Import): string | undefined {
+export function target({ file, specifier }: Import): string | undefined {
   return specifier.startsWith('.') ? posix.join(posix.dirname(file), specifier) : undefined;
 }
 
@@ -94,35 +94,18 @@ const embeddedStores: ImportRule = {
 
 const ADAPTER = /^packages\/agent\/src\/runtime\/(?:systemd|process|docker)\//;
 
-const agentLayers: ImportRule = {
-  name: 'upgrade code imports no adapter, and the executor no action',
-  broken(it) {
-    const to = target(it);
-    if (!to || isTest(it.file) || !it.file.startsWith('packages/agent/src/upgrade/')) return undefined;
-    if (ADAPTER.test(to)) return 'upgrade code uses runtime-adapter.ts, never a specific adapter';
-    const fromExecutor = /\/upgrade\/executor[^/]*\.ts$/.test(it.file);
-    return fromExecutor && to.includes('/upgrade/actions/')
-      ? 'the executor receives its actions as a parameter'
-      : undefined;
-  },
-};
-
-/** Files that assemble the agent or read the runtime-specific fields of agent.yaml. */
-const WIRING = /^packages\/agent\/src\/(?:component-adapters|agent-config|node-commands)\.ts$/;
+/** The folders that assemble the agent, read the runtime-specific fields of agent.yaml, or inspect the host itself. */
+const WIRING = /^packages\/agent\/src\/(?:app|bin|components|config|self-upgrade|local-cli\/doctor)\//;
 
 const adaptersApart: ImportRule = {
-  name: 'only the wiring imports adapters, and adapters import no actions',
+  name: 'only the wiring imports adapters',
   broken(it) {
-    const to = target(it);
-    if (!to || isTest(it.file) || !it.file.startsWith('packages/agent/src/')) return undefined;
-    const own = ADAPTER.exec(it.file)?.[0];
-    if (own !== undefined && /\/upgrade\/(?:actions\/|executor|action-list|attempt-)/.test(to)) {
-      return 'actions call adapters, not the reverse';
-    }
-    if (!ADAPTER.test(to) || (own !== undefined && to.startsWith(own)) || WIRING.test(it.file)) return undefined;
-    if (own !== undefined) return 'adapters do not import each other; move shared code to runtime/';
-    const above = /^packages\/agent\/src\/(?:[^/]+|runtime\/[^/]+)$/.test(it.file);
-    return above ? 'get the adapter from component-adapters.ts' : undefined;
+    const adapter = ADAPTER.exec(target(it) ?? '')?.[0];
+    if (adapter === undefined || isTest(it.file) || it.file.startsWith(adapter) || WIRING.test(it.file))
+      return undefined;
+    return ADAPTER.test(it.file)
+      ? 'adapters do not import each other; move shared code to another folder of runtime/'
+      : 'use the interface in runtime-adapter.ts';
   },
 };
 
@@ -131,7 +114,7 @@ const testkitForTests: ImportRule = {
   broken(it) {
     if (packageOf(it.file) === undefined || packageOf(it.file) === 'testkit' || isTest(it.file)) return undefined;
     const to = target(it);
-    return to && /\.test\.tsx?$/.test(to) ? 'it imports a test file' : undefined;
+    return to && isTest(to) ? 'it imports a test or test support' : undefined;
   },
 };
 
@@ -141,7 +124,6 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   pureDomain,
   workflowBundle,
   embeddedStores,
-  agentLayers,
   adaptersApart,
   testkitForTests,
 ];

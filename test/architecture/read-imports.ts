@@ -34,8 +34,11 @@ export function sourceFiles(folder: string): string[] {
 }
 
 function importsOf(root: string, path: string): Import[] {
-  const text = readFileSync(path, 'utf8');
-  const file = relative(root, path).split(sep).join('/');
+  return importsIn(relative(root, path).split(sep).join('/'), readFileSync(path, 'utf8'));
+}
+
+/** The imports in the text of `file`. */
+export function importsIn(file: string, text: string): Import[] {
   return [...text.matchAll(STATIC), ...text.matchAll(DYNAMIC)].map((match) => ({
     file,
     line: text.slice(0, match.index).split('\n').length,
