@@ -9,9 +9,9 @@ import { allPages } from '../api/all-pages.ts';
 import { carryOutAll } from '../apply/carry-out.ts';
 import { changeOf, type DocumentChange, deletionOf } from '../apply/document-change.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
+import { wholeNumber } from '../command/number-options.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';
 import { readSource } from '../imports/read-source.ts';
-import { wholeNumber } from '../rollouts/rollout-request.ts';
 import { type Occurrence, readCalendar } from './read-calendar.ts';
 
 const AFTER = `

@@ -3,8 +3,8 @@ import type { RolloutGroupDetail } from '@hoodcloud/contracts/http/rollout-group
 import type { Command } from 'commander';
 import { resolveGroupId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
+import { wholeNumber } from '../command/number-options.ts';
 import type { ExitCode } from '../core/exit-code.ts';
-import { wholeNumber } from '../rollouts/rollout-request.ts';
 import { renderGroup } from './group-text.ts';
 import { watchGroup } from './watch-group.ts';
 

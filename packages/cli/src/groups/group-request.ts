@@ -6,8 +6,8 @@ import { ROLLOUT_STRATEGIES, type RolloutStrategyName } from '@hoodcloud/domain/
 import { type Command, Option } from 'commander';
 import { parse } from 'yaml';
 import { duration } from '../command/duration-option.ts';
+import { wholeNumber } from '../command/number-options.ts';
 import { UsageError } from '../core/cli-error.ts';
-import { wholeNumber } from '../rollouts/rollout-request.ts';
 
 /** What `group plan` and `group create` take; flags override the file. */
 export interface GroupFlags {

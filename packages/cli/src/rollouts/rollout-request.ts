@@ -3,7 +3,6 @@ import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-
 import { type CreateRolloutInput, createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
 import { forkText } from '@hoodcloud/domain/fork/fork';
 import { ACTIVATION_MODES } from '@hoodcloud/domain/fork/staging';
-import { LATE_NODE_POLICIES, type LateNodePolicy } from '@hoodcloud/domain/rollout/snapshot/late-node-policy';
 import { isoTime } from '@hoodcloud/domain/time/iso-time';
 import type { WeeklyWindow } from '@hoodcloud/domain/time/weekly-window';
 import { parseWeeklyWindow } from '@hoodcloud/domain/time/weekly-window-text';
@@ -12,50 +11,41 @@ import { parse } from 'yaml';
 import type { ApiClient } from '../api/api-client.ts';
 import { resolveNodeId } from '../api/resolve-id.ts';
 import { duration } from '../command/duration-option.ts';
+import { wholeNumber } from '../command/number-options.ts';
 import { UsageError } from '../core/cli-error.ts';
 import { manifestFork } from '../manifests/manifest-fork.ts';
+import { optionFlags, optionsFromFlags } from './option-flags.ts';
 import { failureLimit, labels, namedBatch, ramp } from './order-flags.ts';
 
-/** What `plan` and `create` take; flags override the file. */
+/** What `plan` and `create` take besides the flags of `option-flags.ts`; flags override the file. */
 export interface RequestFlags {
   readonly file?: string;
   readonly chain?: string;
   readonly type?: string;
   readonly upgrade?: string;
   readonly strategy?: CreateRolloutInput['strategy'];
-  readonly batchSize?: number;
-  readonly canarySize?: number;
   readonly canary?: readonly string[];
   readonly canaryLabel?: Record<string, string>;
   readonly batch?: CreateRolloutInput['batches'];
   readonly ramp?: CreateRolloutInput['ramp'];
-  readonly threshold?: number;
-  readonly maxFailures?: number;
   readonly tolerate?: NonNullable<CreateRolloutInput['failure_classes']>;
   /** The former name of `--tolerate`. */
   readonly bear?: NonNullable<CreateRolloutInput['failure_classes']>;
-  readonly maxInFlight?: number;
   readonly healthWait?: number;
   readonly sourceVersion?: string;
   readonly node?: readonly string[];
-  readonly offline?: 'skip' | 'wait';
-  readonly retryFailed?: boolean;
-  readonly late?: LateNodePolicy;
   readonly atHeight?: number;
   readonly startAt?: string;
   readonly window?: readonly WeeklyWindow[];
   readonly stage?: boolean;
   readonly activate?: NonNullable<CreateRolloutInput['activation']>;
   readonly drift?: 'fail' | 'overwrite';
-  readonly forceContinue?: boolean;
-  readonly skipValidation?: boolean;
-  readonly acknowledgeStateRisk?: boolean;
   readonly acknowledgeQuorumShare?: string;
 }
 
 /** Adds the options that describe a rollout. */
 export function withRequestOptions(command: Command): Command {
-  return command
+  command
     .option('-f, --file <file>', 'a YAML file with the fields of POST /api/v1/rollouts; flags take precedence')
     .option('--chain <id>', 'chain_profile_id')
     .option('--type <type>', 'node_type')
@@ -66,35 +56,22 @@ export function withRequestOptions(command: Command): Command {
         'canary',
         'all_at_once',
       ]),
-    )
-    .option('--batch-size <n>', 'nodes at a time', wholeNumber)
-    .option('--canary-size <n>', 'number of nodes in the canary batch', wholeNumber)
+    );
+  for (const option of optionFlags().values()) command.addOption(option);
+  return command
     .option('--canary <name...>', 'exactly these canaries, by name or id')
     .option('--canary-label <name=value>', 'choose the canaries from nodes with this label; may be repeated', labels)
     .option('--batch <spec>', 'a batch: zone=eu, zone=eu:2 or zone=eu,tier=1:50%; may be repeated', namedBatch)
     .option('--ramp <start:factor:max>', 'batches that grow, e.g. 1:2:50', ramp)
-    .option('--threshold <share>', 'fraction of attempted nodes that may fail, 0..1', share)
-    .option('--max-failures <n>', 'number of nodes that may fail, regardless of --threshold', wholeNumber)
     .option(
       '--tolerate <class=n>',
       'failures to tolerate per class: artifact=0, infrastructure=3, state=0; may be repeated',
       failureLimit,
     )
     .addOption(new Option('--bear <class=n>').argParser(failureLimit).hideHelp())
-    .option('--max-in-flight <n>', 'maximum number of concurrent upgrades, regardless of the batch size', wholeNumber)
     .option('--health-wait <duration>', 'how long a node is observed after its upgrade, e.g. 90s', duration)
     .option('--source-version <version>', 'the version that the nodes must have now')
     .option('--node <name...>', 'only these nodes, by name or id')
-    .addOption(
-      new Option('--offline <policy>', 'what to do with a node that is offline at its turn').choices(['skip', 'wait']),
-    )
-    .addOption(
-      new Option(
-        '--late <policy>',
-        'whether nodes that join or reconnect during the rollout are ignored or upgraded last',
-      ).choices(LATE_NODE_POLICIES),
-    )
-    .option('--retry-failed', 'include nodes on which this version failed in an earlier rollout')
     .option('--stage', 'download and verify the release on every node before the first one is stopped')
     .addOption(
       new Option(
@@ -115,12 +92,6 @@ export function withRequestOptions(command: Command): Command {
     )
     .addOption(
       new Option('--drift <policy>', 'what to do with config files edited on the host').choices(['fail', 'overwrite']),
-    )
-    .option('--force-continue', 'ignore the failure threshold')
-    .option('--skip-validation', 'skip the health check after each upgrade')
-    .option(
-      '--acknowledge-state-risk',
-      'required for migration_type breaking: chain state may not be recoverable by a rollback',
     )
     .option(
       '--acknowledge-quorum-share <share>',
@@ -171,29 +142,19 @@ function fromFlags(flags: RequestFlags): Partial<CreateRolloutInput> {
     node_type: flags.type,
     upgrade_id: flags.upgrade,
     strategy: flags.strategy,
-    batch_size: flags.batchSize,
-    canary_size: flags.canarySize,
+    ...optionsFromFlags(flags),
     canary_selector: flags.canaryLabel && { labels: flags.canaryLabel },
     batches: flags.batch,
     ramp: flags.ramp,
-    failure_threshold: flags.threshold,
-    max_failures: flags.maxFailures,
     failure_classes: (flags.tolerate ?? flags.bear) && { ...flags.bear, ...flags.tolerate },
-    max_in_flight: flags.maxInFlight,
     health_wait_ms: flags.healthWait,
     source_version: flags.sourceVersion,
-    offline_policy: flags.offline,
-    retry_failed: flags.retryFailed,
-    late_nodes: flags.late,
     start_at_height: flags.atHeight,
     start_at: flags.startAt,
     windows: flags.window?.map(toRequest),
     stage: flags.stage,
     activation: flags.activate,
     drift_policy: flags.drift,
-    force_continue: flags.forceContinue,
-    skip_validation: flags.skipValidation,
-    acknowledge_state_risk: flags.acknowledgeStateRisk,
     acknowledge_quorum_share: flags.acknowledgeQuorumShare,
   };
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
@@ -213,18 +174,6 @@ async function readRequestFile(file: string): Promise<Partial<CreateRolloutInput
       next: 'fix these fields; for usage: hoodctl rollout create --help',
     });
   }
-}
-
-/** A whole number from the command line. */
-export function wholeNumber(text: string): number {
-  if (/^\d+$/.test(text)) return Number(text);
-  throw new InvalidArgumentError('It must be a whole number.');
-}
-
-function share(text: string): number {
-  const value = Number(text);
-  if (text !== '' && value >= 0 && value <= 1) return value;
-  throw new InvalidArgumentError('It must be between 0 and 1, e.g. 0.1 for a tenth.');
 }
 
 /** A time with its zone. @returns RFC 3339 in UTC */

@@ -5,36 +5,18 @@ import { ROLLOUT_STRATEGIES } from '@hoodcloud/domain/state/rollout-strategy-nam
 import { z } from 'zod';
 import { pageQuerySchema, pageSchema, reasonSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 import { fieldErrorSchema } from './problem.ts';
+import { optionInheritedFields } from './rollout-options.ts';
 import { rolloutPlanSchema } from './rollout-plan.ts';
 import { controlRequestSchema, createRolloutSchema } from './rollout-requests.ts';
 import { rolloutSchema } from './rollout-views.ts';
 
 const { shape } = createRolloutSchema;
 
-/** Removes a rollout option's default, so that an omitted value can be inherited. */
-function withoutDefault<Value extends z.ZodType>(field: z.ZodDefault<Value>) {
-  return field
-    .unwrap()
-    .optional()
-    .describe(field.description ?? '');
-}
-
 /** Rollout options. A component inherits those it omits from the group, then from the defaults of `POST /rollouts`. */
 const settings = {
-  batch_size: withoutDefault(shape.batch_size),
-  canary_size: withoutDefault(shape.canary_size),
-  failure_threshold: withoutDefault(shape.failure_threshold),
-  max_failures: shape.max_failures,
-  min_attempted: withoutDefault(shape.min_attempted),
-  max_in_flight: shape.max_in_flight,
+  ...optionInheritedFields,
   health_wait_ms: shape.health_wait_ms,
-  force_continue: withoutDefault(shape.force_continue),
-  skip_validation: withoutDefault(shape.skip_validation),
-  offline_policy: withoutDefault(shape.offline_policy),
-  retry_failed: withoutDefault(shape.retry_failed),
-  late_nodes: withoutDefault(shape.late_nodes),
   drift_policy: shape.drift_policy,
-  acknowledge_state_risk: withoutDefault(shape.acknowledge_state_risk),
   acknowledge_quorum_share: shape.acknowledge_quorum_share,
 };
 

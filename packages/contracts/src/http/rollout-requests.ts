@@ -5,7 +5,6 @@ import {
   platformArtifactsSchema,
 } from '@hoodcloud/contracts/files/upgrade-manifest';
 import { ACTIVATION_MODES } from '@hoodcloud/domain/fork/staging';
-import { LATE_NODE_POLICIES } from '@hoodcloud/domain/rollout/snapshot/late-node-policy';
 import {
   MIGRATION_TYPES,
   ROLLOUT_STRATEGIES,
@@ -17,6 +16,7 @@ import { weeklyWindowSchema } from '../policies/maintenance-window.ts';
 import { policyNameSchema } from '../policies/policy-document.ts';
 import { batchOrderFields } from './batch-order.ts';
 import { failureClassesSchema } from './failure-classes.ts';
+import { optionRequestFields } from './rollout-options.ts';
 
 /**
  * Body of `POST /api/v1/rollouts` and `POST /api/v1/rollouts/plan`. With `upgrade_id` the manifest defines the
@@ -113,13 +113,6 @@ export const createRolloutSchema = z
         'How to recover a node if a rollback is not enough. Required for a breaking ' +
           'migration unless the manifest has one, which takes precedence.',
       ),
-    acknowledge_state_risk: z
-      .boolean()
-      .default(false)
-      .describe(
-        'Accepts that a rollback may not restore node data. Required for a breaking ' +
-          'migration and for hooks without an undo command. Default: false.',
-      ),
     acknowledge_quorum_share: z
       .string()
       .max(20)
@@ -140,48 +133,11 @@ export const createRolloutSchema = z
         '`rolling` (successive batches), `canary` (an observed first batch) or ' +
           '`all_at_once`. Required unless the manifest has `fork`, which implies `all_at_once`.',
       ),
-    batch_size: z
-      .number()
-      .int()
-      .min(1)
-      .max(100_000)
-      .default(1)
-      .describe('The number of nodes in each batch. Default: 1.'),
-    canary_size: z
-      .number()
-      .int()
-      .min(1)
-      .max(100_000)
-      .default(1)
-      .describe('The number of nodes in the first batch of a `canary` rollout. Default: 1.'),
+    ...optionRequestFields,
     ...batchOrderFields,
-    failure_threshold: z
-      .number()
-      .min(0)
-      .max(1)
-      .default(0)
-      .describe('The share of attempted nodes, from 0 to 1, that may fail before the rollout pauses. Default: 0.'),
-    max_failures: z
-      .number()
-      .int()
-      .min(0)
-      .optional()
-      .describe('How many nodes may fail before the rollout pauses. If omitted, there is no absolute limit.'),
-    min_attempted: z
-      .number()
-      .int()
-      .min(1)
-      .default(1)
-      .describe('How many nodes must have been attempted before `failure_threshold` applies. Default: 1.'),
     failure_classes: failureClassesSchema
       .optional()
       .describe('Separate limits for each class of failure. If omitted, all failures count the same.'),
-    max_in_flight: z
-      .number()
-      .int()
-      .min(1)
-      .optional()
-      .describe('The maximum number of nodes upgrading at once. If omitted, the rollout sets no limit within a batch.'),
     health_wait_ms: z
       .number()
       .int()
@@ -191,32 +147,6 @@ export const createRolloutSchema = z
       .describe(
         'How long the health check observes each node, in ' +
           "milliseconds. Default: the chain's `health_wait_seconds`.",
-      ),
-    force_continue: z
-      .boolean()
-      .default(false)
-      .describe('If true, the rollout continues however many nodes fail. Default: false.'),
-    skip_validation: z
-      .boolean()
-      .default(false)
-      .describe('If true, a node succeeds without the health check that follows its upgrade. Default: false.'),
-    offline_policy: z
-      .enum(['skip', 'wait'])
-      .default('skip')
-      .describe('What to do with a node that is offline when its turn comes: skip it or wait for it. Default: `skip`.'),
-    retry_failed: z
-      .boolean()
-      .default(false)
-      .describe(
-        'If true, nodes that failed this version in an earlier rollout are ' +
-          'tried again. Otherwise they are skipped. Default: false.',
-      ),
-    late_nodes: z
-      .enum(LATE_NODE_POLICIES)
-      .default('ignore')
-      .describe(
-        'With `include`, nodes that join or reconnect during the ' +
-          'rollout are upgraded after all others. Default: `ignore`.',
       ),
     start_at_height: z
       .number()

@@ -1,5 +1,4 @@
 import { ACTIVATION_MODES } from '@hoodcloud/domain/fork/staging';
-import { LATE_NODE_POLICIES } from '@hoodcloud/domain/rollout/snapshot/late-node-policy';
 import { ROLLOUT_CONTROLS } from '@hoodcloud/domain/state/rollout-control';
 import { ROLLOUT_DIRECTIONS, ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
 import { MIGRATION_TYPES, ROLLOUT_STRATEGIES } from '@hoodcloud/domain/state/rollout-strategy-name';
@@ -9,6 +8,7 @@ import { platformArtifactsSchema } from '../files/upgrade-manifest.ts';
 import { weeklyWindowSchema } from '../policies/maintenance-window.ts';
 import { batchOrderSchema } from './batch-order.ts';
 import { failureClassesSchema } from './failure-classes.ts';
+import { optionViewFields } from './rollout-options.ts';
 
 /** The latest decision of `decideNext`. */
 export const waitingSchema = z.object({
@@ -60,48 +60,14 @@ export const rolloutSchema = z
         'How nodes are batched: `rolling` in successive batches, `canary` with ' +
           'an observed first batch, or `all_at_once` in a single batch.',
       ),
-    batch_size: z.number().int().describe('The number of nodes in each batch.'),
-    canary_size: z.number().int().describe('The number of nodes in the first batch of a `canary` rollout.'),
+    ...optionViewFields,
     batch_order: batchOrderSchema
       .nullable()
       .describe('The requested canaries, explicit batches and ramp; null if only the sizes apply.'),
-    failure_threshold: z
-      .number()
-      .describe('The share of attempted nodes, from 0 to 1, that may fail before the rollout pauses.'),
-    max_failures: z
-      .number()
-      .int()
-      .nullable()
-      .describe('How many nodes may fail before the rollout pauses; null if there is no absolute limit.'),
-    min_attempted: z
-      .number()
-      .int()
-      .describe('How many nodes must have been attempted before `failure_threshold` applies.'),
     failure_classes: failureClassesSchema
       .nullable()
       .describe('Separate limits for each class of failure; null if all failures count the same.'),
-    max_in_flight: z
-      .number()
-      .int()
-      .nullable()
-      .describe('The maximum number of nodes upgrading at once; null if the rollout sets no limit.'),
     health_wait_ms: z.number().int().describe('How long the health check observes each node, in milliseconds.'),
-    force_continue: z.boolean().describe('If true, the rollout continues however many nodes fail.'),
-    skip_validation: z
-      .boolean()
-      .describe('If true, a node succeeds without the health check that follows its upgrade.'),
-    offline_policy: z
-      .enum(['skip', 'wait'])
-      .describe('What to do with a node that is offline when its turn comes: skip it or wait for it.'),
-    retry_failed: z
-      .boolean()
-      .describe(
-        'If true, nodes that failed this version in an earlier ' +
-          'rollout are tried again. Otherwise they are skipped.',
-      ),
-    late_nodes: z
-      .enum(LATE_NODE_POLICIES)
-      .describe('With `include`, nodes that join or reconnect during the rollout are upgraded after all others.'),
     start_at_height: z
       .number()
       .int()
@@ -134,12 +100,6 @@ export const rolloutSchema = z
       .string()
       .nullable()
       .describe('How to recover a node if a rollback is not enough; null if none was given.'),
-    acknowledge_state_risk: z
-      .boolean()
-      .describe(
-        'Accepts that a rollback may not restore node data. Required for a ' +
-          'breaking migration and for hooks without an undo command.',
-      ),
     two_person_approval: z
       .boolean()
       .describe("Whether someone other than the rollout's creator must approve its canaries."),

@@ -1,4 +1,5 @@
 import type { Page, PageQuery } from '@hoodcloud/contracts/common/fields';
+import { optionsOf } from '@hoodcloud/contracts/http/rollout-options';
 import type { RolloutDetail, RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import { explainRollout } from '@hoodcloud/domain/explain/explain-rollout';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
@@ -104,20 +105,10 @@ export function rolloutView(row: Selectable<RolloutsTable>): RolloutView {
     target_binary_checksum: row.target_binary_checksum,
     artifacts: (row.artifacts ?? null) as RolloutView['artifacts'],
     strategy: row.strategy,
-    batch_size: row.batch_size,
-    canary_size: row.canary_size,
+    ...optionsOf(row),
     batch_order: storedBatchOrder(row.batch_order),
     failure_classes: row.failure_classes as RolloutView['failure_classes'],
-    failure_threshold: row.failure_threshold,
-    max_failures: row.max_failures,
-    min_attempted: row.min_attempted,
-    max_in_flight: row.max_in_flight,
     health_wait_ms: row.health_wait_ms,
-    force_continue: row.force_continue,
-    skip_validation: row.skip_validation,
-    offline_policy: row.offline_policy,
-    retry_failed: row.retry_failed,
-    late_nodes: row.late_nodes,
     start_at_height: row.start_at_height,
     start_at: timestampOrNull(row.start_at),
     windows: row.windows as RolloutView['windows'],
@@ -126,7 +117,6 @@ export function rolloutView(row: Selectable<RolloutsTable>): RolloutView {
     drift_policy: row.drift_policy,
     migration_type: row.migration_type,
     recovery_plan: row.recovery_plan,
-    acknowledge_state_risk: row.acknowledge_state_risk,
     two_person_approval: row.two_person_approval,
     start_approval: row.start_approval,
     manifest_content_hash: row.manifest_content_hash,

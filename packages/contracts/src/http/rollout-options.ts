@@ -1,0 +1,132 @@
+import { LATE_NODE_POLICIES } from '@hoodcloud/domain/rollout/snapshot/late-node-policy';
+import { z } from 'zod';
+
+interface RolloutOption {
+  /** The flag of `hoodctl rollout create`, with its argument. */
+  readonly flag: string;
+  readonly type: z.ZodType;
+  /** Without one, an omitted option is stored and shown as null. */
+  readonly default?: boolean | number | string;
+  readonly description: string;
+}
+
+const nodeCount = z.number().int().min(1);
+
+/**
+ * The options that a rollout keeps as they were given. Request, group, view and `hoodctl` are derived from this table,
+ * and each option is stored in the column of `rollouts` that has its name.
+ */
+export const ROLLOUT_OPTIONS = {
+  batch_size: {
+    flag: '--batch-size <n>',
+    type: nodeCount.max(100_000),
+    default: 1,
+    description: 'The number of nodes in each batch.',
+  },
+  canary_size: {
+    flag: '--canary-size <n>',
+    type: nodeCount.max(100_000),
+    default: 1,
+    description: 'The number of nodes in the first batch of a canary rollout.',
+  },
+  failure_threshold: {
+    flag: '--threshold <share>',
+    type: z.number().min(0).max(1),
+    default: 0,
+    description: 'The share of attempted nodes, from 0 to 1, that may fail before the rollout pauses.',
+  },
+  max_failures: {
+    flag: '--max-failures <n>',
+    type: z.number().int().min(0),
+    description: 'How many nodes may fail before the rollout pauses, whatever their share.',
+  },
+  min_attempted: {
+    flag: '--min-attempted <n>',
+    type: nodeCount,
+    default: 1,
+    description: 'How many nodes must have been attempted before the failure threshold applies.',
+  },
+  max_in_flight: {
+    flag: '--max-in-flight <n>',
+    type: nodeCount,
+    description: 'The maximum number of nodes upgrading at once, whatever the batch size.',
+  },
+  offline_policy: {
+    flag: '--offline <policy>',
+    type: z.enum(['skip', 'wait']),
+    default: 'skip',
+    description: 'Whether to skip a node that is offline at its turn, or wait for it.',
+  },
+  late_nodes: {
+    flag: '--late <policy>',
+    type: z.enum(LATE_NODE_POLICIES),
+    default: 'ignore',
+    description: 'Whether nodes that join or reconnect during the rollout are ignored, or included after all others.',
+  },
+  retry_failed: {
+    flag: '--retry-failed',
+    type: z.boolean(),
+    default: false,
+    description: 'Include nodes on which this version failed in an earlier rollout.',
+  },
+  force_continue: {
+    flag: '--force-continue',
+    type: z.boolean(),
+    default: false,
+    description: 'Continue however many nodes fail.',
+  },
+  skip_validation: {
+    flag: '--skip-validation',
+    type: z.boolean(),
+    default: false,
+    description: 'Skip the health check after each upgrade.',
+  },
+  acknowledge_state_risk: {
+    flag: '--acknowledge-state-risk',
+    type: z.boolean(),
+    default: false,
+    description:
+      'Accept that a rollback may not restore node data. Required for a breaking migration and for hooks without an undo command.',
+  },
+} as const satisfies Record<string, RolloutOption>;
+
+type Options = typeof ROLLOUT_OPTIONS;
+type Name = keyof Options;
+type TypeOf<N extends Name> = Options[N]['type'];
+type ByDefault<N extends Name, With, Without> = Options[N] extends { default: unknown } ? With : Without;
+
+function mapOptions<Result>(map: (option: RolloutOption, name: Name) => unknown): Result {
+  const entries = Object.entries(ROLLOUT_OPTIONS) as [Name, RolloutOption][];
+  return Object.fromEntries(entries.map(([name, option]) => [name, map(option, name)])) as Result;
+}
+
+function requestText({ description, default: value }: RolloutOption): string {
+  return `${description} Default: ${value === undefined ? 'no limit' : `\`${value}\``}.`;
+}
+
+/** The options in a request for a rollout. */
+export const optionRequestFields = mapOptions<{
+  [N in Name]: ByDefault<N, z.ZodDefault<TypeOf<N>>, z.ZodOptional<TypeOf<N>>>;
+}>((option) =>
+  (option.default === undefined ? option.type.optional() : option.type.default(option.default)).describe(
+    requestText(option),
+  ),
+);
+
+/** The options in a request for a group, without defaults, so that a component can inherit what it omits. */
+export const optionInheritedFields = mapOptions<{ [N in Name]: z.ZodOptional<TypeOf<N>> }>((option) =>
+  option.type.optional().describe(requestText(option)),
+);
+
+/** The options as the API shows them. */
+export const optionViewFields = mapOptions<{ [N in Name]: ByDefault<N, TypeOf<N>, z.ZodNullable<TypeOf<N>>> }>(
+  ({ type, description, default: value }) =>
+    value === undefined ? type.nullable().describe(`${description} Null for no limit.`) : type.describe(description),
+);
+
+export type RolloutOptions = z.infer<z.ZodObject<typeof optionViewFields>>;
+
+/** The options of a request or a stored row. One that an older release stored without it gets its default. */
+export function optionsOf(source: { readonly [N in Name]?: RolloutOptions[N] | undefined }): RolloutOptions {
+  return mapOptions((option, name) => source[name] ?? option.default ?? null);
+}
