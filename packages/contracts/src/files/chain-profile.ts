@@ -3,6 +3,7 @@ import { parseSeriesSelector, SELECTOR_SYNTAX } from '@hoodcloud/domain/health/s
 import { parseShare } from '@hoodcloud/domain/policy/quorum-facts';
 import { parseAllowedOrigin } from '@hoodcloud/domain/release/allowed-origin';
 import { z } from 'zod';
+import { endpointNameSchema, probesSchema, referenceSchema } from './profile-probes.ts';
 import { checksumSchema } from './upgrade-manifest.ts';
 import { hookCommandSchema } from './vendor-hook.ts';
 
@@ -27,6 +28,12 @@ const componentHealthSchema = z.strictObject({
   height_metric: selector
     .optional()
     .describe('Metric name or series selector for the block height. If omitted or empty, height is not checked.'),
+  probes: probesSchema
+    .optional()
+    .describe('HTTP JSON and JSON-RPC requests whose values are read like Prometheus metrics.'),
+  reference: referenceSchema
+    .optional()
+    .describe("How to read the chain's head from another server. Hosts without that endpoint do not use it."),
 });
 export type ComponentHealthRules = z.infer<typeof componentHealthSchema>;
 
@@ -57,7 +64,14 @@ export const chainHealthSchema = componentHealthSchema.extend({
   probe_timeout_seconds: seconds
     .max(MAX_PROBE_TIMEOUT_MS / 1000)
     .optional()
-    .describe('How long the agent waits for the metrics endpoint, in seconds. Default: 10.'),
+    .describe('How long the agent waits for the metrics endpoint or a probe, in seconds. Default: 10.'),
+  check_before_stop: z
+    .boolean()
+    .optional()
+    .describe(
+      'By default, a running node that has never reported a value that its health check needs is not ' +
+        'stopped. Set false if only the new version reports the value.',
+    ),
   startup_timeout_seconds: seconds
     .max(604_800)
     .optional()
@@ -113,6 +127,24 @@ const chainTrustSchema = z.strictObject({
     ),
 });
 
+const hostCheckFields = {
+  longest_wait_seconds: z
+    .number()
+    .min(0)
+    .max(86_400)
+    .default(600)
+    .describe(
+      'How long to wait for the node to be free, in seconds. After ' +
+        'that the upgrade fails and the node is left unchanged.',
+    ),
+  binaries: z
+    .array(z.string().min(1))
+    .min(1)
+    .max(20)
+    .optional()
+    .describe('The components whose upgrades run this check. If omitted, all of them do.'),
+};
+
 /** A command on the node's host that reports whether the node is free now. */
 const dutyQuestionSchema = z.strictObject({
   command: hookCommandSchema.describe(
@@ -130,24 +162,27 @@ const dutyQuestionSchema = z.strictObject({
     .max(16)
     .default([75])
     .describe('Exit codes that mean the node is busy. 0 means it is free, and any other code is a failure.'),
-  longest_wait_seconds: z
-    .number()
-    .min(0)
-    .max(86_400)
-    .default(600)
-    .describe(
-      'How long to wait for the node to be free, in seconds. After ' +
-        'that the upgrade fails and the node is left unchanged.',
-    ),
-  binaries: z
-    .array(z.string().min(1))
-    .min(1)
-    .max(20)
-    .optional()
-    .describe('The components whose upgrades run this check. If omitted, all of them do.'),
+  ...hostCheckFields,
 });
 
-/** Work that a node must not be stopped during. A CEL expression or a command on the host says when it is free. */
+/** A check of the Ethereum validators that the host's agent.yaml lists, by the Beacon API. */
+const beaconDutySchema = z.strictObject({
+  endpoint: endpointNameSchema.default('beacon').describe("The beacon node's endpoint in agent.yaml."),
+  margin_seconds: z
+    .number()
+    .min(0)
+    .max(768)
+    .default(120)
+    .describe('The node is not stopped if a duty starts within this time. Allow for the whole restart.'),
+  sync_committee: z.boolean().default(true).describe('Wait for sync committees too, not only for proposals.'),
+  after_longest_wait: z
+    .enum(['fail', 'proceed'])
+    .default('fail')
+    .describe('With `proceed`, a node that is still on duty after the longest wait is upgraded anyway.'),
+  ...hostCheckFields,
+});
+
+/** Work that a node must not be stopped during. An expression, a command or a beacon node says when it is free. */
 const dutySchema = z
   .strictObject({
     name: z
@@ -158,7 +193,7 @@ const dutySchema = z
       .optional()
       .describe(
         "CEL expression over the node's `metrics` that is true when " +
-          'the node may be stopped. Set either this or `ask`.',
+          'the node may be stopped. Set one of this, `ask` and `beacon`.',
       ),
     wait_seconds_expression: cel
       .optional()
@@ -166,14 +201,15 @@ const dutySchema = z
         'CEL expression for the seconds until the node is free, which is displayed and ' +
           'schedules the next check. Optional, and only valid with `free_expression`.',
       ),
-    ask: dutyQuestionSchema
+    ask: dutyQuestionSchema.optional().describe('A command on the host that reports whether the node is free.'),
+    beacon: beaconDutySchema
       .optional()
-      .describe('A command on the host that reports whether the node is free. Set either this or `free_expression`.'),
+      .describe("Asks a beacon node for the proposals and sync committees of the host's Ethereum validators."),
   })
-  .refine(({ free_expression, ask }) => (free_expression === undefined) !== (ask === undefined), {
-    message: 'must have either free_expression (to check metrics) or ask (to run a command)',
+  .refine(({ free_expression, ask, beacon }) => [free_expression, ask, beacon].filter(Boolean).length === 1, {
+    message: 'must have either free_expression (to check metrics) or ask (to run a command) or beacon',
   })
-  .refine(({ wait_seconds_expression, ask }) => wait_seconds_expression === undefined || ask === undefined, {
+  .refine(({ wait_seconds_expression: wait, ask, beacon }) => wait === undefined || (ask ?? beacon) === undefined, {
     path: ['wait_seconds_expression'],
     message: 'requires free_expression; with ask, the command prints free_in_seconds=N instead',
   });
@@ -231,7 +267,9 @@ export const chainProfileSchema = z.strictObject({
           .describe('Releases with known checksums, used to identify the version of a node when it joins.'),
         health: componentHealthSchema
           .optional()
-          .describe("Replaces the chain's expressions and height metric for this component. Omit to use the chain's."),
+          .describe(
+            "Replaces the chain's expressions, height metric and probes for this component. Omit to use the chain's.",
+          ),
       }),
     )
     .min(1)

@@ -11,10 +11,15 @@ import {
   selectSeries,
 } from '../manifests/health-expression.ts';
 import type { ChainHealth } from './chain-health.ts';
-import { type ComponentEvaluation, compileComponentEvaluator } from './component-evaluator.ts';
+import {
+  type ComponentEvaluation,
+  compileComponentEvaluator,
+  MAX_CAUSE_LENGTH,
+  type ProbeFacts,
+} from './component-evaluator.ts';
 
 /** The fields of a component's report that evaluation needs. */
-export interface EvaluatedComponent {
+export interface EvaluatedComponent extends ProbeFacts {
   readonly binaryName: string;
   readonly active: boolean;
   readonly mainPid: number;
@@ -74,9 +79,11 @@ export function compileChainEvaluator(health: ChainHealth): ChainEvaluator {
    * only other components export.
    */
   const byProbe = (component: EvaluatedComponent, all: MetricValues): ComponentEvaluation => {
-    if (component.metricsError) return { ...UNKNOWN, error: maskUrls(component.metricsError).slice(0, 500) };
+    if (component.metricsError)
+      return { ...UNKNOWN, error: maskUrls(component.metricsError).slice(0, MAX_CAUSE_LENGTH) };
     const own = metricsByName([component]);
-    return ofBinaries.get(component.binaryName)?.evaluate(own) ?? ofChain.evaluate({ ...all, ...own });
+    const ofBinary = ofBinaries.get(component.binaryName);
+    return ofBinary?.evaluate(own, component) ?? ofChain.evaluate({ ...all, ...own }, component);
   };
   return {
     metricNames: [...names].sort(),
@@ -85,7 +92,11 @@ export function compileChainEvaluator(health: ChainHealth): ChainEvaluator {
       const probed = components.filter(({ metricsError }) => metricsError !== NO_PROBE);
       const judged = new Map(probed.map((component) => [component, byProbe(component, all)]));
       const heights = probed.map((one) => heightOf(selectSeries(metricsByName([one]), health.height_metric ?? '')));
-      const node = { ...worstOf([...judged.values()]), height: greatest(heights) };
+      const height = greatest(heights);
+      const results = [...judged.values()];
+      const behind = results.find((one) => one.height === height && one.behind !== undefined)?.behind;
+      const worst = results.length === 0 ? unprobed(components) : worstOf(results);
+      const node = { ...worst, height, ...(behind !== undefined && { behind }) };
       // A component without its own probe inherits the node's health.
       const each = components.map((one) => ({
         binary_name: one.binaryName,
@@ -144,9 +155,14 @@ function down({ active, mainPid, activating }: EvaluatedComponent): Pick<Evaluat
 const WORST_HEALTH: readonly ApplicationHealth[] = ['degraded', 'unknown', 'ok'];
 const WORST_SYNC: readonly SyncStatus[] = ['unknown', 'syncing', 'synced'];
 
+/** For a profile with probes, the agent says which endpoint is missing. */
+function unprobed(components: readonly EvaluatedComponent[]): ComponentEvaluation {
+  const [cause = NO_PROBE] = components.flatMap(({ valueErrors = {} }) => Object.values(valueErrors));
+  return { ...UNKNOWN, error: cause.slice(0, MAX_CAUSE_LENGTH) };
+}
+
 /** A node's health is that of its worst component with a probe. */
 function worstOf(all: readonly ComponentEvaluation[]): Omit<ComponentEvaluation, 'height'> {
-  if (all.length === 0) return { ...UNKNOWN, error: NO_PROBE };
   const readiness = all.flatMap(({ ready }) => ready ?? []);
   const errors = [...new Set(all.flatMap(({ error }) => error ?? []))];
   return {

@@ -3,6 +3,7 @@ import { type ComponentReport, ComponentReportSchema } from '@hoodcloud/contract
 import { STALL_TOLERANCE_MS } from '@hoodcloud/domain/health/baseline';
 import { blockIntervalAfter } from '@hoodcloud/domain/health/block-rate';
 import { advanceChainHeight, isStalled } from '@hoodcloud/domain/health/chain-height';
+import { isStalledBehindReference } from '@hoodcloud/domain/health/reference-height';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
 import { storableJson } from '../db/storable-json.ts';
@@ -92,7 +93,9 @@ function evaluateOne(
     maxBlockIntervalMs: maxBlockIntervalMs(chain),
   };
   const tolerance = Math.max(STALL_TOLERANCE_MS, facts.maxBlockIntervalMs ?? 0);
-  const stalled = isStalled({ height: node.height, grewAt: node.heightGrewAt }, facts, node.now, tolerance);
+  const own = { height: node.height, grewAt: node.heightGrewAt };
+  const stalled =
+    isStalled(own, facts, node.now, tolerance) || isStalledBehindReference(own, seen.behind ?? 0, node.now, tolerance);
   const evaluation: Evaluation = stalled ? asStalled(seen) : seen;
   node.applyEvaluation(evaluation, heartbeat.clockSkewMs);
   return { ...heartbeat, evaluation };

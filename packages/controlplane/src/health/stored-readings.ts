@@ -18,6 +18,8 @@ export interface StoredReading {
     readonly other_instances?: readonly string[];
     readonly runtime_health?: string;
     readonly start_period_ms?: number;
+    readonly reference_height?: string;
+    readonly reference_error?: string;
     readonly halt_notice?: { readonly height: string; readonly plan_name: string };
   };
   readonly judged: Partial<Evaluation>;
@@ -38,7 +40,7 @@ export function readingsOf(when: RawBuilder<unknown>): RawBuilder<unknown> {
   return sql`
     select jsonb_agg(jsonb_build_object(
              'received_at', extract(epoch from h.received_at)::float8 * 1000, 'session_id', h.session_id,
-             'report', part.value - '{metrics,config_checksums,metrics_error,installed_checksum}'::text[],
+             'report', part.value - '{metrics,config_checksums,metrics_error,value_errors,installed_checksum}'::text[],
              'judged', h.judged)) as readings
       from node_heartbeats h, jsonb_array_elements(h.components) as part
      where h.node_id = v.node_id and ${when} and part.value ->> 'binary_name' = v.binary_name`;
@@ -60,6 +62,8 @@ export function toReading({ received_at, session_id, report, judged }: StoredRea
     height: own.height ?? null,
     ready: own.ready ?? null,
     probeError: own.error ?? null,
+    referenceHeight: report.reference_height === undefined ? null : Number(report.reference_height),
+    referenceError: report.reference_error || null,
     crashed: report.crashed ?? false,
     activating: report.activating ?? false,
     runtimeHealth: RUNTIME_HEALTHS[report.runtime_health ?? ''] ?? null,

@@ -1,6 +1,7 @@
 import { DEFAULT_HEALTH_POLICY, type HealthInput, type HealthPolicy } from '@hoodcloud/domain/health/health-input';
 import type { UpgradeKind } from '@hoodcloud/domain/health/startup';
 import type { KnownChain } from './chain-evaluators.ts';
+import { rulesOf } from './chain-health.ts';
 import { maxBlockIntervalMs } from './heartbeat-ingest.ts';
 import type { OpenValidation } from './open-validations.ts';
 
@@ -11,7 +12,7 @@ function policyOf({ healthWaitMs, binaryName, kind }: PolicyFacts, chain: KnownC
   const base = { ...DEFAULT_HEALTH_POLICY, waitMs: healthWaitMs, kind };
   if (!chain) return base;
   const { health } = chain;
-  const rules = health.binaries?.find(({ name }) => name === binaryName)?.health ?? health;
+  const rules = rulesOf(health, binaryName);
   return {
     ...base,
     minStableMs: health.stable_seconds * 1000,

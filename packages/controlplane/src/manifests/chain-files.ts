@@ -1,7 +1,8 @@
-import { type ChainDuty, type ChainProfile, chainProfileSchema } from '@hoodcloud/contracts/files/chain-profile';
+import { type ChainProfile, chainProfileSchema } from '@hoodcloud/contracts/files/chain-profile';
 import { type ChainRuntime, chainRuntimeSchema } from '@hoodcloud/contracts/files/chain-runtime';
 import { parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
 import type { MinisignKey } from '@hoodcloud/contracts/signature/minisign';
+import type { HealthProbes } from '@hoodcloud/contracts/wire/agent-v1';
 import { parseShare, type QuorumRule } from '@hoodcloud/domain/policy/quorum-facts';
 import type { TrustRules } from '@hoodcloud/domain/release/trust-rules';
 import { trustRulesOf } from './chain-start.ts';
@@ -13,9 +14,9 @@ import {
   listConfigFolder,
   readConfigFile,
 } from './config-dir.ts';
-import { compileHealthExpression, type HealthExpression, HealthExpressionError } from './health-expression.ts';
-
-const EXPRESSIONS = ['healthy_expression', 'synced_expression', 'ready_expression'] as const;
+import { compileHealthExpression, type HealthExpression } from './health-expression.ts';
+import { profileProblems } from './profile-problems.ts';
+import { healthProbesOf } from './wire-probes.ts';
 
 /** A chain's profile with its expressions ready to be evaluated. */
 export interface LoadedProfile {
@@ -91,7 +92,9 @@ export class ChainFiles {
   /** The names of the duties that are evaluated from node metrics. Empty when the chain has no profile. */
   async dutyNames(chainProfileId: string): Promise<readonly string[]> {
     try {
-      return (await this.profile(chainProfileId)).profile.duties.flatMap(({ name, ask }) => (ask ? [] : [name]));
+      return (await this.profile(chainProfileId)).profile.duties.flatMap(({ name, free_expression }) =>
+        free_expression ? [name] : [],
+      );
     } catch (error) {
       if (error instanceof ConfigFileNotFoundError) return [];
       throw error;
@@ -101,6 +104,12 @@ export class ChainFiles {
   /** `health.height_metric`; null when the chain has no profile, or its profile names none. */
   async heightMetric(chainProfileId: string): Promise<string | null> {
     return (await this.#health(chainProfileId))?.height_metric ?? null;
+  }
+
+  /** How a component's health is read, for the command that upgrades it. Null when the chain has no profile. */
+  async healthProbes(chainProfileId: string, binaryName: string): Promise<HealthProbes | null> {
+    const loaded = await this.#profile(chainProfileId);
+    return loaded && healthProbesOf(loaded.profile, binaryName);
   }
 
   /** How long a started process must run without restarting. Null when the chain has no profile. */
@@ -161,14 +170,7 @@ export function parseProfile(file: string, text: string, chainProfileId: string)
       const message = `is "${profile.chain_profile_id}" but the directory is named ${chainProfileId}`;
       context.addIssue({ code: 'custom', path: ['chain_profile_id'], message });
     }
-    const ofBinaries = profile.binaries.map(({ health }, index) => ({ health, at: ['binaries', index] }));
-    for (const { health, at } of [{ health: profile.health, at: [] }, ...ofBinaries]) {
-      for (const name of EXPRESSIONS) {
-        const problem = expressionProblem(health?.[name]);
-        if (problem) context.addIssue({ code: 'custom', path: [...at, 'health', name], message: problem });
-      }
-    }
-    for (const { path, message } of dutyProblems(profile.duties)) context.addIssue({ code: 'custom', path, message });
+    for (const { path, message } of profileProblems(profile)) context.addIssue({ code: 'custom', path, message });
   });
   const profile = parseYamlFile(file, text, schema);
   const { healthy_expression, synced_expression, ready_expression } = profile.health;
@@ -178,41 +180,4 @@ export function parseProfile(file: string, text: string, chainProfileId: string)
     synced: compileHealthExpression(synced_expression),
     ready: ready_expression === undefined ? null : compileHealthExpression(ready_expression),
   };
-}
-
-function dutyProblems(duties: ChainProfile['duties']): { path: (string | number)[]; message: string }[] {
-  return duties.flatMap((duty, index) => {
-    const at = (field: string, message: string | null) =>
-      message === null ? [] : [{ path: ['duties', index, field], message }];
-    const twice = duties.findIndex(({ name }) => name === duty.name) < index;
-    return [
-      ...at('name', twice ? `is the name of another duty: names must be unique` : null),
-      ...at('free_expression', expressionProblem(duty.free_expression)),
-      ...at('wait_seconds_expression', expressionProblem(duty.wait_seconds_expression)),
-      ...at('ask', secondQuestion(duties.slice(0, index), duty)),
-    ];
-  });
-}
-
-/** Allows one duty command per component. The stop must follow it immediately, or its result would be stale. */
-function secondQuestion(before: ChainProfile['duties'], { ask }: ChainDuty): string | null {
-  if (!ask) return null;
-  const same = before.find(({ ask: other }) => other && meet(other.binaries, ask.binaries));
-  return same ? `covers a component that ${same.name} already checks: combine both checks in one command` : null;
-}
-
-/** Whether two lists of binaries overlap. An omitted list means all binaries. */
-function meet(some: readonly string[] | undefined, others: readonly string[] | undefined): boolean {
-  return !some || !others || some.some((name) => others.includes(name));
-}
-
-function expressionProblem(text: string | undefined): string | null {
-  if (text === undefined) return null;
-  try {
-    compileHealthExpression(text);
-    return null;
-  } catch (error) {
-    if (error instanceof HealthExpressionError) return error.message;
-    throw error;
-  }
 }

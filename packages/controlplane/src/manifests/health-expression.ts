@@ -5,12 +5,13 @@ import {
   SELECTOR_SYNTAX,
   type Series,
 } from '@hoodcloud/domain/health/series-selector';
+import { type ExpressionSyntax, readSyntax } from './expression-syntax.ts';
 
 /** Metrics of one component by name; a metric that was not there is absent. */
 export type MetricValues = Readonly<Record<string, readonly Series[]>>;
 
 /** A chain's CEL expression, checked and ready. */
-export interface HealthExpression {
+export interface HealthExpression extends Pick<ExpressionSyntax, 'required' | 'nonNumeric'> {
   readonly text: string;
   /** Names of the metrics it reads: what the agent is asked to send. */
   readonly metricNames: readonly string[];
@@ -25,12 +26,6 @@ export class HealthExpressionError extends Error {
   readonly code = 'health_expression';
 }
 
-/**
- * Variables of an expression. `metrics.NAME` is the value of a metric with exactly one series; one with several has no
- * single value and is absent there. `series.NAME` is the list of all its series, each with `labels` and `value`.
- * `metrics['NAME{label="value"}']` selects by labels, and so does `series[…]`.
- */
-const VARIABLES = ['metrics', 'series'] as const;
 const ENVIRONMENT = celEnv();
 
 /**
@@ -38,7 +33,7 @@ const ENVIRONMENT = celEnv();
  * @throws HealthExpressionError
  */
 export function compileHealthExpression(text: string): HealthExpression {
-  const { evaluate, ...compiled } = compileExpression(text);
+  const { evaluate, ...compiled } = compileExpression(text, true);
   return {
     ...compiled,
     evaluate: (metrics) => {
@@ -59,7 +54,7 @@ export interface NumberExpression extends Omit<HealthExpression, 'evaluate'> {
  * @throws HealthExpressionError
  */
 export function compileNumberExpression(text: string): NumberExpression {
-  const { evaluate, ...compiled } = compileExpression(text);
+  const { evaluate, ...compiled } = compileExpression(text, false);
   return {
     ...compiled,
     evaluate: (metrics) => {
@@ -75,23 +70,23 @@ interface Compiled extends Omit<HealthExpression, 'evaluate'> {
   evaluate(metrics: MetricValues): unknown;
 }
 
-function compileExpression(text: string): Compiled {
+function compileExpression(text: string, isCondition: boolean): Compiled {
   const ast = parseExpression(text);
   const evaluatePlanned = plan(ENVIRONMENT, ast);
-  const found = readNames(ast.expr);
-  const unknown = [...found.identifiers].filter((name) => !(VARIABLES as readonly string[]).includes(name));
+  const { unknownNames: unknown, selectors, required, nonNumeric } = readSyntax(ast.expr, isCondition);
   if (unknown.length > 0) {
     throw new HealthExpressionError(
       `unknown name "${unknown[0]}": an expression reads metrics.NAME or series.NAME, e.g. metrics.up == 1`,
     );
   }
-  const selectors = [...found.metrics].sort();
   const invalid = selectors.find((selector) => parseSeriesSelector(selector) === null);
   if (invalid !== undefined) throw new HealthExpressionError(`"${invalid}" must be ${SELECTOR_SYNTAX}`);
   const labelled = selectors.filter((selector) => metricNameOf(selector) !== selector);
   return {
     text,
     selectors,
+    required,
+    nonNumeric,
     metricNames: [...new Set(selectors.map(metricNameOf))],
     evaluate: (all) => {
       const selected = labelled.map((selector) => [selector, selectSeries(all, selector)] as const);
@@ -129,55 +124,4 @@ function singleValues(metrics: MetricValues): Record<string, number> {
     if (first && others.length === 0) values[name] = first.value;
   }
   return values;
-}
-
-interface Names {
-  readonly identifiers: Set<string>;
-  readonly metrics: Set<string>;
-}
-
-/** Every free name and every metric that a syntax tree mentions. */
-function readNames(ast: unknown): Names {
-  const names: Names = { identifiers: new Set(), metrics: new Set() };
-  visit(ast, new Set(), names);
-  return names;
-}
-
-interface AstNode {
-  readonly exprKind?: { readonly case?: string; readonly value?: Record<string, unknown> };
-}
-
-function visit(node: unknown, bound: ReadonlySet<string>, names: Names): void {
-  if (Array.isArray(node)) {
-    for (const item of node) visit(item, bound, names);
-    return;
-  }
-  if (node === null || typeof node !== 'object') return;
-  const { exprKind } = node as AstNode;
-  const value = exprKind?.value ?? {};
-  if (exprKind?.case === 'identExpr') {
-    const name = String(value.name);
-    if (!bound.has(name)) names.identifiers.add(name);
-    return;
-  }
-  const metric = metricOf(exprKind);
-  if (metric !== null) names.metrics.add(metric);
-  const inner =
-    exprKind?.case === 'comprehensionExpr' ? new Set([...bound, String(value.iterVar), String(value.accuVar)]) : bound;
-  for (const child of Object.values(exprKind ? value : node)) visit(child, inner, names);
-}
-
-/** NAME of `metrics.NAME`, `has(metrics.NAME)` and `metrics["NAME"]`, and the same of `series`. */
-function metricOf(exprKind: AstNode['exprKind']): string | null {
-  const value = exprKind?.value;
-  if (exprKind?.case === 'selectExpr' && isVariable(value?.operand)) return String(value?.field);
-  if (exprKind?.case !== 'callExpr' || value?.function !== '_[_]' || !Array.isArray(value.args)) return null;
-  const [operand, index] = value.args as AstNode[];
-  const constant = index?.exprKind?.value?.constantKind as { case?: string; value?: unknown } | undefined;
-  return isVariable(operand) && constant?.case === 'stringValue' ? String(constant.value) : null;
-}
-
-function isVariable(node: unknown): boolean {
-  const kind = (node as AstNode | undefined)?.exprKind;
-  return kind?.case === 'identExpr' && (VARIABLES as readonly unknown[]).includes(kind.value?.name);
 }

@@ -23,6 +23,10 @@ export interface HealthReading {
   readonly ready: boolean | null;
   /** Why the health or the height is unknown: a timeout, a status, a size, a missing series. */
   readonly probeError?: string | null;
+  /** The last height that the component's reference endpoint reported; null or omitted if it has none. */
+  readonly referenceHeight?: number | null;
+  /** Why the last request to the reference endpoint failed. */
+  readonly referenceError?: string | null;
   /** The runtime is still running the service's start job, such as a migration before the main process. */
   readonly activating?: boolean;
   /** The node's process has exited by itself, though a wrapper may live on. */

@@ -137,7 +137,8 @@ function byHeight(answered: readonly HealthReading[], last: HealthReading, input
   const progress = mustGrow(input) ? heightProgress(answered, input) : null;
   if (progress === null || progress.kind === 'growing') return passed(answered, last, input, progress);
   const height = last.height ?? 'unknown';
-  const causes = last.height === null && last.probeError ? [reason('probe_failed', { cause: last.probeError })] : [];
+  const cause = (last.height === null && last.probeError) || last.referenceError;
+  const causes = cause ? [reason('probe_failed', { cause })] : [];
   const waiting = [reason('waiting_for_block', { height }), ...causes];
   // After a fork the chain waits for two thirds of the voting power, and a node may answer while it migrates.
   const patient = mayBeMigrating(policy) && growthTimes(answered).length === 0;

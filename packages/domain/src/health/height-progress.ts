@@ -1,12 +1,13 @@
 import { growthTimes, MISSED_BLOCKS, STALL_TOLERANCE_MS } from './baseline.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
+import { withReference } from './reference-height.ts';
 
 /** How the node's height has changed since it started. */
 export type HeightProgress =
   | { readonly kind: 'growing' }
   /** It has not grown lately, but not for long enough to tell. */
   | { readonly kind: 'undecided'; readonly until: number }
-  /** It is not growing while other nodes advance or are ahead of it. */
+  /** It is not growing while other nodes advance or are ahead of it, or it says itself that it is behind. */
   | { readonly kind: 'stalled' }
   /** Nodes that this rollout has not touched have stopped at the same height. */
   | { readonly kind: 'chain_halted' }
@@ -18,7 +19,7 @@ const RECENT_MS = 10_000;
 
 /** @param answered the readings of the current process from its first answer on, oldest first; at least one */
 export function heightProgress(answered: readonly HealthReading[], input: HealthInput): HeightProgress {
-  const { baseline, chain, peers } = input;
+  const { baseline, chain } = input;
   const last = answered.at(-1)?.receivedAt ?? input.now;
   const missedMs = MISSED_BLOCKS * (baseline?.blockIntervalMs ?? chain.blockIntervalMs ?? 0);
   const grewAt = growthTimes(answered).at(-1);
@@ -29,12 +30,14 @@ export function heightProgress(answered: readonly HealthReading[], input: Health
   if (last < until) return { kind: 'undecided', until };
 
   const height = answered.findLast((reading) => reading.height !== null)?.height ?? 0;
+  const peers = withReference(input.peers ?? null, answered);
   // Nodes of a halted chain may differ by the block that one of them has stored and the other has not.
   if (peers && peers.bestHeight > height + 1) return { kind: 'stalled' };
-  if (peers?.untouchedGrewAt == null) return { kind: 'unexplained' };
   // An untouched node that is itself still catching up shows nothing about the chain's head.
-  const atHead = (peers.untouchedHeight ?? 0) >= height - 1;
-  if (!atHead) return { kind: 'unexplained' };
+  if (peers?.untouchedGrewAt == null || (peers.untouchedHeight ?? 0) < height - 1) {
+    const fellBehind = baseline?.synced === true && answered.at(-1)?.syncStatus === 'syncing';
+    return { kind: fellBehind ? 'stalled' : 'unexplained' };
+  }
   const haltedAt = peers.untouchedGrewAt + (chain.maxBlockIntervalMs ?? STALL_TOLERANCE_MS);
   return input.now > haltedAt ? { kind: 'chain_halted' } : { kind: 'undecided', until: haltedAt + 1 };
 }

@@ -9,7 +9,7 @@ export interface VendorHook {
   readonly at: HookPoint;
   /**
    * The binary and its arguments, never a shell line. The binary is `{binary}` or an absolute path that the host
-   * allows.
+   * allows. Empty with `beacon`.
    */
   readonly command: readonly string[];
   /** After this many milliseconds it is terminated and has failed. */
@@ -20,6 +20,8 @@ export interface VendorHook {
   readonly repeatable: boolean;
   /** Only for a duty check (`at: duty`); null or omitted for any other hook. */
   readonly askAgain?: AskAgain | null;
+  /** Only for a duty check, which then asks a beacon node instead of running a command. */
+  readonly beacon?: BeaconDuty;
   /** Exit statuses of `command` that count as success besides 0. They do not apply to `undo`. */
   readonly acceptedExitCodes?: number[];
 }
@@ -30,6 +32,18 @@ export interface AskAgain {
   readonly exitCodes: readonly number[];
   /** After this many milliseconds the check fails, and the node is unchanged. */
   readonly longestWaitMs: number;
+  /** After the longest wait the node is stopped instead. */
+  readonly thenProceed?: boolean;
+}
+
+/** Which duties of the host's Ethereum validators keep the node running. */
+export interface BeaconDuty {
+  /** The beacon node's endpoint in agent.yaml. */
+  readonly endpoint: string;
+  /** The node is not stopped if a duty starts within this many milliseconds. */
+  readonly marginMs: number;
+  /** Sync committees count too, not only proposals. */
+  readonly syncCommittee: boolean;
 }
 
 export type HookStepName = `${HookPoint}:${string}`;
