@@ -3,9 +3,9 @@ import { createServer, type OutgoingHttpHeaders, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import fc from 'fast-check';
 import { afterEach, expect, it } from 'vitest';
+import { ComponentProbes } from './component-probes.ts';
 import { scrapeMetrics } from './metrics-scrape.ts';
 import { parseSample } from './prometheus-text.ts';
-import { readHeight } from './read-height.ts';
 
 const parseSamples = (page, names) => page.split('\n').flatMap((line) => parseSample(line, new Set(names)) ?? []);
 
@@ -124,8 +124,9 @@ it('sends the password of the URL and never repeats it', async () => {
 
 it('reads the height of the series that the labels select, and none where series disagree', async () => {
   const url = await serve(200, 'h{status="best"} 100\nh{status="sync_target"} 900\n');
-  expect(await readHeight(url, 'h{status="best"}')).toBe(100);
-  expect(await readHeight(url, 'h')).toBeNull();
+  const probes = new ComponentProbes({ metrics_url: url });
+  expect(await probes.readHeight('h{status="best"}', [], 0)).toBe(100);
+  expect(await probes.readHeight('h', [], 0)).toBeNull();
 });
 
 it('times out on an endpoint that stalls after its headers', async () => {

@@ -1,8 +1,7 @@
-import { request as httpRequest, type IncomingMessage } from 'node:http';
-import { request as httpsRequest } from 'node:https';
+import type { IncomingMessage } from 'node:http';
 import { DEFAULT_PROBE_TIMEOUT_MS, MAX_SERIES } from '@hoodcloud/domain/health/probe-limits';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
-import { errnoOf } from '../errors/agent-error.ts';
+import { causeOf, ProbeFailure, send } from './http-exchange.ts';
 import { type MetricSample, parseSample } from './prometheus-text.ts';
 
 const MAX_PAGE_MIB = 128;
@@ -26,46 +25,25 @@ export async function scrapeMetrics(
   if (names.length === 0) return { samples: [], error: '' };
   const signal = AbortSignal.timeout(timeoutMs);
   try {
-    return { samples: await readSamples(await get(url, signal), new Set(names)), error: '' };
+    return { samples: await readSamples(await send(url, signal), new Set(names)), error: '' };
   } catch (error) {
-    const cause = signal.aborted ? `timed out after ${timeoutMs / 1000} s` : causeOf(error);
-    return { samples: [], error: `${maskUrls(url)} ${cause}` };
+    return { samples: [], error: `${maskUrls(url)} ${causeOf(error, signal, timeoutMs)}` };
   }
-}
-
-/** The endpoint answered, but not with a usable page. */
-class PageRefused extends Error {}
-
-function causeOf(error: unknown): string {
-  if (error instanceof PageRefused) return `answered ${error.message}`;
-  if (errnoOf(error) === 'ECONNREFUSED') return "can't be read: connection refused";
-  return `can't be read: ${(error instanceof Error && error.message) || errnoOf(error) || error}`;
-}
-
-/**
- * Uses node:http, because fetch compiles a parser of its own that stays in the agent's memory. Opens a new connection
- * each time, because the node may close a kept one just as it is reused.
- */
-function get(url: string, signal: AbortSignal): Promise<IncomingMessage> {
-  const send = url.startsWith('https:') ? httpsRequest : httpRequest;
-  return new Promise((resolve, reject) => {
-    send(url, { agent: false, signal }, resolve).on('error', reject).end();
-  });
 }
 
 async function readSamples(response: IncomingMessage, wanted: ReadonlySet<string>): Promise<MetricSample[]> {
   if (response.statusCode !== 200) {
     response.destroy();
-    throw new PageRefused(String(response.statusCode));
+    throw new ProbeFailure(`answered ${response.statusCode}`);
   }
   const samples: MetricSample[] = [];
   for await (const lines of linesOf(response)) {
     for (const line of lines) {
-      // A slice would keep its whole chunk in memory, so a line that is kept is copied.
-      const sample = parseSample(line, wanted) && parseSample(Buffer.from(line).toString(), wanted);
+      const sample = parseSample(line, wanted);
       if (sample) samples.push(sample);
     }
-    if (samples.length > MAX_SERIES) throw new PageRefused(`more than ${MAX_SERIES} series of the profile's metrics`);
+    if (samples.length > MAX_SERIES)
+      throw new ProbeFailure(`answered more than ${MAX_SERIES} series of the profile's metrics`);
   }
   return samples;
 }
@@ -76,7 +54,7 @@ async function* linesOf(body: AsyncIterable<Buffer>): AsyncGenerator<string[]> {
   let rest: Buffer = Buffer.alloc(0);
   for await (const chunk of body) {
     bytes += chunk.length;
-    if (bytes > MAX_PAGE_MIB * 1024 * 1024) throw new PageRefused(`more than ${MAX_PAGE_MIB} MiB`);
+    if (bytes > MAX_PAGE_MIB * 1024 * 1024) throw new ProbeFailure(`answered more than ${MAX_PAGE_MIB} MiB`);
     const data = Buffer.concat([rest, chunk]);
     const end = data.lastIndexOf(NEWLINE) + 1;
     rest = data.subarray(end, end + MAX_LINE_BYTES);

@@ -14,7 +14,8 @@ const SAMPLE = /^\s*([^\s{]+\s*\{(?:[^"}]|"(?:[^"\\]|\\.)*")*\}|[^\s{]+)\s*(\S+)
  */
 export function parseSample(line: string, wanted: ReadonlySet<string>): MetricSample | null {
   if (!wanted.has(NAME.exec(line)?.[1] ?? '')) return null;
-  const [, series = '', text = ''] = SAMPLE.exec(line) ?? [];
+  // The line is a slice of a large chunk, which the labels of a kept sample would hold in memory, so it is copied.
+  const [, series = '', text = ''] = SAMPLE.exec(Buffer.from(line).toString()) ?? [];
   const parsed = parseSeriesSelector(series);
   const value = Number(text.replace(/^([+-]?)inf(inity)?$/i, '$1Infinity'));
   if (parsed === null || !wanted.has(parsed.name) || Number.isNaN(value)) return null;

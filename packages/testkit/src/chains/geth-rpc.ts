@@ -25,6 +25,11 @@ export async function blockNumber(url: string): Promise<number> {
   return Number(await call<string>(url, 'eth_blockNumber'));
 }
 
+/** The running release, such as `Geth/v1.16.9-stable/linux-amd64/go1.26`. */
+export function clientVersion(url: string): Promise<string> {
+  return call<string>(url, 'web3_clientVersion');
+}
+
 /** The hash of a block: the same after a restart, or history was rewritten. */
 export async function blockHash(url: string, number: number): Promise<string> {
   return (await call<{ hash: string }>(url, 'eth_getBlockByNumber', [`0x${number.toString(16)}`, false])).hash;

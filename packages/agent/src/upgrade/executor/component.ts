@@ -1,3 +1,4 @@
+import type { ComponentProbes } from '../../probes/component-probes.ts';
 import type { RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
 
 /** One component of the node as the agent's own configuration has it, with the adapter for its runtime. */
@@ -6,4 +7,6 @@ export interface Component {
   readonly runtime: RuntimeAdapter;
   /** Its backups are kept in `{dataDir}/.upgrade-backup`. */
   readonly dataDir: string;
+  /** Absent where nothing reads the node, as in a local rollback. */
+  readonly probes?: ComponentProbes;
 }

@@ -1,3 +1,4 @@
+import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
 import { isSamePlanName, type PlanFile } from '../../runtime/cosmovisor/plan-file.ts';
 import type { HaltMessage } from './halt-message.ts';
 
@@ -16,6 +17,8 @@ export interface Activation {
   readonly planName: string | null;
   /** Metric that has the node's height; null: none is known. */
   readonly heightMetric: string | null;
+  /** The profile's JSON probes, one of which may provide that metric. */
+  readonly probes?: readonly Probe[];
   /** The expiry, in milliseconds since the epoch on the host's clock; null: never. */
   readonly expiresAtMs: number | null;
 }

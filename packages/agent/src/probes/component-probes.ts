@@ -1,0 +1,121 @@
+import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
+import { DEFAULT_PROBE_TIMEOUT_MS, NO_PROBE } from '@hoodcloud/domain/health/probe-limits';
+import { heightOf, matchingSeries, parseSeriesSelector } from '@hoodcloud/domain/health/series-selector';
+import type { EndpointConfig, ProbeFields } from '../config/probe-fields.ts';
+import { type ProbeReading, probeName, runProbe } from './json-probe.ts';
+import { scrapeMetrics } from './metrics-scrape.ts';
+import type { MetricSample } from './prometheus-text.ts';
+import { ReferenceHead, type ReferenceReading } from './reference-head.ts';
+
+/** What the control plane wants to have read. */
+export interface WantedValues {
+  /** Those that no probe provides are read from the Prometheus endpoint. */
+  readonly metricNames: readonly string[];
+  readonly probes: readonly Probe[];
+  /** 0: the default. */
+  readonly probeTimeoutMs: number;
+}
+
+export interface ProbeConfig extends ProbeFields {
+  readonly metrics_url?: string | null;
+}
+
+/** Reads one component. The control plane says what to read; only agent.yaml says where, and with which credentials. */
+export class ComponentProbes {
+  readonly #config: ProbeConfig;
+  readonly #reference = new ReferenceHead();
+  /** The last series of each metric, by the source that they came from. */
+  readonly #seen = new Map<string, readonly MetricSample[]>();
+
+  constructor(config: ProbeConfig) {
+    this.#config = config;
+  }
+
+  /** Null when agent.yaml does not list them, which differs from listing none. */
+  get validators(): readonly string[] | null {
+    return this.#config.validators?.map(String) ?? null;
+  }
+
+  endpoint(name: string): EndpointConfig | null {
+    const { endpoints = {} } = this.#config;
+    return (Object.hasOwn(endpoints, name) && endpoints[name]) || null;
+  }
+
+  /**
+   * Reads all sources at once. A probe whose endpoint this component lacks is not an error of the component, because
+   * another component of the node may provide its values. Never throws.
+   */
+  async read({ metricNames, probes, probeTimeoutMs }: WantedValues): Promise<ProbeReading> {
+    const timeoutMs = probeTimeoutMs || DEFAULT_PROBE_TIMEOUT_MS;
+    const names = metricNames.filter((name) => probeOf(name, probes) === undefined);
+    const url = this.#config.metrics_url ?? null;
+    const [scrape, ...answers] = await Promise.all([
+      scrapeMetrics(url ?? '', url === null ? [] : names, timeoutMs),
+      ...probes.map((probe) => {
+        const endpoint = this.endpoint(probe.endpoint);
+        return endpoint === null ? unconfigured(probe) : runProbe(probe, endpoint, timeoutMs);
+      }),
+    ]);
+    const samples = [scrape, ...answers].flatMap((reading) => reading.samples);
+    for (const name of new Set(samples.map((sample) => sample.name))) {
+      this.#seen.set(
+        sourceOf(name, probes),
+        samples.filter((sample) => sample.name === name),
+      );
+    }
+    const hasSource = url !== null || probes.some((probe) => this.endpoint(probe.endpoint) !== null);
+    const errors = [scrape, ...answers].flatMap(({ error }) => error || []);
+    return {
+      samples,
+      valueErrors: Object.fromEntries(answers.flatMap(({ valueErrors }) => Object.entries(valueErrors))),
+      error: hasSource || names.length + probes.length === 0 ? errors.join('; ') : NO_PROBE,
+    };
+  }
+
+  /** Reads only what the selector needs. Null when that fails or gives no single height. */
+  async readHeight(selector: string, probes: readonly Probe[], probeTimeoutMs: number): Promise<number | null> {
+    const name = metricNameOf(selector);
+    const probe = probeOf(name, probes);
+    const { samples } = await this.read({ metricNames: [name], probes: probe ? [probe] : [], probeTimeoutMs });
+    return heightOf(selectSamples(samples, selector));
+  }
+
+  /** Whether any reading since the agent started had a series for the selector. */
+  hasMatched(selector: string, probes: readonly Probe[]): boolean {
+    return selectSamples(this.#seen.get(sourceOf(metricNameOf(selector), probes)) ?? [], selector).length > 0;
+  }
+
+  /** The chain's head as last read from the reference endpoint; null if this host has none. */
+  referenceHead(probe: Probe, probeTimeoutMs: number): ReferenceReading | null {
+    const endpoint = this.endpoint(probe.endpoint);
+    return endpoint && this.#reference.poll(probe, endpoint, probeTimeoutMs || DEFAULT_PROBE_TIMEOUT_MS);
+  }
+}
+
+/** The probe that provides a metric; undefined for one of the Prometheus endpoint. */
+export function probeOf(metricName: string, probes: readonly Probe[]): Probe | undefined {
+  return probes.find(({ values }) => values.some(({ name }) => name === metricName));
+}
+
+export function metricNameOf(selector: string): string {
+  return parseSeriesSelector(selector)?.name ?? selector;
+}
+
+export function selectSamples(samples: readonly MetricSample[], selectorText: string): MetricSample[] {
+  const selector = parseSeriesSelector(selectorText);
+  if (selector === null) return [];
+  return matchingSeries(selector, samples).filter(({ name }) => name === selector.name);
+}
+
+/** Changes when the profile keeps a value's name but takes it from somewhere else. */
+function sourceOf(metricName: string, probes: readonly Probe[]): string {
+  const probe = probeOf(metricName, probes);
+  if (probe === undefined) return metricName;
+  const { path, type } = probe.values.find(({ name }) => name === metricName) ?? {};
+  return JSON.stringify([metricName, probeName(probe), probe.paramsJson, path, type]);
+}
+
+function unconfigured(probe: Probe): ProbeReading {
+  const cause = `${probeName(probe)} can't be read: the component has no endpoints.${probe.endpoint} in agent.yaml`;
+  return { samples: [], error: '', valueErrors: Object.fromEntries(probe.values.map(({ name }) => [name, cause])) };
+}

@@ -1,0 +1,70 @@
+import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
+import { type ProbeResponse, probeValueOf } from '@hoodcloud/domain/health/probe-value';
+import type { EndpointConfig } from '../config/probe-fields.ts';
+import { isAllowedRead } from './allowed-reads.ts';
+import { causeOf, ProbeFailure } from './http-exchange.ts';
+import { messageIn, requestJson, statusFailure } from './json-request.ts';
+import type { Scrape } from './metrics-scrape.ts';
+import type { MetricSample } from './prometheus-text.ts';
+
+/** The values of a probe as metrics, or why the request failed. */
+export interface ProbeReading extends Scrape {
+  /** Per value that is missing although the request did not fail: the reason. */
+  readonly valueErrors: Readonly<Record<string, string>>;
+}
+
+/** Sends one HTTP JSON or JSON-RPC request and extracts its values. Never throws. */
+export async function runProbe(probe: Probe, endpoint: EndpointConfig, timeoutMs: number): Promise<ProbeReading> {
+  const signal = AbortSignal.timeout(timeoutMs);
+  try {
+    return valuesOf(probe, await ask(probe, endpoint, signal));
+  } catch (error) {
+    return { samples: [], valueErrors: {}, error: `${probeName(probe)} ${causeOf(error, signal, timeoutMs)}` };
+  }
+}
+
+/** Names the endpoint instead of its URL, whose path may hold an API key. */
+export function probeName({ endpoint, method, path }: Probe): string {
+  return `${method || `GET ${path}`} on endpoint ${endpoint}`;
+}
+
+async function ask(probe: Probe, endpoint: EndpointConfig, signal: AbortSignal): Promise<ProbeResponse> {
+  const { method, path, paramsJson } = probe;
+  const [name = ''] = method === '' ? path.split('?') : [method];
+  if (!isAllowedRead(name, endpoint.allow) || name.startsWith('/') !== (method === '')) {
+    throw new ProbeFailure(`is not allowed: if it only reads, add ${name} to the endpoint's allow list in agent.yaml`);
+  }
+  if (method === '') return withAcceptedStatus(probe, await requestJson(endpoint, path, signal));
+  const params = JSON.parse(paramsJson || '[]');
+  const response = await requestJson(endpoint, '', signal, { jsonrpc: '2.0', id: 1, method, params });
+  // The error comes first, because Bitcoin Core sends it with status 404 or 500.
+  const { error } = Object(response.body) as { error?: unknown };
+  if (error !== undefined && error !== null) {
+    const { code } = Object(error) as { code?: unknown };
+    if (typeof code === 'number' && probe.acceptedErrorCodes.includes(code)) return response;
+    const message = messageIn(typeof error === 'string' ? { message: error } : error);
+    throw new ProbeFailure(`answered ${typeof code === 'number' ? `error ${code}` : 'an error'}${message}`);
+  }
+  if (Object.hasOwn(Object(withAcceptedStatus(probe, response).body), 'result')) return response;
+  throw new ProbeFailure('answered something that is not a JSON-RPC response');
+}
+
+function withAcceptedStatus({ acceptedStatuses }: Probe, response: ProbeResponse): ProbeResponse {
+  const { status } = response;
+  if ((status >= 200 && status < 300) || acceptedStatuses.includes(status)) return response;
+  throw statusFailure(response);
+}
+
+function valuesOf(probe: Probe, response: ProbeResponse): ProbeReading {
+  // A default must not make up a value from some other server's page.
+  const needsJson = probe.values.some(({ type, path }) => type !== 'status' && path !== '.');
+  if (needsJson && typeof response.body === 'string') throw new ProbeFailure('answered something that is not JSON');
+  const samples: MetricSample[] = [];
+  const problems: [string, string][] = [];
+  for (const rule of probe.values) {
+    const result = probeValueOf(rule, response);
+    if ('value' in result) samples.push({ name: rule.name, labels: {}, value: result.value });
+    else problems.push([rule.name, `${probeName(probe)} gave no ${rule.name}: ${result.problem}`]);
+  }
+  return { samples, valueErrors: Object.fromEntries(problems), error: '' };
+}

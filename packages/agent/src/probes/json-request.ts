@@ -1,0 +1,69 @@
+import type { IncomingMessage } from 'node:http';
+import type { ProbeResponse } from '@hoodcloud/domain/health/probe-value';
+import type { EndpointConfig } from '../config/probe-fields.ts';
+import { authorizationOf } from './authorization.ts';
+import { ProbeFailure, send } from './http-exchange.ts';
+
+const MAX_RESPONSE_MIB = 4;
+const SHOWN_CHARACTERS = 200;
+
+/**
+ * Sends a GET to an endpoint, or a POST if there is a body, and returns the response whatever its status.
+ * @param target a path and query below the endpoint's URL; empty for the URL itself
+ */
+export async function requestJson(
+  { url, auth }: EndpointConfig,
+  target: string,
+  signal: AbortSignal,
+  body?: unknown,
+): Promise<ProbeResponse> {
+  const headers = {
+    accept: 'application/json',
+    ...(auth && { authorization: await authorizationOf(auth) }),
+    ...(body !== undefined && { 'content-type': 'application/json' }),
+  };
+  const response = await send(urlOf(url, target), signal, headers, JSON.stringify(body));
+  return { status: response.statusCode ?? 0, body: parsed(await textOf(response)) };
+}
+
+/** The target is never resolved as a URL, so it cannot name another server. A query in the base may be an API key. */
+function urlOf(base: string, target: string): URL {
+  const url = new URL(base);
+  if (target === '') return url;
+  const [path = '', ...query] = target.split('?');
+  url.pathname = url.pathname.replace(/\/$/, '') + path;
+  url.search = [url.search.slice(1), query.join('?')].filter((part) => part !== '').join('&');
+  return url;
+}
+
+async function textOf(response: IncomingMessage): Promise<string> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of response) {
+    bytes += chunk.length;
+    if (bytes > MAX_RESPONSE_MIB * 1024 * 1024) throw new ProbeFailure(`answered more than ${MAX_RESPONSE_MIB} MiB`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks).toString('utf8').trim(); // also removes a byte order mark
+}
+
+/** Some health pages answer with a plain word, such as `ok`. */
+function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return text;
+  }
+}
+
+/** A response's status as a failure, with the `message` that REST APIs put in the body. */
+export function statusFailure({ status, body }: ProbeResponse): ProbeFailure {
+  const hint = status === 401 || status === 403 ? ": check the endpoint's auth in agent.yaml" : messageIn(body);
+  return new ProbeFailure(`answered ${status}${hint}`);
+}
+
+/** The `message` of an error object after a colon; empty if it has none. */
+export function messageIn(error: unknown): string {
+  const { message } = Object(error) as { message?: unknown };
+  return typeof message === 'string' ? `: ${message.replace(/[\s\p{Cc}]+/gu, ' ').slice(0, SHOWN_CHARACTERS)}` : '';
+}
