@@ -50,6 +50,8 @@ const AGENT_ERROR_CLASSES = {
   made_to_fail: 'node',
   managed_elsewhere: 'node',
   neighbour_not_started: 'node',
+  package_failed: 'node',
+  package_refused: 'node',
   path_refused: 'node',
   probe_unmatched: 'node',
   release_exists: 'node',
