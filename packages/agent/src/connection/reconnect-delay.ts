@@ -1,6 +1,6 @@
-/** The initial and maximum backoff after a failed connection, in milliseconds. */
-const FIRST_MS = 1_000;
-const CAP_MS = 60_000;
+import { backoffMs } from '@hoodcloud/domain/network/backoff';
+
+const BACKOFF = { firstMs: 1_000, capMs: 60_000 };
 
 /**
  * The delay before reconnecting: a random time within the window (full jitter), so that ten thousand agents that lost a
@@ -11,6 +11,5 @@ const CAP_MS = 60_000;
  * @param random in [0, 1)
  */
 export function reconnectDelayMs(failures: number, windowMs: number, random: number): number {
-  const backoff = Math.min(CAP_MS, FIRST_MS * 2 ** Math.min(failures, 16));
-  return random * Math.max(windowMs, failures === 0 ? FIRST_MS : backoff);
+  return random * Math.max(windowMs, backoffMs(BACKOFF, failures));
 }

@@ -1,5 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { type ServerSentEvent, serverSentEvents } from '@hoodcloud/contracts/http/event-stream';
+import { networkErrorText } from '@hoodcloud/domain/network/network-error';
+import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { CliError } from '../core/cli-error.ts';
 import type { Credentials } from '../session/credentials-file.ts';
 import { apiError } from './problem.ts';
@@ -52,10 +54,7 @@ export class ApiClient {
   }
 
   async #json<Answer>(method: string, path: string, body?: unknown): Promise<Answer> {
-    const timeout = AbortSignal.timeout(TIMEOUT_MS);
-    // Without a listener, Node 20 garbage-collects a timeout signal that only `AbortSignal.any` refers to.
-    timeout.addEventListener('abort', () => undefined, { once: true });
-    const signal = AbortSignal.any([this.#interrupted, timeout]);
+    const signal = AbortSignal.any([this.#interrupted, timeoutSignal(TIMEOUT_MS)]);
     const sent = body === undefined ? {} : { body: JSON.stringify(body) };
     const headers = {
       accept: 'application/json',
@@ -101,8 +100,8 @@ async function parsed(response: Response): Promise<unknown> {
 /** undici hides the system's error one level down. */
 function reasonOf(cause: unknown): string {
   const inner = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause;
-  const { code, message } = inner as { code?: string; message?: string };
+  const { code } = inner as { code?: string };
   if (code === 'ECONNREFUSED') return 'connection refused';
   if (code === 'ENOTFOUND') return 'host not found';
-  return message ?? String(inner);
+  return networkErrorText(inner);
 }

@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
+import { backoffMs } from '@hoodcloud/domain/network/backoff';
 import pg from 'pg';
 import { Notifications } from '../db/notifications.ts';
 import type { Logger, Reconciler } from '../feature/feature.ts';
 import { countReconcilerRun } from '../telemetry/reconciler-metrics.ts';
 
-const ERROR_BACKOFF_MS = { first: 500, most: 30_000 };
+const ERROR_BACKOFF = { firstMs: 500, capMs: 30_000 };
 
 export interface ReconcilerRunnerOptions {
   readonly databaseUrl: string;
@@ -104,7 +105,7 @@ class Loop {
     } catch (error) {
       this.#failures += 1;
       countReconcilerRun(name, 'error', 0, Date.now() - started);
-      const pauseMs = Math.min(ERROR_BACKOFF_MS.first * 2 ** (this.#failures - 1), ERROR_BACKOFF_MS.most);
+      const pauseMs = backoffMs(ERROR_BACKOFF, this.#failures - 1);
       this.#log.error({ err: error, reconciler: name, failures: this.#failures, pauseMs }, `${name} failed; retrying`);
       await this.#sleep(pauseMs, { evenIfWoken: true });
       return 0;

@@ -1,3 +1,4 @@
+import { backoffMs } from '@hoodcloud/domain/network/backoff';
 import type { Transaction } from 'kysely';
 import type { Database } from './database.ts';
 import type { Tables } from './generated/tables.ts';
@@ -36,8 +37,7 @@ export async function deliverBatch<Row>(db: Database, outbox: Outbox<Row>, limit
 
 /** Exponential backoff with jitter, from 0.5 s up to 30 s. */
 export function retryDelayMs(attempts: number, random: () => number = Math.random): number {
-  const cap = Math.min(30_000, 500 * 2 ** Math.min(attempts, 10));
-  return Math.round(cap * (0.5 + random() / 2));
+  return Math.round(backoffMs({ firstMs: 500, capMs: 30_000, jitter: 0.5 }, attempts, random()));
 }
 
 function groupByAddress<Row>(outbox: Outbox<Row>, rows: readonly Row[]): Map<string, Row[]> {

@@ -1,6 +1,7 @@
 import { messageIdOf } from '@hoodcloud/contracts/events/event-message';
 import type { ChannelConfig } from '@hoodcloud/contracts/files/notification-channels';
 import type { EventView } from '@hoodcloud/contracts/http/events';
+import { backoffMs } from '@hoodcloud/domain/network/backoff';
 import type { Database } from '../db/database.ts';
 import { moveCursor, readCursor } from '../events/event-cursor.ts';
 import { listEvents } from '../events/event-read-model.ts';
@@ -129,6 +130,5 @@ async function handleFailure(
 
 /** Exponential backoff from 2 s to 5 min, with jitter so that channels with the same receiver do not retry together. */
 export function pauseAfter(attempts: number, random: () => number = Math.random): number {
-  const cap = Math.min(MOST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** Math.min(attempts - 1, 20));
-  return Math.round(cap * (0.5 + random() / 2));
+  return Math.round(backoffMs({ firstMs: FIRST_PAUSE_MS, capMs: MOST_PAUSE_MS, jitter: 0.5 }, attempts - 1, random()));
 }

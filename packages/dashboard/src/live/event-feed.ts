@@ -1,12 +1,12 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { EventPage, EventView } from '@hoodcloud/contracts/http/events';
+import { backoffMs } from '@hoodcloud/domain/network/backoff';
 import { type ApiClient, ApiError } from '../api/api-client.ts';
 import { parseResponse } from '../api/local-time.ts';
 
 /** The server sends a keep-alive every 15 s. A stream that misses two is dead, even if TCP has not noticed. */
 const SILENT_MS = 40_000;
-const FIRST_RETRY_MS = 500;
-const LAST_RETRY_MS = 10_000;
+const BACKOFF = { firstMs: 500, capMs: 10_000 };
 
 /** The state of the event stream. `since` is when data last arrived, in epoch milliseconds. */
 export type LiveState =
@@ -30,7 +30,7 @@ export async function followEvents(
 ): Promise<void> {
   let lastId: string | null = null;
   let seenAt = Date.now();
-  let retryMs = FIRST_RETRY_MS;
+  let retries = 0;
   const connect = async () => {
     lastId ??= String((await api.get<EventPage>(PATHS.events, { newest: true, limit: 1 }, signal)).next_after);
     const attempt = new AbortController();
@@ -39,7 +39,7 @@ export async function followEvents(
       clearTimeout(silence);
       silence = setTimeout(() => attempt.abort(), SILENT_MS);
       seenAt = Date.now();
-      retryMs = FIRST_RETRY_MS;
+      retries = 0;
       onState({ kind: 'live' });
     };
     const either = AbortSignal.any([signal, attempt.signal]);
@@ -59,8 +59,8 @@ export async function followEvents(
     }); // after any failure, report the loss and retry
     if (signal.aborted) return;
     onState({ kind: 'lost', since: seenAt });
-    await pause(retryMs, signal);
-    retryMs = Math.min(retryMs * 2, LAST_RETRY_MS);
+    await pause(backoffMs(BACKOFF, retries), signal);
+    retries += 1;
   }
 }
 

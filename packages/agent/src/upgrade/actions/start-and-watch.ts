@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { AgentError } from '../../errors/agent-error.ts';
 import { ageMs } from '../../host/process-table.ts';
-import { timeoutSignal } from '../../host/timeout-signal.ts';
 import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
 import { errorLine } from '../../runtime/service/error-line.ts';
 import type { ActionBudgets, ActionParams } from '../executor/action.ts';

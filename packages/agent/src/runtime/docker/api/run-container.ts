@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import type { CommandEnd } from '../../../host/run-command.ts';
-import { timeoutSignal } from '../../../host/timeout-signal.ts';
 import { containerLog } from './container-log.ts';
 import type { DockerApi } from './docker-api.ts';
 import { DockerError, hasStatus } from './docker-error.ts';

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AgentErrorCode } from '@hoodcloud/domain/attempt/failure-class';
+import { backoffMs } from '@hoodcloud/domain/network/backoff';
 import { AgentError } from '../../../errors/agent-error.ts';
 import { type AcquireOptions, RuntimeError } from '../../contract/runtime-adapter.ts';
 import type { DockerApi } from '../api/docker-api.ts';
@@ -147,8 +148,7 @@ class PullProgress {
 
 /** Capped exponential backoff with equal jitter, and at least `tooManyMs` after rate limiting. */
 function waitBeforeTry(tried: number, said: string, { firstMs, capMs, tooManyMs }: PullBackoff): number {
-  const ceiling = Math.min(capMs, firstMs * 2 ** (tried - 1));
-  const own = ceiling / 2 + Math.random() * (ceiling / 2);
+  const own = backoffMs({ firstMs, capMs, jitter: 0.5 }, tried - 1, Math.random());
   return TOO_MANY.test(said) ? Math.max(tooManyMs, own) : own;
 }
 
