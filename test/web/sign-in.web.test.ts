@@ -36,7 +36,7 @@ beforeAll(async () => {
   };
   const { key } = new JwksSource({ location: `${issuer}/jwks` });
   const discovery = new OidcDiscovery(
-    { issuer, clientId: CLIENT_ID, scopes: 'openid', resource: AUDIENCE },
+    { issuer, clientId: CLIENT_ID, scopes: 'openid', resource: AUDIENCE, audience: 'the-api' },
     (error) => {
       throw error;
     },
@@ -115,6 +115,19 @@ it('tokens stay in memory, are renewed before they expire, and are lost on reloa
   await page.getByText('No nodes match.').waitFor();
   await page.reload();
   await page.getByRole('heading', { name: 'hoodcloud rollout' }).waitFor();
+});
+
+it('asks for the configured audience and resource, and rejects a response from another issuer', async () => {
+  page = await (await browser.newContext()).newPage();
+  await page.route('https://**', (route) => route.abort());
+  await page.goto(url);
+  const asked = page.waitForRequest((request) => request.url().startsWith(`${provider.issuer}/auth?`));
+  await page.getByRole('button', { name: /^Sign in at/ }).click();
+  const query = Object.fromEntries(new URL((await asked).url()).searchParams);
+  expect(query).toMatchObject({ audience: 'the-api', resource: AUDIENCE, code_challenge_method: 'S256' });
+  await page.locator('[name=login]').waitFor();
+  await page.goto(`${url}/sign-in?code=any&state=${query.state}&iss=another`);
+  await page.getByRole('alert').filter({ hasText: 'issuer' }).waitFor();
 });
 
 it('a user without scopes sees the error on the sign-in page', async () => {

@@ -1,8 +1,19 @@
 import { DASHBOARD_PATHS } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { DashboardSignIn } from '@hoodcloud/contracts/http/dashboard-sign-in';
+import * as oauth from 'oauth4webapi';
 
 /** Stores the state that must survive the redirect to the provider. It grants no access by itself. */
 const STORED_AS = 'hoodcloud-sign-in';
+/**
+ * The ID token grants nothing here: it is only the hint for signing out, and the API verifies the access token. So
+ * neither its algorithm nor a wrong clock in the browser should prevent a sign-in.
+ */
+const ID_TOKEN_ALGORITHMS = [
+  'EdDSA',
+  'Ed25519',
+  ...['RS', 'PS', 'ES', 'HS'].flatMap((kind) => [256, 384, 512].map((bits) => `${kind}${bits}`)),
+];
+const ID_TOKEN_CLOCK_TOLERANCE_SECONDS = 24 * 3600;
 
 interface Begun {
   readonly state: string;
@@ -28,20 +39,18 @@ export function signInSettings(): DashboardSignIn | null {
 /** Redirects to the provider: Authorization Code with PKCE (RFC 7636, RFC 9700). @throws Error without https */
 export async function beginSignIn(settings: DashboardSignIn): Promise<void> {
   if (!isSecureContext) throw new Error('Single sign-on requires https. Open the dashboard at its https address.');
-  const begun: Begun = { state: randomText(), verifier: randomText(), returnTo: placeToReturnTo() };
-  sessionStorage.setItem(STORED_AS, JSON.stringify(begun));
-  const digest = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(begun.verifier));
-  const query = new URLSearchParams({
+  const [state, verifier] = [oauth.generateRandomState(), oauth.generateRandomCodeVerifier()];
+  sessionStorage.setItem(STORED_AS, JSON.stringify({ state, verifier, returnTo: placeToReturnTo() } satisfies Begun));
+  goTo(settings.authorizationEndpoint, {
     response_type: 'code',
     client_id: settings.clientId,
     redirect_uri: redirectUri(),
     scope: settings.scopes,
-    state: begun.state,
-    code_challenge: base64url(new Uint8Array(digest)),
+    state,
+    code_challenge: await oauth.calculatePKCECodeChallenge(verifier),
     code_challenge_method: 'S256',
-    ...(settings.resource !== null && { resource: settings.resource }),
+    ...targetParameters(settings),
   });
-  location.assign(`${settings.authorizationEndpoint}?${query}`);
 }
 
 /** Whether this page load is the redirect back from the provider. */
@@ -64,57 +73,99 @@ export async function finishSignIn(settings: DashboardSignIn): Promise<Tokens> {
   if (begun === null || answer.get('state') !== begun.state) {
     throw new Error('This sign-in was not started in this tab. Sign in again.');
   }
-  const from = answer.get('iss'); // RFC 9207
-  if (from !== null && from !== settings.issuer)
-    throw new Error(`The response came from ${from}, not from ${settings.issuer}.`);
-  return askForTokens(settings, {
-    grant_type: 'authorization_code',
-    code: answer.get('code') ?? '',
-    redirect_uri: redirectUri(),
-    code_verifier: begun.verifier,
+  const { server, client, options } = partiesOf(settings);
+  return readTokens(async () => {
+    const code = oauth.validateAuthResponse(server, client, answer, begun.state);
+    const response = await oauth.authorizationCodeGrantRequest(
+      server,
+      client,
+      oauth.None(),
+      code,
+      redirectUri(),
+      begun.verifier,
+      options,
+    );
+    return oauth.processAuthorizationCodeResponse(server, client, response);
   });
 }
 
 /** @throws Error when the provider refuses or can't be reached */
 export async function refreshTokens(settings: DashboardSignIn, before: Tokens): Promise<Tokens> {
-  const asked = { grant_type: 'refresh_token', refresh_token: before.refresh ?? '' };
-  const tokens = await askForTokens(settings, asked);
+  const { server, client, options } = partiesOf(settings);
+  const tokens = await readTokens(async () => {
+    const response = await oauth.refreshTokenGrantRequest(server, client, oauth.None(), before.refresh ?? '', options);
+    return oauth.processRefreshTokenResponse(server, client, response);
+  });
   return { ...tokens, refresh: tokens.refresh ?? before.refresh, id: tokens.id ?? before.id };
 }
 
 /** Ends the session at the provider too, if it supports that. The provider redirects back here. */
 export function endSession(settings: DashboardSignIn, { id }: Tokens): void {
   if (settings.endSessionEndpoint === null) return;
-  const query = new URLSearchParams({
+  goTo(settings.endSessionEndpoint, {
     client_id: settings.clientId,
     post_logout_redirect_uri: `${location.origin}/`,
     ...(id !== null && { id_token_hint: id }),
   });
-  location.assign(`${settings.endSessionEndpoint}?${query}`);
 }
 
-async function askForTokens(settings: DashboardSignIn, asked: Record<string, string>): Promise<Tokens> {
-  const body = new URLSearchParams({
-    ...asked,
-    client_id: settings.clientId,
-    ...(settings.resource !== null && { resource: settings.resource }),
+/** The settings in the library's terms. */
+function partiesOf(settings: DashboardSignIn): {
+  server: oauth.AuthorizationServer;
+  client: oauth.Client;
+  options: oauth.TokenEndpointRequestOptions;
+} {
+  return {
+    server: {
+      issuer: settings.issuer,
+      token_endpoint: settings.tokenEndpoint,
+      id_token_signing_alg_values_supported: ID_TOKEN_ALGORITHMS,
+    },
+    client: { client_id: settings.clientId, [oauth.clockTolerance]: ID_TOKEN_CLOCK_TOLERANCE_SECONDS },
+    options: {
+      additionalParameters: targetParameters(settings),
+      // The control plane passes on a plain http endpoint only if it is on loopback.
+      [oauth.allowInsecureRequests]: true,
+      [oauth.customFetch]: (url, init) => fetch(url, { ...init, credentials: 'omit' } as RequestInit),
+    },
+  };
+}
+
+/** Which API the access token is for. Providers want one parameter or the other. */
+function targetParameters({ resource, audience }: DashboardSignIn): Record<string, string> {
+  return { ...(resource && { resource }), ...(audience && { audience }) };
+}
+
+async function readTokens(exchange: () => Promise<oauth.TokenEndpointResponse>): Promise<Tokens> {
+  const answer = await exchange().catch((cause: Error) => {
+    throw new Error(messageOf(cause), { cause });
   });
-  const response = await fetch(settings.tokenEndpoint, { method: 'POST', body, credentials: 'omit' }).catch(() => {
-    throw new Error('Cannot reach the provider. Try again, or sign in with an API key.');
-  });
-  const answer = (await response.json().catch(() => ({}))) as Record<string, unknown>;
-  if (!response.ok || typeof answer.access_token !== 'string') {
-    const why = String(answer.error_description ?? answer.error ?? `HTTP ${response.status}`);
-    throw new Error(`The provider returned no token: ${why}.`);
-  }
-  const text = (name: string) => (typeof answer[name] === 'string' ? answer[name] : null);
-  const seconds = Number(answer.expires_in);
   return {
     access: answer.access_token,
-    refresh: text('refresh_token'),
-    id: text('id_token'),
-    expiresAt: seconds > 0 ? Date.now() + seconds * 1000 : null,
+    refresh: answer.refresh_token ?? null,
+    id: answer.id_token ?? null,
+    expiresAt: answer.expires_in ? Date.now() + answer.expires_in * 1000 : null,
   };
+}
+
+function messageOf(error: Error): string {
+  // `fetch` rejects with a plain TypeError; those of the library have a code.
+  if (error instanceof TypeError && !('code' in error)) {
+    return 'Cannot reach the provider. Try again, or sign in with an API key.';
+  }
+  if (error instanceof oauth.ResponseBodyError) {
+    return `The provider returned no token: ${error.error_description ?? error.error}.`;
+  }
+  const response = error instanceof oauth.WWWAuthenticateChallengeError ? error.response : error.cause;
+  if (response instanceof Response) return `The provider returned no token: HTTP ${response.status}.`;
+  return `The provider's response is invalid: ${error.message}.`;
+}
+
+/** An endpoint may have a query of its own, which is kept. */
+function goTo(endpoint: string, parameters: Record<string, string>): void {
+  const url = new URL(endpoint);
+  for (const [name, value] of Object.entries(parameters)) url.searchParams.set(name, value);
+  location.assign(url);
 }
 
 function redirectUri(): string {
@@ -125,15 +176,4 @@ function placeToReturnTo(): string {
   return location.pathname === DASHBOARD_PATHS.signIn
     ? DASHBOARD_PATHS.rollouts
     : `${location.pathname}${location.search}`;
-}
-
-function randomText(): string {
-  return base64url(crypto.getRandomValues(new Uint8Array(32)));
-}
-
-function base64url(bytes: Uint8Array): string {
-  return btoa(String.fromCharCode(...bytes))
-    .replaceAll('+', '-')
-    .replaceAll('/', '_')
-    .replaceAll('=', '');
 }
