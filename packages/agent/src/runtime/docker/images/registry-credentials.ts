@@ -54,10 +54,18 @@ async function readConfig(file: string): Promise<DockerConfig> {
     throw unreadable(`${file} can't be read: ${String(error)}`, error);
   });
   if (text === null) return {};
+  const config = jsonObject(text);
+  if (config !== null) return config;
+  throw unreadable(`${file} is not valid JSON: repair it, or log in again with docker login`);
+}
+
+/** Null for anything else. The parser's error is dropped, because it quotes the text, which holds secrets. */
+function jsonObject(text: string): Record<string, unknown> | null {
   try {
-    return JSON.parse(text) as DockerConfig;
-  } catch (error) {
-    throw unreadable(`${file} is not valid JSON: repair it, or log in again with docker login`, error);
+    const value: unknown = JSON.parse(text.trim());
+    return typeof value === 'object' ? (value as Record<string, unknown> | null) : null;
+  } catch {
+    return null;
   }
 }
 
@@ -77,7 +85,12 @@ async function askHelper(helper: string, registry: string): Promise<RegistryCred
     if (NOT_FOUND.test(said)) return null;
     throw unreadable(`${program} returned no credentials for ${registry}: ${said || failed.message}`, failed);
   }
-  const { Username, Secret } = JSON.parse(stdout) as { readonly Username: string; readonly Secret: string };
+  const { Username, Secret } = jsonObject(stdout) ?? {};
+  if (typeof Username !== 'string' || typeof Secret !== 'string') {
+    throw unreadable(
+      `${program} answered for ${registry} with something other than a JSON object with Username and Secret: check it with "echo ${registry} | ${program} get"`,
+    );
+  }
   if (Username === TOKEN_USER) return { identitytoken: Secret, serveraddress: registry };
   return { username: Username, password: Secret, serveraddress: registry };
 }
