@@ -12,9 +12,17 @@ const MAY_USE: Record<string, readonly string[]> = {
   domain: [],
   contracts: ['domain'],
   controlplane: ['domain', 'contracts'],
-  agent: ['domain', 'contracts/wire', 'contracts/signature'],
+  agent: ['domain', 'contracts/wire', 'contracts/signature', 'contracts/network'],
   // `manifest lint` checks the files of a chain, and `apply` its documents, without a control plane
-  cli: ['domain', 'contracts/common', 'contracts/http', 'contracts/files', 'contracts/signature', 'contracts/policies'],
+  cli: [
+    'domain',
+    'contracts/common',
+    'contracts/http',
+    'contracts/files',
+    'contracts/signature',
+    'contracts/policies',
+    'contracts/network',
+  ],
   dashboard: ['domain', 'contracts/common', 'contracts/http', 'contracts/events', 'contracts/policies'],
 };
 

@@ -9,6 +9,7 @@ import { MAX_MESSAGE_BYTES } from '@hoodcloud/contracts/wire/message-limits';
 import type { ControlPlaneConfig } from '../config/agent-config.ts';
 import { AgentError } from '../errors/agent-error.ts';
 import { AGENT_VERSION } from './agent-version.ts';
+import { gatewayRoute } from './gateway-proxy.ts';
 
 const JOIN_TIMEOUT_MS = 20_000;
 
@@ -24,7 +25,8 @@ export async function openChannel(controlPlane: ControlPlaneConfig): Promise<Cli
   };
   const name = controlPlane.tls?.server_name;
   if (name) options['grpc.ssl_target_name_override'] = name;
-  return new Client(controlPlane.address, await channelCredentials(controlPlane), options);
+  const route = gatewayRoute(controlPlane.address, process.env);
+  return new Client(route.target, await channelCredentials(controlPlane), { ...options, ...route.options });
 }
 
 async function channelCredentials({ tls }: ControlPlaneConfig): Promise<ChannelCredentials> {

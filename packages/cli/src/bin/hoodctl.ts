@@ -1,4 +1,5 @@
 #!/usr/bin/env node
+import { proxiedFetch } from '@hoodcloud/contracts/network/proxied-fetch';
 import { runCli } from '../app/run-cli.ts';
 
 const interrupt = new AbortController();
@@ -21,7 +22,7 @@ process.exitCode = await runCli(process.argv.slice(2), {
   out: process.stdout,
   err: process.stderr,
   terminal: process.stdin.isTTY && process.stdout.isTTY ? { stdin: process.stdin, stdout: process.stdout } : null,
-  fetch,
+  fetch: proxiedFetch(),
   now: () => new Date(),
   interrupted: interrupt.signal,
 });

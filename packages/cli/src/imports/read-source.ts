@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import type { CommandIo } from '../command/command-io.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';
 
@@ -26,7 +27,7 @@ export async function readSource({ context }: CommandIo, from: string): Promise<
   const failed = (why: string, cause?: unknown) =>
     new CliError(`${from} can't be read: ${why}`, { next: 'download it and pass the file instead', cause });
   const answer = await context.fetch(from, { signal: context.interrupted }).catch((error: Error) => {
-    throw failed(error.message, error);
+    throw failed(networkErrorText(error), error);
   });
   if (!answer.ok) throw failed(`the server returned HTTP ${answer.status}`);
   const text = await answer.text();

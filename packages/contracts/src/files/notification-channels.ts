@@ -1,18 +1,7 @@
 import { z } from 'zod';
 import { EVENT_KINDS } from '../common/event-kinds.ts';
 import { severitySchema } from '../common/fields.ts';
-
-/** A reference to a secret in an environment variable or a file. Secrets are never written inline. */
-const secretSchema = z.union(
-  [
-    z.strictObject({ env: z.string().min(1).describe('The environment variable that contains the secret.') }),
-    z.strictObject({ file: z.string().min(1).describe('Path of the file that contains the secret.') }),
-  ],
-  {
-    error: 'must reference a secret: { env: NAME } or { file: PATH }',
-  },
-);
-export type SecretSource = z.infer<typeof secretSchema>;
+import { secretSource } from '../network/secret-source.ts';
 
 const filter = {
   name: z
@@ -65,7 +54,7 @@ const webhookSchema = z.strictObject({
   url: z
     .url({ protocol: /^https?$/, error: 'must be an http or https URL' })
     .describe('The URL that events are posted to.'),
-  secret: secretSchema.describe(
+  secret: secretSource(
     'Where to read the signing key, which is `whsec_` and 24 to 64 bytes in base64 (Standard Webhooks).',
   ),
   max_per_minute: z
@@ -81,7 +70,7 @@ const slackSchema = z.strictObject({
   type: z.literal('slack').describe('Posts messages to a Slack incoming webhook.'),
   ...toPeople,
   ...hook,
-  url: secretSchema.describe('Where to read the URL of the incoming webhook. The whole URL is a secret.'),
+  url: secretSource('Where to read the URL of the incoming webhook. The whole URL is a secret.'),
 });
 
 const emailSchema = z.strictObject({
@@ -101,9 +90,7 @@ const emailSchema = z.strictObject({
             'if the server cannot. `none` is for a relay on the same host.',
         ),
       user: z.string().optional().describe('User name for SMTP authentication. Omit for a server that needs none.'),
-      password: secretSchema
-        .optional()
-        .describe('Where to read the password of `user`. Omit for a server that needs none.'),
+      password: z.optional(secretSource('Where to read the password of `user`. Omit for a server that needs none.')),
     })
     .describe('The mail server that messages are sent through.'),
 });

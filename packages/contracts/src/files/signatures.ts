@@ -1,4 +1,4 @@
-import { countOpenPgpKeys, isOpenPgpText, readOpenPgpKeys } from '@hoodcloud/domain/trust/openpgp-packets';
+import { countOpenPgpKeys, isOpenPgpText, readOpenPgpKeys } from '@hoodcloud/domain/release/openpgp/openpgp-packets';
 import { z } from 'zod';
 
 const MAX_KEYS = 64;

@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { proxiedFetch } from '@hoodcloud/contracts/network/proxied-fetch';
 import { createLocalJWKSet, errors, type JSONWebKeySet, type JWTVerifyGetKey } from 'jose';
 import { z } from 'zod';
 
@@ -43,7 +44,7 @@ export class JwksSource {
   #triedAt = Number.NEGATIVE_INFINITY;
   #reading: Promise<void> | null = null;
 
-  constructor({ location, now = Date.now, fetch: fetchWith = fetch }: JwksSourceParts) {
+  constructor({ location, now = Date.now, fetch: fetchWith = proxiedFetch() }: JwksSourceParts) {
     this.#location = location;
     this.#now = now;
     this.#fetch = fetchWith;

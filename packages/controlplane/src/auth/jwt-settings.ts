@@ -32,7 +32,9 @@ export const JWT_VARIABLES = {
     .string()
     .min(1)
     .optional()
-    .describe('Issuer (`iss`) of the JWTs that are accepted in addition to API keys. Tokens must use RS256 or EdDSA.'),
+    .describe(
+      'Issuer (`iss`) of the JWTs that are accepted in addition to API keys. Tokens must be signed with RSA, RSA-PSS, ECDSA or EdDSA.',
+    ),
   HOODCLOUD_JWT_AUDIENCE: z.string().min(1).optional().describe('Audience (`aud`) that a JWT must name.'),
   HOODCLOUD_JWT_JWKS: z
     .string()
@@ -42,7 +44,7 @@ export const JWT_VARIABLES = {
   HOODCLOUD_JWT_AUTHORIZED_PARTIES: list
     .default([])
     .describe(
-      'Comma-separated clients (`azp`) whose tokens are accepted. If empty, any client is accepted unless the token has several audiences.',
+      'Comma-separated clients (`azp`, or else `client_id`) whose tokens are accepted. If empty, any client is accepted, except that a token with several audiences must be an access token (`typ: at+jwt`) or be issued to the dashboard’s client.',
     ),
   HOODCLOUD_JWT_CLOCK_TOLERANCE_SECONDS: z.coerce
     .number()
@@ -73,6 +75,11 @@ export const JWT_VARIABLES = {
     .url()
     .optional()
     .describe('Resource indicator (RFC 8707) for the access token, if the issuer requires one.'),
+  HOODCLOUD_OIDC_AUDIENCE: z
+    .string()
+    .min(1)
+    .optional()
+    .describe('The `audience` parameter that the dashboard sends, for issuers such as Auth0 that require it.'),
 };
 
 type Values = z.infer<z.ZodObject<typeof JWT_VARIABLES>>;
@@ -105,15 +112,20 @@ export function jwtSettings(it: Values): JwtSettingsRead {
       'HOODCLOUD_OIDC_CLIENT_ID needs HOODCLOUD_JWT_ISSUER, so that the API accepts the tokens of the provider',
     );
   }
+  const asked = it.HOODCLOUD_OIDC_AUDIENCE;
   if (issuer === undefined || audience === undefined || jwks === undefined)
     return { settings: null, oidc: null, problems };
   return {
-    oidc: clientId === undefined ? null : { issuer, clientId, scopes, resource: resource ?? null },
+    oidc:
+      clientId === undefined
+        ? null
+        : { issuer, clientId, scopes, resource: resource ?? null, ...(asked && { audience: asked }) },
     settings: {
       issuer,
       audience,
       jwks,
       authorizedParties: it.HOODCLOUD_JWT_AUTHORIZED_PARTIES,
+      ...(clientId !== undefined && { dashboardClient: clientId }),
       clockToleranceSeconds: it.HOODCLOUD_JWT_CLOCK_TOLERANCE_SECONDS,
       rolesClaim: rolesClaim ?? null,
       roles: rolesOfClaim ?? {},

@@ -23,6 +23,8 @@ beforeAll(async () => {
   issuer = await TestIssuer.start();
   await issuer.addKey('edwards', 'EdDSA');
   await issuer.addKey('elliptic', 'ES256');
+  await issuer.addKey('P-384', 'ES384');
+  await issuer.addKey('pss', 'PS256');
 });
 afterAll(() => issuer.stop());
 
@@ -50,8 +52,26 @@ async function outcome(auth: ReturnType<typeof authenticator>, token: string): P
 
 const REFUSED = [401, 'unauthorized'];
 
+it.each([
+  ['a listed client_id', { client_id: 'console' }, 'JWT', { authorizedParties: ['console'] }, []],
+  ['the type of an access token', { client_id: 'shop' }, 'at+jwt', {}, []],
+  ["the dashboard's client", { azp: 'console' }, 'JWT', { dashboardClient: 'console' }, []],
+  ['an unlisted client_id', { client_id: 'shop' }, 'at+jwt', { authorizedParties: ['console'] }, REFUSED],
+  [
+    'an unlisted azp and a listed client_id',
+    { azp: 'shop', client_id: 'console' },
+    'JWT',
+    { authorizedParties: ['console'] },
+    REFUSED,
+  ],
+  ['no client', {}, 'JWT', {}, REFUSED],
+])('a JWT for several audiences with %s', async (_, claims, typ, settings, expected) => {
+  const token = await issuer.token({ aud: ['hoodcloud', 'shop'], ...claims }, { typ });
+  expect(await outcome(authenticator({ settings }), token)).toEqual(expected);
+});
+
 describe('a JWT is accepted', () => {
-  it.each(['first', 'edwards'])('when it is signed by the key "%s" (RS256, EdDSA)', async (kid) => {
+  it.each(['first', 'edwards', 'elliptic', 'P-384', 'pss'])('when it is signed by the key "%s"', async (kid) => {
     const identity = await authenticator({ granted: ['operate'] }).authenticate(await issuer.token({}, { kid }));
     expect(identity).toEqual({ actor: 'user:alice', scopes: ['operate'] });
   });
@@ -108,7 +128,6 @@ describe('a JWT is refused', () => {
   });
 
   it('signed by an algorithm that is not allowed, or by none', async () => {
-    expect(await outcome(authenticator(), await issuer.token({}, { kid: 'elliptic' }))).toEqual(REFUSED);
     const [, body] = (await issuer.token()).split('.');
     const none = Buffer.from(JSON.stringify({ alg: 'none', kid: 'first' })).toString('base64url');
     expect(await outcome(authenticator(), `${none}.${body}.AA`)).toEqual(REFUSED);

@@ -1,11 +1,23 @@
 import type { Scope } from '@hoodcloud/contracts/http/scopes';
-import { errors, type JWTPayload, type JWTVerifyGetKey, jwtVerify } from 'jose';
+import { errors, type JWTPayload, type JWTVerifyGetKey, type JWTVerifyResult, jwtVerify } from 'jose';
 import { ProblemError } from '../http/problem-error.ts';
 import { type Authenticator, unauthorized } from './dual-auth-middleware.ts';
 import { KeysUnavailableError } from './jwks-source.ts';
 
 /** Excludes symmetric algorithms and `none`, so that the issuer's public keys cannot be used to forge a token. */
-const ALGORITHMS = ['RS256', 'EdDSA'];
+const ALGORITHMS = [
+  'RS256',
+  'RS384',
+  'RS512',
+  'PS256',
+  'PS384',
+  'PS512',
+  'ES256',
+  'ES384',
+  'ES512',
+  'EdDSA',
+  'Ed25519',
+];
 /** Subjects must be safe to store and to log. */
 const SUBJECT = /^[\x21-\x7e]{1,200}$/;
 /** Far larger than any real token. Checked before decoding. */
@@ -15,8 +27,10 @@ export interface JwtSettings {
   readonly issuer: string;
   /** What a token's `aud` must name. */
   readonly audience: string;
-  /** Accepted clients (`azp`). If empty, any client is accepted unless the token has several audiences. */
+  /** Accepted clients. If empty, any client is accepted, with an exception for tokens with several audiences. */
   readonly authorizedParties: readonly string[];
+  /** The client that the dashboard signs in as. */
+  readonly dashboardClient?: string;
   readonly clockToleranceSeconds: number;
   /** Path to a claim that only the issuer can set, such as `realm_access.roles`. If null, only grants apply. */
   readonly rolesClaim: string | null;
@@ -40,11 +54,12 @@ export function jwtAuthenticator({ settings, key, grantsOf, now = () => new Date
   return {
     authenticate: async (credentials) => {
       if (!/^[\w-]+\.[\w-]+\.[\w-]+$/.test(credentials) || credentials.length > MOST_CHARACTERS) return null;
-      const payload = await verified(credentials, settings, key, now());
+      const token = await verified(credentials, settings, key, now());
+      const { payload } = token;
       const subject = payload.sub ?? '';
       if (!SUBJECT.test(subject))
         throw unauthorized('The token subject must be 1 to 200 printable ASCII characters without spaces.');
-      requireParty(payload, settings);
+      requireParty(token, settings);
       const scopes = [...(await grantsOf(subject)), ...scopesOfRoles(payload, settings)];
       return { actor: `user:${subject}`, scopes: [...new Set(scopes)] };
     },
@@ -56,9 +71,9 @@ async function verified(
   { issuer, audience, clockToleranceSeconds }: JwtSettings,
   key: JWTVerifyGetKey,
   currentDate: Date,
-): Promise<JWTPayload> {
+): Promise<JWTVerifyResult> {
   try {
-    const { payload } = await jwtVerify(token, key, {
+    return await jwtVerify(token, key, {
       algorithms: ALGORITHMS,
       issuer,
       audience,
@@ -66,7 +81,6 @@ async function verified(
       requiredClaims: ['exp', 'sub'],
       currentDate,
     });
-    return payload;
   } catch (cause) {
     if (cause instanceof KeysUnavailableError) {
       throw new ProblemError(
@@ -83,11 +97,18 @@ async function verified(
   }
 }
 
-/** A token with several audiences must name an authorized party that we accept (OpenID Connect Core 3.1.3.7). */
-function requireParty({ azp, aud }: JWTPayload, { authorizedParties }: JwtSettings): void {
-  const severalAudiences = Array.isArray(aud) && aud.length > 1;
-  if (authorizedParties.length === 0 && !severalAudiences) return;
-  if (typeof azp === 'string' && authorizedParties.includes(azp)) return;
+/**
+ * A token with several audiences may be another client's ID token, so it must name a client that we know (OpenID
+ * Connect Core 3.1.3.7), unless it is marked as an access token (RFC 9068).
+ */
+function requireParty({ payload, protectedHeader }: JWTVerifyResult, settings: JwtSettings): void {
+  const { authorizedParties, dashboardClient } = settings;
+  const client = payload.azp ?? payload.client_id;
+  if (typeof client === 'string' && authorizedParties.includes(client)) return;
+  const severalAudiences = Array.isArray(payload.aud) && payload.aud.length > 1;
+  const isAccessToken = /^(application\/)?at\+jwt$/i.test(protectedHeader.typ ?? '');
+  const isOurs = client !== undefined && client === dashboardClient;
+  if (authorizedParties.length === 0 && (!severalAudiences || isAccessToken || isOurs)) return;
   throw unauthorized('The token was issued to a client that this control plane does not accept.');
 }
 

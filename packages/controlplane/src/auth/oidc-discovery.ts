@@ -1,4 +1,5 @@
 import type { DashboardSignIn } from '@hoodcloud/contracts/http/dashboard-sign-in';
+import { proxiedFetch } from '@hoodcloud/contracts/network/proxied-fetch';
 import { z } from 'zod';
 
 /** How long the provider's metadata is cached. */
@@ -22,6 +23,7 @@ export interface OidcSettings {
   readonly clientId: string;
   readonly scopes: string;
   readonly resource: string | null;
+  readonly audience?: string;
 }
 
 /**
@@ -31,6 +33,7 @@ export interface OidcSettings {
 export class OidcDiscovery {
   readonly #settings: OidcSettings;
   readonly #onTrouble: (error: unknown) => void;
+  readonly #fetch = proxiedFetch();
   #known: DashboardSignIn | null = null;
   #askAfter = 0;
   #asking: Promise<void> = Promise.resolve();
@@ -64,7 +67,7 @@ export class OidcDiscovery {
   async #ask(): Promise<DashboardSignIn> {
     const { issuer, ...client } = this.#settings;
     const url = `${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`;
-    const response = await fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS), redirect: 'error' });
+    const response = await this.#fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS), redirect: 'error' });
     if (!response.ok) throw new Error(`${url} answered ${response.status}`);
     const metadata = metadataSchema.parse(await response.json());
     if (metadata.issuer !== issuer) throw new Error(`${url} names the issuer ${metadata.issuer}, expected ${issuer}`);

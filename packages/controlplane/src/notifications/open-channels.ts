@@ -1,10 +1,7 @@
 import { readFile } from 'node:fs/promises';
-import {
-  type ChannelConfig,
-  notificationChannelsSchema,
-  type SecretSource,
-} from '@hoodcloud/contracts/files/notification-channels';
+import { type ChannelConfig, notificationChannelsSchema } from '@hoodcloud/contracts/files/notification-channels';
 import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
+import { readSecret, type SecretSource } from '@hoodcloud/contracts/network/secret-source';
 import { ConfigError } from '../config/config.ts';
 import { emailChannel } from './channels/email-channel.ts';
 import { slackChannel } from './channels/slack-channel.ts';
@@ -37,7 +34,10 @@ async function readConfigs(file: string): Promise<ChannelConfig[]> {
 }
 
 async function openChannel(config: ChannelConfig, env: NodeJS.ProcessEnv): Promise<NotificationChannel> {
-  const secret = (source: SecretSource) => readSecret(config.name, source, env);
+  const secret = (source: SecretSource) =>
+    readSecret(source, env).catch((error: Error) => {
+      throw wrong(config.name, error.message);
+    });
   switch (config.type) {
     case 'webhook': {
       const key = webhookKey(await secret(config.secret));
@@ -56,19 +56,6 @@ async function openChannel(config: ChannelConfig, env: NodeJS.ProcessEnv): Promi
       const { password } = config.smtp;
       return emailChannel(config, password ? await secret(password) : null);
     }
-  }
-}
-
-async function readSecret(channel: string, source: SecretSource, env: NodeJS.ProcessEnv): Promise<string> {
-  if ('env' in source) {
-    const value = env[source.env];
-    if (value) return value.trim();
-    throw wrong(channel, `the environment variable ${source.env} is not set`);
-  }
-  try {
-    return (await readFile(source.file, 'utf8')).trim();
-  } catch (cause) {
-    throw wrong(channel, `the file ${source.file} can't be read: ${cause instanceof Error ? cause.message : cause}`);
   }
 }
 

@@ -1,7 +1,8 @@
 import { lookup as resolveName } from 'node:dns';
-import { request as requestHttp } from 'node:http';
-import { request as requestHttps } from 'node:https';
 import { BlockList, isIP, type LookupFunction } from 'node:net';
+import { startRequest } from '@hoodcloud/contracts/network/proxied-request';
+import { hostOf, proxyFor } from '@hoodcloud/contracts/network/proxy-settings';
+import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import { DeliveryError } from '../message/notification-message.ts';
 
 const TIMEOUT_MS = 10_000;
@@ -49,7 +50,7 @@ export function refusalOf(address: string): string | null {
 
 /**
  * Posts to a webhook without following redirects. To prevent DNS rebinding, the name is resolved once and the request
- * goes to the address that was checked.
+ * goes to the address that was checked. A proxy resolves the name again, so behind one that protection is the proxy's.
  * @throws DeliveryError when the address is blocked or unreachable, or the status is not 2xx
  */
 export async function guardedPost(hook: HookAddress, body: string, headers: Record<string, string>): Promise<void> {
@@ -57,10 +58,13 @@ export async function guardedPost(hook: HookAddress, body: string, headers: Reco
   if (url.protocol !== 'https:' && !hook.allow_http) {
     throw new DeliveryError('the webhook is not called without TLS; use an https URL, or set allow_http');
   }
-  const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
+  const host = hostOf(url);
   const refusal = !hook.allow_private_addresses && isIP(host) !== 0 ? refusalOf(host) : null;
   if (refusal) throw new DeliveryError(`the webhook is not called: ${refusal}`);
-  const answer = await post(url, body, headers, hook.allow_private_addresses);
+  const answer = await post(url, body, headers, hook.allow_private_addresses).catch((cause: unknown) => {
+    if (cause instanceof DeliveryError) throw cause;
+    throw new DeliveryError(`the webhook was not reached: ${networkErrorText(cause)}`, { cause });
+  });
   if (answer.status >= 200 && answer.status < 300) return;
   throw refused(answer);
 }
@@ -71,23 +75,18 @@ interface HookAnswer {
   readonly text: string;
 }
 
-function post(url: URL, body: string, headers: Record<string, string>, anywhere: boolean): Promise<HookAnswer> {
-  const request = url.protocol === 'https:' ? requestHttps : requestHttp;
-  return new Promise((resolve, reject) => {
-    const fail = (cause: Error) => {
-      reject(
-        cause instanceof DeliveryError
-          ? cause
-          : new DeliveryError(`the webhook was not reached: ${cause.message}`, { cause }),
-      );
-    };
-    const sent = request(url, {
-      method: 'POST',
-      headers: { 'content-type': 'application/json', 'user-agent': 'hoodcloud', ...headers },
-      signal: AbortSignal.timeout(TIMEOUT_MS),
-      agent: false,
-      ...(!anywhere && { lookup: guardedLookup }),
-    });
+async function post(url: URL, body: string, headers: Record<string, string>, anywhere: boolean): Promise<HookAnswer> {
+  const proxy = proxyFor(url);
+  if (proxy !== null && !anywhere) await refusePrivateName(hostOf(url));
+  const options = {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', 'user-agent': 'hoodcloud', ...headers },
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+    agent: false,
+    ...(!anywhere && { lookup: guardedLookup }),
+  };
+  const sent = await startRequest(url, options, proxy);
+  return new Promise((resolve, fail) => {
     sent.on('error', fail);
     sent.on('response', (response) => {
       let text = '';
@@ -105,6 +104,13 @@ function post(url: URL, body: string, headers: Record<string, string>, anywhere:
       );
     });
     sent.end(body);
+  });
+}
+
+/** A name that does not resolve here is left to the proxy: such networks often have no public DNS. */
+function refusePrivateName(host: string): Promise<void> {
+  return new Promise((resolve, reject) => {
+    guardedLookup(host, {}, (error) => (error instanceof DeliveryError ? reject(error) : resolve()));
   });
 }
 
