@@ -7,6 +7,7 @@ import {
   type ConnectRequestSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import type { Logger } from 'pino';
+import type { CommandCredentials } from '../runtime/artifacts/download/command-credentials.ts';
 import type { ExecutionProgress } from '../upgrade/executor/executor.ts';
 import { unacknowledged } from '../upgrade/record/attempt-record.ts';
 import type { AttemptStore } from '../upgrade/record/attempt-store.ts';
@@ -28,6 +29,7 @@ interface LatestProgress {
 
 export interface CommandRouterOptions {
   readonly store: AttemptStore;
+  readonly credentials?: Pick<CommandCredentials, 'keep' | 'forget'>;
   readonly log: Logger;
   /** False when there is no session. */
   readonly send: (message: Message) => boolean;
@@ -57,6 +59,7 @@ export class CommandRouter {
     for (const record of await this.#options.store.list()) {
       for (const [, { commandId, result }] of unacknowledged(record)) {
         this.#results.set(commandId, fromJson(CommandResultSchema, result ?? {}));
+        this.#withCredentials((credentials) => credentials.forget(commandId));
       }
     }
   }
@@ -79,10 +82,12 @@ export class CommandRouter {
     send({ case: 'commandAck', value: { commandId } });
     const known = this.#results.get(commandId);
     if (known !== undefined) send({ case: 'commandResult', value: known });
+    else this.#withCredentials((credentials) => credentials.keep(command));
     if (known !== undefined || this.#running.has(commandId) || this.#handler === null) return;
     log.info({ command: commandId, attempt: command.upgrade?.attemptId }, 'command received');
     this.#running.add(commandId);
-    this.#handler.handle(command).catch((error: unknown) => {
+    // The handler may store or hand over the command.
+    this.#handler.handle({ ...command, downloadCredentials: [] }).catch((error: unknown) => {
       this.#running.delete(commandId); // so that a redelivery retries it
       log.error({ err: error, command: commandId }, 'a command could not be handled');
     });
@@ -92,6 +97,7 @@ export class CommandRouter {
   onResult(result: CommandResult): void {
     this.#running.delete(result.commandId);
     this.#progress.delete(result.commandId);
+    this.#withCredentials((credentials) => credentials.forget(result.commandId));
     this.#results.set(result.commandId, result);
     this.#options.log.info(
       { command: result.commandId, outcome: result.outcome, error: result.errorMessage },
@@ -123,6 +129,16 @@ export class CommandRouter {
     this.#progress.set(commandId, { message, sentAtMs: due ? now : (latest?.sentAtMs ?? now) });
     if (due) this.#options.send({ case: 'commandProgress', value: message });
     else this.#sendLater(commandId);
+  }
+
+  /** A failure must not block the command, which may be a rollback that downloads nothing. */
+  #withCredentials(change: (credentials: NonNullable<CommandRouterOptions['credentials']>) => void): void {
+    const { credentials, log } = this.#options;
+    try {
+      if (credentials !== undefined) change(credentials);
+    } catch (error) {
+      log.warn({ err: error }, 'download credentials could not be stored or removed');
+    }
   }
 
   /** Sends throttled progress later, because it may be the last update for a long time, as with a hanging stop. */

@@ -1,11 +1,12 @@
 import type { AgentErrorCode } from '@hoodcloud/domain/attempt/failure-class';
+import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 
-/** An operation on the host failed. `code` is stable, and `message` is shown to the operator. */
+/** An operation on the host failed. `code` is stable, and `message` is shown to the operator and logged. */
 export class AgentError extends Error {
   readonly code: AgentErrorCode;
 
   constructor(code: AgentErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
+    super(maskUrlSecrets(message), options);
     this.name = new.target.name;
     this.code = code;
   }

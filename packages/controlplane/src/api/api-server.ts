@@ -10,6 +10,7 @@ import { demandScopes } from '../http/route-scope.ts';
 import { allowedMethods } from './allowed-methods.ts';
 import { dashboardPages, type SignInSource } from './dashboard-pages.ts';
 import { drainRefusedBody } from './drain-refused-body.ts';
+import { maskResponseUrls } from './mask-url-secrets.ts';
 import { registerOpenApi } from './openapi.ts';
 import { operationsRoutes } from './operations-routes.ts';
 import { limitRates, refuseUnderPressure } from './rate-limits.ts';
@@ -63,6 +64,7 @@ export async function createApiServer(options: ApiServerOptions): Promise<Fastif
   await app.register(
     async (api) => {
       demandScopes(api);
+      maskResponseUrls(api);
       await refuseUnderPressure(api);
       api.addHook('onRequest', dualAuthMiddleware(options.authenticators));
       if (options.requestsPerMinute !== undefined) await limitRates(api, options.requestsPerMinute);

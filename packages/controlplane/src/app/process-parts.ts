@@ -10,6 +10,7 @@ import type { Logger } from '../feature/feature.ts';
 import type { ChainHealthSource } from '../health/chain-health.ts';
 import { ChainFiles } from '../manifests/chain-files.ts';
 import { ConfigFileNotFoundError } from '../manifests/config-dir.ts';
+import { type FindCredential, openDownloadCredentials } from '../manifests/download-credentials.ts';
 import { FileReader } from '../manifests/file-reader.ts';
 import { probeArtifactByHead } from '../plans/probe-artifact.ts';
 import { openTemporalClient } from '../temporal/temporal-connection.ts';
@@ -17,6 +18,7 @@ import type { Parts } from './compose.ts';
 
 /** What the roles of one process share. */
 export interface ProcessParts extends Parts {
+  readonly downloadCredentials: FindCredential;
   /** Rejects while the database is unavailable. */
   ready(): Promise<void>;
   close(): Promise<void>;
@@ -24,6 +26,7 @@ export interface ProcessParts extends Parts {
 
 /** Opens what every role needs. Connections are lazy, so a role can start while Postgres or Temporal is down. */
 export async function openProcessParts(config: Config, log: Logger): Promise<ProcessParts> {
+  const downloadCredentials = await openDownloadCredentials(config.downloadCredentialsFile, process.env);
   const pool = openPool(config.databaseUrl, {
     max: config.databaseConnections,
     onIdleError: (error) => log.warn({ err: error }, 'idle database connection lost; the next query reconnects'),
@@ -47,7 +50,8 @@ export async function openProcessParts(config: Config, log: Logger): Promise<Pro
     chainHealth: chainHealthSource(chains),
     eventPublisher,
     targets: { chains, renderConfigs: renderForNodes(renderer), payloads: payloadCipher(config.payloadKeys) },
-    plans: { renderer, probeArtifact: probeArtifactByHead() },
+    plans: { renderer, probeArtifact: probeArtifactByHead(undefined, downloadCredentials) },
+    downloadCredentials,
     ready: async () => {
       await sql`select 1`.execute(db);
     },

@@ -149,6 +149,11 @@ export const SETTINGS = z.object({
   HOODCLOUD_NOTIFICATIONS_FILE: text
     .optional()
     .describe('YAML file that defines the notification channels. Only the reconciler role reads it.'),
+  HOODCLOUD_DOWNLOAD_CREDENTIALS_FILE: text
+    .optional()
+    .describe(
+      'YAML file with credentials for [private release hosts](../guides/downloads.md#private-release-hosts). Set it for the api and gateway roles.',
+    ),
   HOODCLOUD_MANIFEST_KEYS: manifestKeys
     .default([])
     .describe(

@@ -68,6 +68,7 @@ export interface Config {
   readonly tracesUrl: string | null;
   /** The file that defines notification channels, if any. */
   readonly notificationsFile: string | null;
+  readonly downloadCredentialsFile: string | null;
   /** Names this process in logs. */
   readonly instance: string;
 }
@@ -104,6 +105,7 @@ export function readConfig(env: NodeJS.ProcessEnv): Config {
     runbooks: it.HOODCLOUD_RUNBOOKS,
     nats: natsSettings(it),
     tracesUrl: tracesUrl(it),
+    downloadCredentialsFile: it.HOODCLOUD_DOWNLOAD_CREDENTIALS_FILE ?? null,
     notificationsFile: it.HOODCLOUD_NOTIFICATIONS_FILE ?? null,
     instance: `${hostname()}-${process.pid}`,
   };

@@ -1,6 +1,7 @@
 import type { EventKind } from '@hoodcloud/contracts/common/event-kinds';
 import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { AuditQuery, EventPage, EventView } from '@hoodcloud/contracts/http/events';
+import { maskUrlSecretsIn } from '@hoodcloud/domain/release/masked-urls';
 import { sql } from 'kysely';
 import { containsText } from '../db/contains-text.ts';
 import type { Db } from '../db/database.ts';
@@ -124,10 +125,10 @@ function eventView(row: EventRow): EventView {
     chain_profile_id: row.chain_profile_id,
     node_id: row.node_id,
     node_name: row.node_name,
-    reason: storedReason(row.reason, row.reason_params),
+    reason: storedReason(row.reason, maskUrlSecretsIn(row.reason_params)),
     severity: row.severity,
     actor: row.actor,
-    data: row.data as Record<string, unknown>,
+    data: maskUrlSecretsIn(row.data) as Record<string, unknown>,
     occurred_at: timestamp(row.occurred_at),
   };
 }

@@ -39,7 +39,7 @@ export class TestIssuer {
     return JSON.stringify({ keys: this.#published });
   }
 
-  async addKey(kid: string, alg: 'RS256' | 'EdDSA' | 'ES256'): Promise<void> {
+  async addKey(kid: string, alg: string): Promise<void> {
     const pair = await generateKeyPair(alg, { extractable: true });
     this.#keys.set(kid, { alg, pair });
     this.#published.push({ ...(await exportJWK(pair.publicKey)), kid, alg, use: 'sig' });
@@ -52,7 +52,7 @@ export class TestIssuer {
   /** A valid token, modified by `claims` and `options`. An undefined claim is omitted. */
   async token(
     claims: JWTPayload = {},
-    { kid = 'first', expiresIn = 300 }: { kid?: string; expiresIn?: number } = {},
+    { kid = 'first', expiresIn = 300, typ }: { kid?: string; expiresIn?: number; typ?: string } = {},
   ): Promise<string> {
     const key = this.#keys.get(kid);
     if (!key) throw new Error(`the issuer has no key ${kid}`);
@@ -66,7 +66,7 @@ export class TestIssuer {
       ...claims,
     };
     const given = Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
-    return new SignJWT(given).setProtectedHeader({ alg: key.alg, kid }).sign(key.pair.privateKey);
+    return new SignJWT(given).setProtectedHeader({ alg: key.alg, kid, ...(typ && { typ }) }).sign(key.pair.privateKey);
   }
 
   async stop(): Promise<void> {

@@ -88,7 +88,8 @@ export function withChecksums(announcement: Announcement, lists: readonly Checks
   return { ...announcement, files, defects };
 }
 
-function decodedName(url: string): string {
+/** The file name of a URL, with percent escapes decoded. */
+export function decodedName(url: string): string {
   const name = fileNameOf(url);
   return /%(?![0-9a-f]{2})/i.test(name) ? name : decodeURIComponent(name);
 }

@@ -1,28 +1,31 @@
 import { createHash, type Hash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 import { basename } from 'node:path';
+import { networkErrorText } from '@hoodcloud/domain/network/network-error';
+import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
 import { AgentError } from '../../../errors/agent-error.ts';
 import type { FileAttributes } from '../../../host/atomic-file.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
 import { partBeside, writePartFile } from '../../../host/part-file.ts';
 import { writeWhole } from '../../../host/write-whole.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
-import { type Backoff, DEFAULT_BACKOFF, troubleOf, waitBeforeTry } from './download-backoff.ts';
+import { type Backoff, DEFAULT_BACKOFF, waitBeforeTry } from './download-backoff.ts';
+import type { DownloadPolicy } from './download-policy.ts';
 import { openDownload, RangeRefused } from './download-request.ts';
 
-export interface Download {
+export interface Download extends DownloadPolicy {
   readonly url: string;
   /** `sha256:<hex>` of the downloaded bytes. */
   readonly checksum: string;
   /** Written as `{target}.part`, and renamed once the checksum matches. */
   readonly target: string;
   readonly attributes: FileAttributes;
-  /** Hosts from which plain http is allowed by the agent's configuration. */
-  readonly allowHttpHosts: readonly string[];
   readonly signal: AbortSignal;
   readonly onProgress: (progress: { receivedBytes: number; totalBytes: number | null }) => void;
   /** Called with the announced size before the first byte is written. */
   readonly requireSpace: (bytes: number) => Promise<void>;
+  /** A further check of the complete file, before it is renamed. */
+  readonly verify?: (path: string) => Promise<void>;
   readonly backoff?: Backoff;
 }
 
@@ -49,6 +52,7 @@ export async function downloadArtifact(download: Download): Promise<void> {
       // A proxy may resume with the right length but the wrong bytes, so try once more without resuming.
       if (arrived.joined && !isWanted(download, arrived)) arrived = await receive(download, file, false);
       requireChecksum(download, arrived);
+      await download.verify?.(partBeside(download.target));
     }),
   );
 }
@@ -78,9 +82,7 @@ async function receive(download: Download, file: FileHandle, mayJoin = true): Pr
 /** One request: from the beginning, or from where the last one ended. Fills `arrived` as bytes come in. */
 async function transfer(download: Download, file: FileHandle, arrived: Arrived): Promise<Arrived> {
   const answer = await openDownload({
-    url: download.url,
-    allowHttpHosts: download.allowHttpHosts,
-    signal: download.signal,
+    ...download,
     from: arrived.bytes,
     total: arrived.total,
     etag: arrived.etag,
@@ -132,14 +134,14 @@ function requireChecksum(download: Download, arrived: Arrived): void {
   const checksum = `sha256:${arrived.hash.digest('hex')}`;
   throw new RuntimeError(
     'checksum_mismatch',
-    `${download.url} delivered ${arrived.bytes} bytes with ${checksum}, but the manifest expects ${download.checksum}: correct the manifest or the file at that URL`,
+    `${maskUrls(download.url)} delivered ${arrived.bytes} bytes with ${checksum}, but the manifest expects ${download.checksum}: correct the manifest or the file at that URL`,
   );
 }
 
 function tooLate(download: Download, last: Error): RuntimeError {
   return new RuntimeError(
     'download_failed',
-    `${basename(download.target)} could not be downloaded from ${download.url} in time; last error: ${troubleOf(last)}`,
+    `${basename(download.target)} could not be downloaded from ${maskUrls(download.url)} in time; last error: ${networkErrorText(last)}`,
     { cause: last },
   );
 }
@@ -147,12 +149,14 @@ function tooLate(download: Download, last: Error): RuntimeError {
 function givenUp(download: Download, tries: number, last: Error): RuntimeError {
   return new RuntimeError(
     'download_failed',
-    `${download.url} could not be downloaded in ${tries} tries; last error: ${troubleOf(last)}`,
+    `${maskUrls(download.url)} could not be downloaded in ${tries} tries; last error: ${networkErrorText(last)}`,
     { cause: last },
   );
 }
 
 /** Errors such as ENOSPC come from the local disk and not the network, so a retry does not help. */
 function isDiskError(error: Error): boolean {
+  // A firewall makes connect() fail with EACCES or EPERM too.
+  if (error instanceof AggregateError || ('syscall' in error && error.syscall === 'connect')) return false;
   return 'code' in error && ['ENOSPC', 'EDQUOT', 'EROFS', 'EIO', 'EACCES', 'EPERM'].includes(String(error.code));
 }

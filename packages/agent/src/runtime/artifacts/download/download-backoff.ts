@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { backoffMs } from '@hoodcloud/domain/network/backoff';
 import { DownloadRefused } from './download-request.ts';
 
 /** In milliseconds. Only tries that received no new bytes count. The delay doubles up to the cap, with jitter. */
@@ -21,8 +22,7 @@ export async function waitBeforeTry(
   error: Error,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const ceiling = Math.min(capMs, firstMs * 2 ** (fruitless - 1));
-  const own = ceiling / 2 + Math.random() * (ceiling / 2);
+  const own = backoffMs({ firstMs, capMs, jitter: 0.5 }, fruitless - 1, Math.random());
   const asked = error instanceof DownloadRefused ? (error.retryAfterMs ?? 0) : 0;
   try {
     await sleep(Math.max(own, asked), undefined, { signal });
@@ -30,9 +30,4 @@ export async function waitBeforeTry(
   } catch {
     return false; // the only way a timer fails is the signal
   }
-}
-
-/** Node reports a truncated body only as "aborted". */
-export function troubleOf(error: Error): string {
-  return error.message === 'aborted' ? 'the server closed the connection' : error.message;
 }

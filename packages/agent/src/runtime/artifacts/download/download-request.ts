@@ -1,16 +1,21 @@
-import { request as httpRequest, type IncomingMessage } from 'node:http';
-import { request as httpsRequest } from 'node:https';
+import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
+import type { DownloadCredential } from '@hoodcloud/contracts/network/download-credentials';
+import { ProxyRefusedError, startRequest } from '@hoodcloud/contracts/network/proxied-request';
+import { ProxySettingError, proxyFor } from '@hoodcloud/contracts/network/proxy-settings';
 import { isPermanentHttpStatus } from '@hoodcloud/domain/attempt/permanent-error';
+import { networkErrorText } from '@hoodcloud/domain/network/network-error';
+import { assetHeaders, rateLimitOf } from '@hoodcloud/domain/network/release-hosts';
+import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
+import { type DownloadPolicy, findCredential } from './download-policy.ts';
 
 const MAX_REDIRECTS = 5;
 /** A transfer that receives nothing for this long is aborted and retried. */
 const SILENCE_MS = 30_000;
 
-interface DownloadRequest {
+interface DownloadRequest extends DownloadPolicy {
   readonly url: string;
-  readonly allowHttpHosts: readonly string[];
   readonly signal: AbortSignal;
   /** The bytes already received. `total` and `etag` come from the earlier response. */
   readonly from: number;
@@ -32,7 +37,7 @@ export class DownloadRefused extends Error {
   readonly retryAfterMs: number | null;
 
   constructor(message: string, retryAfterMs: number | null) {
-    super(message);
+    super(maskUrls(message));
     this.name = 'DownloadRefused';
     this.retryAfterMs = retryAfterMs;
   }
@@ -50,23 +55,26 @@ const MEANINGS: Readonly<Record<number, string>> = {
   401: 'authentication is required',
   403: 'access is forbidden',
   404: 'there is no such file',
+  407: 'the proxy requires authentication',
   410: 'the file was removed',
 };
 
 /**
- * Asks for a file, or for the rest of one, following at most five redirects and checking the scheme at each.
+ * Asks for a file, or for the rest of one, following at most five redirects and checking the scheme at each. Each
+ * request gets the credential for its own URL, so none is carried across a redirect.
  * @throws RuntimeError `download_refused` for a permanent error; DownloadRefused or a network error otherwise
  */
 export async function openDownload(wanted: DownloadRequest): Promise<DownloadAnswer> {
   let url = parseUrl(wanted.url);
   for (let redirects = 0; ; redirects++) {
     requireAllowedScheme(url, wanted.allowHttpHosts);
-    const response = await ask(url, wanted);
+    const credential = await findCredential(url, wanted.credentials);
+    const response = await ask(url, wanted, credential);
     const status = response.statusCode ?? 0;
     if (status >= 200 && status < 300) return readAnswer(url, response, wanted);
     response.destroy();
     if (status === 416 && wanted.from > 0) throw new RangeRefused(`${url.host} rejected the requested byte range`);
-    if (![301, 302, 303, 307, 308].includes(status)) throw statusError(url, status, response);
+    if (![301, 302, 303, 307, 308].includes(status)) throw statusError(url, response, credential);
     if (redirects === MAX_REDIRECTS) {
       throw refused(`${wanted.url} redirects more than ${MAX_REDIRECTS} times: use the final URL`);
     }
@@ -74,20 +82,45 @@ export async function openDownload(wanted: DownloadRequest): Promise<DownloadAns
   }
 }
 
-function ask(url: URL, wanted: DownloadRequest): Promise<IncomingMessage> {
-  const headers: Record<string, string> = { 'user-agent': 'hoodcloud-agent', 'accept-encoding': 'identity' };
+async function ask(url: URL, wanted: DownloadRequest, credential: DownloadCredential | null): Promise<IncomingMessage> {
+  const headers: Record<string, string> = {
+    'user-agent': 'hoodcloud-agent',
+    'accept-encoding': 'identity',
+    ...assetHeaders(url),
+  };
+  if (credential !== null) headers[credential.header] = credential.value;
   if (wanted.from > 0 && wanted.total !== null) {
     headers.range = `bytes=${wanted.from}-`;
     // A weak ETag does not guarantee the same bytes (RFC 9110 §13.1.5), so only the size and checksum are used.
     if (wanted.etag !== null && !wanted.etag.startsWith('W/')) headers['if-range'] = wanted.etag;
   }
+  const proxy = requireProxySetting(url);
+  const request = await startRequest(url, { headers, signal: wanted.signal, timeout: SILENCE_MS }, proxy);
   return new Promise((resolve, reject) => {
-    const send = url.protocol === 'https:' ? httpsRequest : httpRequest;
-    const request = send(url, { headers, signal: wanted.signal, timeout: SILENCE_MS }, resolve);
+    request.on('response', resolve);
     request.on('timeout', () => request.destroy(new Error(`${url.host} sent no data for ${SILENCE_MS / 1000} s`)));
-    request.on('error', (error) => reject(isCertificateError(error) ? badCertificate(url, error) : error));
+    request.on('error', (error) => reject(requestError(url, proxy, error)));
     request.end();
   });
+}
+
+/** The proxy for a URL, or null. @throws RuntimeError `download_refused` if its variable is invalid */
+export function requireProxySetting(url: URL): URL | null {
+  try {
+    return proxyFor(url);
+  } catch (error) {
+    throw error instanceof ProxySettingError ? refused(`the agent's ${error.message}`) : error;
+  }
+}
+
+function requestError(url: URL, proxy: URL | null, error: Error): Error {
+  if (isCertificateError(error)) return badCertificate(url, error);
+  if (error instanceof ProxyRefusedError) {
+    return isPermanentHttpStatus(error.status, false) ? refused(error.message) : error;
+  }
+  return proxy === null
+    ? error
+    : new Error(`${networkErrorText(error)} (via the proxy ${proxy.host})`, { cause: error });
 }
 
 /** Accepts a resumed body only with status 206, the requested offset and the same total size. */
@@ -106,27 +139,26 @@ function readAnswer(url: URL, response: IncomingMessage, wanted: DownloadRequest
   return { body: response, resumed: false, total: length === undefined ? null : Number(length), etag };
 }
 
-function statusError(url: URL, status: number, response: IncomingMessage): Error {
+function statusError(url: URL, response: IncomingMessage, credential: DownloadCredential | null): Error {
+  const { statusCode: status = 0, headers } = response;
   const sentence = `${url.href} answered ${status}${MEANINGS[status] ? `: ${MEANINGS[status]}` : ''}`;
-  const waitMs = retryAfter(response.headers['retry-after']);
-  const rateLimited = waitMs !== null || response.headers['x-ratelimit-remaining'] === '0';
-  return isPermanentHttpStatus(status, rateLimited)
-    ? refused(`${sentence}. Correct the URL or the server`)
-    : new DownloadRefused(sentence, waitMs);
+  const limit = rateLimitOf((name) => headers[name]?.toString(), Date.now());
+  if (!isPermanentHttpStatus(status, limit !== null)) return new DownloadRefused(sentence, limit?.waitMs ?? null);
+  // Private hosts also answer 404 to hide a file.
+  if (credential !== null && [401, 403, 404].includes(status)) {
+    return refused(`${sentence}. Correct the URL, or the credential for ${credential.urlPrefix}`);
+  }
+  if (status === 401) return refused(`${sentence}. Add the server to download_credentials, or correct the URL`);
+  return refused(`${sentence}. Correct the URL or the server`);
 }
 
-/** Seconds or a date (RFC 9110); milliseconds from now. */
-function retryAfter(header: string | undefined): number | null {
-  if (header === undefined) return null;
-  const ms = /^\d+$/.test(header) ? Number(header) * 1000 : Date.parse(header) - Date.now();
-  return Number.isFinite(ms) ? Math.max(0, ms) : null;
-}
-
-function parseUrl(text: string, base?: URL): URL {
+/** @throws RuntimeError `download_refused` */
+export function parseUrl(text: string, base?: URL): URL {
   try {
     return new URL(text, base);
-  } catch (error) {
-    throw new RuntimeError('download_refused', `"${text}" is not a valid URL`, { cause: error });
+  } catch {
+    // Node's error is left out, because it repeats the URL with its password.
+    throw refused(`"${text}" is not a valid URL`);
   }
 }
 
@@ -155,5 +187,5 @@ function badCertificate(url: URL, cause: Error): RuntimeError {
 }
 
 function refused(message: string): RuntimeError {
-  return new RuntimeError('download_refused', message);
+  return new RuntimeError('download_refused', maskUrls(message));
 }

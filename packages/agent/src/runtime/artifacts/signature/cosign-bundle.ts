@@ -20,11 +20,11 @@ export async function whyNotCosigned(
 ): Promise<string | null> {
   const signature = signatureOf(bundleText);
   if (signature === null) return 'its signature is not a cosign bundle signed with a key';
-  for (const { kind, key } of keys) {
-    if (kind !== 'cosign') continue;
+  for (const trusted of keys) {
+    if (trusted.kind !== 'cosign') continue;
     const verifier = createVerify('SHA256');
     for await (const chunk of createReadStream(path, { highWaterMark: 1 << 20 })) verifier.update(chunk);
-    if (verifier.verify(key, signature)) return null;
+    if (verifier.verify(trusted.key, signature)) return null;
   }
   return 'its cosign bundle was not signed by a trusted key, or belongs to another file';
 }

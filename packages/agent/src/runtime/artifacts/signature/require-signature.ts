@@ -1,59 +1,100 @@
-import { RuntimeError, type WantedArtifact } from '../../contract/runtime-adapter.ts';
+import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
+import { RuntimeError } from '../../contract/runtime-adapter.ts';
 import { whyNotCosigned } from './cosign-bundle.ts';
 import { whyFileNotMinisigned } from './minisign.ts';
-import { readPublicKey, type SigningKey } from './public-key.ts';
+import { openPgpKeys, whyNotOpenPgpSigned } from './openpgp.ts';
+import { readHostKey, readPublicKey, type SigningKey } from './public-key.ts';
 
-/** The trusted keys for an artifact and, for messages, where they are configured. */
+/** Where the signature of a download is published. */
+export interface SignatureSource {
+  readonly format: 'minisign' | 'cosign_bundle' | 'openpgp';
+  readonly url: string;
+  /** The checksum list that the signature covers. Absent: it covers the download, or is a clear-signed list. */
+  readonly checksumsUrl?: string | undefined;
+}
+
+export interface Signature {
+  readonly format: SignatureSource['format'];
+  readonly content: Buffer;
+}
+
+/** Keys as the chain or the host configures them. Without `signedBy`, it requires no signature. */
+export interface TrustedKeys {
+  readonly signedBy?: readonly string[] | undefined;
+  readonly signatureThreshold?: number | undefined;
+}
+
+/** The trusted keys for an artifact, how many must have signed and, for messages, where they are configured. */
 export interface SignatureDemand {
   readonly keys: readonly SigningKey[];
+  readonly threshold: number;
   readonly by: string;
 }
 
 /**
- * The keys, one of which must have signed; null if no signature is required. The agent's keys override the chain's, so
- * that write access to the chain files is not enough to make this host trust another publisher.
- * @throws RuntimeError `bad_public_key`, and `signature_missing` if the list of keys is empty
+ * Who must have signed; null if no signature is required. The host's keys override the chain's, so that write access
+ * to the chain files is not enough to make this host trust another publisher.
+ * @throws RuntimeError `bad_public_key`, and `signature_missing` if there are too few keys
  */
-export function signatureDemand(
-  { signedBy }: WantedArtifact,
-  pinned: readonly string[] | undefined,
-): SignatureDemand | null {
-  const keys = pinned ?? signedBy;
-  if (keys === undefined) return null;
-  const by = pinned === undefined ? "the chain's runtime.yaml" : "the agent's own configuration";
-  if (keys.length === 0) {
-    throw new RuntimeError(
-      'signature_missing',
-      `${by} requires a signature but lists no public key: add the publisher's key`,
-    );
+export function signatureDemand(chain: TrustedKeys, host: TrustedKeys): SignatureDemand | null {
+  const isPinned = host.signedBy !== undefined;
+  const { signedBy, signatureThreshold } = isPinned ? host : chain;
+  if (signedBy === undefined) return null;
+  const by = isPinned ? "the agent's own configuration" : "the chain's runtime.yaml";
+  if (signedBy.length === 0)
+    throw missing(`${by} requires a signature but lists no public key: add the publisher's key`);
+  const keys = signedBy.map(isPinned ? readHostKey : readPublicKey);
+  const threshold = signatureThreshold || 1;
+  const available = openPgpKeys(keys).length;
+  if (threshold > 1 && available < threshold) {
+    throw missing(`${by} requires ${threshold} signatures but lists ${available} OpenPGP keys: add the other keys`);
   }
-  return { keys: keys.map(readPublicKey), by };
+  return { keys, threshold, by };
 }
 
-/** @throws RuntimeError `signature_missing` before anything is downloaded */
+/** @throws RuntimeError `signature_missing` | `signature_invalid` if no signature of this download could be enough */
 export function requireSigned(
-  artifact: WantedArtifact,
-  { by }: SignatureDemand,
-): NonNullable<WantedArtifact['signature']> {
-  if (artifact.signature !== undefined) return artifact.signature;
-  throw new RuntimeError(
-    'signature_missing',
-    `${artifact.url} has no signature, and ${by} requires one: add the signature's URL to the manifest`,
-  );
+  { url, signature }: { readonly url: string; readonly signature?: SignatureSource | undefined },
+  demand: SignatureDemand,
+): SignatureSource {
+  if (signature === undefined) {
+    throw missing(
+      `${maskUrls(url)} has no signature, and ${demand.by} requires one: add the signature's URL to the manifest`,
+    );
+  }
+  const { format } = signature;
+  if (format !== 'openpgp' && demand.threshold > 1) {
+    throw invalidSignature(url, demand, `${demand.threshold} keys must sign, and a ${format} file has one signature`);
+  }
+  const kind = format === 'cosign_bundle' ? 'cosign' : format;
+  if (demand.keys.some((key) => key.kind === kind)) return signature;
+  throw invalidSignature(url, demand, `its signature has the format ${format}, and no trusted key is of that kind`);
 }
 
 /**
- * Checks the downloaded file, before it gets a name under which it could be installed.
- * @throws RuntimeError `signature_invalid`
+ * Checks the signature of a file: the download, before it gets a name under which it could be installed, or its
+ * checksum list.
+ * @throws RuntimeError `signature_invalid` | `signature_unsupported`
  */
 export async function requireValidSignature(
-  path: string,
-  url: string,
-  signature: { readonly format: 'minisign' | 'cosign_bundle'; readonly content: string },
-  { keys, by }: SignatureDemand,
+  { path, url }: { readonly path: string; readonly url: string },
+  { format, content }: Signature,
+  demand: SignatureDemand,
+  signal: AbortSignal,
 ): Promise<void> {
-  const check = signature.format === 'minisign' ? whyFileNotMinisigned : whyNotCosigned;
-  const why = await check(path, signature.content, keys);
-  if (why === null) return;
-  throw new RuntimeError('signature_invalid', `${url} is refused, as ${by} requires a signature: ${why}`);
+  const checks = {
+    minisign: () => whyFileNotMinisigned(path, content.toString('utf8'), demand.keys),
+    cosign_bundle: () => whyNotCosigned(path, content.toString('utf8'), demand.keys),
+    openpgp: () => whyNotOpenPgpSigned(path, content, demand, signal),
+  };
+  const why = await checks[format]();
+  if (why !== null) throw invalidSignature(url, demand, why);
+}
+
+export function invalidSignature(url: string, { by }: SignatureDemand, why: string): RuntimeError {
+  return new RuntimeError('signature_invalid', `${maskUrls(url)} is refused, as ${by} requires a signature: ${why}`);
+}
+
+function missing(message: string): RuntimeError {
+  return new RuntimeError('signature_missing', message);
 }

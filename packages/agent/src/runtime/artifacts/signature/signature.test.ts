@@ -39,9 +39,14 @@ const artifact = (changes: Partial<WantedArtifact> = {}): WantedArtifact => ({
   ...changes,
 });
 const check = (format: 'minisign' | 'cosign_bundle', content: string, ...keys: string[]) => {
-  const demand = signatureDemand(artifact({ signedBy: keys }), undefined);
+  const demand = signatureDemand(artifact({ signedBy: keys }), {});
   if (demand === null) throw new Error('nobody demands a signature');
-  return requireValidSignature(path, URL, { format, content }, demand);
+  return requireValidSignature(
+    { path, url: URL },
+    { format, content: Buffer.from(content) },
+    demand,
+    new AbortController().signal,
+  );
 };
 const refused = (why: RegExp) => ({ code: 'signature_invalid', message: expect.stringMatching(why) });
 
@@ -146,17 +151,17 @@ describe('cosign', () => {
 describe('the signature requirement', () => {
   it("uses the agent's keys over the chain's, so the chain cannot name another publisher", () => {
     const other = otherMinisignKey().text;
-    expect(signatureDemand(artifact({ signedBy: [other] }), [MINISIGN_KEY])?.keys).toMatchObject([
+    expect(signatureDemand(artifact({ signedBy: [other] }), { signedBy: [MINISIGN_KEY] })?.keys).toMatchObject([
       { id: '89A23CE6268C6261' },
     ]);
-    expect(signatureDemand(artifact({ signedBy: [other] }), undefined)?.by).toContain('runtime.yaml');
-    expect(signatureDemand(artifact(), [MINISIGN_KEY])?.by).toContain("agent's own");
-    expect(signatureDemand(artifact(), undefined)).toBeNull();
+    expect(signatureDemand(artifact({ signedBy: [other] }), {})?.by).toContain('runtime.yaml');
+    expect(signatureDemand(artifact(), { signedBy: [MINISIGN_KEY] })?.by).toContain("agent's own");
+    expect(signatureDemand(artifact(), {})).toBeNull();
   });
 
   it('is not met without keys or without a signature', () => {
-    expect(() => signatureDemand(artifact({ signedBy: [] }), undefined)).toThrow(/lists no public key/);
-    const demand = { keys: [readPublicKey(MINISIGN_KEY)], by: 'x' };
+    expect(() => signatureDemand(artifact({ signedBy: [] }), {})).toThrow(/lists no public key/);
+    const demand = { keys: [readPublicKey(MINISIGN_KEY)], threshold: 1, by: 'x' };
     expect(() => requireSigned(artifact(), demand)).toThrow(/has no signature/);
   });
 });

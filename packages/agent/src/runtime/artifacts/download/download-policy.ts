@@ -1,0 +1,41 @@
+import {
+  credentialFor,
+  type DownloadCredential,
+  type DownloadCredentialConfig,
+  longestMatch,
+} from '@hoodcloud/contracts/network/download-credentials';
+import { RuntimeError } from '../../contract/runtime-adapter.ts';
+import { CommandCredentials } from './command-credentials.ts';
+
+/** What agent.yaml says about a component's downloads. */
+export interface DownloadPolicy {
+  /** Hosts from which plain http is allowed. */
+  readonly allowHttpHosts: readonly string[];
+  /** Keys or paths of key files. If absent, the chain's keys and threshold apply. */
+  readonly signedBy?: readonly string[] | undefined;
+  readonly signatureThreshold?: number | undefined;
+  readonly credentials?: CredentialSources | undefined;
+}
+
+interface CredentialSources {
+  readonly configured?: readonly DownloadCredentialConfig[] | undefined;
+  /** Where the credentials that came with commands are kept. */
+  readonly stateDir: string;
+}
+
+/**
+ * The credential for a URL: the host's own, or else one that the control plane sent.
+ * @throws RuntimeError `credential_unreadable`
+ */
+export async function findCredential(
+  url: URL,
+  sources: CredentialSources | undefined,
+): Promise<DownloadCredential | null> {
+  if (sources === undefined) return null;
+  const own = await credentialFor(url.href, sources.configured ?? []).catch((cause: Error) => {
+    throw new RuntimeError('credential_unreadable', cause.message, { cause });
+  });
+  if (own !== null) return own;
+  const sent = await new CommandCredentials(sources.stateDir).current();
+  return longestMatch(url.href, sent, ({ urlPrefix }) => urlPrefix) ?? null;
+}
