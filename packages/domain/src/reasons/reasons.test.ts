@@ -27,3 +27,9 @@ test('nodes are named only when they are given', () => {
   expect(reason('all_nodes_ended' satisfies ReasonCode)).toEqual({ code: 'all_nodes_ended', params: {} });
   expect(reason('canary_failed', { node: 'a' }, ['a'])).toHaveProperty('nodeIds', ['a']);
 });
+
+test('says that an agent without a heartbeat has never reported', () => {
+  expect(messageOf(reason('agent_offline', { node: 'val-1', since: 'ever' }))).toBe(
+    'The agent of val-1 has never reported.',
+  );
+});

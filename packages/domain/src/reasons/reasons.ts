@@ -264,6 +264,7 @@ export function severityOf({ code, params }: Pick<Reason, 'code' | 'params'>): R
  * nodes"); a missing one shows as `?`. `{name?}` is optional text.
  */
 export function messageOf({ code, params }: Pick<Reason, 'code' | 'params'>): string {
+  if (code === 'agent_offline' && params.since === 'ever') return `The agent of ${params.node} has never reported.`;
   return REASONS[code].sentence.replace(
     /\{(\w+)(\?)?(?: (\w+)s)?\}/g,
     (_, name: string, optional?: string, noun?: string) => {
