@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { PutPolicyInput } from '@hoodcloud/contracts/http/policies';
 import type { PolicyKind } from '@hoodcloud/contracts/policies/policy-document';
-import type { Selectable } from 'kysely';
+import { type Selectable, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { PoliciesTable } from '../db/generated/tables.ts';
 import { json } from '../db/json.ts';
@@ -15,8 +15,9 @@ export interface PolicyRef {
 
 type PolicyRow = Selectable<PoliciesTable>;
 
-/** Locks and returns a policy's row; null when there is none. The lock serializes changes to an existing policy. */
+/** Locks a policy by name, so that its creation is serialized too, and returns its row; null when there is none. */
 export async function lockPolicy(tx: Db, { kind, name }: PolicyRef): Promise<PolicyRow | null> {
+  await sql`select pg_advisory_xact_lock(hashtextextended(${`policy ${kind}/${name}`}, 0))`.execute(tx);
   const row = await tx
     .selectFrom('policies')
     .selectAll()

@@ -117,3 +117,11 @@ it('the Allow header of a path lists the same methods as the OpenAPI document', 
     expect(String(headers.allow).split(', ')).toEqual([...described, 'HEAD'].sort());
   }
 });
+
+it('concurrent requests to create one policy all succeed, and create it once', async () => {
+  for (const name of ['raced-1', 'raced-2', 'raced-3', 'raced-4']) {
+    const answers = await Promise.all(Array.from({ length: 8 }, () => put(name, { spec: BUDGET })));
+    expect(answers.map(({ status }) => status)).toEqual(Array(8).fill(200));
+    expect(await eventsOf(answers[0].body.id)).toEqual(['policy_created']);
+  }
+});
