@@ -40,6 +40,11 @@ it('refuses a TLS key without its certificate', () => {
   expect(() => readConfig({ ...ENOUGH, HOODCLOUD_GATEWAY_TLS_KEY: '/key.pem' })).toThrow(/belong together/);
 });
 
+it('refuses to run in plain text when client certificates are required', () => {
+  const env = { ...ENOUGH, HOODCLOUD_GATEWAY_TLS_CLIENT_CA: '/ca.pem' };
+  expect(() => readConfig(env)).toThrow(/HOODCLOUD_GATEWAY_TLS_CLIENT_CA needs TLS/);
+});
+
 it('rejects an audit retention shorter than that of other events', () => {
   const keep = { HOODCLOUD_KEEP_EVENTS_DAYS: '400', HOODCLOUD_KEEP_AUDIT_DAYS: '399' };
   expect(() => readConfig({ ...ENOUGH, ...keep })).toThrow(/HOODCLOUD_KEEP_AUDIT_DAYS=399 is less than/);

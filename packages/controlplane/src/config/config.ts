@@ -170,7 +170,12 @@ function readJwt(it: Settings): Pick<Config, 'jwt' | 'oidc'> {
 
 function tlsFiles(it: Settings): Config['gatewayTls'] {
   const { HOODCLOUD_GATEWAY_TLS_KEY: key, HOODCLOUD_GATEWAY_TLS_CERT: certificate } = it;
-  if (key === undefined && certificate === undefined) return null;
+  if (key === undefined && certificate === undefined) {
+    if (it.HOODCLOUD_GATEWAY_TLS_CLIENT_CA === undefined) return null;
+    throw new ConfigError([
+      'HOODCLOUD_GATEWAY_TLS_CLIENT_CA needs TLS: also set HOODCLOUD_GATEWAY_TLS_KEY and HOODCLOUD_GATEWAY_TLS_CERT',
+    ]);
+  }
   if (key === undefined || certificate === undefined) {
     throw new ConfigError([
       'HOODCLOUD_GATEWAY_TLS_KEY and HOODCLOUD_GATEWAY_TLS_CERT belong together: set both to PEM files, or neither',
