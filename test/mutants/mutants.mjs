@@ -83,10 +83,10 @@ export const MUTANTS = [
   {
     name: 'signature-not-verified',
     guarantee: 'A required signature is verified before the artifact is installed.',
-    file: `${AGENT}/runtime/fetch-artifact.ts`,
-    find: 'if (demand !== null && signature !== null)',
-    replace: 'if (demand === null && signature !== null)',
-    test: `${AGENT}/runtime/file-adapter.test.ts`,
+    file: `${AGENT}/runtime/artifacts/verified-download.ts`,
+    find: 'downloadArtifact({ ...transfer, verify })',
+    replace: 'downloadArtifact({ ...transfer })',
+    test: `${AGENT}/runtime/artifacts/verified-download.test.ts`,
   },
   {
     name: 'batches-overlap',

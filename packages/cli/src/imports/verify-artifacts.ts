@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { Readable, Transform } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { ReadableStream } from 'node:stream/web';
+import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import type { ImportedArtifact } from '@hoodcloud/domain/release/import/evaluate-announcement';
 import { type ImportDefect, importDefect } from '@hoodcloud/domain/release/import/import-defects';
 import { HEADER_BYTES, programPlatform } from '@hoodcloud/domain/release/import/program-header';
@@ -33,9 +34,7 @@ async function verify(io: CommandIo, artifact: ImportedArtifact, file: string): 
   try {
     found = await download(io, artifact.url, file);
   } catch (error) {
-    return [
-      importDefect('download_failed', announced, { why: error instanceof Error ? error.message : String(error) }),
-    ];
+    return [importDefect('download_failed', announced, { why: networkErrorText(error) })];
   }
   if (found !== checksum) return [importDefect('checksum_differs', announced, { found, checksum })];
   const start = member === null ? await startOf(file) : await startOfMember(file, member);

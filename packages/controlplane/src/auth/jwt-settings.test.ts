@@ -39,6 +39,13 @@ it('enables OIDC sign-in for the dashboard only when a client is configured', ()
     scopes: 'openid',
     resource: null,
   });
+  const { jwt, oidc } = readConfig({
+    ...BASE,
+    ...JWT,
+    HOODCLOUD_OIDC_CLIENT_ID: 'web',
+    HOODCLOUD_OIDC_AUDIENCE: 'api',
+  });
+  expect([jwt?.dashboardClient, oidc?.audience]).toEqual(['web', 'api']);
 });
 
 it.each([
