@@ -29,12 +29,17 @@ export const UNIT_SANDBOX: readonly string[] = [...AS_PRINTED, 'EnvironmentFiles
 export function sandboxAssignments(unit: string, own: string, unsaid: string): string[] {
   const [said, defaults] = [readProperties(own), readProperties(unsaid)];
   const differs = (key: string) => (said.get(key) ?? '') !== (defaults.get(key) ?? '');
-  const plain = AS_PRINTED.filter(differs).map((key) => `${key}=${said.get(key) ?? ''}`);
+  const plain = AS_PRINTED.filter(differs).map((key) => `${key}=${asWritten(key, said.get(key) ?? '')}`);
   const files = lines(said.get('EnvironmentFiles')).map(environmentFile);
   const binds = ['BindPaths', 'BindReadOnlyPaths'].filter(differs).map((key) => `${key}=${said.get(key) ?? ''}`);
   // A dynamic user is named after its unit, and the hook must run as the same user.
   const dynamic = said.get('DynamicUser') === 'yes' && !said.get('User');
   return [...plain, ...files, ...binds, ...(dynamic ? [`User=${unit.replace(/\.service$/, '')}`] : [])];
+}
+
+/** `systemctl show` marks an optional working directory with `!`, but a unit file marks it with `-`. */
+function asWritten(key: string, printed: string): string {
+  return key === 'WorkingDirectory' ? printed.replace(/^!/, '-') : printed;
 }
 
 function lines(value = ''): string[] {
