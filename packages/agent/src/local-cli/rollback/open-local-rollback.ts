@@ -1,4 +1,4 @@
-import { pino } from 'pino';
+import { type Logger, pino } from 'pino';
 import { adapterFor, sharedByAdapters } from '../../components/component-adapters.ts';
 import type { AgentConfig } from '../../config/agent-config.ts';
 import { AgentError } from '../../errors/agent-error.ts';
@@ -27,10 +27,13 @@ export async function openLocalRollback(config: AgentConfig): Promise<OpenedRoll
       rollBack: (...agreed) => client.rollBack(...agreed),
     };
   }
-  const { hand, prepare } = await rollbackInThisProcess(config);
   return {
     by: 'command',
-    preview: (...asked) => hand.preview(...asked),
+    // Without the lock nothing may be created or quarantined: an agent may be starting.
+    preview: (...asked) => {
+      const store = AttemptStore.look(config.state_dir, () => undefined);
+      return rollbackInThisProcess(config, store, log()).hand.preview(...asked);
+    },
     rollBack: async (...agreed) => {
       const lock = await lockAgent(config.state_dir);
       if (lock === null) {
@@ -40,6 +43,11 @@ export async function openLocalRollback(config: AgentConfig): Promise<OpenedRoll
         );
       }
       try {
+        const logger = log();
+        const store = await AttemptStore.open(config.state_dir, (path, error) =>
+          logger.error({ err: error, path }, 'could not read an attempt record; it was quarantined'),
+        );
+        const { hand, prepare } = rollbackInThisProcess(config, store, logger);
         await prepare();
         return await hand.rollBack(...agreed);
       } finally {
@@ -49,19 +57,21 @@ export async function openLocalRollback(config: AgentConfig): Promise<OpenedRoll
   };
 }
 
-async function rollbackInThisProcess(
+function log(): Logger {
+  return pino({ level: process.env.HOODCLOUD_LOG_LEVEL ?? 'warn' }, pino.destination(2));
+}
+
+function rollbackInThisProcess(
   config: AgentConfig,
-): Promise<{ hand: LocalRollback; prepare: () => Promise<void> }> {
+  store: AttemptStore,
+  log: Logger,
+): { hand: LocalRollback; prepare: () => Promise<void> } {
   const shared = sharedByAdapters();
   const components = config.components.map((component) => ({
     binaryName: component.binary_name,
     dataDir: component.data_dir,
     runtime: adapterFor(config, component, shared),
   }));
-  const log = pino({ level: process.env.HOODCLOUD_LOG_LEVEL ?? 'warn' }, pino.destination(2));
-  const store = await AttemptStore.open(config.state_dir, (path, error) =>
-    log.error({ err: error, path }, 'could not read an attempt record; it was quarantined'),
-  );
   const environment = { store, log, faultPoint: faultPointFromEnvironment(process.env), now: Date.now };
   const handler: UpgradeHandler = new UpgradeHandler(environment, components, {
     onProgress: (_, attemptId, progress) => hand.onProgress(attemptId, progress),

@@ -1,4 +1,4 @@
-import { stat } from 'node:fs/promises';
+import { readdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
@@ -76,4 +76,15 @@ it('leaves it to an agent that was started between the question and the answer',
     code: 'changed_meanwhile',
   });
   expect(await host.file('etc', 'config.toml')).toBe('peers = 100\n');
+});
+
+it('changes nothing in a dry run without the agent, not even a damaged record', async () => {
+  await host.startAgent();
+  await host.upgrade('attempt-1');
+  await host.stopAgent();
+  const attempts = join(host.config.state_dir, 'attempts');
+  await writeFile(join(attempts, 'damaged.json'), '{');
+  const before = await readdir(attempts);
+  expect(await rollBack({ dryRun: true })).toBe(0);
+  expect(await readdir(attempts)).toEqual(before);
 });
