@@ -16,3 +16,7 @@ components:
   #   config_roots: [/var/lib/cometbft/config]
   #   metrics_url: http://127.0.0.1:26660/metrics
   #   runtime: { type: systemd, unit: cometbft.service }
+# nodes of further chains on this host, each joined with `hoodcloud-agent join --node NAME --token TOKEN`:
+# nodes:
+#   - name: osmosis
+#     components: [...]

@@ -39,7 +39,7 @@ const fileSchema = (name: string, path: string, value: unknown) =>
   set(`contracts/schemas/${name}.schema.json`, path, value);
 
 const PROTO = 'contracts/proto/hoodcloud/agent/v1/agent.proto';
-const AGENT_CONFIG = 'agent/src/config/agent-config.ts';
+const AGENT_CONFIG = 'agent/src/config/runtime-fields.ts';
 const AGENT_CLI = 'agent/src/bin/hoodcloud-agent.ts';
 const CREATE_FLAGS = 'cli/src/rollouts/rollout-request.ts';
 const SETTINGS = 'controlplane/src/config/config-schema.ts';
@@ -77,7 +77,7 @@ export const BREAKS: readonly (readonly [string, Edit])[] = [
     'files: chain-runtime.schema.json.budgets was removed',
     fileSchema('chain-runtime', 'properties budgets', undefined),
   ],
-  ['agent.yaml: sample "complete" is rejected', replace(AGENT_CONFIG, 'cwd: optional', 'workdir: optional')],
+  ['agent.yaml: sample "complete" is rejected', replace(AGENT_CONFIG, 'cwd: described', 'workdir: described')],
   ['agent.yaml: restart_delay_ms changed from 1000 to 5000', replace(AGENT_CONFIG, '600_000), 1000', '600_000), 5000')],
   ['cli: hoodctl rollout create --retry-failed was removed', replace(CREATE_FLAGS, /\.option\('--retry-failed.*/, '')],
   ['cli: hoodctl whoami was removed', replace('cli/src/app/program.ts', 'addWhoamiCommand(program, act);', '')],
@@ -114,7 +114,7 @@ export const ADDITIONS: readonly Edit[] = [
   events('components schemas RolloutCreated properties note', { type: 'string' }),
   replace(PROTO, 'message Heartbeat {', 'message Heartbeat {\n  string note = 99;'),
   fileSchema('upgrade-manifest', 'properties note', { type: 'string' }),
-  replace(AGENT_CONFIG, 'cwd: optional', 'note: optional(text, null), cwd: optional'),
+  replace(AGENT_CONFIG, 'cwd: described', 'note: orDefault(text, null), cwd: described'),
   replace(CREATE_FLAGS, ".option('--retry-failed", ".option('--note <text>').option('--retry-failed"),
   replace(SETTINGS, 'HOODCLOUD_TASK_QUEUE:', 'HOODCLOUD_NOTE: text.optional(), HOODCLOUD_TASK_QUEUE:'),
   replace(METRICS, "['status']", "['status', 'note']"),

@@ -11,9 +11,9 @@ import { loadCredential } from '../state/agent-credential.ts';
 import { writeWithFolders } from '../testing/conformance/conformance.ts';
 import { TEST_NODE_SCRIPT, testArtifact } from '../testing/runtime/test-artifacts.ts';
 import { TestGateway } from '../testing/test-gateway.ts';
-import { runAgent } from './agent.ts';
 import { joinHost, leaveHost } from './membership.ts';
 import { nodeStop } from './node-commands.ts';
+import { runAgent } from './run-host.ts';
 
 vi.setConfig({ testTimeout: 90_000, hookTimeout: 60_000 });
 

@@ -2,10 +2,11 @@ import { randomUUID } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import { type CommandResult, type HelloSchema, Operation } from '@hoodcloud/contracts/wire/agent-v1';
+import { type Command, type CommandResult, type HelloSchema, Operation } from '@hoodcloud/contracts/wire/agent-v1';
 import type { Logger } from 'pino';
-import { adapterFor, sharedByAdapters } from '../components/component-adapters.ts';
+import { adapterFor, type SharedByAdapters } from '../components/component-adapters.ts';
 import type { AgentConfig } from '../config/agent-config.ts';
+import { hostStateDir } from '../config/host-nodes.ts';
 import { AGENT_VERSION } from '../connection/agent-version.ts';
 import { CommandRouter } from '../connection/command-router.ts';
 import { openChannel, platform } from '../connection/gateway-channel.ts';
@@ -16,7 +17,9 @@ import { faultPointFromEnvironment } from '../host/fault-point.ts';
 import { bootId } from '../host/process-table.ts';
 import { LocalRollback } from '../local-cli/rollback/local-rollback.ts';
 import { SocketServer } from '../local-cli/rollback/socket-server.ts';
+import { ComponentProbes } from '../probes/component-probes.ts';
 import { ownComponent } from '../self-upgrade/own-component.ts';
+import type { RestartGate } from '../self-upgrade/restart-gate.ts';
 import { SelfUpgrade } from '../self-upgrade/self-upgrade.ts';
 import { markSession } from '../self-upgrade/session-mark.ts';
 import { type AgentCredential, loadCredential } from '../state/agent-credential.ts';
@@ -29,15 +32,35 @@ import { StagedCommands } from '../upgrade/staging/staged-commands.ts';
 import { notSwapped, otherPlan, Staging } from '../upgrade/staging/staging.ts';
 import { type HandlerReports, UpgradeHandler } from '../upgrade/upgrade-handler.ts';
 
+/** What the nodes of one agent share. */
+export interface HostParts {
+  /** The `host` label to ask for; empty for none. */
+  readonly label: string;
+  readonly shared: SharedByAdapters;
+  /** The node that reports upgrades of the agent itself. */
+  readonly agentNode: AgentConfig | undefined;
+  /** Null on a host with one node, whose upgrades the control plane already keeps apart. */
+  readonly restartGate: RestartGate | null;
+}
+
 /**
- * Runs the agent until the signal aborts. It prepares the components, resumes interrupted work and stays connected to
- * the gateway. An upgrade that is in progress at shutdown is finished at the next start.
- * @throws AgentError when it can't run at all: not joined, already running, a component that can't be prepared
+ * Serves a node until the signal aborts: it resumes interrupted work and stays connected to the gateway. An upgrade
+ * that is in progress at shutdown is finished at the next start. Call it once, because it releases the node's lock.
  */
-export async function runAgent(config: AgentConfig, log: Logger, signal: AbortSignal): Promise<void> {
+export type ReadyNode = (signal: AbortSignal) => Promise<void>;
+
+/**
+ * Takes a node's lock and prepares its components. After a failure it holds nothing and can be called again.
+ * @throws AgentError when the node can't be served: not joined, already running, a component that can't be prepared
+ */
+export async function openNode(config: AgentConfig, host: HostParts, log: Logger): Promise<ReadyNode> {
   const credential = await loadCredential(config.state_dir);
   if (credential === null) {
-    throw new AgentError('not_joined', 'this host has not joined: run `hoodcloud-agent join --token TOKEN` first');
+    const [who, flag] = config.node ? [`node ${config.node.name}`, ` --node ${config.node.name}`] : ['this host', ''];
+    throw new AgentError(
+      'not_joined',
+      `${who} has not joined: run \`hoodcloud-agent join${flag} --token TOKEN\` first`,
+    );
   }
   await mkdir(config.state_dir, { recursive: true, mode: 0o700 });
   const lock = await lockAgent(config.state_dir);
@@ -45,29 +68,42 @@ export async function runAgent(config: AgentConfig, log: Logger, signal: AbortSi
     throw new AgentError('already_running', `an agent with the state_dir ${config.state_dir} is already running`);
   }
   try {
-    await serve(config, credential, log, signal);
-  } finally {
+    const components = await prepareComponents(config, host.shared, log);
+    return (signal) => serve({ config, credential, components }, host, log, signal).finally(() => lock.close());
+  } catch (error) {
     lock.close();
+    throw error;
   }
 }
 
-async function serve(
-  config: AgentConfig,
-  credential: AgentCredential,
-  log: Logger,
-  signal: AbortSignal,
-): Promise<void> {
-  const shared = sharedByAdapters();
+async function prepareComponents(config: AgentConfig, shared: SharedByAdapters, log: Logger) {
   const components = config.components.map((component) => {
     const node = { dataDir: component.data_dir, runtime: adapterFor(config, component, shared) };
     const { binary_name: binaryName, metrics_url: metricsUrl } = component;
-    return { ...node, binaryName, metricsUrl, haltNotice: haltNoticeReader(node) };
+    return {
+      ...node,
+      binaryName,
+      metricsUrl,
+      probes: new ComponentProbes(component),
+      haltNotice: haltNoticeReader(node),
+    };
   });
   for (const { binaryName, runtime } of components) {
     await runtime.prepare();
     for (const warning of await runtime.warnings()) log.warn({ component: binaryName }, warning);
   }
+  return components;
+}
 
+interface PreparedNode {
+  readonly config: AgentConfig;
+  readonly credential: AgentCredential;
+  readonly components: Awaited<ReturnType<typeof prepareComponents>>;
+}
+
+async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: AbortSignal): Promise<void> {
+  const { config, credential, components } = node;
+  const { shared, restartGate: gate } = host;
   const store = await AttemptStore.open(config.state_dir, (path, error) =>
     log.error({ err: error, path }, 'could not read an attempt record; it was quarantined'),
   );
@@ -84,7 +120,7 @@ async function serve(
   const staging = new Staging(environment, stagedCommands, reports.onProgress);
   const handler: UpgradeHandler = new UpgradeHandler(environment, components, reports, staging);
   const selfUpgrade = new SelfUpgrade({
-    stateDir: config.state_dir,
+    stateDir: hostStateDir(config),
     binaryName: ownComponent(config)?.binary_name ?? null,
     store,
     systemctl: shared.systemctl,
@@ -106,7 +142,7 @@ async function serve(
     credential: credential.credential,
     log,
     listener: {
-      hello: () => hello(nonce, heartbeat, router),
+      hello: () => hello(nonce, host.label, heartbeat, router),
       onWelcome: (welcome) => {
         contact.connected();
         router.onSession();
@@ -124,18 +160,24 @@ async function serve(
       onAway: (reason) => contact.away(reason),
     },
   });
+  const handOver = (command: Command): Promise<void> => selfUpgrade.handle(command, signal);
+  const handle = (command: Command): Promise<void> => handler.handle(command);
   await router.start({
-    handle: (command) => (selfUpgrade.takes(command) ? selfUpgrade.handle(command, signal) : handler.handle(command)),
+    handle: (command) =>
+      selfUpgrade.takes(command)
+        ? (gate?.agentCommand(command, handOver) ?? handOver(command))
+        : (gate?.nodeCommand(command, handle) ?? handle(command)),
     acknowledge: async (result) => {
       if (!(await selfUpgrade.isCarryingOut(result.attemptId))) await handler.acknowledge(result);
     },
   });
   await handler.resume(({ binaryName }) => !selfUpgrade.owns(binaryName));
-  await selfUpgrade.resume(signal);
+  void gate?.track(handler.idle());
+  if (config === host.agentNode) await selfUpgrade.resume(signal);
   const activations = new ActivationWatch({
     orders: stagedCommands,
     components: components.filter(({ binaryName }) => !selfUpgrade.owns(binaryName)),
-    activate: (order) => handler.activate(order),
+    activate: (order) => gate?.track(handler.activate(order)) ?? handler.activate(order),
     now: Date.now,
     reportOtherPlan: (order, message) => router.onResult(otherPlan(order, message)),
     reportRefusal: (order, error) => router.onResult(notSwapped(order, error)),
@@ -158,6 +200,7 @@ function changesNode({ operation }: CommandResult): boolean {
 
 async function hello(
   instanceNonce: string,
+  host: string,
   heartbeat: Heartbeat,
   router: CommandRouter,
 ): Promise<MessageInitShape<typeof HelloSchema>> {
@@ -166,6 +209,7 @@ async function hello(
     bootId: await bootId(),
     agentVersion: AGENT_VERSION,
     hostname: hostname(),
+    host,
     platform: platform(),
     components: await heartbeat.reports(),
     openAttemptIds: router.openAttemptIds(),

@@ -2,9 +2,11 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { adapterFor, sharedByAdapters } from '../components/component-adapters.ts';
 import type { AgentConfig } from '../config/agent-config.ts';
+import { chooseNode, nodeName, nodesOf, selectNodes } from '../config/host-nodes.ts';
 import { join as joinGateway } from '../connection/gateway-channel.ts';
 import { AgentError } from '../errors/agent-error.ts';
 import { replaceFile } from '../host/atomic-file.ts';
+import { readTextIfThere } from '../host/read-if-there.ts';
 import { backupRoot } from '../runtime/backup/backup-root.ts';
 import { abandonOwnAttempts } from '../self-upgrade/abandon-own-attempts.ts';
 import { ownComponent } from '../self-upgrade/own-component.ts';
@@ -14,24 +16,43 @@ import { AttemptStore } from '../upgrade/record/attempt-store.ts';
 
 /**
  * Joins the control plane. The host is prepared first, since the token can be used only once.
+ * @param node may be omitted if only one of the host's nodes has yet to join
  * @throws AgentError `already_joined` | `join_refused` | `gateway_unreachable`
  */
-export async function joinHost(config: AgentConfig, token: string, say: (line: string) => void): Promise<void> {
+export async function joinHost(
+  host: AgentConfig,
+  token: string,
+  say: (line: string) => void,
+  node?: string,
+): Promise<void> {
+  const config = await nodeToJoin(selectNodes(host, node));
+  const isShared = nodesOf(host).length > 1;
+  const [who, flag] = isShared ? [`node ${nodeName(config)}`, ` --node ${nodeName(config)}`] : ['this host', ''];
   const known = await loadCredential(config.state_dir);
   if (known !== null) {
     throw new AgentError(
       'already_joined',
-      `this host has joined as ${known.nodeName || known.nodeId}: run \`hoodcloud-agent leave\` before joining again`,
+      `${who} has joined as ${known.nodeName || known.nodeId}: run \`hoodcloud-agent leave${flag}\` before joining again`,
     );
   }
   const shared = sharedByAdapters();
   for (const component of config.components) await adapterFor(config, component, shared).prepare();
-  const { nodeId, nodeName, credential } = await joinGateway(config.control_plane, token);
+  const { nodeId, nodeName: name, credential } = await joinGateway(config.control_plane, token);
   const left = await (await AttemptStore.open(config.state_dir, () => undefined)).setOpenAside();
   for (const id of left)
     say(`attempt ${id} was open when this host left and will not be resumed: check what it left behind`);
-  await storeCredential(config.state_dir, { nodeId, nodeName, credential });
-  say(`joined as ${nodeName} (${nodeId}); now start the agent: systemctl start hoodcloud-agent`);
+  await storeCredential(config.state_dir, { nodeId, nodeName: name, credential });
+  // A running agent has read its configuration already, and may not know this node.
+  if (isShared) say(`${who} joined as ${name} (${nodeId}); now restart the agent: systemctl restart hoodcloud-agent`);
+  else say(`joined as ${name} (${nodeId}); now start the agent: systemctl start hoodcloud-agent`);
+}
+
+async function nodeToJoin(nodes: readonly AgentConfig[]): Promise<AgentConfig> {
+  const credentials = await Promise.all(nodes.map(({ state_dir }) => loadCredential(state_dir)));
+  const open = nodes.length === 1 ? nodes : nodes.filter((_, index) => credentials[index] === null);
+  if (open.length > 1) throw chooseNode('several nodes of this host have not joined', open);
+  if (open[0] !== undefined) return open[0];
+  throw new AgentError('already_joined', 'every node of this host has joined: add the new one to `nodes` first');
 }
 
 export interface LeaveOptions {
@@ -39,6 +60,8 @@ export interface LeaveOptions {
   readonly force: boolean;
   /** Keeps the credential, so that a reinstalled agent is the same node. */
   readonly keepCredential: boolean;
+  /** Only this node leaves. Default: all nodes of the host. */
+  readonly node?: string | undefined;
 }
 
 /**
@@ -47,22 +70,32 @@ export interface LeaveOptions {
  * @throws AgentError `upgrade_open` while an attempt is unfinished, because a held node would stay half upgraded
  */
 export async function leaveHost(
-  config: AgentConfig,
-  { force, keepCredential }: LeaveOptions,
+  host: AgentConfig,
+  { force, keepCredential, node }: LeaveOptions,
   say: (line: string) => void,
 ): Promise<void> {
-  if (existsSync(config.state_dir)) await (force ? abandonOwn(config) : refuseWhileOpen(config.state_dir));
+  const nodes = selectNodes(host, node);
+  for (const config of nodes) {
+    if (existsSync(config.state_dir)) await (force ? abandonOwn(config) : refuseWhileOpen(config.state_dir));
+  }
   const shared = sharedByAdapters();
-  for (const component of config.components) {
-    const leaving = adapterFor(config, component, shared).leave();
-    await (force ? leaving.catch((error: Error) => say(`${component.binary_name}: ${error.message}`)) : leaving);
+  for (const config of nodes) {
+    for (const component of config.components) {
+      const leaving = adapterFor(config, component, shared).leave();
+      await (force ? leaving.catch((error: Error) => say(`${component.binary_name}: ${error.message}`)) : leaving);
+    }
   }
-  if (existsSync(config.state_dir)) {
-    const folders = config.components.map(({ data_dir }) => `${backupRoot(data_dir)}\n`);
-    await replaceFile(join(config.state_dir, 'backup-folders'), folders.join(''));
-  }
-  if (!keepCredential) await forgetCredential(config.state_dir);
+  if (existsSync(host.state_dir)) await listBackupFolders(host.state_dir, nodes);
+  if (!keepCredential) for (const { state_dir } of nodes) await forgetCredential(state_dir);
   say(`left: ${keepCredential ? '' : 'the credential and '}the holds were removed; the nodes keep running`);
+}
+
+/** Adds to the list, because a node that left earlier may no longer be in the configuration. */
+async function listBackupFolders(stateDir: string, nodes: readonly AgentConfig[]): Promise<void> {
+  const path = join(stateDir, 'backup-folders');
+  const listed = ((await readTextIfThere(path)) ?? '').split('\n').filter((line) => line !== '');
+  const folders = nodes.flatMap(({ components }) => components.map(({ data_dir }) => backupRoot(data_dir)));
+  await replaceFile(path, [...new Set([...listed, ...folders])].map((folder) => `${folder}\n`).join(''));
 }
 
 /** A reinstalled agent resumes open attempts on nodes, but must not resume an upgrade of the agent itself. */

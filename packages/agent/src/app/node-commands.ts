@@ -31,7 +31,8 @@ async function idleComponent(config: AgentConfig, binaryName: string): Promise<R
       `there is no component "${binaryName}" in the configuration; known: ${known}`,
     );
   }
-  const adapter = adapterFor(config, component, sharedByAdapters());
+  // Unlike an upgrade, this concerns only the named component, even if another one shares its binary.
+  const adapter = adapterFor({ ...config, components: [component] }, component, sharedByAdapters());
   const open = await openAttemptOf(config, binaryName);
   if ((await adapter.status()).held && open !== null) {
     throw new AgentError(

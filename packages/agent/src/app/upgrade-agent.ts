@@ -2,6 +2,7 @@ import type { CommandResult } from '@hoodcloud/contracts/wire/agent-v1';
 import type { Logger } from 'pino';
 import { adapterFor, sharedByAdapters } from '../components/component-adapters.ts';
 import type { AgentConfig } from '../config/agent-config.ts';
+import { nodesOf } from '../config/host-nodes.ts';
 import { AgentError } from '../errors/agent-error.ts';
 import { faultPointFromEnvironment } from '../host/fault-point.ts';
 import { lockProcess } from '../host/process-lock.ts';
@@ -17,7 +18,8 @@ import { UpgradeHandler } from '../upgrade/upgrade-handler.ts';
  * runs in its own unit from a copy of the old agent, so it outlives the old one and does not depend on the new one.
  * Idempotent.
  */
-export async function upgradeAgent(config: AgentConfig, log: Logger): Promise<void> {
+export async function upgradeAgent(host: AgentConfig, log: Logger): Promise<void> {
+  const config = nodesOf(host).find((node) => ownComponent(node) !== undefined) ?? host;
   const own = ownComponent(config);
   if (own === undefined) {
     throw new AgentError(
@@ -25,7 +27,7 @@ export async function upgradeAgent(config: AgentConfig, log: Logger): Promise<vo
       'the agent is no longer listed under components in its configuration: add it again',
     );
   }
-  const lock = await lockProcess(`self-upgrade ${config.state_dir}`);
+  const lock = await lockProcess(`self-upgrade ${host.state_dir}`);
   if (lock === null) throw new AgentError('already_running', 'the agent of this host is already being upgraded');
   try {
     const store = await AttemptStore.open(config.state_dir, (path, error) =>
@@ -33,7 +35,7 @@ export async function upgradeAgent(config: AgentConfig, log: Logger): Promise<vo
     );
     const runtime = adapterFor(config, own, sharedByAdapters());
     const component = { binaryName: own.binary_name, dataDir: own.data_dir, runtime };
-    await carryOut(new Handovers(config.state_dir), store, component, log);
+    await carryOut(new Handovers(host.state_dir), store, component, log);
   } finally {
     lock.close();
   }

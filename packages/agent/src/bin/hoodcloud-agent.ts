@@ -4,7 +4,7 @@ import { type Logger, pino } from 'pino';
 import { AGENT_VERSION } from '../connection/agent-version.ts';
 import { AgentError, describeError, errnoOf } from '../errors/agent-error.ts';
 import { SUPERVISE } from '../runtime/process/supervisor-command.ts';
-import { loadConfig } from './load-config.ts';
+import { loadConfig, loadNodeConfig, type NodeFlags } from './load-config.ts';
 import { addLocalCommands } from './local-commands.ts';
 
 process.noDeprecation = true; // operators can do nothing about deprecation warnings from libraries
@@ -35,6 +35,8 @@ The configuration file describes what runs on this host, and how. For example:
       #   command: [/usr/local/bin/cometbft, start, --home, /var/lib/cometbft]
       # or a container (omit install_path):
       # runtime: { type: docker, container: cometbft }
+  # nodes:                           # nodes of further chains, each joined with --node NAME
+  #   - { name: osmosis, components: [...] }
 
 First steps on a new host, with a token from \`hoodctl node join-token\`:
 
@@ -43,7 +45,7 @@ First steps on a new host, with a token from \`hoodctl node join-token\`:
 `;
 
 const program = new Command('hoodcloud-agent')
-  .description('Upgrades the blockchain node on this host for the control plane, and rolls back if that fails.')
+  .description('Upgrades the blockchain nodes on this host for the control plane, and rolls back if that fails.')
   .version(AGENT_VERSION)
   .exitOverride() // usage errors exit with 2, because 1 means that the work failed
   .showHelpAfterError('(hoodcloud-agent --help shows an example of the configuration)')
@@ -55,11 +57,17 @@ const withConfig = (name: string, description: string) =>
     .description(description)
     .option('-c, --config <file>', "the agent's configuration", DEFAULT_CONFIG);
 
-withConfig('join', 'exchange a one-time token for the credential of this host')
+const withNode = (name: string, description: string) =>
+  withConfig(name, description).option(
+    '--node <name>',
+    'on a host with several nodes: its name in the configuration, or "default" for the top-level components',
+  );
+
+withNode('join', 'exchange a one-time token for the credential of this host')
   .requiredOption('-t, --token <token>', 'a one-time token from `hoodctl node join-token`')
-  .action(async (options: { config: string; token: string }) => {
+  .action(async (options: NodeFlags & { token: string }) => {
     const { joinHost } = await import('../app/membership.ts');
-    await joinHost(await loadConfig(options.config), options.token, (line) => console.log(line));
+    await joinHost(await loadConfig(options.config), options.token, (line) => console.log(line), options.node);
   });
 
 withConfig('run', 'connect to the control plane, report node status and run upgrades (for a service manager)').action(
@@ -67,36 +75,36 @@ withConfig('run', 'connect to the control plane, report node status and run upgr
     const config = await loadConfig(options.config);
     const ending = new AbortController();
     for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => ending.abort());
-    const { runAgent } = await import('../app/agent.ts');
+    const { runAgent } = await import('../app/run-host.ts');
     await runAgent(config, agentLog(), ending.signal);
     process.exit(0); // the next start finishes an upgrade that is in progress
   },
 );
 
-withConfig('start-node', 'start a component that an operator stopped')
+withNode('start-node', 'start a component that an operator stopped')
   .argument('<binary_name>')
-  .action(async (binaryName: string, options: { config: string }) => {
+  .action(async (binaryName: string, options: NodeFlags) => {
     const { nodeStart } = await import('../app/node-commands.ts');
-    await nodeStart(await loadConfig(options.config), binaryName);
+    await nodeStart(await loadNodeConfig(options, binaryName), binaryName);
   });
 
-withConfig('stop-node', 'stop a component; it stays stopped, even after an upgrade')
+withNode('stop-node', 'stop a component; it stays stopped, even after an upgrade')
   .argument('<binary_name>')
   .option('--supervisor', 'also stop its supervisor (runtime type process)', false)
-  .action(async (binaryName: string, options: { config: string; supervisor: boolean }) => {
+  .action(async (binaryName: string, options: NodeFlags & { supervisor: boolean }) => {
     const { nodeStop } = await import('../app/node-commands.ts');
-    await nodeStop(await loadConfig(options.config), binaryName, options.supervisor);
+    await nodeStop(await loadNodeConfig(options, binaryName), binaryName, options.supervisor);
   });
 
-withConfig('leave', 'leave the control plane: remove the credential and the holds that keep nodes stopped in upgrades')
+withNode('leave', 'leave the control plane: remove the credential and the holds that keep nodes stopped in upgrades')
   .option('--force', 'leave even during an upgrade, which then stays unfinished', false)
   .option('--keep-credential', 'keep the credential, so that a reinstalled agent is the same node', false)
-  .action(async ({ config, ...options }: { config: string; force: boolean; keepCredential: boolean }) => {
+  .action(async ({ config, ...options }: NodeFlags & { force: boolean; keepCredential: boolean }) => {
     const { leaveHost } = await import('../app/membership.ts');
     await leaveHost(await loadConfig(config), options, (line) => console.log(line));
   });
 
-addLocalCommands(withConfig);
+addLocalCommands(withNode);
 
 program
   .command('self-upgrade', { hidden: true })

@@ -9,3 +9,17 @@ export async function loadConfig(path: string): Promise<AgentConfig> {
   const { loadAgentConfig } = await import('../config/agent-config.ts');
   return loadAgentConfig(path);
 }
+
+/**
+ * Loads the configuration of the one node that a command acts on.
+ * @throws AgentError `invalid_config` | `unknown_component`
+ */
+export async function loadNodeConfig({ config, node }: NodeFlags, binaryName?: string): Promise<AgentConfig> {
+  const { selectNode } = await import('../config/host-nodes.ts');
+  return selectNode(await loadConfig(config), node, binaryName);
+}
+
+export interface NodeFlags {
+  readonly config: string;
+  readonly node?: string;
+}

@@ -1,8 +1,7 @@
 import type { Command } from 'commander';
 import { processTerminal } from '../local-cli/rollback/terminal.ts';
 import { historyText } from '../local-cli/status/history-text.ts';
-import { statusText } from '../local-cli/status/status-text.ts';
-import { loadConfig } from './load-config.ts';
+import { loadConfig, loadNodeConfig, type NodeFlags } from './load-config.ts';
 
 type WithConfig = (name: string, description: string) => Command;
 
@@ -18,10 +17,10 @@ function addStatus(withConfig: WithConfig): void {
   withConfig('status', 'show the running versions and checksums, holds, open attempts and last contact')
     .option('--json', 'print JSON', false)
     .addHelpText('after', STATUS_HELP)
-    .action(async ({ config, json }: { config: string; json: boolean }) => {
-      const { statusReport } = await import('../local-cli/status/status-report.ts');
-      const report = await statusReport(await loadConfig(config));
-      processTerminal.out(json ? JSON.stringify(report, null, 2) : statusText(report));
+    .action(async ({ config, node, json }: NodeFlags & { json: boolean }) => {
+      const { hostStatus } = await import('../local-cli/across-nodes.ts');
+      const status = await hostStatus(await loadConfig(config), node);
+      processTerminal.out(json ? JSON.stringify(status.json, null, 2) : status.text);
     });
 }
 
@@ -29,9 +28,10 @@ function addDoctor(withConfig: WithConfig): void {
   withConfig('doctor', 'check that this host is ready for upgrades, and suggest fixes')
     .option('--json', 'print the findings as JSON', false)
     .addHelpText('after', DOCTOR_HELP)
-    .action(async ({ config, json }: { config: string; json: boolean }) => {
-      const { doctorText, examineHost } = await import('../local-cli/doctor/doctor.ts');
-      const findings = await examineHost(await loadConfig(config));
+    .action(async ({ config, node, json }: NodeFlags & { json: boolean }) => {
+      const { doctorText } = await import('../local-cli/doctor/doctor.ts');
+      const { hostFindings } = await import('../local-cli/across-nodes.ts');
+      const findings = await hostFindings(await loadConfig(config), node);
       processTerminal.out(json ? JSON.stringify(findings, null, 2) : doctorText(findings));
       if (findings.some(({ verdict }) => verdict === 'trouble')) process.exitCode = 1;
     });
@@ -43,21 +43,16 @@ function addHistory(withConfig: WithConfig): void {
     .option('--logs <attempt>', 'print the log of the version that failed in this attempt')
     .option('--json', 'print JSON', false)
     .addHelpText('after', HISTORY_HELP)
-    .action(async (component: string | undefined, { config, logs, json }: HistoryFlags) => {
-      const { failedVersionLog, historyReport } = await import('../local-cli/status/history-report.ts');
+    .action(async (component: string | undefined, { config, node, logs, json }: HistoryFlags) => {
+      const { hostAttemptLog, hostHistory } = await import('../local-cli/across-nodes.ts');
       const loaded = await loadConfig(config);
-      if (logs !== undefined) return processTerminal.out(await failedVersionLog(loaded, logs));
-      const name =
-        component === undefined
-          ? null
-          : (await import('../local-cli/rollback/rollback-command.ts')).componentNamed(loaded, component);
-      const attempts = await historyReport(loaded, name);
+      if (logs !== undefined) return processTerminal.out(await hostAttemptLog(loaded, logs, node));
+      const attempts = await hostHistory(loaded, node, component);
       processTerminal.out(json ? JSON.stringify(attempts, null, 2) : historyText(attempts));
     });
 }
 
-interface HistoryFlags {
-  readonly config: string;
+interface HistoryFlags extends NodeFlags {
   readonly logs?: string;
   readonly json: boolean;
 }
@@ -74,15 +69,14 @@ function addRollback(withConfig: WithConfig): void {
       const { rollbackCommand } = await import('../local-cli/rollback/rollback-command.ts');
       const { attempt = null, yes, dryRun, json } = options;
       process.exitCode = await rollbackCommand(
-        await loadConfig(options.config),
+        await loadNodeConfig(options, component),
         { component: component ?? null, attempt, yes, dryRun, json },
         processTerminal,
       );
     });
 }
 
-interface RollbackFlags {
-  readonly config: string;
+interface RollbackFlags extends NodeFlags {
   readonly attempt?: string;
   readonly yes: boolean;
   readonly dryRun: boolean;
@@ -95,6 +89,8 @@ prevents the service from starting automatically, for example at boot. If no att
 
   $ hoodcloud-agent status
   $ hoodcloud-agent status --json | jq '.components[].running'
+
+With several nodes, --json prints one report for each under "nodes", unless --node selects one.
 `;
 
 const DOCTOR_HELP = `

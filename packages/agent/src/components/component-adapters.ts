@@ -1,4 +1,5 @@
 import type { AgentConfig, ComponentConfig, ContainerComponentConfig } from '../config/agent-config.ts';
+import { hostStateDir } from '../config/host-nodes.ts';
 import { FileHashes } from '../host/file-hash.ts';
 import type { RuntimeAdapter } from '../runtime/contract/runtime-adapter.ts';
 import { DockerApi } from '../runtime/docker/api/docker-api.ts';
@@ -9,6 +10,7 @@ import { SystemdAdapter, type SystemdComponent } from '../runtime/systemd/system
 import type { SystemdParts } from '../runtime/systemd/systemd-service.ts';
 import { AgentAdapter } from '../self-upgrade/agent-adapter.ts';
 import { isOwnComponent } from '../self-upgrade/own-component.ts';
+import { unitsOfRelease } from './release-units.ts';
 
 /** Shared by all adapters of one agent, so that a file is hashed once and daemon-reloads run one at a time. */
 export interface SharedByAdapters {
@@ -33,13 +35,25 @@ export function adapterFor(config: AgentConfig, component: ComponentConfig, shar
     configRoots: component.config_roots,
     allowHttpHosts: config.allow_http_hosts,
     signedBy: component.signed_by ?? undefined,
+    signatureThreshold: component.signature_threshold,
+    credentials: { configured: config.download_credentials ?? [], stateDir: config.state_dir },
+    keepFiles: component.keep_files ?? [],
+    releaseFiles: component.release_files ?? [],
+    allowPackages: component.allow_packages ?? false,
   };
   switch (runtime.type) {
     case 'systemd':
       return systemdAdapter(
         config,
         component,
-        { ...files, unit: runtime.unit },
+        {
+          ...files,
+          unit: runtime.unit,
+          releaseUnits: unitsOfRelease(config, component).map(({ user, ...unit }) => ({
+            ...unit,
+            systemctl: shared.systemctl.forUser(user),
+          })),
+        },
         {
           ...shared,
           systemctl: shared.systemctl.forUser(runtime.user),
@@ -59,15 +73,18 @@ function systemdAdapter(
   unit: SystemdComponent,
   parts: SystemdParts,
 ): RuntimeAdapter {
-  return isOwnComponent(component) ? new AgentAdapter(unit, parts, config.state_dir) : new SystemdAdapter(unit, parts);
+  if (!isOwnComponent(component)) return new SystemdAdapter(unit, parts);
+  return new AgentAdapter(unit, parts, { node: config.state_dir, host: hostStateDir(config) });
 }
 
 function dockerAdapter(config: AgentConfig, component: ContainerComponentConfig, { hashes }: SharedByAdapters) {
-  const { container, socket, docker_config } = component.runtime;
+  const { container, socket, docker_config, compose, build } = component.runtime;
   return new DockerAdapter(
     {
       binaryName: component.binary_name,
       container,
+      ...(compose && { compose }),
+      ...(build && { build }),
       configRoots: component.config_roots,
       stateDir: config.state_dir,
       dataDir: component.data_dir,

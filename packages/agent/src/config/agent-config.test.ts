@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parseAgentConfig } from './agent-config.ts';
 
@@ -137,10 +138,47 @@ it.each<[what: string, from: string, to: string, message: RegExp]>([
     /^agent\.yaml:4: state_dir: expected a string/,
   ],
   ['a key twice', 'state_dir: /var', 'state_dir: /x\nstate_dir: /var', /^agent\.yaml:5: Map keys must be unique/],
+  ['an alias without an anchor', 'tls: {}', 'tls: *other', /^agent\.yaml:\d+: Unresolved alias/],
+  ['an empty value', 'tls: {}', 'tls:', /^agent\.yaml:3: control_plane\.tls: expected a map with ca_file/],
+  ['a list in env', 'LEVEL: 3', 'LEVEL: [3]', /^agent\.yaml:18: components\[1\]\.runtime\.env\.LEVEL: expected only/],
+  ['no components', GOOD.slice(GOOD.indexOf('components:')), '', /^agent\.yaml:1: the field components is missing/],
   ['broken YAML', 'tls: {}', 'tls: {', /^agent\.yaml:\d+: /],
   ['an empty file', GOOD, '', /^agent\.yaml:1: expected a map with control_plane, state_dir/],
 ])('refuses %s, naming file, line and field', (_, from, to, message) => {
   const parse = () => parseAgentConfig('agent.yaml', GOOD.replace(from, to));
   expect(parse).toThrow(message);
   expect(parse).toThrow(expect.objectContaining({ code: 'invalid_config' }));
+});
+
+it('reads a file with a BOM and CRLF like a clean one, and counts its lines alike', () => {
+  const saved = (content: string): string => `\uFEFF${content.replaceAll('\n', '\r\n')}`;
+  expect(parseAgentConfig('agent.yaml', saved(GOOD))).toEqual(parseAgentConfig('agent.yaml', GOOD));
+  expect(() => parseAgentConfig('agent.yaml', saved(GOOD.replace('unit:', 'unti:')))).toThrow(/^agent\.yaml:11: /);
+});
+
+it('reads every scalar of env as text', () => {
+  const [, sidecar] = parseAgentConfig(
+    'agent.yaml',
+    GOOD.replace('LEVEL: 3', 'A: true, B: null, C: "", 4: 1.5'),
+  ).components;
+  expect(sidecar?.runtime).toMatchObject({ env: { A: 'true', B: 'null', C: '', 4: '1.5' } });
+});
+
+it('either reads a damaged file or names a line of it', () => {
+  const edit = fc.record({
+    at: fc.nat(GOOD.length),
+    cut: fc.nat(20),
+    put: fc.constantFrom(...'{}[]:-*&"\n 7x', '', '~'),
+  });
+  const property = fc.property(edit, ({ at, cut, put }) => {
+    try {
+      parseAgentConfig('agent.yaml', GOOD.slice(0, at) + put + GOOD.slice(at + cut));
+    } catch (error) {
+      expect(error).toMatchObject({
+        code: 'invalid_config',
+        message: expect.stringMatching(/^agent\.yaml:[1-9]\d?: /),
+      });
+    }
+  });
+  fc.assert(property, { seed: 20, numRuns: 100 });
 });

@@ -8,16 +8,22 @@ import { hadSession } from './session-mark.ts';
 
 const POLL_MS = 200;
 
+/** Attempts and sessions belong to a node. The handover is in the host's directory, where its unit looks for it. */
+interface StateDirs {
+  readonly node: string;
+  readonly host: string;
+}
+
 /**
  * The agent as a component of its own host. The other processes in its unit are node supervisors, which outlive it. A
  * new agent must reconnect to the control plane, not just stay up, or the host could never be managed again.
  */
 export class AgentAdapter extends SystemdAdapter {
-  readonly #stateDir: string;
+  readonly #stateDirs: StateDirs;
 
-  constructor(component: Omit<SystemdComponent, 'childrenStay'>, parts: SystemdParts, stateDir: string) {
+  constructor(component: Omit<SystemdComponent, 'childrenStay'>, parts: SystemdParts, stateDirs: StateDirs) {
     super({ ...component, childrenStay: true }, parts);
-    this.#stateDir = stateDir;
+    this.#stateDirs = stateDirs;
   }
 
   /** @throws RuntimeError also `agent_not_back`, if the new agent has no session before the timeout */
@@ -28,16 +34,16 @@ export class AgentAdapter extends SystemdAdapter {
 
   /** In a rollback the old agent only has to run. An unreachable control plane must not fail the rollback. */
   async #mustProveItself(): Promise<boolean> {
-    const attemptId = (await new Handovers(this.#stateDir).order())?.command.upgrade?.attemptId;
+    const attemptId = (await new Handovers(this.#stateDirs.host).order())?.command.upgrade?.attemptId;
     if (attemptId === undefined) return false; // an operator's own start
-    const store = await AttemptStore.open(this.#stateDir, () => undefined);
+    const store = await AttemptStore.open(this.#stateDirs.node, () => undefined);
     return (await store.load(attemptId))?.progress.direction === 'forward';
   }
 
   async #untilBack(signal: AbortSignal): Promise<void> {
     for (;;) {
       const { state, mainPid, mainPidStartedAt } = await this.status();
-      if (mainPid !== null && (await hadSession(this.#stateDir, mainPid, mainPidStartedAt ?? 0))) return;
+      if (mainPid !== null && (await hadSession(this.#stateDirs.node, mainPid, mainPidStartedAt ?? 0))) return;
       if (state !== 'running' || signal.aborted) {
         throw new RuntimeError(
           'agent_not_back',

@@ -5,9 +5,9 @@ import { ArtifactKind, type CommandResult, CommandType, Operation } from '@hoodc
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { pino } from 'pino';
 import { vi } from 'vitest';
-import { runAgent } from '../app/agent.ts';
 import { joinHost } from '../app/membership.ts';
 import { nodeStop } from '../app/node-commands.ts';
+import { runAgent } from '../app/run-host.ts';
 import { type AgentConfig, parseAgentConfig } from '../config/agent-config.ts';
 import { checksumOf } from '../host/file-hash.ts';
 import { writeWithFolders } from './conformance/conformance.ts';

@@ -56,8 +56,8 @@ const MARKS: Readonly<Record<Finding['verdict'], string>> = { ok: '✓', warning
 export function doctorText(findings: readonly Finding[]): string {
   const order: readonly Finding['verdict'][] = ['ok', 'warning', 'trouble'];
   const sorted = order.flatMap((wanted) => findings.filter(({ verdict }) => verdict === wanted));
-  const lines = sorted.flatMap(({ check, verdict, found, todo }) => [
-    `${MARKS[verdict]} ${check}: ${found}`,
+  const lines = sorted.flatMap(({ check, verdict, found, todo, local_node }) => [
+    `${MARKS[verdict]} ${local_node === undefined ? '' : `[${local_node}] `}${check}: ${found}`,
     ...(todo === null ? [] : [`    → ${todo}`]),
   ]);
   const count = (wanted: Finding['verdict']) => findings.filter(({ verdict }) => verdict === wanted).length;

@@ -9,6 +9,8 @@ export interface Finding {
   readonly verdict: 'ok' | 'warning' | 'trouble';
   readonly found: string;
   readonly todo: string | null;
+  /** On a host with several nodes, the one that it concerns. */
+  readonly local_node?: string;
 }
 
 /** The state of the host, read once for all checks. */

@@ -12,6 +12,8 @@ import { payloadOf } from '../rollback/rollback-request.ts';
 /** One attempt, as `hoodcloud-agent history` reports it. */
 export interface PastAttempt {
   readonly attempt_id: string;
+  /** Only on a host with several nodes. */
+  readonly local_node?: string;
   readonly binary_name: string;
   /** RFC 3339, the host's clock. */
   readonly began_at: string;

@@ -21,6 +21,7 @@ function attemptLines(attempt: PastAttempt): string[] {
     `${began_at}  ${binary_name} ${from_version} → ${to_version}  ${OUTCOMES[outcome]}${confirmed ? ', confirmed' : ''}  ${took}`,
     `  attempt  ${attempt_id}`,
   ];
+  if (attempt.local_node !== undefined) lines.push(`  node     ${attempt.local_node}`);
   if (attempt.undoes !== null) lines.push(`  undoes   ${attempt.undoes}`);
   if (attempt.reason !== null) {
     lines.push(`  reason   ${attempt.failed_action === null ? '' : `${attempt.failed_action}: `}${attempt.reason}`);

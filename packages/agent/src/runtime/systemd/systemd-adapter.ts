@@ -2,8 +2,11 @@ import type { HookRunner } from '../contract/hook-contract.ts';
 import { noHooks } from '../contract/hook-runner.ts';
 import type { RuntimeAdapter, RuntimeStatus, StartOptions } from '../contract/runtime-adapter.ts';
 import { FileAdapter } from '../files/file-adapter.ts';
+import type { Systemctl } from './systemctl.ts';
 import { type SystemdParts, SystemdService } from './systemd-service.ts';
+import { UnitGroup } from './unit-group.ts';
 import { UnitHooks } from './unit-hooks.ts';
+import { unitsRunning } from './units-running.ts';
 
 /** A component that runs under systemd, from the agent's configuration. */
 export interface SystemdComponent {
@@ -19,13 +22,22 @@ export interface SystemdComponent {
   readonly holdDir?: string;
   /** Only the unit's main process is the component; the others outlive it by design (`KillMode=process`). */
   readonly childrenStay?: boolean;
+  /** Every unit that runs this release, in start order and including `unit`. Default: only `unit`. */
+  readonly releaseUnits?: readonly ReleaseUnit[];
+}
+
+export interface ReleaseUnit {
+  readonly unit: string;
+  readonly dataDir: string;
+  readonly systemctl: Systemctl;
 }
 
 /** Manages a binary, its configs and the systemd unit that runs it (spec "Systemd Adapter"). See `RuntimeAdapter`. */
 export class SystemdAdapter extends FileAdapter implements RuntimeAdapter {
   readonly runtimeType = 'systemd';
   readonly hooks: HookRunner;
-  readonly #service: SystemdService;
+  readonly #component: SystemdComponent;
+  readonly #service: SystemdService | UnitGroup;
 
   constructor(component: SystemdComponent, parts: SystemdParts) {
     super({ ...component, hashes: parts.hashes });
@@ -33,7 +45,8 @@ export class SystemdAdapter extends FileAdapter implements RuntimeAdapter {
     this.hooks = component.childrenStay
       ? noHooks('hooks are not supported when upgrading the agent itself: remove them')
       : new UnitHooks(unit, { ...component, hookPrograms }, parts.systemctl);
-    this.#service = new SystemdService(component, parts);
+    this.#component = component;
+    this.#service = serviceOf(component, parts);
   }
 
   serviceName(): string {
@@ -73,7 +86,18 @@ export class SystemdAdapter extends FileAdapter implements RuntimeAdapter {
   }
 
   override async warnings(): Promise<string[]> {
-    return [...(await super.warnings()), ...(await this.#service.warnings())];
+    return [...(await super.warnings()), ...(await this.#service.warnings()), ...(await this.#unlistedUnits())];
+  }
+
+  /** Warns about units that run the same file but are not restarted with it. */
+  async #unlistedUnits(): Promise<string[]> {
+    const { unit, installPath, releaseUnits = [], childrenStay } = this.#component;
+    const listed = [unit, ...releaseUnits.map((one) => one.unit)];
+    const others = childrenStay ? [] : (await unitsRunning(installPath)).filter((name) => !listed.includes(name));
+    return others.map(
+      (other) =>
+        `${other} also runs ${installPath}, and would keep running the old version after an upgrade: add it to runtime.additional_units in agent.yaml`,
+    );
   }
 
   hold(): Promise<void> {
@@ -95,4 +119,20 @@ export class SystemdAdapter extends FileAdapter implements RuntimeAdapter {
   logTail(maxLines: number): Promise<string[]> {
     return this.#service.logTail(maxLines);
   }
+}
+
+function serviceOf(component: SystemdComponent, parts: SystemdParts): SystemdService | UnitGroup {
+  const { releaseUnits = [] } = component;
+  const ownIndex = releaseUnits.findIndex(
+    ({ unit, systemctl }) => unit === component.unit && systemctl.scope.user?.uid === parts.systemctl.scope.user?.uid,
+  );
+  const services: SystemdService[] = releaseUnits.map(({ unit, dataDir, systemctl }, index) => {
+    const siblingProcesses = async () =>
+      (await Promise.all(services.toSpliced(index, 1).map((sibling) => sibling.processes()))).flat();
+    return new SystemdService({ ...component, unit, dataDir, siblingProcesses }, { ...parts, systemctl });
+  });
+  const own = services[ownIndex];
+  return own === undefined || services.length === 1
+    ? new SystemdService(component, parts)
+    : new UnitGroup(own, services);
 }

@@ -1,5 +1,5 @@
 import type { FileHashes } from '../../host/file-hash.ts';
-import { isSameProcess } from '../../host/process-table.ts';
+import { isSameProcess, type ProcessIdentity } from '../../host/process-table.ts';
 import { RuntimeError, type RuntimeStatus, type StartOptions } from '../contract/runtime-adapter.ts';
 import { instancesOutside, requireNoInstanceOutside } from '../service/data-dir-fence.ts';
 import { NodeProcessTracker } from '../service/node-process.ts';
@@ -17,6 +17,8 @@ import { isActivating, type UnitView, wantedRunning } from './unit-properties.ts
 import type { UnitSettings } from './unit-settings.ts';
 import { type StatusSample, UnitStatusReader } from './unit-status.ts';
 
+const QUEUE_TIMEOUT_MS = 60_000;
+
 /** A unit and its paths. */
 export interface SystemdUnit {
   /** Full name, e.g. `cometbft.service`. */
@@ -27,6 +29,8 @@ export interface SystemdUnit {
   readonly holdDir?: string;
   /** Only the main process is the component; the unit's others outlive it by design (`KillMode=process`). */
   readonly childrenStay?: boolean;
+  /** Processes of the other units that run the same release. They are not instances of this one. */
+  readonly siblingProcesses?: () => Promise<readonly ProcessIdentity[]>;
 }
 
 /** What is shared by the units of one agent. */
@@ -39,6 +43,8 @@ export interface SystemdParts {
 /** Starts, stops, holds and watches one systemd unit. The adapter handles the files. */
 export class SystemdService {
   readonly unit: string;
+  /** The hold file. Other records of an upgrade are kept next to it. */
+  readonly holdPath: string;
   readonly #where: SystemdUnit;
   readonly #systemctl: Systemctl;
   readonly #hashes: FileHashes;
@@ -58,6 +64,7 @@ export class SystemdService {
     this.#systemctl = systemctl;
     this.#hashes = hashes;
     this.#hold = new Hold(unit, systemctl.scope, holdDir);
+    this.holdPath = this.#hold.path;
     this.#guard = new StopGuard(unit, systemctl);
     this.#neighbours = new UnitNeighbours(unit, systemctl, `${this.#hold.path}.neighbours`);
     this.#log = new UnitLog(unit, systemctl.scope);
@@ -91,7 +98,8 @@ export class SystemdService {
     requireSupported(this.unit, settings);
     // A node that stays stopped cannot conflict with another instance.
     const willStart = wantedRunning(view, state) || (await this.#hasCrashed(found));
-    if (willStart && !this.#where.childrenStay) await requireNoInstanceOutside(this.unit, this.#where, processes);
+    if (!willStart || this.#where.childrenStay) return;
+    await requireNoInstanceOutside(this.unit, this.#where, await this.#withSiblings(processes));
   }
 
   async warnings(): Promise<string[]> {
@@ -117,6 +125,10 @@ export class SystemdService {
       nodeProcess: node.process,
       activating: isActivating(view, processes.length),
     };
+  }
+
+  async processes(): Promise<readonly ProcessIdentity[]> {
+    return (await this.#looks.look()).processes;
   }
 
   async hold(): Promise<void> {
@@ -152,6 +164,17 @@ export class SystemdService {
     else await this.#neighbours.bringBack(signal);
     // Otherwise the guard stays until `confirm`: with its own TimeoutStartSec= back, systemd would kill the unit.
     if (reached === 'stable') await this.#guard.lower();
+  }
+
+  /** Like `start`, but only queues it, for a unit that waits for another one. */
+  async queueStart(): Promise<void> {
+    const signal = AbortSignal.timeout(QUEUE_TIMEOUT_MS);
+    await this.#systemctl.run('reset-failed', this.unit, signal);
+    const found = await this.#looks.look();
+    this.#node.reset();
+    if (found.state === 'running' || found.state === 'starting') await this.#hold.release();
+    else await this.#launch(found, signal);
+    await this.#neighbours.queueStarts();
   }
 
   async stop(signal: AbortSignal): Promise<void> {
@@ -207,7 +230,9 @@ export class SystemdService {
 
   /** Refuses to start while another instance is running: two instances of a validator would double-sign. */
   async #requireFence({ state, processes }: StatusSample): Promise<void> {
-    const outside = this.#where.childrenStay ? [] : await instancesOutside(this.#where, processes);
+    const outside = this.#where.childrenStay
+      ? []
+      : await instancesOutside(this.#where, await this.#withSiblings(processes));
     const left = (await this.#hold.livingProcesses()).concat(processes, outside);
     if (state !== 'stopping' && left.length === 0) return;
     const pids = [...new Set(left.map(({ pid }) => pid))].join(', ');
@@ -215,6 +240,10 @@ export class SystemdService {
       'fence_violated',
       `${this.unit} was not started: an earlier instance is still running (${pids === '' ? state : `pid ${pids}`}); wait until it has exited, or stop it manually`,
     );
+  }
+
+  async #withSiblings(own: readonly ProcessIdentity[]): Promise<ProcessIdentity[]> {
+    return [...own, ...((await this.#where.siblingProcesses?.()) ?? [])];
   }
 
   async #startLook(): Promise<StartSample> {

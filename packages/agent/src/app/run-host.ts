@@ -1,0 +1,68 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Logger } from 'pino';
+import { sharedByAdapters } from '../components/component-adapters.ts';
+import type { AgentConfig } from '../config/agent-config.ts';
+import { hostLabel, nodeName, nodesOf } from '../config/host-nodes.ts';
+import { AgentError, describeError } from '../errors/agent-error.ts';
+import { lockProcess } from '../host/process-lock.ts';
+import { Handovers } from '../self-upgrade/handover.ts';
+import { ownComponent } from '../self-upgrade/own-component.ts';
+import { RestartGate } from '../self-upgrade/restart-gate.ts';
+import { type HostParts, openNode, type ReadyNode } from './agent.ts';
+
+const RETRY_MS = 5_000;
+
+/**
+ * Runs the agent for every node of the host until the signal aborts. With several nodes, one that cannot start (not
+ * joined, a missing unit) is retried and does not affect the others.
+ * @throws AgentError `already_running`; with one node also whatever keeps it from starting
+ */
+export async function runAgent(config: AgentConfig, log: Logger, signal: AbortSignal): Promise<void> {
+  const nodes = nodesOf(config);
+  const host: HostParts = {
+    label: hostLabel(config),
+    shared: sharedByAdapters(),
+    agentNode: nodes.find((node) => ownComponent(node) !== undefined) ?? nodes[0],
+    restartGate: nodes.length === 1 ? null : new RestartGate(new Handovers(config.state_dir)),
+  };
+  const [only] = nodes;
+  if (only !== undefined && nodes.length === 1) return (await openNode(only, host, log))(signal);
+  // Each node has its own lock too, but a local rollback may hold that one, so it is waited for.
+  const lock = await lockProcess(`host ${config.state_dir}`);
+  if (lock === null) {
+    throw new AgentError('already_running', `an agent with the state_dir ${config.state_dir} is already running`);
+  }
+  try {
+    await Promise.all(
+      nodes.map(async (node) => {
+        // A signal for each node, because Node.js warns about more than ten listeners on one.
+        const own = AbortSignal.any([signal]);
+        const serve = await whenReady(node, host, log.child({ local_node: nodeName(node) }), own);
+        await serve?.(own);
+      }),
+    );
+  } finally {
+    lock.close();
+  }
+}
+
+/** Null if the signal aborts first. */
+async function whenReady(
+  node: AgentConfig,
+  host: HostParts,
+  log: Logger,
+  signal: AbortSignal,
+): Promise<ReadyNode | null> {
+  let logged = '';
+  while (!signal.aborted) {
+    try {
+      return await openNode(node, host, log);
+    } catch (error) {
+      const { message } = describeError(error);
+      if (message !== logged) log.error({ reason: message }, 'a node cannot be served yet; trying again');
+      logged = message;
+    }
+    await sleep(RETRY_MS, undefined, { signal }).catch(() => undefined); // only the signal ends it early
+  }
+  return null;
+}

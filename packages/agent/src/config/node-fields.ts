@@ -1,0 +1,85 @@
+import { join } from 'node:path';
+import * as z from 'zod/mini';
+import { type ComponentConfig, componentList } from './component-fields.ts';
+import { absolutePath, described, matching, type Problem } from './fields.ts';
+
+/** What `--node` calls the node of the top-level `components`. */
+export const DEFAULT_NODE = 'default';
+
+export const nodeFields = z.strictObject({
+  // Short, because the path of the local socket includes it and is limited to 107 bytes.
+  name: described(
+    matching(/^[A-Za-z0-9][A-Za-z0-9._-]{0,39}$/, 'a name of up to 40 letters, digits, ".", "_" and "-"'),
+    'Selects the node in local commands (`--node`). It need not be its name in the control plane.',
+  ),
+  state_dir: described(
+    z.optional(absolutePath),
+    "Directory for this node's credential and records. If unset, it is `nodes/NAME` in the host's `state_dir`.",
+  ),
+  components: described(componentList, 'The services of this node, like the top-level `components`.'),
+});
+
+type NodeEntry = z.output<typeof nodeFields>;
+
+interface HostFields {
+  readonly state_dir: string;
+  readonly components: readonly ComponentConfig[];
+  readonly nodes?: readonly NodeEntry[] | undefined;
+}
+
+/** Something that only one node may use, and the field that names it. */
+interface Claim {
+  readonly what: string;
+  readonly path: readonly PropertyKey[];
+  /** Not even the same node may name it twice. */
+  readonly once?: boolean;
+}
+
+export function stateDirOf(hostStateDir: string, { name, state_dir }: NodeEntry): string {
+  return state_dir ?? join(hostStateDir, 'nodes', name);
+}
+
+/** Nodes are upgraded independently and at the same time, so they must not share a service, binary or directory. */
+export function conflictIn({ state_dir, components, nodes = [] }: HostFields): Problem | null {
+  if (components.length + nodes.length === 0) return { missing: 'components' };
+  const claimsByNode = nodes.map((node, index): [string, Claim[]] => {
+    const path = ['nodes', index];
+    return [node.name, claimsOf(node.name, stateDirOf(state_dir, node), node.components, path)];
+  });
+  if (components.length > 0) claimsByNode.unshift([DEFAULT_NODE, claimsOf(DEFAULT_NODE, state_dir, components, [])]);
+  const taken = new Map<string, Claim & { readonly node: string }>();
+  for (const [node, claims] of claimsByNode) {
+    for (const claim of claims) {
+      const earlier = taken.get(claim.what);
+      if (earlier !== undefined && (earlier.node !== node || earlier.once || claim.once)) {
+        return { path: claim.path, message: `${claim.what} is already used by node ${earlier.node}` };
+      }
+      taken.set(claim.what, { ...claim, node });
+    }
+  }
+  return null;
+}
+
+function claimsOf(name: string, stateDir: string, components: readonly ComponentConfig[], at: PropertyKey[]): Claim[] {
+  return [
+    { what: `the name ${name}`, path: [...at, 'name'], once: true },
+    { what: `the state directory ${stateDir}`, path: [...at, 'state_dir'] },
+    ...components.flatMap((component, index) => componentClaims(component, [...at, 'components', index])),
+  ];
+}
+
+function componentClaims({ install_path, data_dir, runtime }: ComponentConfig, at: PropertyKey[]): Claim[] {
+  const claims: Claim[] = [{ what: `the data directory ${data_dir}`, path: [...at, 'data_dir'] }];
+  if (install_path !== null) claims.push({ what: `the binary ${install_path}`, path: [...at, 'install_path'] });
+  if (runtime.type === 'docker') {
+    claims.push({ what: `the container ${runtime.container} of ${runtime.socket}`, path: [...at, 'runtime'] });
+  }
+  if (runtime.type === 'systemd') {
+    const what = (unit: string): string => `the unit ${unit}${runtime.user === null ? '' : ` of ${runtime.user}`}`;
+    claims.push({ what: what(runtime.unit), path: [...at, 'runtime', 'unit'] });
+    for (const [index, { unit }] of (runtime.additional_units ?? []).entries()) {
+      claims.push({ what: what(unit), path: [...at, 'runtime', 'additional_units', index], once: true });
+    }
+  }
+  return claims;
+}

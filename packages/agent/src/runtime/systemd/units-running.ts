@@ -1,0 +1,27 @@
+import { readdir, readFile } from 'node:fs/promises';
+import { followLinks } from '../../host/atomic-file.ts';
+import { executableOf } from '../../host/process-table.ts';
+
+/** The agent runs the binary itself in trial runs, hooks and supervised processes. */
+const AGENTS_OWN = /^hoodcloud-(agent|hook-)/;
+
+/** The services with a process that runs this file, or a file that has since been replaced by it. */
+export async function unitsRunning(installPath: string): Promise<string[]> {
+  const target = await followLinks(installPath);
+  const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name)).map(Number);
+  // A process may exit at any time, or belong to a user whose processes cannot be inspected.
+  const units = await Promise.all(pids.map((pid) => unitIfRunning(pid, target).catch(() => null)));
+  return [...new Set(units.filter((unit) => unit !== null))].filter((unit) => !AGENTS_OWN.test(unit)).sort();
+}
+
+async function unitIfRunning(pid: number, target: string): Promise<string | null> {
+  return (await executableOf(pid)) === target ? serviceIn(await readFile(`/proc/${pid}/cgroup`, 'utf8')) : null;
+}
+
+/** The innermost unit in /proc/PID/cgroup, if it is a service. Containers and login sessions are scopes. */
+export function serviceIn(cgroups: string): string | null {
+  const paths = [/^\d+:name=systemd:(.*)$/m, /^0::(.*)$/m].map((hierarchy) => hierarchy.exec(cgroups)?.[1]);
+  const path = paths.find((found) => found !== undefined) ?? '';
+  const unit = path.split('/').findLast((name) => /\.(service|scope)$/.test(name));
+  return unit?.endsWith('.service') ? unit : null;
+}
