@@ -35,6 +35,7 @@ function aComponent(
         target_artifact_member: null,
         target_artifact_signature: null,
         artifacts: null,
+        release_spec: null,
         manifest_content_hash: checksumOf('c'),
         migration_type: 'none',
         recovery_plan: null,

@@ -9,8 +9,11 @@ import {
   type ConnectResponse,
   GoAway_Reason,
   type HelloSchema,
+  type Preflight,
+  type PreflightResult,
   type Welcome,
 } from '@hoodcloud/contracts/wire/agent-v1';
+import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
 import type { Logger } from 'pino';
 import { plainReason } from './gateway-channel.ts';
 import { reconnectDelayMs } from './reconnect-delay.ts';
@@ -24,6 +27,8 @@ export interface GatewayListener {
   readonly hello: () => Promise<MessageInitShape<typeof HelloSchema>>;
   readonly onWelcome: (welcome: Welcome) => void;
   readonly onCommand: (command: Command) => void;
+  /** Answers a plan's question; null if the plan has stopped waiting. Never rejects. */
+  readonly onPreflight?: (preflight: Preflight) => Promise<PreflightResult | null>;
   readonly onResultAck: (commandId: string) => void;
   /** The stream has ended; nothing can be sent until the next welcome. */
   readonly onLost: () => void;
@@ -85,7 +90,8 @@ export class GatewayClient {
     this.#windowMs = 0;
     try {
       channel = await openChannel();
-      const hello = await listener.hello();
+      const capabilities = AGENT_CAPABILITIES.filter((name) => name !== 'preflight' || listener.onPreflight);
+      const hello = { ...(await listener.hello()), capabilities };
       // Opened last, because a refused connection is a stream event that needs a listener right away.
       const stream = openStream(channel, credential);
       const reason = await new Promise<string>((resolve) => {
@@ -133,6 +139,11 @@ export class GatewayClient {
         break;
       case 'command':
         listener.onCommand(message.value);
+        break;
+      case 'preflight':
+        void listener
+          .onPreflight?.(message.value)
+          .then((value) => value && this.send({ case: 'preflightResult', value }));
         break;
       case 'resultAck':
         listener.onResultAck(message.value.commandId);

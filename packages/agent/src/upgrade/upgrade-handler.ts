@@ -1,11 +1,19 @@
 import { randomUUID } from 'node:crypto';
 import { create, fromJson, toJson } from '@bufbuild/protobuf';
-import { type Command, type CommandResult, Operation, UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import {
+  type Command,
+  type CommandResult,
+  Operation,
+  type Preflight,
+  type PreflightResult,
+  UpgradePayloadSchema,
+} from '@hoodcloud/contracts/wire/agent-v1';
 import { AgentError, describeError } from '../errors/agent-error.ts';
 import { AttemptOperations } from './attempt/attempt-operations.ts';
 import type { RunEnvironment } from './attempt/attempt-run.ts';
 import type { Component } from './executor/component.ts';
 import type { ExecutionProgress } from './executor/executor.ts';
+import { Preflights } from './preflight/preflights.ts';
 import { type AttemptRecord, openOperations } from './record/attempt-record.ts';
 import { refusal } from './record/attempt-result.ts';
 import { readCommand, readPayload, recordedRequest, type UpgradeRequest } from './record/upgrade-request.ts';
@@ -34,6 +42,7 @@ export class UpgradeHandler {
   readonly #staging: Staging | null;
   /** End of each component's queue. */
   readonly #queues = new Map<string, Promise<unknown>>();
+  readonly #preflights: Preflights;
   readonly #configPaths = new Map<string, ReadonlySet<string>>();
 
   constructor(
@@ -47,12 +56,21 @@ export class UpgradeHandler {
     this.#operations = new AttemptOperations(environment, reports.onProgress);
     this.#reports = reports;
     this.#staging = staging;
+    this.#preflights = new Preflights(environment, {
+      componentFor: (request) => this.#componentFor(request),
+      latestWork: ({ binaryName }) => this.#queues.get(binaryName),
+    });
   }
 
   /** Performs or refuses a command, and reports its result. It rejects only on a bug. */
   async handle(command: Command): Promise<void> {
     const deadlineAtMs = this.#environment.now() + command.expiresInMs;
     this.#reports.onResult(await this.#answer(command, deadlineAtMs));
+  }
+
+  /** Says whether this host would accept an upgrade, without changing anything. Null if the question has expired. */
+  preflight(question: Preflight): Promise<PreflightResult | null> {
+    return this.#preflights.answer(question);
   }
 
   /**
@@ -199,7 +217,9 @@ export class UpgradeHandler {
   #componentFor({ binaryName, artifactKind, hooks }: UpgradeRequest): Component {
     const component = this.component(binaryName);
     const { runtime } = component;
-    for (const { command, undo } of hooks) for (const words of [command, undo ?? command]) runtime.hooks.check(words);
+    const commands = hooks.filter(({ beacon }) => beacon === undefined);
+    for (const { command, undo } of commands)
+      for (const words of [command, undo ?? command]) runtime.hooks.check(words);
     if (runtime.artifactKind !== artifactKind) {
       throw new AgentError(
         'runtime_mismatch',

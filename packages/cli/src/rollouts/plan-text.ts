@@ -4,6 +4,8 @@ import {
   configText,
   estimateText,
   hooksText,
+  hostChecksText,
+  hostFindingText,
   scheduleText,
   shareText,
 } from '@hoodcloud/contracts/http/plan-text';
@@ -20,7 +22,7 @@ export function planExitCode(plan: RolloutPlanView): ExitCode {
 
 /** Renders a plan: the upgrade, its batches, skipped nodes, config diffs, warnings and violations. */
 export function renderPlan(plan: RolloutPlanView): string {
-  return [head(plan), batches(plan), leftOut(plan), configs(plan), remarks(plan), violations(plan)]
+  return [head(plan), batches(plan), leftOut(plan), configs(plan), hosts(plan), remarks(plan), violations(plan)]
     .filter((part) => part !== '')
     .join('\n');
 }
@@ -40,6 +42,7 @@ function head(plan: RolloutPlanView): string {
     ['State risk', `${plan.migration_type}${tier}`],
     ['Configs', plan.config_paths.length > 0 ? plan.config_paths.join(', ') : 'unchanged'],
     ...(vendor === null ? [] : [['Hooks', vendor] as const]),
+    ...(plan.host_checks ? [['Host checks', hostChecksText(plan.host_checks)] as const] : []),
     ['Failure limit', allowed],
     ['Duration', estimateText(plan)],
     ['First start', scheduleText(plan)],
@@ -69,6 +72,15 @@ function configDiff(view: ConfigDiffView): string {
   const details = [view.remark, view.diff === null ? checksumsText(view) : null, view.diff?.trimEnd() ?? null];
   const lines = details.flatMap((detail) => detail?.split('\n') ?? []);
   return [`${configText(view)}\n`, ...lines.map((line) => `  ${line}\n`)].join('');
+}
+
+function hosts({ host_checks: checks }: RolloutPlanView): string {
+  if (checks === undefined) return '';
+  return [
+    ...checks.refusals.map((refusal) => `✗ Would refuse: ${hostFindingText(refusal, Infinity)}\n`),
+    ...checks.unchecked.map((unchecked) => `Not checked: ${hostFindingText(unchecked)}\n`),
+    ...checks.notes.map((note) => `Host note: ${hostFindingText(note)}\n`),
+  ].join('');
 }
 
 function remarks({ warnings }: RolloutPlanView): string {

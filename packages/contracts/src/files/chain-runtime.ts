@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { signaturesSchema } from './signatures.ts';
 import { vendorHooksSchema } from './vendor-hook.ts';
 
 const timeout = z.number().int().positive().optional();
@@ -7,26 +8,6 @@ const timeout = z.number().int().positive().optional();
 const dryStartSchema = z.strictObject({
   args: z.array(z.string().max(200)).max(16).describe('Arguments for the new binary, which must exit with code 0.'),
   timeout_seconds: z.number().positive().max(60).default(10).describe('Timeout of the dry start, in seconds.'),
-});
-
-/** Who must have signed an artifact before it is installed. */
-const signaturesSchema = z.strictObject({
-  policy: z
-    .enum(['required', 'off'])
-    .describe('With `required`, an artifact is installed only if one of `public_keys` signed it.'),
-  public_keys: z
-    .array(
-      z
-        .string()
-        .max(2000)
-        .regex(
-          /^(RW[A-Za-z0-9+/]{54}|-----BEGIN PUBLIC KEY-----[\s\S]+)\s*$/,
-          'must be a minisign key (RW…, 56 characters) or a PEM public key',
-        ),
-    )
-    .max(16)
-    .default([])
-    .describe('Trusted keys, each a minisign key in base64 or a PEM public key.'),
 });
 
 /** `{ConfigDir}/{chain_profile_id}/runtime.yaml`: how a chain's nodes are run and how long each step may take. */

@@ -1,5 +1,6 @@
 import type { Fork } from '@hoodcloud/domain/fork/fork';
 import { z } from 'zod';
+import { haltConfigSchema } from './config-edit.ts';
 
 const NOT_A_HEIGHT = 'must be the announced block height, a whole number such as 19939000';
 const heightSchema = z.int({ error: NOT_A_HEIGHT }).min(1, NOT_A_HEIGHT);
@@ -16,11 +17,12 @@ const forkFields = z.strictObject({
   halt_height: heightSchema
     .optional()
     .describe("The announced halt height that operators set in the node's config. Replaces `plan` and `height`."),
+  halt_config: haltConfigSchema.optional(),
 });
 
 /** The `fork` of a manifest: `plan` with `height`, or `halt_height` alone. */
 export const manifestForkSchema = forkFields
-  .superRefine(({ plan, height, halt_height }, context) => {
+  .superRefine(({ plan, height, halt_height, halt_config }, context) => {
     const refuse = (field: string, message: string) => context.addIssue({ code: 'custom', path: [field], message });
     if (halt_height !== undefined) {
       if (plan !== undefined)
@@ -29,6 +31,7 @@ export const manifestForkSchema = forkFields
         refuse('height', 'cannot be combined with halt_height, which is the height already');
       return;
     }
+    if (halt_config !== undefined) refuse('halt_config', 'is only for a fork by halt_height');
     if (plan === undefined) refuse('plan', 'is missing: give plan and height, or halt_height alone');
     else if (height === undefined) refuse('height', "is missing: give the plan's height as announced");
   })

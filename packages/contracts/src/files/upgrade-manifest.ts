@@ -1,54 +1,20 @@
+import { RELEASE_LAYOUTS } from '@hoodcloud/domain/release/target-artifact';
 import { MIGRATION_TYPES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { z } from 'zod';
+import { configEditsSchema } from './config-edit.ts';
+import { containerChangeSchema } from './container-change.ts';
+import {
+  archiveMemberSchema,
+  checksumSchema,
+  platformArtifactsSchema,
+  releaseFilesSchema,
+} from './manifest-artifacts.ts';
 import { manifestForkSchema } from './manifest-fork.ts';
+import { configConflicts, releaseConflicts } from './manifest-rules.ts';
+import { artifactSignatureSchema } from './signatures.ts';
 import { vendorHooksSchema } from './vendor-hook.ts';
 
-/** `sha256:<64 hex>`. */
-export const checksumSchema = z
-  .string()
-  .regex(/^sha256:[0-9a-f]{64}$/, 'must be "sha256:" and 64 lower-case hex digits; get it with sha256sum');
-
-/** The path of a file inside an archive. It is relative and cannot lead outside the archive. */
-export const archiveMemberSchema = z
-  .string()
-  .min(1)
-  .max(500)
-  .refine(
-    isInsideArchive,
-    'must be the name of a file inside the archive: no leading or trailing "/", no "..", no "\\"',
-  );
-
-function isInsideArchive(member: string): boolean {
-  return !/[\\\0]/.test(member) && member.split('/').every((part) => part !== '' && part !== '.' && part !== '..');
-}
-
-/** A detached signature of the file at an artifact's URL. */
-export const artifactSignatureSchema = z.strictObject({
-  format: z
-    .enum(['minisign', 'cosign_bundle'])
-    .describe('`minisign` for a `.minisig` file, or `cosign_bundle` for the output of `cosign sign-blob --bundle`.'),
-  url: z.string().min(1).max(2000).describe('Where the agent downloads the signature.'),
-});
-
-/** The artifact that nodes of one platform download. */
-export const platformArtifactSchema = z.strictObject({
-  url: z.string().min(1).max(2000).describe('Download URL of the file or archive, or the image reference.'),
-  checksum: checksumSchema.describe('Checksum of the download, or the image digest, as `sha256:<hex>`.'),
-  member: archiveMemberSchema
-    .optional()
-    .describe('Path of the binary inside the archive. Omit if the download is the binary itself.'),
-  signature: artifactSignatureSchema
-    .optional()
-    .describe('A detached signature of the download. Omit if it is not signed.'),
-});
-
-/** Artifacts by platform, named as Go does: `linux/amd64`, `linux/arm64`. */
-export const platformArtifactsSchema = z
-  .record(
-    z.string().regex(/^[a-z0-9]{1,20}\/[a-z0-9]{1,20}$/, 'must be a platform such as linux/amd64'),
-    platformArtifactSchema,
-  )
-  .refine((artifacts) => Object.keys(artifacts).length > 0, 'must list at least one platform');
+export { archiveMemberSchema, artifactSignatureSchema, checksumSchema, platformArtifactsSchema };
 
 /** One config file that an upgrade changes. */
 export const configChangeSchema = z.strictObject({
@@ -68,7 +34,7 @@ export const configChangeSchema = z.strictObject({
 });
 
 /** The fields that `artifacts` replaces with one value per platform. */
-const TARGET_FIELDS = ['target_url', 'target_checksum', 'target_member', 'target_signature'] as const;
+const TARGET_FIELDS = ['target_url', 'target_checksum', 'target_member', 'target_signature', 'target_files'] as const;
 
 const manifestFields = z.strictObject({
   upgrade_id: z
@@ -100,11 +66,22 @@ const manifestFields = z.strictObject({
   target_signature: artifactSignatureSchema
     .optional()
     .describe('A detached signature of the download. Omit if it is not signed.'),
+  target_files: releaseFilesSchema
+    .optional()
+    .describe('Further files that are replaced together with the binary, in one stop.'),
   artifacts: platformArtifactsSchema
     .optional()
     .describe(
       'One artifact per platform, keyed by names such as `linux/amd64`. Replaces ' +
-        '`target_url`, `target_checksum`, `target_member` and `target_signature`.',
+        '`target_url`, `target_checksum`, `target_member`, `target_signature` and `target_files`.',
+    ),
+  layout: z
+    .enum(RELEASE_LAYOUTS)
+    .optional()
+    .describe(
+      'What the download installs. `file`: only the binary and the listed files. `directory`: the whole archive ' +
+        'replaces the directory that holds the binary. `package`: a .deb. Default: `package` for a .deb, `directory` ' +
+        'if the member is a script, otherwise `file`, which is refused if the archive also changes files next to the binary.',
     ),
   state_compatibility: z
     .strictObject({
@@ -136,11 +113,18 @@ const manifestFields = z.strictObject({
     .array(configChangeSchema)
     .default([])
     .describe('Config files that the upgrade renders from templates and writes to each host.'),
+  config_edits: configEditsSchema.optional(),
+  container: containerChangeSchema.optional(),
   hooks: vendorHooksSchema.describe("Commands that run on the host during this upgrade, after the chain's hooks."),
   drift: z
     .enum(['fail', 'overwrite'])
-    .default('fail')
-    .describe("What to do if a config file was edited on the host: fail the node's upgrade, or overwrite the file."),
+    .optional()
+    // Not applied here, because `fail` means more when it is written out.
+    .meta({ default: 'fail' })
+    .describe(
+      "What to do if a config file was edited on the host: fail the node's upgrade, or overwrite the " +
+        'file. Written out, `fail` also refuses to replace a file that no upgrade has written.',
+    ),
   link: z
     .enum(['follow', 'replace'])
     .default('follow')
@@ -169,6 +153,12 @@ export const upgradeManifestSchema = manifestFields
   .refine(...onlyWithout('target_checksum'))
   .refine(...onlyWithout('target_member'))
   .refine(...onlyWithout('target_signature'))
+  .refine(...onlyWithout('target_files'))
+  .superRefine((manifest, context) => {
+    for (const conflict of [...releaseConflicts(manifest), ...configConflicts(manifest)]) {
+      context.addIssue({ code: 'custom', ...conflict });
+    }
+  })
   // The same rules for the JSON Schema, which has no refinements.
   .meta({
     oneOf: [
@@ -195,7 +185,7 @@ function either(field: 'target_url' | 'target_checksum'): Rule {
   return [holds, { path: [field], message: 'is missing', when: isObject }];
 }
 
-function onlyWithout(field: 'target_url' | 'target_checksum' | 'target_member' | 'target_signature'): Rule {
+function onlyWithout(field: (typeof TARGET_FIELDS)[number]): Rule {
   const holds = (manifest: Fields) => manifest.artifacts === undefined || manifest[field] === undefined;
   return [
     holds,

@@ -2,7 +2,7 @@ import { MIGRATION_TYPES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { z } from 'zod';
 import { timestampSchema, uuidSchema } from '../common/fields.ts';
 import { chainHealthSchema } from '../files/chain-profile.ts';
-import { platformArtifactSchema } from '../files/upgrade-manifest.ts';
+import { platformArtifactSchema } from '../files/manifest-artifacts.ts';
 import { forkSchema } from './fork.ts';
 
 /** A chain that has a profile in the config directory, or has nodes: its definition and its current state. */

@@ -1,5 +1,6 @@
 import { forkText } from '@hoodcloud/domain/fork/fork';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
+import type { HostChecksView } from './host-checks.ts';
 import type {
   ConfigDiffView,
   PlanHookView,
@@ -58,9 +59,37 @@ export function checksumsText({ current_checksum: now, planned_checksum: planned
   return `now ${now ?? 'not known'}, planned ${planned}`;
 }
 
-function namesText(names: readonly string[]): string {
-  const rest = names.length - MOST_NAMES;
-  return rest > 0 ? `${names.slice(0, MOST_NAMES).join(', ')} and ${rest} more` : names.join(', ');
+/** How many hosts passed, would refuse and were not checked, e.g. `8 passed, 2 would refuse`. */
+export function hostChecksText({ passed, refusals, unchecked }: HostChecksView): string {
+  const [refusing, unknown] = [countNodes(refusals), countNodes(unchecked)];
+  const counts = [`${passed} passed`];
+  if (refusing > 0) counts.push(`${refusing} would refuse`);
+  if (unknown > 0) counts.push(`${unknown} not checked`);
+  return `${counts.join(', ')}${passed > 0 ? ' (nothing was downloaded, so the release itself is not verified yet)' : ''}`;
+}
+
+/**
+ * One finding of the hosts with its nodes, e.g. `val-1, val-2: The agent is offline.`
+ * @param mostNames how many nodes are named
+ */
+export function hostFindingText(
+  finding: HostChecksView['notes'][number] & { readonly code?: string },
+  mostNames = MOST_NAMES,
+): string {
+  const code = finding.code === undefined ? '' : ` (${finding.code})`;
+  return `${namesText(
+    finding.nodes.map(({ node_name }) => node_name),
+    mostNames,
+  )}: ${finding.message}${code}`;
+}
+
+function countNodes(findings: HostChecksView['notes']): number {
+  return new Set(findings.flatMap(({ nodes }) => nodes.map(({ node_id }) => node_id))).size;
+}
+
+function namesText(names: readonly string[], most = MOST_NAMES): string {
+  const rest = names.length - most;
+  return rest > 0 ? `${names.slice(0, most).join(', ')} and ${rest} more` : names.join(', ');
 }
 
 /** Downtimes are short, so those under 10 s are shown in tenths of a second. */
@@ -79,6 +108,7 @@ function bytesText(bytes: number): string {
 export function startConsequence(plan: RolloutPlanView): string {
   const nodes = plan.batches.reduce((sum, batch) => sum + batch.nodes.length, 0);
   const [first] = plan.batches;
+  const refusing = countNodes(plan.host_checks?.refusals ?? []);
   const batches = plan.batches.length === 1 ? 'all in one batch' : `in ${plan.batches.length} batches`;
   const sentences = [
     `${nodes === 1 ? '1 node' : `${nodes} nodes`} of ${plan.chain_profile_id} get ${plan.binary_name} ${plan.target_version}, ${batches}; each is stopped during its upgrade.`,
@@ -90,6 +120,7 @@ export function startConsequence(plan: RolloutPlanView): string {
       : '',
     plan.migration_type === 'breaking' && !first?.canary ? "The migration of the chain's data cannot be undone." : '',
     plan.ineligible.length === 0 ? '' : `Skipped nodes: ${plan.ineligible.length}.`,
+    refusing === 0 ? '' : `Nodes whose host would refuse the upgrade: ${refusing}.`,
     `${beginText(plan)} and can be paused at any time.`,
   ];
   return sentences.filter((sentence) => sentence !== '').join(' ');
@@ -114,7 +145,8 @@ const HOOK_POINT_TEXTS: Readonly<Record<PlanHookView['at'], string>> = {
 export function hooksText({ hooks = [] }: Pick<RolloutPlanView, 'hooks'>): string | null {
   if (hooks.length === 0) return null;
   return hooks
-    .map(({ name, at, command, timeout_ms, undo, ask_again, accepted_exit_codes = [] }) => {
+    .map(({ name, at, command, timeout_ms, undo, ask_again, accepted_exit_codes = [], beacon }) => {
+      if (beacon) return `${name} ${HOOK_POINT_TEXTS[at]}: ${beaconText(beacon, ask_again?.longest_wait_ms ?? 0)}`;
       const called = `${name} ${HOOK_POINT_TEXTS[at]}: ${command.join(' ')}`;
       if (ask_again) return `${called} (exit status ${askAgainText(ask_again)})`;
       const back = undo === null ? 'cannot be undone' : `undone by ${undo.join(' ')}`;
@@ -122,6 +154,12 @@ export function hooksText({ hooks = [] }: Pick<RolloutPlanView, 'hooks'>): strin
       return `${called} (timeout ${timeout_ms / 1000} s; ${accepted}${back})`;
     })
     .join('; ');
+}
+
+function beaconText(beacon: NonNullable<PlanHookView['beacon']>, longestWaitMs: number): string {
+  const duties = beacon.sync_committee ? 'proposals and sync committees' : 'proposals';
+  const wait = `waits up to ${longestWaitMs / 1000} s${beacon.then_proceed ? ', then proceeds' : ''}`;
+  return `asks the beacon node for ${duties} within ${beacon.margin_ms / 1000} s (${wait})`;
 }
 
 function askAgainText({ exit_codes, longest_wait_ms }: NonNullable<PlanHookView['ask_again']>): string {

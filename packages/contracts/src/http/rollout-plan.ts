@@ -1,8 +1,9 @@
 import { HOOK_POINTS } from '@hoodcloud/domain/state/vendor-hook';
 import { z } from 'zod';
 import { reasonSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
-import { platformArtifactsSchema } from '../files/upgrade-manifest.ts';
+import { platformArtifactsSchema } from '../files/manifest-artifacts.ts';
 import { forkSchema } from './fork.ts';
+import { hostChecksSchema } from './host-checks.ts';
 import { fieldErrorSchema } from './problem.ts';
 
 const plannedNodeSchema = z.object({
@@ -162,6 +163,14 @@ const planHookSchema = z
       })
       .optional()
       .describe('How a duty check is retried. Absent for other hooks.'),
+    beacon: z
+      .object({
+        margin_ms: z.number().int().describe('The node is not stopped if a duty starts within this many milliseconds.'),
+        sync_committee: z.boolean().describe('Whether sync committees are waited for too, not only proposals.'),
+        then_proceed: z.boolean().describe('Whether the node is stopped after the longest wait, instead of failing.'),
+      })
+      .optional()
+      .describe('Set for a duty check that asks a beacon node. Its `command` is empty.'),
   })
   .meta({ id: 'PlanHook' });
 export type PlanHookView = z.infer<typeof planHookSchema>;
@@ -219,6 +228,12 @@ export const rolloutPlanSchema = z
     artifact_checks: z
       .array(plannedArtifactSchema)
       .describe('Whether the control plane can reach each artifact. Hosts may get a different result.'),
+    host_checks: hostChecksSchema
+      .optional()
+      .describe(
+        'What the hosts of the planned nodes found when they ran the checks of the upgrade, without ' +
+          'downloading or changing anything. Absent in plans saved by older releases.',
+      ),
     estimate: planEstimateSchema.describe(
       'Expected durations, from the medians of successful upgrades of this component on this chain.',
     ),

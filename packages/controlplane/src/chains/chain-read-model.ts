@@ -137,8 +137,8 @@ export function manifestView(chainProfileId: string, inspected: InspectedManifes
       notes: manifest.state_compatibility.notes ?? null,
       recovery_plan: manifest.recovery_plan ?? null,
       artifacts: artifactsOf(manifest),
-      config_paths: manifest.config_changes.map(({ path }) => path),
-      drift: manifest.drift,
+      config_paths: [...manifest.config_changes, ...(manifest.config_edits ?? [])].map(({ path }) => path),
+      drift: manifest.drift ?? 'fail',
       ...(manifest.fork && { fork: forkOf(manifest.fork) }),
     },
   };
@@ -150,6 +150,12 @@ function artifactsOf(manifest: Manifest): NonNullable<ManifestView['upgrade']>['
   if (manifest.artifacts) return manifest.artifacts;
   const { target_url: url = '', target_checksum: checksum = '', target_member: member, target_signature } = manifest;
   return {
-    any: { url, checksum, ...(member && { member }), ...(target_signature && { signature: target_signature }) },
+    any: {
+      url,
+      checksum,
+      ...(member && { member }),
+      ...(target_signature && { signature: target_signature }),
+      ...(manifest.target_files && { files: manifest.target_files }),
+    },
   };
 }

@@ -291,6 +291,7 @@ create table node_config_state (
   updated_at timestamp with time zone default now() not null,
   artifact_member text,
   rolled_out_checksum text,
+  artifact_contents text,
   constraint node_config_state_pkey PRIMARY KEY (node_id, binary_name),
   constraint node_config_state_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id) ON DELETE CASCADE,
   constraint node_config_state_version_source_check CHECK (((version_source)::text = ANY ((ARRAY['unknown'::character varying, 'manifest'::character varying, 'profile'::character varying, 'rollout'::character varying, 'operator'::character varying])::text[])))
@@ -351,6 +352,7 @@ create table nodes (
   voting_power bigint,
   chain_power bigint,
   voting_power_at timestamp with time zone,
+  agent_capabilities text[] default '{}'::text[] not null,
   constraint nodes_name_key UNIQUE (name),
   constraint nodes_pkey PRIMARY KEY (id),
   constraint nodes_application_health_check CHECK (((application_health)::text = ANY ((ARRAY['ok'::character varying, 'degraded'::character varying, 'critical'::character varying, 'unknown'::character varying])::text[]))),
@@ -408,6 +410,24 @@ create table policies (
   constraint policies_id_key UNIQUE (id),
   constraint policies_pkey PRIMARY KEY (kind, name),
   constraint policies_kind_check CHECK (((kind)::text = ANY ((ARRAY['disruption_budget'::character varying, 'maintenance_window'::character varying, 'freeze'::character varying])::text[])))
+);
+
+create table preflight_commands (
+  id uuid not null,
+  payload bytea not null,
+  with_diffs boolean not null,
+  expires_at timestamp with time zone not null,
+  constraint preflight_commands_pkey PRIMARY KEY (id)
+);
+
+create table preflight_nodes (
+  preflight_id uuid not null,
+  node_id uuid not null,
+  command_id uuid not null,
+  asked_at timestamp with time zone default now() not null,
+  sent boolean default false not null,
+  result bytea,
+  constraint preflight_nodes_pkey PRIMARY KEY (preflight_id, node_id)
 );
 
 create table rollout_controls (
@@ -515,6 +535,7 @@ create table rollout_nodes (
   upgrade_outcome_at timestamp with time zone,
   late boolean default false not null,
   stage_error_permanent boolean default false not null,
+  previous_artifact_contents text,
   constraint rollout_nodes_rollout_id_node_id_key UNIQUE (rollout_id, node_id),
   constraint rollout_nodes_pkey PRIMARY KEY (id),
   constraint rollout_nodes_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id),
@@ -634,6 +655,7 @@ create table rollouts (
   manifest_key character varying(16),
   late_nodes character varying(10) default 'ignore'::character varying not null,
   plan_name text,
+  release_spec jsonb,
   constraint rollouts_name_key UNIQUE (name),
   constraint rollouts_pkey PRIMARY KEY (id),
   constraint rollouts_group_id_fkey FOREIGN KEY (group_id) REFERENCES rollout_groups(id),

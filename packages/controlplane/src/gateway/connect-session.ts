@@ -9,10 +9,11 @@ import { recordResult } from '../commands/command-result.ts';
 import { acknowledgeCommand } from '../commands/command-store.ts';
 import { BadMessageError, NotAuthenticatedError } from '../commands/gateway-error.ts';
 import type { KnownChain } from '../health/chain-evaluators.ts';
+import { metricsWanted } from '../health/metrics-wanted.ts';
 import type { GatewayParts } from './gateway-parts.ts';
 import { connectedAgents, countResult } from './messages/gateway-metrics.ts';
 import { ChecksumWatch } from './messages/heartbeat-buffer.ts';
-import { checkCommandId, checkComponents } from './messages/message-checks.ts';
+import { checkCommandId, checkComponents, checkPreflightId } from './messages/message-checks.ts';
 import { AgentStream, type GrpcStream, QUARANTINED, SUPERSEDED, sendGoAway } from './sessions/agent-stream.ts';
 import { type AuthenticatedNode, revokedMessage } from './sessions/authenticate-agent.ts';
 
@@ -47,7 +48,7 @@ export class ConnectSession {
       sendGoAway(call, QUARANTINED, parts.fleet.reconnectWindowMs());
       return null;
     }
-    const stream = new AgentStream(call, node.nodeId, opened);
+    const stream = new AgentStream(call, node.nodeId, opened, hello.capabilities);
     const session = new ConnectSession(parts, node, stream);
     connectedAgents.inc();
     parts.streams.add(stream)?.goAway(SUPERSEDED, parts.fleet.reconnectWindowMs());
@@ -90,6 +91,9 @@ export class ConnectSession {
         return progress.add(this.#node.nodeId, message.value);
       case 'commandResult':
         return this.#result(message.value);
+      case 'preflightResult':
+        checkPreflightId(message.value.preflightId);
+        return this.#parts.preflights.answer(this.#node.nodeId, message.value);
       case 'hello':
         throw new BadMessageError('hello was sent twice on one stream');
       case undefined:
@@ -127,12 +131,7 @@ export class ConnectSession {
         sessionId: this.#stream.sessionId,
         heartbeatIntervalMs,
         reconnectWindowMs: fleet.reconnectWindowMs(),
-        metricsWanted: components.map(({ binaryName }) => ({
-          binaryName,
-          metricNames: [...(chain?.evaluate.metricNames ?? [])],
-          heightMetric: chain?.health.height_metric ?? '',
-          probeTimeoutMs: Math.ceil((chain?.health.probe_timeout_seconds ?? 0) * 1000),
-        })),
+        metricsWanted: components.map(({ binaryName }) => metricsWanted(chain, binaryName)),
       }),
     );
   }

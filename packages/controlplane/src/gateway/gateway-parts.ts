@@ -4,6 +4,7 @@ import type { ChainEvaluators } from '../health/chain-evaluators.ts';
 import type { CommandDelivery } from './messages/command-delivery.ts';
 import type { ProgressBuffer } from './messages/command-progress.ts';
 import type { ChecksumSeen, HeartbeatBuffer } from './messages/heartbeat-buffer.ts';
+import type { PreflightRelay } from './messages/preflight-relay.ts';
 import type { FleetSize } from './sessions/fleet-size.ts';
 import type { SessionBatches } from './sessions/session-batches.ts';
 import type { StreamRegistry } from './sessions/stream-registry.ts';
@@ -17,6 +18,7 @@ export interface GatewayParts {
   readonly sessions: SessionBatches;
   readonly streams: StreamRegistry;
   readonly delivery: CommandDelivery;
+  readonly preflights: PreflightRelay;
   readonly heartbeats: HeartbeatBuffer;
   readonly progress: ProgressBuffer;
   readonly fleet: FleetSize;

@@ -1,16 +1,19 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
+import { PREFLIGHT_CHANNEL } from '../commands/preflight-store.ts';
 import type { Database } from '../db/database.ts';
 import type { Notifications } from '../db/notifications.ts';
 import type { Logger } from '../feature/feature.ts';
 import { ChainEvaluators } from '../health/chain-evaluators.ts';
 import type { ChainHealthSource } from '../health/chain-health.ts';
+import type { FindCredential } from '../manifests/download-credentials.ts';
 import { endSessionsOfGateway, SESSION_CHANNEL, type StreamsMustEnd } from '../nodes/agent-session-store.ts';
 import type { GatewayParts } from './gateway-parts.ts';
 import { GatewayServer, type GatewayTls } from './gateway-server.ts';
 import { CommandDelivery } from './messages/command-delivery.ts';
 import { ProgressBuffer } from './messages/command-progress.ts';
 import { type ChecksumSeen, HeartbeatBuffer } from './messages/heartbeat-buffer.ts';
+import { PreflightRelay } from './messages/preflight-relay.ts';
 import { CREDENTIAL_REVOKED, type Departure, QUARANTINED, SHUTTING_DOWN, SUPERSEDED } from './sessions/agent-stream.ts';
 import { FleetSize } from './sessions/fleet-size.ts';
 import { PRESENCE_INTERVAL_MS, renewPresence } from './sessions/gateway-presence.ts';
@@ -30,6 +33,8 @@ export interface GatewayOptions {
   readonly checksumSeen?: ChecksumSeen;
   /** Reads a command's payload as stored. */
   readonly openPayload?: (stored: Buffer) => Uint8Array;
+  /** Credentials for private release hosts. */
+  readonly downloadCredentials?: FindCredential;
   readonly heartbeatIntervalMs?: number;
   readonly redeliverAfterMs?: number;
   /** Rate limit for new streams. */
@@ -72,6 +77,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
       if (nodeId !== null) delivery.wake(nodeId);
       else for (const held of streams.nodeIds()) delivery.wake(held);
     }),
+    options.notifications.listen(PREFLIGHT_CHANNEL, () => parts.preflights.wake()),
     options.notifications.listen(SESSION_CHANNEL, (payload) => endStreams(parts, payload)),
   ]);
   const timers = [
@@ -104,6 +110,7 @@ function assemble(options: GatewayOptions): GatewayParts {
   const streams = new StreamRegistry();
   const evaluators = new ChainEvaluators(options.chainHealth, log);
   const fleet = new FleetSize(db, log);
+  const openPayload = options.openPayload ?? ((stored: Buffer) => stored);
   return {
     gatewayId,
     db,
@@ -118,8 +125,10 @@ function assemble(options: GatewayOptions): GatewayParts {
       gatewayId,
       streams,
       redeliverAfterMs: options.redeliverAfterMs ?? 5_000,
-      openPayload: options.openPayload ?? ((stored) => stored),
+      openPayload,
+      downloadCredentials: options.downloadCredentials,
     }),
+    preflights: new PreflightRelay({ db, log, streams, openPayload }),
     heartbeats: new HeartbeatBuffer({
       db,
       log,

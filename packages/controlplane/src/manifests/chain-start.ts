@@ -17,9 +17,13 @@ export function dryStartOf(
 export function signaturesOf(
   runtime: ChainRuntime | null,
   binaryName: string,
-): { readonly required: boolean; readonly publicKeys: readonly string[] } {
+): { readonly required: boolean; readonly publicKeys: readonly string[]; readonly threshold: number } {
   const said = runtime?.binaries[binaryName]?.signatures ?? runtime?.signatures;
-  return { required: said?.policy === 'required', publicKeys: said?.public_keys ?? [] };
+  return {
+    required: said?.policy === 'required',
+    publicKeys: said?.public_keys ?? [],
+    threshold: said?.threshold ?? 1,
+  };
 }
 
 /** The chain's trust rules for a release of one of its binaries. */

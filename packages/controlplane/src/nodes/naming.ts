@@ -1,6 +1,6 @@
 import type { UpgradeManifest } from '@hoodcloud/contracts/files/upgrade-manifest';
 import { FileFormatError } from '@hoodcloud/contracts/files/yaml-file';
-import type { TargetArtifact } from '@hoodcloud/domain/release/target-artifact';
+import { contentsOf, type TargetArtifact } from '@hoodcloud/domain/release/target-artifact';
 import type { Db } from '../db/database.ts';
 import { appendEvent } from '../events/append-event.ts';
 import type { ChainFiles } from '../manifests/chain-files.ts';
@@ -28,6 +28,7 @@ interface NamedVersion {
   readonly source: 'manifest' | 'profile' | 'rollout';
   /** Member of the archive that has this checksum; null: the checksum is the running file's. */
   readonly member: string | null;
+  readonly contents?: string | null;
 }
 
 /**
@@ -80,6 +81,7 @@ export async function nameByOperator(
     binary_version: version,
     binary_checksum: running.running_checksum,
     artifact_member: null,
+    artifact_contents: null,
     installed_checksum: running.installed_checksum,
     rolled_out_checksum: null,
     version_source: 'operator' as const,
@@ -157,10 +159,15 @@ async function fromManifests(
   return null;
 }
 
-/** The manifest's artifacts that are not archives. A running binary never has the checksum of its archive. */
-function filesOf({ artifacts, target_url, target_checksum, target_member }: UpgradeManifest) {
-  if (artifacts) return Object.values(artifacts).filter(({ member }) => member === undefined);
-  const plain = target_url !== undefined && target_checksum !== undefined && target_member === undefined;
+/** The manifest's artifacts that are installed as they are. No other has the checksum that a host reports. */
+function filesOf({ artifacts, target_url, target_checksum, target_member, target_files }: UpgradeManifest) {
+  if (artifacts)
+    return Object.values(artifacts).filter(({ member, files }) => member === undefined && files === undefined);
+  const plain =
+    target_url !== undefined &&
+    target_checksum !== undefined &&
+    target_member === undefined &&
+    target_files === undefined;
   return plain ? [{ url: target_url, checksum: target_checksum }] : [];
 }
 
@@ -198,7 +205,8 @@ async function fromRollouts(
     checksum: row.target_binary_checksum,
     member: row.target_artifact_member,
   };
-  return { version: row.target_version, url, checksum: of, member, source: 'rollout' };
+  const contents = row.target_artifact === null ? null : contentsOf(row.target_artifact as unknown as TargetArtifact);
+  return { version: row.target_version, url, checksum: of, member, contents, source: 'rollout' };
 }
 
 async function storeVersion(db: Db, component: RunningComponent, named: NamedVersion | null): Promise<void> {
@@ -207,6 +215,7 @@ async function storeVersion(db: Db, component: RunningComponent, named: NamedVer
     binary_url: named?.url ?? null,
     binary_checksum: named?.checksum ?? component.runningChecksum,
     artifact_member: named?.member ?? null,
+    artifact_contents: named?.contents ?? null,
     installed_checksum: component.installedChecksum ?? component.runningChecksum,
     version_source: named?.source ?? ('unknown' as const),
     updated_at: new Date(),

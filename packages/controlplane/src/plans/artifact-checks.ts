@@ -1,8 +1,7 @@
 import type { PlannedArtifactView } from '@hoodcloud/contracts/http/rollout-plan';
-import type { TargetArtifacts } from '@hoodcloud/domain/release/target-artifact';
 import type { RolloutDraft } from '../rollouts/create/rollout-draft.ts';
 import type { ArtifactProbe, ProbeArtifact } from '../rollouts/release/artifact-probe.ts';
-import { targetArtifacts } from '../rollouts/release/target-artifacts.ts';
+import { downloadsOf, targetArtifacts } from '../rollouts/release/target-artifacts.ts';
 
 const notAsked = (remark: string): ArtifactProbe => ({ state: 'not_asked', size_bytes: null, remark });
 
@@ -16,7 +15,7 @@ export async function artifactChecks(
   { upgrade, request, artifactKind }: RolloutDraft,
   mayName: boolean,
 ): Promise<PlannedArtifactView[]> {
-  const artifacts = named(targetArtifacts(upgrade));
+  const artifacts = downloadsOf(targetArtifacts(upgrade)).filter(({ url }) => url !== '');
   const ask = async (url: string): Promise<ArtifactProbe> => {
     if (artifactKind === 'image')
       return notAsked('An image is pulled by the host from its registry; its digest pins it.');
@@ -29,12 +28,4 @@ export async function artifactChecks(
   return Promise.all(
     artifacts.map(async ({ platform, url, checksum }) => ({ platform, url, checksum, ...(await ask(url)) })),
   );
-}
-
-function named(targets: TargetArtifacts): { platform: string | null; url: string; checksum: string }[] {
-  if (targets.kind === 'by_platform') {
-    return Object.entries(targets.artifacts).map(([platform, { url, checksum }]) => ({ platform, url, checksum }));
-  }
-  const { url, checksum } = targets.artifact;
-  return url === '' ? [] : [{ platform: null, url, checksum }];
 }

@@ -12,6 +12,7 @@ import { forkWarnings } from '../rollouts/create/fork-request.ts';
 import type { PlannedNode, PreparedRollout } from '../rollouts/create/prepare-rollout.ts';
 import { isKnownFork } from '../rollouts/create/stage-problems.ts';
 import { loadTrust } from '../rollouts/release/release-trust.ts';
+import { refusalWarnings } from './hosts/host-findings.ts';
 
 /**
  * What a plan points out although it breaks no rule.
@@ -35,6 +36,7 @@ export async function planWarnings(
   const shares = isKnownFork(draft) ? [] : view.shares;
   return [
     ...warnings(prepared, eligible, random),
+    ...(view.host_checks ? refusalWarnings(view.host_checks) : []),
     ...forkWarnings(draft),
     ...lateWarnings(prepared),
     ...(await cooldownWarnings(db, prepared)),

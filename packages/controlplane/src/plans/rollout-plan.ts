@@ -14,9 +14,12 @@ import {
   prepareRollout,
   type RolloutSources,
 } from '../rollouts/create/prepare-rollout.ts';
+import { releaseSpecOf } from '../rollouts/release/release-spec.ts';
 import { batchOrderOf } from '../rollouts/store/batch-order-of.ts';
 import { artifactChecks } from './artifact-checks.ts';
 import { configDiffs } from './config-diffs.ts';
+import { checkHosts } from './hosts/check-hosts.ts';
+import { withHostDiffs } from './hosts/host-diffs.ts';
 import { pastUpgrades } from './past-upgrades.ts';
 import { planSchedule } from './plan-schedule.ts';
 import { planShares } from './plan-shares.ts';
@@ -43,15 +46,17 @@ export async function planRollout(
 /** The API view of a prepared rollout. */
 export async function planView(
   db: Db,
-  { plans }: RolloutSources,
+  sources: RolloutSources,
   prepared: PreparedRollout,
   { mayCreate, id }: PlanOptions,
 ): Promise<RolloutPlanView> {
+  const { plans } = sources;
   const { draft, nodes, violations } = prepared;
   const { request, upgrade } = draft;
   const eligible = nodes.filter(({ eligibility }) => eligibility.kind === 'eligible');
   const planned = batches(request, eligible, id ?? 'plan');
-  const [checks, diffs, estimate, shares, schedule] = await Promise.all([
+  const [hosts, checks, diffs, estimate, shares, schedule] = await Promise.all([
+    checkHosts(db, sources, prepared, mayCreate),
     artifactChecks(plans.probeArtifact, draft, mayCreate),
     configDiffs(db, plans.renderer, prepared),
     estimateOf(db, prepared, planned),
@@ -77,8 +82,8 @@ export async function planView(
     migration_type: upgrade.migration_type,
     rollback_tier: rollbackTier(upgrade.migration_type).tier,
     manifest_content_hash: upgrade.manifest_content_hash,
-    config_paths: draft.configChanges.map(({ path }) => path),
-    hooks: upgrade.hooks.map(({ name, at, command, timeoutMs, undo, askAgain, acceptedExitCodes }) => ({
+    config_paths: [...draft.configChanges, ...(releaseSpecOf(upgrade).config_edits ?? [])].map(({ path }) => path),
+    hooks: upgrade.hooks.map(({ name, at, command, timeoutMs, undo, askAgain, acceptedExitCodes, beacon }) => ({
       name,
       at,
       command: [...command],
@@ -86,8 +91,16 @@ export async function planView(
       undo: undo === null ? null : [...undo],
       ...(acceptedExitCodes && { accepted_exit_codes: [...acceptedExitCodes] }),
       ...(askAgain && { ask_again: { exit_codes: [...askAgain.exitCodes], longest_wait_ms: askAgain.longestWaitMs } }),
+      ...(beacon && {
+        beacon: {
+          margin_ms: beacon.marginMs,
+          sync_committee: beacon.syncCommittee,
+          then_proceed: askAgain?.thenProceed ?? false,
+        },
+      }),
     })),
-    config_diffs: diffs,
+    config_diffs: withHostDiffs(diffs, hosts.diffs),
+    host_checks: hosts.view,
     artifact_checks: checks,
     estimate,
     shares: [...shares, ...powerShares(prepared.power, request, planned)],

@@ -15,7 +15,7 @@ import { lastWrittenChecksums, type NodeStepSources } from '../rollouts/attempt/
 import { planNameOf } from '../rollouts/release/plan-name.ts';
 import { storedHooks } from '../rollouts/release/rollout-hooks.ts';
 import { targetArtifacts } from '../rollouts/release/target-artifacts.ts';
-import { commandBudgetMs, upgradePayload } from '../rollouts/release/upgrade-command.ts';
+import { commandBudgetMs, loadCommandSettings, upgradePayload } from '../rollouts/release/upgrade-command.ts';
 import { loadForkOfNode } from '../rollouts/snapshot/load-fork-positions.ts';
 import { loadRolloutSnapshot } from '../rollouts/snapshot/load-rollout-snapshot.ts';
 import { isTrustedRelease } from '../rollouts/snapshot/trusted-release.ts';
@@ -151,16 +151,15 @@ async function sendStageCommand(
 ): Promise<void> {
   const operation = goal === 'unstaged' ? 'UNSTAGE' : 'STAGE';
   const attempt = attemptId(rollout.id, node.node_id, node.attempt_count + 1);
-  const runtime = await sources.chains.runtime(rollout.chain_profile_id);
+  const settings = await loadCommandSettings(sources.chains, rollout);
   const target = artifactFor(targetArtifacts(rollout), node.platform);
   const configs = (await sources.renderConfigs(tx, rollout, [node.node_id])).get(node.node_id) ?? [];
   const payload = upgradePayload({
     attemptId: attempt,
     operation,
     rollout,
-    row: { ...node, target_artifact: target === null ? null : { ...target } },
-    runtime,
-    stableMs: await sources.chains.stableMs(rollout.chain_profile_id),
+    row: { ...node, target_artifact: target },
+    ...settings,
     configs: operation === 'STAGE' ? configs.map(({ path, content }) => ({ path, content })) : [],
     lastWritten: await lastWrittenChecksums(tx, node.node_id, rollout.binary_name),
     fork: await loadForkOfNode(tx, rollout, node.node_id),
@@ -177,7 +176,7 @@ async function sendStageCommand(
       operation,
       payload: (sources.payloads ?? PLAIN_PAYLOADS).seal(payload),
       workflow_id: '',
-      deadline_at: new Date(now.getTime() + commandBudgetMs(operation, runtime, storedHooks(rollout))),
+      deadline_at: new Date(now.getTime() + commandBudgetMs(operation, settings.runtime, storedHooks(rollout))),
     })
     .returning('id')
     .executeTakeFirstOrThrow();

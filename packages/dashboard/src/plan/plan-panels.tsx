@@ -1,4 +1,12 @@
-import { artifactText, estimateText, hooksText, scheduleText, shareText } from '@hoodcloud/contracts/http/plan-text';
+import {
+  artifactText,
+  estimateText,
+  hooksText,
+  hostChecksText,
+  hostFindingText,
+  scheduleText,
+  shareText,
+} from '@hoodcloud/contracts/http/plan-text';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import { forkText } from '@hoodcloud/domain/fork/fork';
 import type { ReactNode } from 'react';
@@ -12,6 +20,7 @@ import { ReasonMessages } from './reason-messages.tsx';
 
 /** A plan: violations and warnings first, then what would happen. */
 export function PlanPanels({ plan }: { readonly plan: RolloutPlanView }) {
+  const { refusals = [], unchecked = [], notes = [] } = plan.host_checks ?? {};
   return (
     <>
       <ReasonMessages
@@ -19,7 +28,18 @@ export function PlanPanels({ plan }: { readonly plan: RolloutPlanView }) {
         severity="critical"
         of={plan.violations.map(({ message }) => message)}
       />
+      <ReasonMessages
+        title="Hosts that would refuse"
+        severity="critical"
+        of={refusals.map((refusal) => hostFindingText(refusal, Infinity))}
+      />
       <ReasonMessages title="Warnings" severity="warning" of={plan.warnings} />
+      <ReasonMessages
+        title="Hosts that were not checked"
+        severity="warning"
+        of={unchecked.map((one) => hostFindingText(one))}
+      />
+      <ReasonMessages title="Notes from the hosts" severity="info" of={notes.map((note) => hostFindingText(note))} />
       <Panel title="What would happen">
         <Facts of={factsOf(plan)} />
       </Panel>
@@ -67,6 +87,7 @@ function factsOf(plan: RolloutPlanView): [string, ReactNode][] {
     ['First start', localTimes(scheduleText(plan))],
     ['Down at once', plan.shares.map(shareText).join('; ')],
     ...(vendor === null ? [] : [['Hooks', vendor] as [string, ReactNode]]),
+    ...(plan.host_checks ? [['Host checks', hostChecksText(plan.host_checks)] as [string, ReactNode]] : []),
     ['Failure limit', plan.failures_allowed === null ? 'no limit' : String(plan.failures_allowed)],
   ];
 }

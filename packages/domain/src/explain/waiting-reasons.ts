@@ -191,7 +191,10 @@ export const WAITING_REASONS = {
   health_passed: { from: 'proof', next: NOTHING },
   node_starting: { from: 'proof', next: 'Nothing: the health wait starts when the node first responds.' },
   startup_timed_out: { from: 'proof', next: READ_NODE_LOG },
-  probe_failed: { from: 'proof', next: "Check metrics_url in agent.yaml and the metric names in the chain's profile." },
+  probe_failed: {
+    from: 'proof',
+    next: "Check metrics_url and endpoints in agent.yaml, and the metrics and probes in the chain's profile.",
+  },
   health_regressed: { from: 'proof', next: READ_NODE_LOG },
   container_unhealthy: { from: 'proof', next: "Read the container's health log (docker inspect)." },
   other_component_down: { from: 'proof', next: "Read that component's log." },
@@ -220,6 +223,10 @@ export const WAITING_REASONS = {
     next: 'Make the host and the chain profile agree, then upgrade the node with another rollout.',
   },
   no_artifact_for_platform: { from: 'targets', next: 'Add an artifact for the platform to the manifest.' },
+  agent_outdated: {
+    from: 'targets',
+    next: 'Upgrade the agent on its host, then retry the node (hoodctl rollout retry).',
+  },
   node_pinned: { from: 'targets', next: 'Ask whoever pinned it, then release it (hoodctl node release).' },
   never_joined: { from: 'targets', next: 'Install the agent on its host and join it (hoodctl node join-token).' },
   earlier_component_failed: { from: 'targets', next: COMPONENT },

@@ -2,6 +2,7 @@ import { type Reason, reason } from '../reasons/reasons.ts';
 import { bareSha256 } from '../release/checksum.ts';
 import type { NodeState } from '../state/node-state.ts';
 import { isoTime } from '../time/iso-time.ts';
+import { missingFeatures } from './agent-capability.ts';
 import { type NodePin, pinnedReason } from './node-hold.ts';
 
 /** An attempt that failed or that the agent rolled back. */
@@ -40,6 +41,8 @@ export interface NodeEligibilityFacts {
   readonly quarantined: boolean;
   /** `linux/amd64`, as the agent reports it; null when it never did. */
   readonly platform: string | null;
+  /** What its agent announced when it last connected; omitted if nothing. */
+  readonly capabilities?: readonly string[];
   /** The component that the rollout's `binary_name` names; null when the node has none. */
   readonly component: ComponentFacts | null;
   /** An earlier component of the rollout's group that failed on this node; null or omitted if none did. */
@@ -68,6 +71,10 @@ export interface RolloutTargetFacts {
   readonly platforms: readonly string[] | null;
   /** Hashes of the config files as they would be rendered for this node; empty without config changes. */
   readonly targetConfigHashes: ConfigHashes;
+  /** The upgrade edits keys or arguments. Only the host can tell whether that changes anything. */
+  readonly editsOnHost?: boolean;
+  /** What the node's agent must be able to do; omitted if nothing. */
+  readonly capabilities?: readonly string[];
   readonly offlinePolicy: 'skip' | 'wait';
   /** An operator asked to include nodes that failed this version before. */
   readonly retryFailed: boolean;
@@ -80,6 +87,7 @@ const ELIGIBLE_STATES: readonly NodeState[] = ['syncing', 'healthy', 'degraded',
 
 /** Whether the node runs the target with the target's configs. It compares hashes, not version strings. */
 export function isAtTarget(component: ComponentFacts, target: RolloutTargetFacts): boolean {
+  if (target.editsOnHost) return false;
   const running = component.runningDigest;
   if (running === null || !target.targetDigests.some((digest) => bareSha256(digest) === bareSha256(running)))
     return false;
@@ -114,6 +122,8 @@ function skipReason(node: NodeEligibilityFacts, target: RolloutTargetFacts): Rea
   if (isAtTarget(component, target)) return reason('already_at_target');
   const pinned = pinnedReason(node.pin, target.targetVersion, target.now);
   if (pinned) return pinned;
+  const features = missingFeatures(target.capabilities ?? [], node.capabilities ?? []);
+  if (features !== null) return reason('agent_outdated', { features });
   if (node.failedBefore) return reason('earlier_component_failed', { binary: node.failedBefore });
   if (node.failedVersion && !target.retryFailed) {
     const { rolloutId, at } = node.failedVersion;

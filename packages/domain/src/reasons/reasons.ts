@@ -217,6 +217,10 @@ export const REASONS = {
     severity: 'warning',
     sentence: 'The node runs on {platform}, and the upgrade has artifacts for {known} only.',
   },
+  agent_outdated: {
+    severity: 'warning',
+    sentence: "The node's agent does not support {features}. Upgrade the agent first.",
+  },
   node_pinned: { severity: 'info', sentence: 'Pinned to {version} by {actor} until {until}: {why}' },
   never_joined: { severity: 'info', sentence: 'No agent has joined for this node yet.' },
   health_failed: { severity: 'warning', sentence: 'Health check failed: {error}' },

@@ -91,6 +91,7 @@ export const NODE_CASES = {
   no_artifact_for_platform: leftOut(
     reason('no_artifact_for_platform', { platform: 'linux/arm64', known: 'linux/amd64' }),
   ),
+  agent_outdated: leftOut(reason('agent_outdated', { features: 'config edits by key' })),
   node_pinned: leftOut(
     reason('node_pinned', {
       version: 'v1.0.0',

@@ -128,7 +128,13 @@ export class SimulatedAgent {
     this.#session = session;
     session.send({
       case: 'hello',
-      value: { instanceNonce: this.#nonce, agentVersion: '0.1.0', hostname: 'simulated', components: [this.#report()] },
+      value: {
+        instanceNonce: this.#nonce,
+        agentVersion: '0.1.0',
+        hostname: 'simulated',
+        capabilities: ['preflight'],
+        components: [this.#report()],
+      },
     });
   }
 
@@ -154,6 +160,9 @@ export class SimulatedAgent {
       }
       case 'command':
         this.#take(message.value);
+        break;
+      case 'preflight':
+        this.#session?.send({ case: 'preflightResult', value: { preflightId: message.value.preflightId } });
         break;
       case 'resultAck':
         this.#results.delete(message.value.commandId);

@@ -1,5 +1,6 @@
 import { AgentError } from '../../errors/agent-error.ts';
 import type { HookRunner } from './hook-contract.ts';
+import type { DefinitionChange, ServiceDefinition } from './service-definition.ts';
 
 /**
  * How one runtime (systemd, Docker or plain processes) performs the actions (spec "RuntimeAdapter Interface").
@@ -16,6 +17,8 @@ export interface RuntimeAdapter {
   readonly artifactKind: 'file' | 'image';
   /** Runs hooks the way this runtime runs the node. */
   readonly hooks: HookRunner;
+  /** A container's arguments and Compose files; absent for other runtimes. */
+  readonly definition?: ServiceDefinition;
 
   /** The unit, container or process name, for messages. */
   serviceName(): string;
@@ -65,6 +68,20 @@ export interface RuntimeAdapter {
   hold(): Promise<void>;
   /** Removes the marker, just before a deliberate start. Idempotent. */
   release(): Promise<void>;
+
+  /**
+   * The checks of a release that need no download. Changes nothing.
+   * @returns notes for the plan
+   * @throws RuntimeError with the reason
+   */
+  checkArtifact?(
+    artifact: WantedArtifact,
+    options: Pick<AcquireOptions, 'signal' | 'backupDirs'>,
+  ): Promise<readonly string[]>;
+  /** Adds what a release of several files will replace to the backup. Only the download shows which files those are. */
+  backUpReplaced?(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void>;
+  /** Deletes the files that an install has moved aside. It is called after the start, to keep it out of the downtime. */
+  removeReplaced?(): Promise<void>;
 
   /** Downloads and hashes the artifact, to a location from which a rename can install it. */
   acquireArtifact(artifact: WantedArtifact, options: AcquireOptions): Promise<ArtifactHandle>;
@@ -180,13 +197,38 @@ export interface WantedArtifact {
   /** `sha256:<hex>` of what gets installed, when it is known before: a member differs from its archive. */
   readonly installedChecksum?: string;
   /** Where a detached signature of the downloaded file is. */
-  readonly signature?: { readonly format: 'minisign' | 'cosign_bundle'; readonly url: string };
+  readonly signature?: {
+    readonly format: 'minisign' | 'cosign_bundle' | 'openpgp';
+    readonly url: string;
+    /** The checksum list that the signature covers instead of the download. */
+    readonly checksumsUrl?: string;
+  };
   /** Keys, one of which must have signed it; absent if none is required. The agent's configuration overrides them. */
   readonly signedBy?: readonly string[];
+  /** How many of those keys must have signed; absent means one. */
+  readonly signatureThreshold?: number;
   /** How the new binary is tested before the stop. If absent, `--version` is run and any response passes. */
   readonly dryStart?: { readonly args: readonly string[]; readonly timeoutMs: number };
   /** Installs this version at its own path and points the symlink to it. If absent, the symlink is followed. */
   readonly release?: WantedRelease;
+  /** What the download installs; if absent, the download decides. */
+  readonly layout?: 'file' | 'directory' | 'package';
+  /** Further files that are replaced together with the binary; absent if there are none. */
+  readonly files?: readonly WantedFile[];
+  /** Files of a release directory that were edited on the host may be replaced. */
+  readonly overwritesEdits?: boolean;
+  /** For an image: what else changes in the service's definition. */
+  readonly definition?: DefinitionChange;
+}
+
+export interface WantedFile {
+  /** Relative to the binary's directory, or absolute. */
+  readonly path: string;
+  /** Empty, like `checksum`, for a member of the artifact's own archive. */
+  readonly url: string;
+  readonly checksum: string;
+  readonly member: string | null;
+  readonly signature?: WantedArtifact['signature'];
 }
 
 export interface WantedRelease {
@@ -211,6 +253,8 @@ export interface ArtifactHandle {
   readonly artifact: WantedArtifact;
   /** A file next to the install path, or an image reference. */
   readonly location: string;
+  /** Set for a release of several files, whose location is its staging directory. */
+  readonly kind?: 'tree' | 'package';
   /** Checksum of what gets installed; differs from `artifact.checksum` for a member of an archive. */
   readonly installedChecksum: string;
 }

@@ -52,11 +52,9 @@ export async function runAttempt(
   const { store, log, faultPoint, now } = environment;
   const onSaveFailed = (error: unknown) =>
     log.error({ err: error, attempt: record.attemptId }, 'the record could not be written');
-  const cosmovisor = record.cosmovisor && (await cosmovisorOf(component.runtime));
-  const fork = record.cosmovisor && cosmovisor && { ...record.cosmovisor, cosmovisor, hooks: request.hooks };
-  const adapted = (list: readonly UpgradeAction[]) => (fork ? underCosmovisor(list, fork) : list);
+  const adapted = await adapterOfActions(component, record, request);
   const actions = way === 'upgrade' ? adapted(actionsWith(request.hooks)) : actionsOfConfirmation(request.hooks);
-  const params = await paramsOfAttempt(environment, component, record, request);
+  const params = { ...(await paramsOfAttempt(environment, component, record, request)), atFork: request.isFork };
   return execute({
     actions,
     undo: adapted(undoableActions(request.hooks)),
@@ -83,6 +81,26 @@ export async function runAttempt(
   });
 }
 
+/** The actions that the attempt's UPGRADE goes through. */
+export async function actionsOfUpgrade(
+  component: Component,
+  record: AttemptRecord,
+  request: UpgradeRequest,
+): Promise<readonly UpgradeAction[]> {
+  return (await adapterOfActions(component, record, request))(actionsWith(request.hooks));
+}
+
+/** At a fork under Cosmovisor, actions are replaced by their variants. */
+async function adapterOfActions(
+  { runtime }: Component,
+  record: AttemptRecord,
+  { hooks }: UpgradeRequest,
+): Promise<(actions: readonly UpgradeAction[]) => readonly UpgradeAction[]> {
+  const cosmovisor = record.cosmovisor && (await cosmovisorOf(runtime));
+  const fork = record.cosmovisor && cosmovisor && { ...record.cosmovisor, cosmovisor, hooks };
+  return (actions) => (fork ? underCosmovisor(actions, fork) : actions);
+}
+
 /** Builds the actions' input from the command, the host's records and the service's earlier state. */
 export async function paramsOfAttempt(
   { store }: RunEnvironment,
@@ -95,6 +113,8 @@ export async function paramsOfAttempt(
   const putBack = await restoredLocally(store, record);
   return {
     runtime: component.runtime,
+    probes: component.probes,
+    healthProbes: request.healthProbes ?? undefined,
     artifact: artifactFor(request.artifact, record.cosmovisor),
     configFiles: request.configFiles.map(({ restoreAttemptId, ...file }) => ({
       ...file,

@@ -1,4 +1,7 @@
+import type { HealthProbes } from '@hoodcloud/contracts/wire/agent-v1';
 import type { UpgradeStepName } from '@hoodcloud/domain/state/upgrade-phase';
+import type { FileEdit } from '../../config-edits/formats/config-syntax.ts';
+import type { ComponentProbes } from '../../probes/component-probes.ts';
 import type { RuntimeAdapter, WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
 import type { DriftReporting } from './drift-reporting.ts';
 
@@ -13,7 +16,13 @@ export interface UpgradeAction {
    * True if a crash during the action leaves nothing to undo. Its intent is then saved with the next action's, because
    * a separate write would only add downtime.
    */
-  readonly leavesNothingInDoubt?: (params: Pick<ActionParams, 'configFiles'>) => boolean;
+  readonly leavesNothingInDoubt?: (params: Pick<ActionParams, 'configFiles' | 'runtime'>) => boolean;
+  /**
+   * The checks of `execute` that need no download and change nothing. A plan runs only these, so `execute` must run the
+   * same ones before it changes anything.
+   * @throws AgentError to refuse the upgrade
+   */
+  readonly check?: (params: ActionParams) => Promise<Findings>;
   readonly execute: (params: ActionParams) => Promise<void>;
   /** Safe when `execute` ran fully, partly, twice or not at all. A no-op says why. */
   readonly compensate: (params: ActionParams) => Promise<void>;
@@ -26,6 +35,13 @@ export interface UpgradeAction {
   readonly undoneLast?: boolean;
 }
 
+/** What a check found that does not prevent the upgrade. A plan shows it. */
+export interface Findings {
+  readonly notes?: readonly string[];
+  /** The files that would change, each with a unified diff in which secrets are masked; empty if it may not be shown. */
+  readonly configs?: readonly { readonly path: string; readonly diff: string }[];
+}
+
 /** An action's input. Earlier state comes from the attempt's record or the host, never from memory. */
 export interface ActionParams {
   readonly runtime: RuntimeAdapter;
@@ -33,6 +49,11 @@ export interface ActionParams {
   readonly configFiles: readonly ConfigFileToWrite[];
   readonly driftPolicy: 'fail' | 'overwrite';
   readonly driftReporting: DriftReporting;
+  readonly probes?: ComponentProbes | undefined;
+  /** What the health check will need; absent for a rollback. */
+  readonly healthProbes?: HealthProbes | undefined;
+  /** The swap at a fork, as opposed to its staging or plan. */
+  readonly atFork?: boolean;
   /** `{data_dir}/.upgrade-backup/{attempt_id}` */
   readonly backupDir: string;
   /** Backups of earlier attempts, newest first. */
@@ -60,6 +81,10 @@ export interface ConfigFileToWrite {
   readonly path: string;
   /** The backup directory to restore the file from, instead of writing `content`. */
   readonly restoreFrom?: string;
+  /** The keys to change in the file on the host, instead of writing `content`. */
+  readonly edit?: FileEdit;
+  /** The file is not replaced if it exists and no upgrade has written it. */
+  readonly refusesFirstWrite?: boolean;
   readonly content: Uint8Array;
   /** `sha256:<hex>` of `content`. */
   readonly checksum: string;

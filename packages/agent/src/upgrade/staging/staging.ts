@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { create, fromJson, type JsonValue, toJson } from '@bufbuild/protobuf';
 import {
+  type Artifact,
   type CommandResult,
   CommandResultSchema,
   Operation,
@@ -63,7 +64,9 @@ export class Staging {
     if (!renewed?.cosmovisor) await this.#orders.forget(binaryName);
     const begun = await beginAttempt(order, this.#environment.now());
     const record = await withCosmovisorFork(begun, { ...order, stagedFork: renewed?.cosmovisor ?? null });
-    const params = await paramsOfAttempt(this.#environment, component, record, request);
+    // A probe that fails at a renewal must not disarm a fork.
+    const atFork = request.isFork && renewed !== null;
+    const params = { ...(await paramsOfAttempt(this.#environment, component, record, request)), atFork };
     const outcome = await execute({
       actions: STAGE_ACTIONS,
       params,
@@ -120,8 +123,7 @@ export class Staging {
     const staged = await this.#orders.of(payload.binaryName);
     if (staged === null || payload.artifact === undefined || payload.artifact.installedChecksum !== '') return payload;
     const { artifact } = fromJson(UpgradePayloadSchema, staged.payload);
-    const same = artifact?.checksum === payload.artifact.checksum && artifact.member === payload.artifact.member;
-    if (!same) return payload;
+    if (artifact === undefined || !isSameRelease(artifact, payload.artifact)) return payload;
     return { ...payload, artifact: { ...payload.artifact, installedChecksum: staged.installedChecksum } };
   }
 
@@ -178,17 +180,30 @@ export class Staging {
   }
 }
 
+/** Where the files come from does not count. */
+function isSameRelease(one: Artifact, other: Artifact): boolean {
+  const contents = ({ checksum, member, layout, files }: Artifact): string =>
+    JSON.stringify([checksum, member, layout, files.map((file) => [file.path, file.checksum, file.member])]);
+  return contents(one) === contents(other);
+}
+
 function stagedArtifact({ payload, cosmovisor }: StagedCommand): WantedArtifact {
   return artifactFor(readPayload(fromJson(UpgradePayloadSchema, payload)).artifact, cosmovisor);
 }
 
 /** When the agent should perform a staged upgrade by itself; null if it waits for a command. */
 export function activationOf({ payload, stagedAtMs }: StagedCommand): Activation | null {
-  const { activation } = fromJson(UpgradePayloadSchema, payload);
+  const { activation, healthProbes } = fromJson(UpgradePayloadSchema, payload);
   if (activation === undefined) return null;
   const { height, planName, heightMetric, lapseAfterSeconds } = activation;
   const expiresAtMs = lapseAfterSeconds === 0 ? null : stagedAtMs + lapseAfterSeconds * 1000;
-  return { height: Number(height), planName: planName || null, heightMetric: heightMetric || null, expiresAtMs };
+  return {
+    height: Number(height),
+    planName: planName || null,
+    heightMetric: heightMetric || null,
+    probes: healthProbes?.probes ?? [],
+    expiresAtMs,
+  };
 }
 
 /** The payload of the UPGRADE that a STAGE is for, as it is kept. */

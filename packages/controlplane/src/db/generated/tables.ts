@@ -214,6 +214,7 @@ export interface NodeConfigStateTable {
   updated_at: Generated<Date>;
   artifact_member: string | null;
   rolled_out_checksum: string | null;
+  artifact_contents: string | null;
 }
 
 export interface NodeHeartbeatsTable {
@@ -260,6 +261,7 @@ export interface NodesTable {
   voting_power: number | null;
   chain_power: number | null;
   voting_power_at: Date | null;
+  agent_capabilities: Generated<string[]>;
 }
 
 export interface NotificationChannelsTable {
@@ -299,6 +301,22 @@ export interface PoliciesTable {
   updated_by: string;
   updated_at: Generated<Date>;
   managed_by: string | null;
+}
+
+export interface PreflightCommandsTable {
+  id: string;
+  payload: Buffer;
+  with_diffs: boolean;
+  expires_at: Date;
+}
+
+export interface PreflightNodesTable {
+  preflight_id: string;
+  node_id: string;
+  command_id: string;
+  asked_at: Generated<Date>;
+  sent: Generated<boolean>;
+  result: Buffer | null;
 }
 
 export interface RolloutControlsTable {
@@ -389,6 +407,7 @@ export interface RolloutNodesTable {
   upgrade_outcome_at: Date | null;
   late: Generated<boolean>;
   stage_error_permanent: Generated<boolean>;
+  previous_artifact_contents: string | null;
 }
 
 export interface RolloutPlansTable {
@@ -476,6 +495,7 @@ export interface RolloutsTable {
   manifest_key: string | null;
   late_nodes: Generated<'ignore' | 'include'>;
   plan_name: string | null;
+  release_spec: unknown;
 }
 
 export interface RuleOverridesTable {
@@ -527,6 +547,8 @@ export interface Tables {
   notification_channels: NotificationChannelsTable;
   notification_deliveries: NotificationDeliveriesTable;
   policies: PoliciesTable;
+  preflight_commands: PreflightCommandsTable;
+  preflight_nodes: PreflightNodesTable;
   rollout_controls: RolloutControlsTable;
   rollout_group_controls: RolloutGroupControlsTable;
   rollout_groups: RolloutGroupsTable;

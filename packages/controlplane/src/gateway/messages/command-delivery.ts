@@ -1,14 +1,16 @@
 import { create, toBinary } from '@bufbuild/protobuf';
+import type { Command } from '@hoodcloud/contracts/wire/agent-v1';
 import {
   type CommandResult,
   CommandResultSchema,
   CommandSchema,
   CommandType,
   Outcome,
-  type UpgradePayload,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { MAX_MESSAGE_BYTES } from '@hoodcloud/contracts/wire/message-limits';
 import { decodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-codec';
+import { missingFeatures } from '@hoodcloud/domain/node/agent-capability';
+import { messageOf, reason } from '@hoodcloud/domain/reasons/reasons';
 import { recordResult } from '../../commands/command-result.ts';
 import {
   type DeliverableCommand,
@@ -19,6 +21,7 @@ import {
 import { batched } from '../../db/batched.ts';
 import type { Database } from '../../db/database.ts';
 import type { Logger } from '../../feature/feature.ts';
+import { credentialsOfCommand, type FindCredential, NO_CREDENTIALS } from '../../manifests/download-credentials.ts';
 import type { AgentStream } from '../sessions/agent-stream.ts';
 import type { StreamRegistry } from '../sessions/stream-registry.ts';
 import { countDelivery } from './gateway-metrics.ts';
@@ -35,6 +38,8 @@ export interface CommandDeliveryOptions {
   readonly redeliverAfterMs: number;
   /** Decrypts a stored payload, if payloads are encrypted at rest. */
   readonly openPayload: (stored: Buffer) => Uint8Array;
+  /** Credentials for private release hosts. */
+  readonly downloadCredentials?: FindCredential | undefined;
 }
 
 /** Sends stored commands to the agents connected to this gateway. Concurrent wake-ups share one query. */
@@ -91,16 +96,24 @@ export class CommandDelivery {
 
   async #send(stream: AgentStream, row: DeliverableCommand): Promise<void> {
     const upgrade = decodeUpgradePayload(this.#options.openPayload(row.payload));
+    const { downloadCredentials = NO_CREDENTIALS, log } = this.#options;
     const command = create(CommandSchema, {
       commandId: row.id,
       // An agent without hook support must not silently skip hooks, so use a command type that it rejects.
       type: upgrade.hooks.length > 0 ? CommandType.UPGRADE_WITH_HOOKS : CommandType.UPGRADE,
       expiresInMs: Math.min(MAX_EXPIRES_MS, Math.max(0, Math.ceil(row.expiresInMs))),
       upgrade,
+      // Added only now, so that no secret is stored with the command. Without them the host reports the server's refusal.
+      downloadCredentials: await credentialsOfCommand(upgrade, downloadCredentials).catch((error: unknown) => {
+        log.error({ err: error, command_id: row.id }, 'a download credential could not be read');
+        return [];
+      }),
     });
-    const bytes = toBinary(CommandSchema, command).length;
-    if (bytes > MAX_MESSAGE_BYTES) {
-      await recordResult(this.#options.db, row.nodeId, refusalOf(row.id, upgrade, bytes));
+    const refusal = whyUndeliverable(command, stream.capabilities);
+    if (refusal !== null) {
+      const { attemptId, operation } = upgrade;
+      const result = { commandId: row.id, attemptId, operation, outcome: Outcome.REFUSED, ...refusal };
+      await recordResult(this.#options.db, row.nodeId, create(CommandResultSchema, result));
       return;
     }
     stream.command(command);
@@ -108,15 +121,23 @@ export class CommandDelivery {
   }
 }
 
-/** An oversized command fails immediately with an explanation instead of being retried until its deadline. */
-function refusalOf(commandId: string, { attemptId, operation }: UpgradePayload, bytes: number): CommandResult {
+/**
+ * Such a command fails immediately with an explanation instead of being retried until its deadline. Outdated agents are
+ * normally skipped earlier, but only the stream shows which agent would get the command.
+ */
+function whyUndeliverable(
+  command: Command,
+  capabilities: readonly string[],
+): Pick<CommandResult, 'errorCode' | 'errorMessage'> | null {
+  const features = missingFeatures(command.upgrade?.requiredCapabilities ?? [], capabilities);
+  if (features !== null) {
+    return { errorCode: 'agent_outdated', errorMessage: messageOf(reason('agent_outdated', { features })) };
+  }
+  const bytes = toBinary(CommandSchema, command).length;
+  if (bytes <= MAX_MESSAGE_BYTES) return null;
   const [size, limit] = [bytes, MAX_MESSAGE_BYTES].map((count) => (count / 1024 / 1024).toFixed(1));
-  return create(CommandResultSchema, {
-    commandId,
-    attemptId,
-    operation,
-    outcome: Outcome.REFUSED,
+  return {
     errorCode: 'payload_too_large',
     errorMessage: `The command is ${size} MB with its rendered configs, and the limit is ${limit} MB. Change fewer or smaller config files.`,
-  });
+  };
 }

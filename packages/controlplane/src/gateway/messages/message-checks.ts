@@ -5,6 +5,7 @@ import { RUNTIME_NAMES } from '../../health/component-store.ts';
 
 const MAX_COMPONENTS = 32;
 const MAX_CONFIG_FILES = 1_000;
+const MAX_CAPABILITIES = 200;
 const UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
 
 /** @throws BadMessageError naming the field */
@@ -16,6 +17,11 @@ export function checkJoin(request: JoinRequest): void {
 export function checkHello(hello: Hello): void {
   if (!hello.instanceNonce || hello.instanceNonce.length > 200 || hello.instanceNonce.includes('\0')) {
     throw new BadMessageError('hello.instance_nonce must have 1 to 200 characters');
+  }
+  if (hello.capabilities.length > MAX_CAPABILITIES || hello.capabilities.some((name) => !/^\w{1,50}$/.test(name))) {
+    throw new BadMessageError(
+      `hello.capabilities must be at most ${MAX_CAPABILITIES} names of 1 to 50 letters, digits and "_"`,
+    );
   }
   checkComponents('hello', hello.components);
 }
@@ -48,4 +54,9 @@ export function checkComponents(message: string, components: readonly ComponentR
 /** @throws BadMessageError when the ID is not a UUID */
 export function checkCommandId(message: string, commandId: string): void {
   if (!UUID.test(commandId)) throw new BadMessageError(`${message}.command_id is not a UUID`);
+}
+
+/** @throws BadMessageError when the ID is not a UUID */
+export function checkPreflightId(preflightId: string): void {
+  if (!UUID.test(preflightId)) throw new BadMessageError('preflight_result.preflight_id is not a UUID');
 }

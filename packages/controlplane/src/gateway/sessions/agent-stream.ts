@@ -6,6 +6,7 @@ import {
   type ConnectResponse,
   ConnectResponseSchema,
   GoAway_Reason,
+  type Preflight,
   type Welcome,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import type { GatewayError } from '../../commands/gateway-error.ts';
@@ -47,10 +48,18 @@ export class AgentStream {
   readonly sessionId: string;
   /** Increases with each session of the node. */
   readonly openedAt: number;
+  /** What the agent announced in its hello. */
+  readonly capabilities: readonly string[];
   readonly #call: GrpcStream;
   #departure: Departure | null = null;
 
-  constructor(call: GrpcStream, nodeId: string, session: { sessionId: string; openedAt: number }) {
+  constructor(
+    call: GrpcStream,
+    nodeId: string,
+    session: { sessionId: string; openedAt: number },
+    capabilities: readonly string[] = [],
+  ) {
+    this.capabilities = capabilities;
     this.#call = call;
     this.nodeId = nodeId;
     this.sessionId = session.sessionId;
@@ -68,6 +77,10 @@ export class AgentStream {
 
   command(command: Command): void {
     this.#send({ case: 'command', value: command });
+  }
+
+  preflight(preflight: Preflight): void {
+    this.#send({ case: 'preflight', value: preflight });
   }
 
   resultAck(commandId: string): void {

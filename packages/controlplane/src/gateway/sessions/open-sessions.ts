@@ -114,15 +114,22 @@ async function insertSessions(
   return new Map(rows.map((row) => [row.nodeId, row]));
 }
 
-/** A host may have been replaced, so the agent's hello overwrites the stored platform and components. */
+/** A host may have been replaced, so the agent's hello overwrites the stored platform, capabilities and components. */
 async function storeHosts(tx: Db, arrivals: readonly Arrival[]): Promise<void> {
-  const platforms = arrivals.map(({ hello }) => platformOf(hello.platform));
+  const hosts = arrivals.map(({ node, hello }) => ({
+    id: node.nodeId,
+    platform: platformOf(hello.platform),
+    capabilities: hello.capabilities,
+    label: hello.host === '' ? {} : { host: storableText(hello.host, 500) },
+  }));
+  // An operator's own `host` label wins. Rows that would not change are not written, for the sake of reconnect storms.
   await sql`
-    update nodes set platform = said.platform
-      from unnest(${nodeIdsOf(arrivals)}::uuid[], ${platforms}::text[]) as said(id, platform)
-     where nodes.id = said.id and said.platform is not null and nodes.platform is distinct from said.platform`.execute(
-    tx,
-  );
+    update nodes n
+       set platform = coalesce(h.platform, n.platform), agent_capabilities = h.capabilities, labels = h.label || n.labels
+      from jsonb_to_recordset(${storableJson(hosts)}::jsonb) as h(id uuid, platform text, capabilities text[], label jsonb)
+     where n.id = any(${nodeIdsOf(arrivals)}::uuid[]) and n.id = h.id
+       and (n.platform, n.agent_capabilities, n.labels)
+           is distinct from (coalesce(h.platform, n.platform), h.capabilities, h.label || n.labels)`.execute(tx);
   const reports = arrivals.map(({ node, hello }) => ({ nodeId: node.nodeId, components: hello.components }));
   await upsertComponents(tx, reports);
   await dropMissingComponents(tx, reports);

@@ -125,6 +125,7 @@ async function recordPreviousVersion(tx: Db, rollout: RolloutRow, row: RolloutNo
       binary_url: row.previous_binary_url,
       binary_checksum: row.previous_checksum,
       artifact_member: row.previous_artifact_member,
+      artifact_contents: row.previous_artifact_contents,
       installed_checksum: row.previous_installed_checksum,
       rolled_out_checksum: row.previous_installed_checksum,
       config_hashes: json(row.previous_config_hashes),

@@ -18,7 +18,7 @@ import type { AttemptRef, NextHealthCheck, SentCommand } from '../../workflows/a
 import { nodeWorkflowId } from '../../workflows/workflow-ids.ts';
 import { type CommandConfig, configsToRestore } from '../release/rollback-configs.ts';
 import { storedHooks } from '../release/rollout-hooks.ts';
-import { commandBudgetMs, upgradePayload, wantedVersion } from '../release/upgrade-command.ts';
+import { commandBudgetMs, loadCommandSettings, upgradePayload, wantedVersion } from '../release/upgrade-command.ts';
 import type { ChainFiles, RenderConfigs } from '../snapshot/chain-facts.ts';
 import { loadForkOfNode } from '../snapshot/load-fork-positions.ts';
 import {
@@ -169,19 +169,18 @@ async function writeCommand(
   operation: AgentOperation,
   { rollout, row }: Attempt,
 ): Promise<AgentCommandRow> {
-  const runtime = await sources.chains.runtime(rollout.chain_profile_id);
+  const settings = await loadCommandSettings(sources.chains, rollout);
   const payload = upgradePayload({
     attemptId: attemptIdOf(ref),
     operation,
     rollout,
     row,
-    runtime,
-    stableMs: await sources.chains.stableMs(rollout.chain_profile_id),
+    ...settings,
     configs: operation === 'UPGRADE' ? await configsFor(tx, sources, ref, { rollout, row }) : [],
     lastWritten: await lastWrittenChecksums(tx, ref.nodeId, rollout.binary_name),
     fork: await loadForkOfNode(tx, rollout, ref.nodeId),
   });
-  const budgetMs = commandBudgetMs(operation, runtime, storedHooks(rollout));
+  const budgetMs = commandBudgetMs(operation, settings.runtime, storedHooks(rollout));
   const command = await tx
     .insertInto('agent_commands')
     .values({
@@ -309,6 +308,7 @@ async function recordVersion(
     binary_url: wanted.url || null,
     binary_checksum: wanted.checksum,
     artifact_member: wanted.member,
+    artifact_contents: wanted.contents,
     installed_checksum: installedChecksum || null,
     rolled_out_checksum: installedChecksum || null,
     version_source: 'rollout' as const,

@@ -133,6 +133,7 @@ export async function insertRollout(tx: Db, draft: AcceptedDraft, { id, actor, g
       link_policy: upgrade.link_policy,
       hooks: json(upgrade.hooks),
       release_name: upgrade.release_name,
+      release_spec: upgrade.release_spec ? json(upgrade.release_spec) : null,
       released_at: upgrade.released_at,
       migration_type: upgrade.migration_type,
       recovery_plan: upgrade.recovery_plan,

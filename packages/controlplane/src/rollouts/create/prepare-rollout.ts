@@ -11,6 +11,7 @@ import type { Db } from '../../db/database.ts';
 import { databaseNow } from '../../db/database-clock.ts';
 import { isOnline } from '../../nodes/liveness.ts';
 import type { ProbeArtifact } from '../release/artifact-probe.ts';
+import { countHostEdits } from '../release/release-spec.ts';
 import { fieldsOf, targetArtifacts } from '../release/target-artifacts.ts';
 import type { RenderedConfig } from '../snapshot/chain-facts.ts';
 import { loadForkPositions } from '../snapshot/load-fork-positions.ts';
@@ -27,7 +28,12 @@ export interface RolloutSources {
   readonly files: RolloutFiles;
   readonly targets: TargetSources;
   /** Needed only for plans. */
-  readonly plans: { readonly renderer: TemplateRenderer; readonly probeArtifact: ProbeArtifact };
+  readonly plans: {
+    readonly renderer: TemplateRenderer;
+    readonly probeArtifact: ProbeArtifact;
+    /** How long a plan waits for the hosts' answers, if not the default. */
+    readonly hostWaitMs?: number;
+  };
 }
 
 /** The current state of a node that the request targets. */
@@ -187,6 +193,8 @@ export function targetSpecOf(
     target_artifact_member: upgrade.target_artifact_member,
     target_artifact_signature: upgrade.target_artifact_signature,
     artifacts: upgrade.artifacts,
+    release_spec: upgrade.release_spec,
+    hooks: upgrade.hooks,
     offline_policy: request.offline_policy,
     retry_failed: request.retry_failed,
     config_changes: configChanges,
@@ -264,7 +272,7 @@ function brokenRules(draft: RolloutDraft, nodes: readonly PlannedNode[], activeO
     sourceVersion: request.source_version ?? commonVersion(nodes),
     targetVersion: upgrade.target_version ?? '',
     artifacts: fieldsOf(targetArtifacts(upgrade)).map(({ field, artifact }) => ({ field, ...artifact })),
-    configChangeCount: draft.configChanges.length,
+    configChangeCount: draft.configChanges.length + countHostEdits(upgrade),
     manifestContentHash: upgrade.manifest_content_hash,
     migrationType: upgrade.migration_type,
     isFork: isKnownFork(draft),

@@ -13,6 +13,8 @@ import type { ChainFiles } from '../../manifests/chain-files.ts';
 import { trustRulesOf } from '../../manifests/chain-start.ts';
 import { ConfigFileNotFoundError, UnsafeNameError } from '../../manifests/config-dir.ts';
 import type { ManifestReader } from '../../manifests/manifest-reader.ts';
+import { releaseProblems } from '../release/release-problems.ts';
+import { releaseSpecOfManifest } from '../release/release-spec.ts';
 import { originProblems } from '../release/release-trust.ts';
 import { dutyQuestions, hookProblems, hooksOf } from '../release/rollout-hooks.ts';
 import { firstOf, missingSignatures, type NamedArtifacts, targetArtifacts } from '../release/target-artifacts.ts';
@@ -113,6 +115,7 @@ export async function draftRollout(files: RolloutFiles, body: CreateRolloutBody)
       ...profileProblems(request, upgrade, profile),
       ...signatureProblems(trust, upgrade, artifactKind),
       ...originProblems(trust, artifactKind, upgrade),
+      ...releaseProblems(upgrade, artifactKind),
       ...configs.problems,
       ...lateProblems(request),
       ...hookProblems(upgrade.hooks, { acknowledged: request.acknowledge_state_risk }),
@@ -152,6 +155,7 @@ function manualUpgrade(request: CreateRolloutBody, runtime: ChainRuntime | null)
       link_policy: 'follow',
       hooks: hooksOf(runtime, request.binary_name ?? '', []),
       release_name: null,
+      release_spec: null,
       released_at: null,
       manifest_key: null,
     },
@@ -188,10 +192,11 @@ async function upgradeOfManifest(
     manifest_content_hash: contentHash,
     migration_type: manifest.state_compatibility.migration_type,
     recovery_plan: manifest.recovery_plan ?? request.recovery_plan ?? null,
-    drift_policy: request.drift_policy ?? manifest.drift,
+    drift_policy: request.drift_policy ?? manifest.drift ?? 'fail',
     link_policy: manifest.link,
     hooks: hooksOf(runtime, manifest.binary_name, manifest.hooks),
     release_name: releaseName,
+    release_spec: releaseSpecOfManifest(manifest),
     ...(fork && { fork }),
     plan_name: fork?.plan ?? manifest.release ?? releaseName ?? upgradeId,
     released_at: manifest.released_at === undefined ? null : new Date(manifest.released_at),

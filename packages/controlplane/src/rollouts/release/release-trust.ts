@@ -9,7 +9,7 @@ import {
 import type { ArtifactKind } from '@hoodcloud/domain/rollout/validation/rollout-rules';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
-import { fieldsOf, type NamedArtifacts, targetArtifacts } from './target-artifacts.ts';
+import { downloadsOf, type NamedArtifacts, targetArtifacts } from './target-artifacts.ts';
 
 /** The fields of a rollout row or draft that trust rules need. */
 export interface TrustedRelease extends NamedArtifacts {
@@ -30,7 +30,7 @@ export async function loadTrust(
   release: TrustedRelease,
   approval: StartApproval | null = null,
 ): Promise<TrustFacts> {
-  const artifacts = fieldsOf(targetArtifacts(release)).map(({ artifact }) => artifact);
+  const artifacts = downloadsOf(targetArtifacts(release));
   return {
     rules,
     artifactKind: release.artifact_kind,
@@ -66,16 +66,16 @@ export async function noteSeen(tx: Db, named: NamedArtifacts): Promise<void> {
 
 /** Sorted, so that concurrent inserts of the same checksums cannot deadlock. */
 function checksumsOf(named: NamedArtifacts): string[] {
-  const all = fieldsOf(targetArtifacts(named)).map(({ artifact }) => bareSha256(artifact.checksum));
+  const all = downloadsOf(targetArtifacts(named)).map(({ checksum }) => bareSha256(checksum));
   return [...new Set(all)].filter((checksum) => checksum !== '').sort();
 }
 
 /** Rejects artifacts from origins that the chain does not allow. The minimum release age only delays the start. */
 export function originProblems(rules: TrustRules, artifactKind: ArtifactKind, named: NamedArtifacts): FieldError[] {
-  const artifacts = fieldsOf(targetArtifacts(named)).map(({ field, artifact }) => ({
+  const artifacts = downloadsOf(targetArtifacts(named)).map(({ field, url, signature }) => ({
     field: field === null ? 'target_binary_url' : `${field}.url`,
-    url: artifact.url,
-    signed: artifact.signature !== null,
+    url,
+    signed: signature !== null,
   }));
   const given = artifacts.filter(({ url }) => url !== '');
   return foreignArtifacts({ rules, artifactKind }, given).map(({ field, url }) => ({

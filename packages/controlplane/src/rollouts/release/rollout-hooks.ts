@@ -5,7 +5,8 @@ import { MAX_HOOKS } from '@hoodcloud/contracts/files/vendor-hook';
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import type { VendorHook } from '@hoodcloud/domain/state/vendor-hook';
-import type { RolloutRow } from '../store/rollout-row.ts';
+
+const BEACON_TIMEOUT_MS = 30_000;
 
 /** The hooks of one upgrade in order: the chain's, the binary's, then the manifest's. */
 export function hooksOf(
@@ -28,8 +29,11 @@ export function hooksOf(
 /** The duty checks that run on the host before the node is stopped. An agent upgrade stops no node, so it has none. */
 export function dutyQuestions({ duties }: Pick<ChainProfile, 'duties'>, binaryName: string | null): VendorHook[] {
   if (binaryName === null || binaryName === AGENT_BINARY_NAME) return [];
-  return duties.flatMap(({ name, ask }) => {
-    if (!ask || (ask.binaries && !ask.binaries.includes(binaryName))) return [];
+  return duties.flatMap(({ name, ask, beacon }): VendorHook[] => {
+    const binaries = (ask ?? beacon)?.binaries;
+    if (binaries && !binaries.includes(binaryName)) return [];
+    if (beacon) return [beaconQuestion(name, beacon)];
+    if (!ask) return [];
     return [
       {
         name,
@@ -44,9 +48,30 @@ export function dutyQuestions({ duties }: Pick<ChainProfile, 'duties'>, binaryNa
   });
 }
 
+function beaconQuestion(name: string, beacon: NonNullable<ChainProfile['duties'][number]['beacon']>): VendorHook {
+  return {
+    name,
+    at: 'duty',
+    command: [],
+    timeoutMs: BEACON_TIMEOUT_MS,
+    undo: null,
+    repeatable: true,
+    beacon: {
+      endpoint: beacon.endpoint,
+      marginMs: Math.round(beacon.margin_seconds * 1000),
+      syncCommittee: beacon.sync_committee,
+    },
+    askAgain: {
+      exitCodes: [],
+      longestWaitMs: Math.round(beacon.longest_wait_seconds * 1000),
+      thenProceed: beacon.after_longest_wait === 'proceed',
+    },
+  };
+}
+
 /** The hooks stored at creation; later changes to the files do not affect the rollout. */
-export function storedHooks({ hooks }: Pick<RolloutRow, 'hooks'>): readonly VendorHook[] {
-  return hooks as unknown as VendorHook[];
+export function storedHooks({ hooks }: { readonly hooks: unknown }): readonly VendorHook[] {
+  return hooks as VendorHook[];
 }
 
 /** Validates the hooks of a rollout. */

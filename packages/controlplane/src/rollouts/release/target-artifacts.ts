@@ -1,12 +1,13 @@
 import type { UpgradeManifest } from '@hoodcloud/contracts/files/upgrade-manifest';
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import type { ArtifactSignature, TargetArtifact, TargetArtifacts } from '@hoodcloud/domain/release/target-artifact';
+import { releaseSpecOf, type WithReleaseSpec } from './release-spec.ts';
 
 /** How manifests, requests and the column `rollouts.artifacts` write artifacts by platform. */
 export type WrittenArtifacts = NonNullable<UpgradeManifest['artifacts']>;
 
 /** The artifact fields of a rollout row or draft. If `artifacts` is set, the other fields repeat its first entry. */
-export interface NamedArtifacts {
+export interface NamedArtifacts extends WithReleaseSpec {
   readonly target_binary_url: string | null;
   readonly target_binary_checksum: string;
   readonly target_artifact_member: string | null;
@@ -16,11 +17,14 @@ export interface NamedArtifacts {
 
 /** What a rollout installs. */
 export function targetArtifacts(named: NamedArtifacts): TargetArtifacts {
+  const { layout, target_files: files } = releaseSpecOf(named);
   if (named.artifacts !== null) {
     const entries = Object.entries(named.artifacts as WrittenArtifacts);
     return {
       kind: 'by_platform',
-      artifacts: Object.fromEntries(entries.map(([name, one]) => [name, artifactOf(one)])),
+      artifacts: Object.fromEntries(
+        entries.map(([name, one]) => [name, { ...artifactOf(one), ...(layout && { layout }) }]),
+      ),
     };
   }
   return {
@@ -30,12 +34,14 @@ export function targetArtifacts(named: NamedArtifacts): TargetArtifacts {
       checksum: named.target_binary_checksum,
       member: named.target_artifact_member,
       signature: named.target_artifact_signature as ArtifactSignature | null,
+      ...(layout && { layout }),
+      ...(files && { files }),
     },
   };
 }
 
 /** Fills the `target_…` fields from the first per-platform artifact, so that they are never empty. */
-export function firstOf(artifacts: WrittenArtifacts): NamedArtifacts {
+export function firstOf(artifacts: WrittenArtifacts): Omit<NamedArtifacts, 'release_spec'> {
   const first = Object.values(artifacts)[0];
   return {
     target_binary_url: first?.url ?? null,
@@ -55,21 +61,40 @@ export function fieldsOf(targets: TargetArtifacts): { field: string | null; arti
   }));
 }
 
-/** Reports artifacts without a signature, so that the error appears at creation instead of on a host. */
-export function missingSignatures(targets: TargetArtifacts): FieldError[] {
-  return fieldsOf(targets).flatMap(({ field, artifact }) =>
-    artifact.signature === null
-      ? [
-          {
-            field: field === null ? 'target_artifact_signature' : `${field}.signature`,
-            code: 'signature_missing',
-            message: `The chain's runtime.yaml requires signatures: add the signature URL for ${artifact.url}.`,
-          },
-        ]
-      : [],
-  );
+/** One file that hosts download. */
+export interface Download {
+  /** The field that holds it, such as `artifacts.linux/amd64.files.0`; null for the `target_…` fields. */
+  readonly field: string | null;
+  readonly platform: string | null;
+  readonly url: string;
+  readonly checksum: string;
+  readonly signature: ArtifactSignature | null;
 }
 
-function artifactOf({ url, checksum, member, signature }: WrittenArtifacts[string]): TargetArtifact {
-  return { url, checksum, member: member ?? null, signature: signature ?? null };
+/** Every download of a release. Trust rules must see all of them, since a library runs just as the binary does. */
+export function downloadsOf(targets: TargetArtifacts): Download[] {
+  return fieldsOf(targets).flatMap(({ field, artifact: { url, checksum, signature, files = [] } }) => {
+    const platform = field?.slice('artifacts.'.length) ?? null;
+    const further = files.flatMap((file, index): Download[] => {
+      if (file.url === undefined) return [];
+      const at = field === null ? `target_files.${index}` : `${field}.files.${index}`;
+      return [{ field: at, platform, url: file.url, checksum: file.checksum ?? '', signature: file.signature ?? null }];
+    });
+    return [{ field, platform, url, checksum, signature }, ...further];
+  });
+}
+
+/** Reports downloads without a signature, so that the error appears at creation instead of on a host. */
+export function missingSignatures(targets: TargetArtifacts): FieldError[] {
+  return downloadsOf(targets)
+    .filter(({ signature }) => signature === null)
+    .map(({ field, url }) => ({
+      field: field === null ? 'target_artifact_signature' : `${field}.signature`,
+      code: 'signature_missing',
+      message: `The chain's runtime.yaml requires signatures: add the signature URL for ${url}.`,
+    }));
+}
+
+function artifactOf({ url, checksum, member, signature, files }: WrittenArtifacts[string]): TargetArtifact {
+  return { url, checksum, member: member ?? null, signature: signature ?? null, ...(files && { files }) };
 }

@@ -32,6 +32,7 @@ const row = {
   previous_binary_url: 'https://r.test/v1.tar.gz',
   previous_checksum: sum('c'),
   previous_artifact_member: 'bin/node',
+  previous_artifact_contents: null,
   previous_installed_checksum: sum('d'),
 } as RolloutNodeRow;
 

@@ -1,31 +1,39 @@
-import { create, type Message } from '@bufbuild/protobuf';
+import { create, type Message, type MessageInitShape } from '@bufbuild/protobuf';
 import type { ChainRuntime } from '@hoodcloud/contracts/files/chain-runtime';
 import {
   type Activation,
-  ArtifactKind,
   BudgetsSchema,
   DriftPolicy,
+  type HealthProbes,
   HookPoint,
   HookSchema,
   LinkPolicy,
   Operation,
-  SignatureFormat,
   SignaturePolicySchema,
   type UpgradePayload,
   UpgradePayloadSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
+import { requiredCapabilities } from '@hoodcloud/contracts/wire/required-capabilities';
 import { encodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-codec';
 import { type ActionBudgets, scheduleToCloseMs } from '@hoodcloud/domain/attempt/activity-timeouts';
 import type { Fork } from '@hoodcloud/domain/fork/fork';
-import type { ArtifactSignature, TargetArtifact } from '@hoodcloud/domain/release/target-artifact';
+import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
+import {
+  contentsOf,
+  installedChecksumOf,
+  isPlainDownload,
+  type TargetArtifact,
+} from '@hoodcloud/domain/release/target-artifact';
 import type { AgentOperation, StagingOperation } from '@hoodcloud/domain/state/agent-operation';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { confirmationRunsSteps, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import { dryStartOf, signaturesOf } from '../../manifests/chain-start.ts';
 import type { RolloutNodeRow, RolloutRow } from '../store/rollout-row.ts';
+import { releaseSpecOf } from './release-spec.ts';
 import type { CommandConfig } from './rollback-configs.ts';
 import { storedHooks } from './rollout-hooks.ts';
-import { targetArtifacts } from './target-artifacts.ts';
+import { type NamedArtifacts, targetArtifacts } from './target-artifacts.ts';
+import { wireArtifact } from './wire-artifact.ts';
 
 const OPERATION_ON_WIRE: Readonly<Record<AgentOperation | StagingOperation, Operation>> = {
   UPGRADE: Operation.UPGRADE,
@@ -33,11 +41,6 @@ const OPERATION_ON_WIRE: Readonly<Record<AgentOperation | StagingOperation, Oper
   CONFIRM: Operation.CONFIRM,
   STAGE: Operation.STAGE,
   UNSTAGE: Operation.UNSTAGE,
-};
-
-const SIGNATURE_FORMATS: Readonly<Record<ArtifactSignature['format'], SignatureFormat>> = {
-  minisign: SignatureFormat.MINISIGN,
-  cosign_bundle: SignatureFormat.COSIGN_BUNDLE,
 };
 
 /** Nothing waits for a confirmation or an unstage command, so the agent has a day to pick it up. */
@@ -81,12 +84,32 @@ export function commandBudgetMs(
   return scheduleToCloseMs(budgetsOf(runtime), hooks);
 }
 
+/** The fields of a rollout's row, or of a plan's draft, from which a command is built. */
+export type CommandRollout = NamedArtifacts &
+  Pick<
+    RolloutRow,
+    'upgrade_id' | 'binary_name' | 'target_version' | 'artifact_kind' | 'link_policy' | 'release_name' | 'drift_policy'
+  > & { readonly hooks: unknown };
+
+/** The fields of a node's row from which a command is built. */
+export type CommandNode = Pick<
+  RolloutNodeRow,
+  | 'node_id'
+  | 'attempt_direction'
+  | 'previous_version'
+  | 'previous_binary_url'
+  | 'previous_checksum'
+  | 'previous_artifact_member'
+  | 'previous_artifact_contents'
+  | 'previous_installed_checksum'
+> & { readonly target_artifact: unknown };
+
 /** What is to run on a node after an attempt: the target, or what was there before for a rollback. */
 export interface WantedVersion extends TargetArtifact {
   readonly version: string;
-  /**
-   * The digest of the archive member, if this node had it before. Null when unknown or when `checksum` is the digest.
-   */
+  /** See `contentsOf`. */
+  readonly contents: string | null;
+  /** What the host reported when it had this release before. Null when unknown or when that is `checksum`. */
   readonly installedChecksum: string | null;
 }
 
@@ -94,42 +117,70 @@ export interface WantedVersion extends TargetArtifact {
  * The version an attempt leads to.
  * @throws NoPreviousVersionError for a rollback of a node whose version was never recorded
  */
-export function wantedVersion(rollout: RolloutRow, row: RolloutNodeRow): WantedVersion {
+export function wantedVersion(rollout: CommandRollout, row: CommandNode): WantedVersion {
+  const previous = {
+    checksum: row.previous_checksum,
+    member: row.previous_artifact_member,
+    contents: row.previous_artifact_contents,
+    installedChecksum: row.previous_installed_checksum,
+  };
   if (row.attempt_direction === 'upgrade') {
     const artifact = chosenArtifact(rollout, row);
-    const same = row.previous_checksum === artifact.checksum && row.previous_artifact_member === artifact.member;
-    const installedChecksum = same && artifact.member !== null ? row.previous_installed_checksum : null;
-    return { version: rollout.target_version, ...artifact, installedChecksum };
+    const installedChecksum = isPlainDownload(artifact) ? null : installedChecksumOf(artifact, previous);
+    return { version: rollout.target_version, ...artifact, contents: contentsOf(artifact), installedChecksum };
   }
-  const checksum = row.previous_checksum ?? row.previous_installed_checksum;
+  const checksum = previous.checksum ?? previous.installedChecksum;
   if (checksum === null) throw new NoPreviousVersionError(row.node_id);
   // Without a URL the agent finds the checksum among its kept backups.
   return {
+    ...previous,
     version: row.previous_version ?? 'unknown',
     url: row.previous_binary_url ?? '',
     checksum,
-    member: row.previous_artifact_member,
     signature: null,
-    installedChecksum: row.previous_artifact_member === null ? null : row.previous_installed_checksum,
+    installedChecksum: previous.member === null && previous.contents === null ? null : previous.installedChecksum,
   };
 }
 
 /** The artifact chosen when the attempt started, or the rollout's only artifact. */
-function chosenArtifact(rollout: RolloutRow, row: RolloutNodeRow): TargetArtifact {
-  if (row.target_artifact !== null) return row.target_artifact as unknown as TargetArtifact;
+function chosenArtifact(rollout: NamedArtifacts, row: CommandNode): TargetArtifact {
+  if (row.target_artifact !== null) return row.target_artifact as TargetArtifact;
   const targets = targetArtifacts(rollout);
   if (targets.kind === 'one') return targets.artifact;
-  throw new Error(`attempt ${row.attempt_count} of node ${row.node_id} began without an artifact`);
+  throw new Error(`an attempt of node ${row.node_id} began without an artifact`);
 }
 
-/** Serializes the command payload: artifact references, rendered configs, hooks and timeouts. */
-export function upgradePayload(input: {
-  readonly attemptId: string;
-  readonly operation: AgentOperation | StagingOperation;
-  readonly rollout: RolloutRow;
-  readonly row: RolloutNodeRow;
+/** What the chain's files contribute to a command. They are read when it is built, not stored with the rollout. */
+export interface CommandSettings {
   readonly runtime: ChainRuntime | null;
   readonly stableMs: number | null;
+  readonly healthProbes?: HealthProbes | null;
+}
+
+/** The chain's files, as far as commands need them. */
+interface SettingsSource {
+  runtime(chainProfileId: string): Promise<ChainRuntime | null>;
+  stableMs(chainProfileId: string): Promise<number | null>;
+  healthProbes?(chainProfileId: string, binaryName: string): Promise<HealthProbes | null>;
+}
+
+export async function loadCommandSettings(
+  chains: SettingsSource,
+  { chain_profile_id: chain, binary_name: binary }: Pick<RolloutRow, 'chain_profile_id' | 'binary_name'>,
+): Promise<CommandSettings> {
+  return {
+    runtime: await chains.runtime(chain),
+    stableMs: await chains.stableMs(chain),
+    // Upgrading the agent is how a host gains the probes, so it must not depend on them.
+    healthProbes: binary === AGENT_BINARY_NAME ? null : ((await chains.healthProbes?.(chain, binary)) ?? null),
+  };
+}
+
+interface CommandInput extends CommandSettings {
+  readonly attemptId: string;
+  readonly operation: AgentOperation | StagingOperation;
+  readonly rollout: CommandRollout;
+  readonly row: CommandNode;
   readonly configs: readonly CommandConfig[];
   /** By path: the `sha256:<hex>` of the file that a rollout last wrote. */
   readonly lastWritten: Readonly<Record<string, string>>;
@@ -137,28 +188,26 @@ export function upgradePayload(input: {
   readonly fork?: Fork | null;
   /** For STAGE: the condition on which the agent swaps the binary itself. */
   readonly activation?: Omit<Activation, keyof Message>;
-}): Buffer {
+  /** For a rollback: the attempt that it reverts. */
+  readonly undoesAttemptId?: string | null;
+}
+
+/** Serializes the command payload: artifact references, rendered configs, hooks and timeouts. */
+export function upgradePayload(input: CommandInput): Buffer {
   const { rollout, row } = input;
   const wanted = wantedVersion(rollout, row);
+  const isUpgrade = row.attempt_direction === 'upgrade';
   const dryStart = dryStartOf(input.runtime, rollout.binary_name);
-  const source = row.attempt_direction === 'upgrade' ? row.previous_version : rollout.target_version;
+  // One URL cannot bring back a release of several files, so only the host's backups may.
+  const url = !isUpgrade && wanted.contents !== null ? '' : wanted.url;
   const payload: UpgradePayload = create(UpgradePayloadSchema, {
     attemptId: input.attemptId,
     operation: OPERATION_ON_WIRE[input.operation],
     upgradeId: rollout.upgrade_id ?? `manual-${rollout.target_version}`,
     binaryName: rollout.binary_name,
-    sourceVersion: source ?? 'unknown',
+    sourceVersion: (isUpgrade ? row.previous_version : rollout.target_version) ?? 'unknown',
     targetVersion: wanted.version,
-    artifact: {
-      kind: rollout.artifact_kind === 'image' ? ArtifactKind.IMAGE : ArtifactKind.FILE,
-      url: wanted.url,
-      checksum: wanted.checksum,
-      member: wanted.member ?? '',
-      installedChecksum: wanted.installedChecksum ?? '',
-      ...(wanted.signature && {
-        signature: { format: SIGNATURE_FORMATS[wanted.signature.format], url: wanted.signature.url },
-      }),
-    },
+    artifact: wireArtifact(rollout.artifact_kind, { ...wanted, url }, wanted.installedChecksum),
     signaturePolicy: wireSignatures(input.runtime, rollout.binary_name),
     ...(dryStart && { dryStart: { args: [...dryStart.args], timeoutMs: dryStart.timeoutMs } }),
     configFiles: input.configs.map((config) => ({
@@ -167,23 +216,66 @@ export function upgradePayload(input: {
     })),
     linkPolicy: rollout.link_policy === 'replace' ? LinkPolicy.REPLACE : LinkPolicy.FOLLOW,
     // A rollback links to the directory that holds the previous version, whatever its name.
-    releaseName: row.attempt_direction === 'upgrade' ? (rollout.release_name ?? '') : '',
+    releaseName: isUpgrade ? (rollout.release_name ?? '') : '',
     driftPolicy: rollout.drift_policy === 'overwrite' ? DriftPolicy.OVERWRITE : DriftPolicy.FAIL,
     showDrift: input.runtime?.show_config_drift === 'diff',
     budgets: wireBudgets(input.runtime, input.stableMs),
-    hooks: wireHooks(rollout, row),
-    ...(input.fork &&
-      row.attempt_direction === 'upgrade' && {
-        fork: { height: BigInt(input.fork.height), planName: input.fork.plan ?? '' },
-      }),
+    ...(isUpgrade
+      ? forNewVersion(rollout, input, input.lastWritten)
+      : { undoesAttemptId: input.undoesAttemptId ?? '' }),
+    ...(input.fork && isUpgrade && { fork: { height: BigInt(input.fork.height), planName: input.fork.plan ?? '' } }),
     ...(input.activation && { activation: input.activation }),
+    // A request may override the manifest's `drift`.
+    refuseFirstWrite:
+      isUpgrade && rollout.drift_policy === 'fail' && releaseSpecOf(rollout).refuse_first_write === true,
   });
-  return encodeUpgradePayload(payload);
+  return encodeUpgradePayload({ ...payload, requiredCapabilities: requiredCapabilities(payload) });
+}
+
+/** The capabilities that the UPGRADE to an artifact will need, from the fields that do not depend on the node. */
+export function capabilitiesFor(
+  rollout: Pick<CommandRollout, 'binary_name' | 'hooks' | 'release_spec'>,
+  artifact: TargetArtifact,
+  settings: CommandSettings,
+): string[] {
+  return requiredCapabilities(
+    create(UpgradePayloadSchema, {
+      operation: Operation.UPGRADE,
+      artifact: wireArtifact('file', artifact, null),
+      signaturePolicy: wireSignatures(settings.runtime, rollout.binary_name),
+      ...forNewVersion(rollout, settings, {}),
+    }),
+  );
+}
+
+type NewVersionFields = Pick<
+  MessageInitShape<typeof UpgradePayloadSchema>,
+  'hooks' | 'configEdits' | 'haltConfig' | 'containerArgs' | 'healthProbes'
+>;
+
+/** A rollback gets none of these, because they were not written for the version that it installs. */
+function forNewVersion(
+  rollout: Pick<CommandRollout, 'hooks' | 'release_spec'>,
+  { healthProbes }: CommandSettings,
+  lastWritten: CommandInput['lastWritten'],
+): NewVersionFields {
+  const { config_edits = [], halt_config, container_args } = releaseSpecOf(rollout);
+  const wireEdit = (edit: (typeof config_edits)[number]) => ({
+    ...edit,
+    lastWrittenChecksum: lastWritten[edit.path] ?? '',
+  });
+  return {
+    hooks: wireHooks(storedHooks(rollout)),
+    configEdits: config_edits.map(wireEdit),
+    ...(halt_config && { haltConfig: wireEdit(halt_config) }),
+    ...(container_args && { containerArgs: container_args }),
+    ...(healthProbes && { healthProbes }),
+  };
 }
 
 function wireSignatures(runtime: ChainRuntime | null, binaryName: string) {
-  const { required, publicKeys } = signaturesOf(runtime, binaryName);
-  return create(SignaturePolicySchema, { required, publicKeys: [...publicKeys] });
+  const { required, publicKeys, threshold } = signaturesOf(runtime, binaryName);
+  return create(SignaturePolicySchema, { required, publicKeys: [...publicKeys], threshold });
 }
 
 const HOOK_POINTS: Readonly<Record<VendorHook['at'], HookPoint>> = {
@@ -194,10 +286,8 @@ const HOOK_POINTS: Readonly<Record<VendorHook['at'], HookPoint>> = {
   on_error: HookPoint.ON_ERROR,
 };
 
-/** Hooks are sent only for upgrades, because they were not written for the version that a rollback installs. */
-function wireHooks(rollout: RolloutRow, row: RolloutNodeRow) {
-  if (row.attempt_direction !== 'upgrade') return [];
-  return storedHooks(rollout).map(({ at, command, undo, askAgain, ...hook }) =>
+function wireHooks(hooks: readonly VendorHook[]) {
+  return hooks.map(({ at, command, undo, askAgain, ...hook }) =>
     create(HookSchema, {
       ...hook,
       point: HOOK_POINTS[at],

@@ -1,12 +1,19 @@
 import { type Eligibility, evaluateEligibility, type RolloutTargetFacts } from '@hoodcloud/domain/node/eligibility';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
-import { artifactFor, type TargetArtifact } from '@hoodcloud/domain/release/target-artifact';
+import {
+  artifactFor,
+  type InstalledFrom,
+  installedChecksumOf,
+  isPlainDownload,
+} from '@hoodcloud/domain/release/target-artifact';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import type { PayloadCipher } from '../../db/payload-cipher.ts';
+import { countHostEdits } from '../release/release-spec.ts';
 import { fieldsOf, type NamedArtifacts, targetArtifacts } from '../release/target-artifacts.ts';
+import { capabilitiesFor, loadCommandSettings } from '../release/upgrade-command.ts';
 import type { ChainFiles, RenderConfigs } from '../snapshot/chain-facts.ts';
-import { type InstalledFrom, loadEligibilityFacts, loadInstalledFrom } from './load-eligibility-facts.ts';
+import { loadEligibilityFacts, loadInstalledFrom } from './load-eligibility-facts.ts';
 
 /** The fields of a rollout that define its nodes and their target. */
 export interface TargetSpec extends NamedArtifacts {
@@ -18,6 +25,7 @@ export interface TargetSpec extends NamedArtifacts {
   readonly offline_policy: 'skip' | 'wait';
   readonly retry_failed: boolean;
   readonly config_changes: unknown;
+  readonly hooks: unknown;
   /** Null: every node of the chain and type. */
   readonly node_ids: readonly string[] | null;
 }
@@ -58,14 +66,19 @@ export async function evaluateTargets(
   const fleet = await loadEligibilityFacts(db, { rolloutId, binaryName, targetVersion, nodeIds, now });
   const targets = targetArtifacts(spec);
   const platforms = targets.kind === 'by_platform' ? Object.keys(targets.artifacts) : null;
-  // A plain file has the artifact's digest. Only for archive members must the installed digest be looked up.
-  const hasMembers = fieldsOf(targets).some(({ artifact }) => artifact.member !== null);
-  const installed = hasMembers
-    ? await loadInstalledFrom(db, spec.binary_name, nodeIds)
-    : new Map<string, InstalledFrom>();
-  const runtime = await sources.chains.runtime(spec.chain_profile_id);
+  // A plain file has the artifact's digest. For any other release the installed digest must be looked up.
+  const installed = fieldsOf(targets).every(({ artifact }) => isPlainDownload(artifact))
+    ? new Map<string, InstalledFrom>()
+    : await loadInstalledFrom(db, spec.binary_name, nodeIds);
+  const settings = await loadCommandSettings(sources.chains, spec);
+  const { runtime } = settings;
+  const needed = new Map(
+    fieldsOf(targets).map(({ artifact }) => [artifact, capabilitiesFor(spec, artifact, settings)]),
+  );
   const configs = await sources.renderConfigs(db, spec, nodeIds);
   const judged = [...fleet.values()].map((facts) => {
+    const artifact = artifactFor(targets, facts.platform);
+    const digest = artifact && installedChecksumOf(artifact, installed.get(facts.nodeId));
     const target: RolloutTargetFacts = {
       rolloutId: spec.id,
       nodeType: spec.node_type,
@@ -74,7 +87,9 @@ export async function evaluateTargets(
       now,
       // The chain's runtime type applies to its nodes; the agent is always a systemd unit.
       runtimeType: spec.binary_name === AGENT_BINARY_NAME ? null : (runtime?.runtime.type ?? null),
-      targetDigests: digestsOf(artifactFor(targets, facts.platform), installed.get(facts.nodeId)),
+      targetDigests: digest === null ? [] : [digest],
+      editsOnHost: countHostEdits(spec) > 0,
+      capabilities: (artifact && needed.get(artifact)) ?? [],
       platforms,
       targetConfigHashes: Object.fromEntries(
         (configs.get(facts.nodeId) ?? []).map(({ path, checksum }) => [path, checksum]),
@@ -85,12 +100,4 @@ export async function evaluateTargets(
     return [facts.nodeId, evaluateEligibility(facts, target)] as const;
   });
   return new Map(judged);
-}
-
-/** An archive member's digest is known only if this node has installed it from the same archive. */
-function digestsOf(artifact: TargetArtifact | null, installed: InstalledFrom | undefined): string[] {
-  if (artifact === null) return [];
-  if (artifact.member === null) return [artifact.checksum];
-  const same = installed?.checksum === artifact.checksum && installed.member === artifact.member;
-  return same && installed.installedChecksum !== null ? [installed.installedChecksum] : [];
 }

@@ -5,6 +5,7 @@ import type {
   NodeEligibilityFacts,
 } from '@hoodcloud/domain/node/eligibility';
 import { isReconnecting } from '@hoodcloud/domain/node/silence';
+import type { InstalledFrom } from '@hoodcloud/domain/release/target-artifact';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { isOnline, silenceCountsFrom } from '../../nodes/liveness.ts';
@@ -38,6 +39,7 @@ export async function loadEligibilityFacts(
       'n.maintenance_owner',
       'n.last_heartbeat_at',
       'n.platform',
+      'n.agent_capabilities',
       'c.runtime_type',
       'c.running_checksum',
       'c.config_checksums',
@@ -66,6 +68,7 @@ export async function loadEligibilityFacts(
         reconnecting: isReconnecting(heartbeats, countsFrom, query.now),
         quarantined: row.quarantined,
         platform: row.platform,
+        capabilities: row.agent_capabilities,
         component: componentFacts(row),
         failedBefore: failedBefore.get(row.id) ?? null,
         failedVersion: failedVersions.get(row.id) ?? null,
@@ -93,7 +96,7 @@ async function loadFailedBefore(db: Db, rolloutId: string): Promise<Map<string, 
 
 /**
  * By node: the failure of its latest upgrade to this version in any other rollout. Config-only changes do not count,
- * nor do attempts on a node that stayed on duty and so was never stopped.
+ * nor do attempts that a duty, an unmatched probe or an outdated agent ended before the stop.
  */
 async function loadFailedVersions(
   db: Db,
@@ -116,6 +119,8 @@ async function loadFailedVersions(
     .where('n.previous_version', 'is distinct from', query.targetVersion)
     .where('n.upgrade_outcome_at', 'is not', null)
     .where('n.error_code', 'is distinct from', 'still_on_duty')
+    .where('n.error_code', 'is distinct from', 'probe_unmatched')
+    .where('n.error_code', 'is distinct from', 'agent_outdated')
     // While the chain is still halted at the failed fork, another attempt cannot do any harm.
     .where(sql<boolean>`not exists (select 1 from chain_heights h where h.chain_profile_id = r.chain_profile_id
       and h.best_height <= r.start_at_height and h.grew_at < n.upgrade_outcome_at)`)
@@ -131,14 +136,6 @@ async function loadFailedVersions(
   );
 }
 
-/** What a component was last installed from, as far as rollouts know. */
-export interface InstalledFrom {
-  /** The checksum of the downloaded file. */
-  readonly checksum: string | null;
-  readonly member: string | null;
-  readonly installedChecksum: string | null;
-}
-
 /** By node; nodes without a record are absent. */
 export async function loadInstalledFrom(
   db: Db,
@@ -147,14 +144,19 @@ export async function loadInstalledFrom(
 ): Promise<Map<string, InstalledFrom>> {
   const rows = await db
     .selectFrom('node_config_state')
-    .select(['node_id', 'binary_checksum', 'artifact_member', 'installed_checksum'])
+    .select(['node_id', 'binary_checksum', 'artifact_member', 'artifact_contents', 'installed_checksum'])
     .where('binary_name', '=', binaryName)
     .where('node_id', '=', sql<string>`any(${[...nodeIds]}::uuid[])`)
     .execute();
   return new Map(
     rows.map((row) => [
       row.node_id,
-      { checksum: row.binary_checksum, member: row.artifact_member, installedChecksum: row.installed_checksum },
+      {
+        checksum: row.binary_checksum,
+        member: row.artifact_member,
+        contents: row.artifact_contents,
+        installedChecksum: row.installed_checksum,
+      },
     ]),
   );
 }

@@ -14,6 +14,7 @@ const PREVIOUS = [
   'previous_binary_url',
   'previous_checksum',
   'previous_artifact_member',
+  'previous_artifact_contents',
   'previous_installed_checksum',
   'previous_config_hashes',
 ] as const;
@@ -94,6 +95,7 @@ export async function insertRows(
           'p.previous_binary_url',
           'p.previous_checksum',
           'p.previous_artifact_member',
+          'p.previous_artifact_contents',
           'p.previous_installed_checksum',
           sql`coalesce(p.previous_config_hashes, '{}')`.as('previous_config_hashes'),
         ]),
@@ -130,6 +132,7 @@ function selectPrevious(db: Db, binaryName: string) {
       's.binary_url as previous_binary_url',
       sql<string | null>`coalesce(s.binary_checksum, c.running_checksum, c.installed_checksum)`.as('previous_checksum'),
       's.artifact_member as previous_artifact_member',
+      's.artifact_contents as previous_artifact_contents',
       'c.installed_checksum as previous_installed_checksum',
       sql<object>`coalesce(s.config_hashes, '{}')`.as('previous_config_hashes'),
     ])
@@ -141,6 +144,7 @@ interface PreviousVersion {
   readonly previous_binary_url: string | null;
   readonly previous_checksum: string | null;
   readonly previous_artifact_member: string | null;
+  readonly previous_artifact_contents: string | null;
   readonly previous_installed_checksum: string | null;
   readonly previous_config_hashes: ReturnType<typeof json>;
 }

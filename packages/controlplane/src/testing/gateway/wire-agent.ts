@@ -26,6 +26,7 @@ import {
   type JoinResponse,
   Operation,
   Outcome,
+  type Preflight,
   RuntimeType,
   type Welcome,
 } from '@hoodcloud/contracts/wire/agent-v1';
@@ -173,6 +174,10 @@ export class WireAgent {
 
   command(): Promise<Command> {
     return this.#first((message) => (message.case === 'command' ? message.value : null));
+  }
+
+  preflight(): Promise<Preflight> {
+    return this.#first((message) => (message.case === 'preflight' ? message.value : null));
   }
 
   commands(): Command[] {

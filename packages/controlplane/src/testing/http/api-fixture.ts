@@ -41,6 +41,8 @@ export interface Answer<Body> {
 export interface ApiFixtureOptions {
   readonly bodyLimit?: number;
   readonly requestsPerMinute?: number;
+  /** How long a plan waits for the hosts. */
+  readonly hostWaitMs?: number;
   readonly dashboardFolder?: string;
   readonly signIn?: SignInSource;
   /** The keys that may sign manifests. */
@@ -86,7 +88,10 @@ export class ApiFixture {
       error: (fields: object) => void logged.push(fields),
     };
     const app = await createApiServer({
-      features: featuresOf({ database, configDir, notifications, log, manifestKeys: options.manifestKeys ?? [] }),
+      features: featuresOf(
+        { database, configDir, notifications, log, manifestKeys: options.manifestKeys ?? [] },
+        options,
+      ),
       authenticators: [apiKeyAuthenticator(database.db), ...(options.authenticators?.(database.db) ?? [])],
       log,
       metrics: new Registry(),
@@ -136,12 +141,15 @@ interface FixtureParts extends Pick<ApiFixture, 'database' | 'configDir'> {
   readonly manifestKeys: readonly MinisignKey[];
 }
 
-function featuresOf({ database: { db }, configDir, notifications, log, manifestKeys }: FixtureParts): Feature[] {
+function featuresOf(
+  { database: { db }, configDir, notifications, log, manifestKeys }: FixtureParts,
+  { hostWaitMs }: ApiFixtureOptions,
+): Feature[] {
   const chains = new ChainFiles(() => configDir, manifestKeys);
   const manifests = new FileReader(() => configDir, manifestKeys);
   const renderer = new GoTemplateRenderer();
   const targets = { chains, renderConfigs: renderForNodes(renderer) };
-  const plans = { renderer, probeArtifact: probeHere };
+  const plans = { renderer, probeArtifact: probeHere, ...(hostWaitMs && { hostWaitMs }) };
   const sources = { files: { chains, manifests }, targets, plans };
   return [
     { name: 'auth', routes: accessRoutes(db) },

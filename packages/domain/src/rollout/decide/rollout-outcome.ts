@@ -16,6 +16,7 @@ const NOT_NEEDED: readonly string[] = [
 
 const SKIP_LABELS: Readonly<Record<string, string>> = {
   agent_offline: 'offline',
+  agent_outdated: 'with an outdated agent',
   never_joined: 'never joined',
   node_ineligible: 'in an ineligible state',
   node_quarantined: 'quarantined',

@@ -2058,21 +2058,16 @@ export declare const PreflightRefusalSchema: GenMessage<PreflightRefusal>;
  */
 export declare type ConfigPreview = Message<"hoodcloud.agent.v1.ConfigPreview"> & {
   /**
+   * The path of the file, or `container NAME`.
+   *
    * @generated from field: string path = 1;
    */
   path: string;
 
   /**
-   * `edit`, `first_write`, `compose` or `arguments`.
-   *
-   * @generated from field: string kind = 2;
-   */
-  kind: string;
-
-  /**
    * Unified diff from what the host has now, with secrets masked. Empty if it is too large or was not asked for.
    *
-   * @generated from field: string diff = 3;
+   * @generated from field: string diff = 2;
    */
   diff: string;
 };

@@ -1,0 +1,34 @@
+import type { AgentCapability } from '@hoodcloud/domain/node/agent-capability';
+import { Operation, ReleaseLayout, SignatureFormat, type UpgradePayload } from './agent-v1.ts';
+
+/**
+ * When a command needs each capability. A field needs one if an agent that ignores the field would do something other
+ * than what was asked.
+ */
+const NEEDED_IF: Readonly<Record<Exclude<AgentCapability, 'preflight'>, (payload: UpgradePayload) => boolean>> = {
+  release_layouts: ({ artifact }) =>
+    artifact !== undefined &&
+    (artifact.files.length > 0 || [ReleaseLayout.DIRECTORY, ReleaseLayout.PACKAGE].includes(artifact.layout)),
+  config_edits: ({ configEdits, haltConfig }) => configEdits.length > 0 || haltConfig !== undefined,
+  container_args: ({ containerArgs }) => containerArgs !== undefined,
+  openpgp: usesOpenPgp,
+  json_probes: ({ healthProbes }) => (healthProbes?.probes.length ?? 0) > 0,
+  beacon_duties: ({ hooks }) => hooks.some(({ beacon }) => beacon !== undefined),
+  hook_exit_codes: ({ hooks }) => hooks.some(({ acceptedExitCodes }) => acceptedExitCodes.length > 0),
+};
+
+/** The capabilities that a command needs. An undo or a cleanup needs none, so that it is never refused. */
+export function requiredCapabilities(payload: UpgradePayload): string[] {
+  if (payload.operation !== Operation.UPGRADE && payload.operation !== Operation.STAGE) return [];
+  return Object.entries(NEEDED_IF).flatMap(([name, isNeeded]) => (isNeeded(payload) ? [name] : []));
+}
+
+/** Without a signature nothing is verified, as in a rollback from a backup, so the policy alone needs nothing. */
+function usesOpenPgp({ artifact, signaturePolicy: policy }: UpgradePayload): boolean {
+  const signature = artifact?.signature;
+  if (signature === undefined) return false;
+  if (signature.format === SignatureFormat.OPENPGP || signature.checksumsUrl !== '') return true;
+  return (
+    policy?.required === true && (policy.threshold > 1 || policy.publicKeys.some((key) => key.includes('BEGIN PGP')))
+  );
+}

@@ -1,0 +1,48 @@
+import { type WireConfigEdit, wireConfigEdit, wireHaltConfig } from '@hoodcloud/contracts/files/config-edit';
+import { type WireArgsChange, wireArgsChange } from '@hoodcloud/contracts/files/container-change';
+import type { UpgradeManifest } from '@hoodcloud/contracts/files/upgrade-manifest';
+import type { ReleaseFile, ReleaseLayout } from '@hoodcloud/domain/release/target-artifact';
+
+/**
+ * What a manifest says beyond its single download, as `rollouts.release_spec` stores it. Edits and arguments are lists,
+ * as on the wire, because `jsonb` does not keep the order of keys. Stored values outlive releases, so only add fields.
+ */
+export interface ReleaseSpec {
+  readonly layout?: ReleaseLayout;
+  /** Artifacts by platform have their own files. */
+  readonly target_files?: readonly ReleaseFile[];
+  readonly config_edits?: readonly WireConfigEdit[];
+  readonly halt_config?: WireConfigEdit;
+  readonly container_args?: WireArgsChange;
+  /** The manifest has `drift: fail` written out. */
+  readonly refuse_first_write?: true;
+}
+
+/** A rollout's row or draft. The value is null, or absent in a group's drafts from 0.1.0, if there is nothing to say. */
+export interface WithReleaseSpec {
+  readonly release_spec: unknown;
+}
+
+/** Null for a manifest that uses none of the fields. */
+export function releaseSpecOfManifest(manifest: UpgradeManifest): ReleaseSpec | null {
+  const { layout, target_files, config_edits = [], container, drift, fork } = manifest;
+  const spec: ReleaseSpec = {
+    ...(layout && { layout }),
+    ...(target_files && { target_files }),
+    ...(config_edits.length > 0 && { config_edits: config_edits.map(wireConfigEdit) }),
+    ...(fork?.halt_config && fork.halt_height && { halt_config: wireHaltConfig(fork.halt_config, fork.halt_height) }),
+    ...(container && { container_args: wireArgsChange(container.args) }),
+    ...(drift === 'fail' && { refuse_first_write: true }),
+  };
+  return Object.keys(spec).length === 0 ? null : spec;
+}
+
+export function releaseSpecOf({ release_spec }: WithReleaseSpec): ReleaseSpec {
+  return (release_spec ?? {}) as ReleaseSpec;
+}
+
+/** How many changes the upgrade makes whose result only the host can compute: edited files and container arguments. */
+export function countHostEdits(release: WithReleaseSpec): number {
+  const { config_edits = [], container_args } = releaseSpecOf(release);
+  return config_edits.length + (container_args ? 1 : 0);
+}

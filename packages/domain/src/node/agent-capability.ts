@@ -1,0 +1,31 @@
+/**
+ * What an agent can do beyond release 0.1.0, with the words for messages. An agent ignores fields that it does not
+ * know, so it announces these names and gets no work that needs another. A name never changes its meaning.
+ */
+const CAPABILITIES = {
+  preflight: 'checks for a plan',
+  release_layouts: 'releases of several files, directories and packages',
+  config_edits: 'config edits by key',
+  container_args: "changes to a container's arguments",
+  openpgp: 'OpenPGP signatures and signed checksum lists',
+  json_probes: 'HTTP JSON and JSON-RPC probes',
+  beacon_duties: 'duty checks by the Beacon API',
+  hook_exit_codes: 'accepted exit codes of hooks',
+} as const;
+
+export type AgentCapability = keyof typeof CAPABILITIES;
+
+/** The capabilities of this release's agent. */
+export const AGENT_CAPABILITIES = Object.keys(CAPABILITIES) as readonly AgentCapability[];
+
+/**
+ * What an agent lacks for some work, in words; null if it can do it.
+ * @param needed may contain names from a newer control plane process, which are shown as they are
+ */
+export function missingFeatures(needed: readonly string[], announced: readonly string[]): string | null {
+  const missing = needed.filter((name) => !announced.includes(name));
+  if (missing.length === 0) return null;
+  return missing
+    .map((name) => (Object.hasOwn(CAPABILITIES, name) ? CAPABILITIES[name as AgentCapability] : name))
+    .join('; ');
+}
