@@ -9,6 +9,7 @@ import type { Database } from '@hoodcloud/controlplane/db/database';
 import { json } from '@hoodcloud/controlplane/db/json';
 import type { Logger } from '@hoodcloud/controlplane/feature/feature';
 import { groupActivities } from '@hoodcloud/controlplane/rollout-groups/group-activities';
+import { activityHeartbeats } from '@hoodcloud/controlplane/rollouts/attempt/activity-heartbeats';
 import { nodeUpgradeActivities } from '@hoodcloud/controlplane/rollouts/attempt/node-upgrade-activities';
 import { silentHosts } from '@hoodcloud/controlplane/rollouts/attempt/silent-hosts';
 import { rolloutActivities } from '@hoodcloud/controlplane/rollouts/progress/rollout-activities';
@@ -16,7 +17,6 @@ import type { RenderedConfig } from '@hoodcloud/controlplane/rollouts/snapshot/c
 import { transitionRollout } from '@hoodcloud/controlplane/rollouts/store/rollout-transition';
 import type { TargetSources } from '@hoodcloud/controlplane/rollouts/targets/evaluate-targets';
 import { stagingLoop } from '@hoodcloud/controlplane/staging/staging-loop';
-import { activityHeartbeats } from '@hoodcloud/controlplane/temporal/activity-heartbeats';
 import { openTemporalClient } from '@hoodcloud/controlplane/temporal/temporal-connection';
 import { completeActivity, startNodeUpgrade, wakeRollout } from '@hoodcloud/controlplane/temporal/temporal-outbox';
 import { temporalRelay } from '@hoodcloud/controlplane/temporal/temporal-relay';

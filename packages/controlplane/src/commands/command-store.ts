@@ -1,6 +1,7 @@
 import type { CommandStatus } from '@hoodcloud/domain/state/agent-operation';
-import { sql } from 'kysely';
+import { type InsertObject, type Selectable, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
+import type { AgentCommandsTable, Tables } from '../db/generated/tables.ts';
 
 /** The statuses of a command that an agent may still have to run. */
 export const OPEN_COMMAND_STATUSES = ['pending', 'delivered', 'acknowledged'] as const satisfies CommandStatus[];
@@ -86,5 +87,29 @@ export async function acknowledgeCommand(db: Db, nodeId: string, commandId: stri
     .where('id', '=', commandId)
     .where('node_id', '=', nodeId)
     .where('status', 'in', ['pending', 'delivered'])
+    .execute();
+}
+
+/** Queues a command for a node's agent. */
+export function insertCommand(
+  tx: Db,
+  command: InsertObject<Tables, 'agent_commands'>,
+): Promise<Selectable<AgentCommandsTable>> {
+  return tx.insertInto('agent_commands').values(command).returningAll().executeTakeFirstOrThrow();
+}
+
+/** Records that the results of these commands have been read. */
+export async function markResultsTaken(tx: Db, ids: readonly string[]): Promise<void> {
+  await tx.updateTable('agent_commands').set({ result_taken_at: new Date() }).where('id', 'in', ids).execute();
+}
+
+/** Supersedes the previous command if it is still open, so that its result is ignored. */
+export async function supersedeCommand(tx: Db, commandId: string | null): Promise<void> {
+  if (commandId === null) return;
+  await tx
+    .updateTable('agent_commands')
+    .set({ status: 'superseded', ended_at: sql<Date>`clock_timestamp()`, result_taken_at: new Date() })
+    .where('id', '=', commandId)
+    .where('status', 'in', OPEN_COMMAND_STATUSES)
     .execute();
 }

@@ -1,7 +1,6 @@
 import { status } from '@grpc/grpc-js';
 import type { ConnectRequest, Hello } from '@hoodcloud/contracts/wire/agent-v1';
 import { GoAway_Reason } from '@hoodcloud/contracts/wire/agent-v1';
-import { BadMessageError, GatewayError, NotAuthenticatedError } from '../commands/gateway-error.ts';
 import { bearerSecret } from '../nodes/agent-secret.ts';
 import { ConnectSession } from './connect-session.ts';
 import type { GatewayParts } from './gateway-parts.ts';
@@ -9,6 +8,7 @@ import { countRefusedStream } from './messages/gateway-metrics.ts';
 import { checkHello } from './messages/message-checks.ts';
 import { type Departure, type GrpcStream, sendError, sendGoAway } from './sessions/agent-stream.ts';
 import type { AuthenticatedNode } from './sessions/authenticate-agent.ts';
+import { BadMessageError, GatewayError, NotAuthenticatedError } from './sessions/gateway-error.ts';
 import type { TokenBucket } from './token-bucket.ts';
 
 /** An agent is disconnected if it sends no hello within this time. */

@@ -5,17 +5,17 @@ import {
   type Hello,
   WelcomeSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
-import { recordResult } from '../commands/command-result.ts';
 import { acknowledgeCommand } from '../commands/command-store.ts';
-import { BadMessageError, NotAuthenticatedError } from '../commands/gateway-error.ts';
 import type { KnownChain } from '../health/chain-evaluators.ts';
 import { metricsWanted } from '../health/metrics-wanted.ts';
 import type { GatewayParts } from './gateway-parts.ts';
 import { connectedAgents, countResult } from './messages/gateway-metrics.ts';
 import { ChecksumWatch } from './messages/heartbeat-buffer.ts';
 import { checkCommandId, checkComponents, checkPreflightId } from './messages/message-checks.ts';
+import { recordResult } from './messages/record-result.ts';
 import { AgentStream, type GrpcStream, QUARANTINED, SUPERSEDED, sendGoAway } from './sessions/agent-stream.ts';
 import { type AuthenticatedNode, revokedMessage } from './sessions/authenticate-agent.ts';
+import { BadMessageError, NotAuthenticatedError } from './sessions/gateway-error.ts';
 
 /** One agent's session on this gateway, from its hello until its stream closes. */
 export class ConnectSession {

@@ -19,13 +19,13 @@ import {
   JoinResponseSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { MAX_MESSAGE_BYTES } from '@hoodcloud/contracts/wire/message-limits';
-import { GatewayError } from '../commands/gateway-error.ts';
 import { hostAndPort } from '../telemetry/status-server.ts';
 import { serveConnect } from './connect-handler.ts';
 import type { GatewayParts } from './gateway-parts.ts';
 import { checkJoin } from './messages/message-checks.ts';
 import { ServerCertificates } from './server-certificates.ts';
 import { joinAgent } from './sessions/agent-join.ts';
+import { GatewayError } from './sessions/gateway-error.ts';
 import { TokenBucket } from './token-bucket.ts';
 
 /** Keys as PEM text. */

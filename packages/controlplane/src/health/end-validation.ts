@@ -1,9 +1,8 @@
 import type { HealthInput } from '@hoodcloud/domain/health/health-input';
 import type { HealthVerdict } from '@hoodcloud/domain/health/health-verdict';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
-import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
-import { json } from '../db/json.ts';
+import { finishCheck, noteStalled } from '../health-checks/check-results.ts';
 import { resolveIncidentOf } from '../incidents/incident-service.ts';
 import { openIncident } from '../incidents/open-incident.ts';
 import { completeActivity, wakeRollout } from '../temporal/temporal-outbox.ts';
@@ -27,19 +26,9 @@ export async function endValidation(
 ): Promise<boolean> {
   const reasons = verdict.kind === 'failed' ? verdict.reasons : [verdict.reason];
   return db.transaction().execute(async (tx) => {
-    const row = await tx
-      .updateTable('health_validations')
-      .set({
-        status: verdict.kind === 'healthy' ? 'passed' : 'failed',
-        reasons: json(reasons),
-        ended_at: sql<Date>`clock_timestamp()`,
-        catch_up_by: verdict.kind === 'healthy' && verdict.catchingUp ? new Date(input.now + catchUpMs) : null,
-      })
-      .where('id', '=', validation.id)
-      .where('status', '=', 'open')
-      .returning('id')
-      .executeTakeFirst();
-    if (!row) return false;
+    const catchUpBy = verdict.kind === 'healthy' && verdict.catchingUp ? new Date(input.now + catchUpMs) : null;
+    const status = verdict.kind === 'healthy' ? 'passed' : 'failed';
+    if (!(await finishCheck(tx, validation.id, { status, reasons, catchUpBy }))) return false;
     if (verdict.kind === 'failed' && showsLife(input)) {
       await openStalled(tx, validation, reasons, 'runs the new version but did not pass its health check in time');
     }
@@ -54,15 +43,7 @@ export async function endValidation(
 /** Opens an incident, once, and wakes the rollout so that it pauses. */
 export async function markStalled(db: Database, validation: OpenValidation, reasons: readonly Reason[]): Promise<void> {
   await db.transaction().execute(async (tx) => {
-    const row = await tx
-      .updateTable('health_validations')
-      .set({ stalled_at: sql<Date>`clock_timestamp()`, reasons: json(reasons) })
-      .where('id', '=', validation.id)
-      .where('status', '=', 'open')
-      .where('stalled_at', 'is', null)
-      .returning('id')
-      .executeTakeFirst();
-    if (!row) return;
+    if (!(await noteStalled(tx, validation.id, reasons))) return;
     await openStalled(tx, validation, reasons, 'has neither passed nor failed its health check', WHAT_TO_DO);
     await wakeRollout(tx, validation.rolloutId);
   });

@@ -2,10 +2,9 @@ import type { HealthInput, PeerHeights } from '@hoodcloud/domain/health/health-i
 import { evaluateHealth, type HealthVerdict } from '@hoodcloud/domain/health/health-verdict';
 import { messageOf, type Reason } from '@hoodcloud/domain/reasons/reasons';
 import { answerToStall } from '@hoodcloud/domain/rollout/decide/stalled-answer';
-import { sql } from 'kysely';
-import type { Database, Db } from '../db/database.ts';
-import { storableJson } from '../db/storable-json.ts';
+import type { Database } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
+import { keepReasons } from '../health-checks/check-results.ts';
 import { silenceCountsFrom } from '../nodes/liveness.ts';
 import { loadControls } from '../rollouts/snapshot/load-rollout-snapshot.ts';
 import type { ChainEvaluators } from './chain-evaluators.ts';
@@ -87,13 +86,4 @@ async function verdictOf(db: Database, validation: OpenValidation, input: Health
   }
   const stalled = { kind: 'stalled', reasons: verdict.reasons } as const;
   return answerToStall(stalled, { ...validation, stalledAt }, await loadControls(db, validation.rolloutId));
-}
-
-/** Records what each check is waiting for, to show to operators. Unchanged rows are not written. */
-async function keepReasons(db: Db, waiting: readonly { id: string; reasons: readonly Reason[] }[]): Promise<void> {
-  if (waiting.length === 0) return;
-  await sql`
-    update health_validations v set reasons = w.reasons
-      from jsonb_to_recordset(${storableJson(waiting)}::jsonb) as w(id uuid, reasons jsonb)
-     where v.id = w.id and v.status = 'open' and v.reasons <> w.reasons`.execute(db);
 }

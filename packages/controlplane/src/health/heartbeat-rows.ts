@@ -2,6 +2,7 @@ import type { ChainHeight } from '@hoodcloud/domain/health/chain-height';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { storableJson } from '../db/storable-json.ts';
+import { writeNodeReadings } from '../nodes/node-readings.ts';
 import type { Evaluation, ReportedPower } from './chain-evaluator.ts';
 
 const MAX_INT4 = 2_147_483_647;
@@ -90,19 +91,7 @@ export async function writeNodes(tx: Db, nodes: readonly NodeRow[]): Promise<voi
     voting_power: node.power.own,
     chain_power: node.power.total,
   }));
-  await sql`
-    update nodes n
-       set last_heartbeat_at = clock_timestamp(), application_health = h.application_health,
-           sync_status = h.sync_status, height = h.height, height_grew_at = to_timestamp(h.height_grew_at / 1000),
-           clock_skew_ms = coalesce(h.clock_skew_ms, n.clock_skew_ms),
-           -- keep the last reported power when a heartbeat has none, as just after a restart
-           voting_power = coalesce(h.voting_power, n.voting_power), chain_power = coalesce(h.chain_power, n.chain_power),
-           voting_power_at = case when coalesce(h.voting_power, h.chain_power) is null then n.voting_power_at
-                                  else clock_timestamp() end,
-           updated_at = clock_timestamp()
-      from jsonb_to_recordset(${storableJson(rows)}::jsonb) as h(id uuid, application_health text, sync_status text,
-           height bigint, height_grew_at float8, clock_skew_ms int, voting_power bigint, chain_power bigint)
-     where n.id = h.id`.execute(tx);
+  await writeNodeReadings(tx, rows);
 }
 
 /** Writes the best height of each chain, unless another gateway has already written a higher one. */

@@ -2,7 +2,7 @@ import { hasHalted } from '@hoodcloud/domain/fork/fork-position';
 import { type Baseline, baselineOf } from '@hoodcloud/domain/health/baseline';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { storableJson } from '../db/storable-json.ts';
+import { writeBaselines } from '../health-checks/check-results.ts';
 import type { ChainEvaluators } from './chain-evaluators.ts';
 import { maxBlockIntervalMs } from './heartbeat-ingest.ts';
 import { readingsOf, type StoredReading, toReading } from './stored-readings.ts';
@@ -38,10 +38,7 @@ export async function recordBaselines(db: Db, evaluators: ChainEvaluators): Prom
       const haltHeight = haltedAt(before, lastHeight);
       baselines.push({ id, baseline: { ...baseline, ...(haltHeight !== null && { haltHeight }) } });
     }
-    await sql`
-      update health_validations v set baseline = b.baseline
-        from jsonb_to_recordset(${storableJson(baselines)}::jsonb) as b(id uuid, baseline jsonb)
-       where v.id = b.id`.execute(db);
+    await writeBaselines(db, baselines);
   }
 }
 

@@ -1,4 +1,6 @@
+import { type Selectable, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
+import type { IncidentsTable } from '../db/generated/tables.ts';
 import { appendEvent } from '../events/append-event.ts';
 
 /** A request to acknowledge or resolve an incident. */
@@ -62,4 +64,21 @@ async function appendChange(
   const { node_id: nodeId, rollout_id: rolloutId } = row;
   const data = { reason: reason ?? null };
   await appendEvent(db, { kind, subjectType: 'incident', subjectId: id, nodeId, rolloutId, actor, data });
+}
+
+/** Resolves a node's incidents of one category. The caller appends the events. */
+export function resolveNodeIncidents(
+  tx: Db,
+  nodeId: string,
+  category: Selectable<IncidentsTable>['category'],
+  actor: string,
+): Promise<{ id: string }[]> {
+  return tx
+    .updateTable('incidents')
+    .set({ status: 'resolved', resolved_at: sql<Date>`now()`, resolved_by: actor })
+    .where('node_id', '=', nodeId)
+    .where('category', '=', category)
+    .where('status', '<>', 'resolved')
+    .returning('id')
+    .execute();
 }

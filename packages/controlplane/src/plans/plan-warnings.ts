@@ -9,8 +9,9 @@ import { cooldownReason } from '@hoodcloud/domain/rollout/gates/trust';
 import type { Db } from '../db/database.ts';
 import { loadHolds } from '../nodes/node-holds.ts';
 import { forkWarnings } from '../rollouts/create/fork-request.ts';
-import type { PlannedNode, PreparedRollout } from '../rollouts/create/prepare-rollout.ts';
+import type { PreparedRollout } from '../rollouts/create/prepare-rollout.ts';
 import { isKnownFork } from '../rollouts/create/stage-problems.ts';
+import type { PlannedNode } from '../rollouts/create/survey-fleet.ts';
 import { loadTrust } from '../rollouts/release/release-trust.ts';
 import { refusalWarnings } from './hosts/host-findings.ts';
 

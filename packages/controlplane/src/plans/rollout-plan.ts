@@ -8,12 +8,8 @@ import { type BatchPlanInput, type BatchSource, plannedBatches } from '@hoodclou
 import type { Db } from '../db/database.ts';
 import { reasonView } from '../http/reason-view.ts';
 import { powerShares } from '../rollouts/create/power-shares.ts';
-import {
-  type PlannedNode,
-  type PreparedRollout,
-  prepareRollout,
-  type RolloutSources,
-} from '../rollouts/create/prepare-rollout.ts';
+import { type PreparedRollout, prepareRollout, type RolloutSources } from '../rollouts/create/prepare-rollout.ts';
+import type { PlannedNode } from '../rollouts/create/survey-fleet.ts';
 import { releaseSpecOf } from '../rollouts/release/release-spec.ts';
 import { batchOrderOf } from '../rollouts/store/batch-order-of.ts';
 import { artifactChecks } from './artifact-checks.ts';

@@ -7,7 +7,7 @@ import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
 import { appendEvent } from '../events/append-event.ts';
-import { takeChain } from '../rollouts/create/create-rollout.ts';
+import { releaseChain, takeChain } from '../rollouts/store/chain-owner.ts';
 import type { GroupRow } from './group-row.ts';
 
 const EVENT_OF: Readonly<Record<Exclude<RolloutGroupStatus, 'pending' | 'running'>, EventKind>> = {
@@ -84,7 +84,7 @@ function writeStatus(
 }
 
 async function keepChainOwner(db: Db, group: GroupRow, to: RolloutGroupStatus): Promise<void> {
-  if (isEndedGroup(to)) await db.deleteFrom('active_chains').where('owner_id', '=', group.id).execute();
+  if (isEndedGroup(to)) await releaseChain(db, group.id);
   else if (isEndedGroup(group.status)) {
     await takeChain(db, group.chain_profile_id, { type: 'rollout_group', id: group.id });
   }

@@ -3,13 +3,8 @@ import type { CreateRolloutGroupRequest } from '@hoodcloud/contracts/http/rollou
 import { type CreateRolloutBody, createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
 import { checkGroupRules } from '@hoodcloud/domain/rollout/validation/group-rules';
 import type { Db } from '../db/database.ts';
-import {
-  type ChainOwner,
-  ownerOf,
-  type PreparedRollout,
-  prepareRollout,
-  type RolloutSources,
-} from '../rollouts/create/prepare-rollout.ts';
+import { type PreparedRollout, prepareRollout, type RolloutSources } from '../rollouts/create/prepare-rollout.ts';
+import { type ChainOwner, ownerOf } from '../rollouts/store/chain-owner.ts';
 
 export interface PreparedComponent {
   readonly componentIndex: number;

@@ -1,5 +1,5 @@
 import type { Db } from '../db/database.ts';
-import { targetSpecOf } from '../rollouts/create/prepare-rollout.ts';
+import { targetSpecOf } from '../rollouts/create/survey-fleet.ts';
 import type { TargetSources } from '../rollouts/targets/evaluate-targets.ts';
 import { refuseWithoutTargets } from '../rollouts/targets/start-targets.ts';
 import type { GroupRow } from './group-row.ts';

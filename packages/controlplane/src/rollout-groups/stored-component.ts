@@ -1,4 +1,4 @@
-import type { AcceptedDraft } from '../rollouts/create/create-rollout.ts';
+import type { AcceptedDraft } from '../rollouts/create/insert-rollout.ts';
 
 /**
  * One entry of `rollout_groups.component_order`: the component as resolved from the manifest and templates when the

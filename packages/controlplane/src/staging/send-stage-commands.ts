@@ -6,7 +6,7 @@ import { decisionContext } from '@hoodcloud/domain/rollout/snapshot/decision-con
 import { attemptId } from '@hoodcloud/domain/state/agent-operation';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { sql } from 'kysely';
-import { OPEN_COMMAND_STATUSES } from '../commands/command-store.ts';
+import { insertCommand, supersedeCommand } from '../commands/command-store.ts';
 import type { Database, Db } from '../db/database.ts';
 import { PLAIN_PAYLOADS } from '../db/payload-cipher.ts';
 import type { Logger } from '../feature/feature.ts';
@@ -20,6 +20,7 @@ import { loadForkOfNode } from '../rollouts/snapshot/load-fork-positions.ts';
 import { loadRolloutSnapshot } from '../rollouts/snapshot/load-rollout-snapshot.ts';
 import { isTrustedRelease } from '../rollouts/snapshot/trusted-release.ts';
 import { type RolloutNodeRow, type RolloutRow, shareRollout } from '../rollouts/store/rollout-row.ts';
+import { noteStageCommand, writeStageResult } from '../rollouts/store/staging-state.ts';
 
 /** Limits concurrent downloads per rollout, since they share the release server and the chain's bandwidth. */
 export const STAGED_AT_ONCE = 20;
@@ -165,27 +166,18 @@ async function sendStageCommand(
     fork: await loadForkOfNode(tx, rollout, node.node_id),
     ...(goal === 'armed' && { activation: await activationOf(sources, rollout) }),
   });
-  await giveUpEarlier(tx, node.stage_command_id);
-  const { id } = await tx
-    .insertInto('agent_commands')
-    .values({
-      node_id: node.node_id,
-      rollout_id: rollout.id,
-      rollout_node_id: node.id,
-      attempt_id: attempt,
-      operation,
-      payload: (sources.payloads ?? PLAIN_PAYLOADS).seal(payload),
-      workflow_id: '',
-      deadline_at: new Date(now.getTime() + commandBudgetMs(operation, settings.runtime, storedHooks(rollout))),
-    })
-    .returning('id')
-    .executeTakeFirstOrThrow();
-  await tx
-    .updateTable('rollout_nodes')
-    .set({ stage_goal: goal, stage_command_id: id, stage_state: node.stage_state ?? 'staging' })
-    .set({ stage_changed_at: sql<Date>`clock_timestamp()` })
-    .where('id', '=', node.id)
-    .execute();
+  await supersedeCommand(tx, node.stage_command_id);
+  const { id } = await insertCommand(tx, {
+    node_id: node.node_id,
+    rollout_id: rollout.id,
+    rollout_node_id: node.id,
+    attempt_id: attempt,
+    operation,
+    payload: (sources.payloads ?? PLAIN_PAYLOADS).seal(payload),
+    workflow_id: '',
+    deadline_at: new Date(now.getTime() + commandBudgetMs(operation, settings.runtime, storedHooks(rollout))),
+  });
+  await noteStageCommand(tx, node, goal, id);
 }
 
 /** The condition, observable on the host, on which the agent swaps the binary itself. */
@@ -198,17 +190,6 @@ async function activationOf({ chains }: NodeStepSources, rollout: RolloutRow) {
   };
 }
 
-/** Supersedes the previous command if it is still open, so that its result is ignored. */
-async function giveUpEarlier(tx: Db, commandId: string | null): Promise<void> {
-  if (commandId === null) return;
-  await tx
-    .updateTable('agent_commands')
-    .set({ status: 'superseded', ended_at: sql<Date>`clock_timestamp()`, result_taken_at: new Date() })
-    .where('id', '=', commandId)
-    .where('status', 'in', OPEN_COMMAND_STATUSES)
-    .execute();
-}
-
 /** Marks a node whose configs cannot be rendered as not ready, with the error. */
 async function refuse(tx: Db, log: Logger, node: StagedNode, goal: StageGoal, error: unknown): Promise<void> {
   if (!(error instanceof DomainError)) throw error;
@@ -216,15 +197,10 @@ async function refuse(tx: Db, log: Logger, node: StagedNode, goal: StageGoal, er
     { err: error, node_id: node.node_id, rollout_id: node.rollout_id },
     'could not send the staging command to a node',
   );
-  await tx
-    .updateTable('rollout_nodes')
-    .set({
-      stage_goal: goal,
-      stage_state: 'not_ready',
-      stage_error: permanentStageError(error.message),
-      stage_error_permanent: true,
-    })
-    .set({ stage_changed_at: sql<Date>`clock_timestamp()` })
-    .where('id', '=', node.id)
-    .execute();
+  await writeStageResult(tx, node.id, {
+    goal,
+    state: 'not_ready',
+    error: permanentStageError(error.message),
+    permanent: true,
+  });
 }

@@ -2,7 +2,9 @@ import { isPermanentError, permanentStageError } from '@hoodcloud/domain/attempt
 import type { StageGoal, StageState } from '@hoodcloud/domain/fork/staging';
 import type { OperationOutcome, StagingOperation } from '@hoodcloud/domain/state/agent-operation';
 import { sql } from 'kysely';
+import { markResultsTaken } from '../commands/command-store.ts';
 import type { Database, Db } from '../db/database.ts';
+import { type StageResult, writeStageResult } from '../rollouts/store/staging-state.ts';
 import { wakeRollout } from '../temporal/temporal-outbox.ts';
 
 const AT_ONCE = 500;
@@ -23,21 +25,15 @@ interface StagingResult {
   readonly isLatest: boolean;
 }
 
-/** The row update for a result. Without `state`, the state is unchanged and the command is sent again. */
-interface Said {
-  readonly state?: StageState;
-  readonly error: string | null;
-  readonly permanent?: boolean;
-}
-
 /** Writes staging results to the node rows and wakes the rollouts that may be waiting for them. */
 export async function takeStagingResults(db: Database): Promise<number> {
   return db.transaction().execute(async (tx) => {
     const results = await untaken(tx);
-    for (const result of results.filter(({ isLatest }) => isLatest)) await write(tx, result.rowId, saidBy(result));
+    for (const result of results.filter(({ isLatest }) => isLatest))
+      await writeStageResult(tx, result.rowId, stageResultOf(result));
     const ids = results.map(({ id }) => id);
     if (ids.length === 0) return 0;
-    await tx.updateTable('agent_commands').set({ result_taken_at: new Date() }).where('id', 'in', ids).execute();
+    await markResultsTaken(tx, ids);
     for (const rolloutId of new Set(results.map((result) => result.rolloutId))) await wakeRollout(tx, rolloutId);
     return results.length;
   });
@@ -56,7 +52,7 @@ async function untaken(tx: Db): Promise<StagingResult[]> {
   return rows;
 }
 
-function saidBy({ operation, outcome, errorCode, errorMessage, goal, state }: StagingResult): Said {
+function stageResultOf({ operation, outcome, errorCode, errorMessage, goal, state }: StagingResult): StageResult {
   if (outcome === 'completed') {
     if (operation === 'UNSTAGE') return { state: 'unstaged', error: null };
     return { state: goal === 'armed' ? 'armed' : 'staged', error: null };
@@ -78,18 +74,4 @@ function whyNotReady(outcome: OperationOutcome | null, code: string | null, mess
     return 'its agent version does not support staging: upgrade the agent, or roll out without stage';
   }
   return message ?? 'its agent gave no reason';
-}
-
-async function write(tx: Db, rowId: string, { state, error, permanent = false }: Said): Promise<void> {
-  await tx
-    .updateTable('rollout_nodes')
-    .set({
-      ...(state && { stage_state: state }),
-      stage_error: error,
-      stage_error_permanent: permanent,
-      stage_changed_at: sql<Date>`clock_timestamp()`,
-      updated_at: sql<Date>`now()`,
-    })
-    .where('id', '=', rowId)
-    .execute();
 }

@@ -5,7 +5,7 @@ import { attemptId } from '@hoodcloud/domain/state/agent-operation';
 import { RolloutLab } from '@hoodcloud/testkit/rollout-lab';
 import { sql } from 'kysely';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
-import { recordResult } from '../commands/command-result.ts';
+import { recordResult } from '../gateway/messages/record-result.ts';
 
 let lab: RolloutLab;
 beforeAll(async () => {

@@ -11,7 +11,6 @@ import { MAX_MESSAGE_BYTES } from '@hoodcloud/contracts/wire/message-limits';
 import { decodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-codec';
 import { missingFeatures } from '@hoodcloud/domain/node/agent-capability';
 import { messageOf, reason } from '@hoodcloud/domain/reasons/reasons';
-import { recordResult } from '../../commands/command-result.ts';
 import {
   type DeliverableCommand,
   type DeliveryScope,
@@ -25,6 +24,7 @@ import { credentialsOfCommand, type FindCredential, NO_CREDENTIALS } from '../..
 import type { AgentStream } from '../sessions/agent-stream.ts';
 import type { StreamRegistry } from '../sessions/stream-registry.ts';
 import { countDelivery } from './gateway-metrics.ts';
+import { recordResult } from './record-result.ts';
 
 /** The largest uint32. A later deadline is effectively none. */
 const MAX_EXPIRES_MS = 0xffff_ffff;

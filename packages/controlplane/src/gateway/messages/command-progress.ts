@@ -2,12 +2,13 @@ import type { CommandProgress } from '@hoodcloud/contracts/wire/agent-v1';
 import { canTransition } from '@hoodcloud/domain/state/transition';
 import { UPGRADE_PHASE_TRANSITIONS, type UpgradePhase } from '@hoodcloud/domain/state/upgrade-phase';
 import { MAX_STEP_NAME } from '@hoodcloud/domain/state/vendor-hook';
+import { type OpenCommand, type PendingProgress, writeProgress } from '../../commands/progress-rows.ts';
 import { batched } from '../../db/batched.ts';
 import type { Database, Db } from '../../db/database.ts';
 import { storableText } from '../../db/storable-json.ts';
 import { appendEvents, type NewEvent } from '../../events/append-event.ts';
 import type { Logger } from '../../feature/feature.ts';
-import { lockPhases, type OpenCommand, type PendingProgress, writePhases, writeProgress } from './progress-rows.ts';
+import { lockPhases, writePhases } from '../../rollouts/store/node-phases.ts';
 
 /** Operators watch progress live, so it is written immediately and later reports are batched for only this long. */
 const REST_MS = 10;

@@ -1,6 +1,6 @@
 import { Counter, Gauge } from 'prom-client';
-import type { ResultFate } from '../../commands/command-result.ts';
 import { metrics } from '../../telemetry/registry.ts';
+import type { ResultFate } from './record-result.ts';
 
 const registers = [metrics];
 

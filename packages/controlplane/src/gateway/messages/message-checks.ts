@@ -1,7 +1,7 @@
 import type { ComponentReport, Hello, JoinRequest } from '@hoodcloud/contracts/wire/agent-v1';
 import { MAX_SERIES } from '@hoodcloud/domain/health/probe-limits';
-import { BadMessageError } from '../../commands/gateway-error.ts';
 import { RUNTIME_NAMES } from '../../health/component-store.ts';
+import { BadMessageError } from '../sessions/gateway-error.ts';
 
 const MAX_COMPONENTS = 32;
 const MAX_CONFIG_FILES = 1_000;

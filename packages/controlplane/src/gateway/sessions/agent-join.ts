@@ -1,12 +1,14 @@
 import { status } from '@grpc/grpc-js';
 import type { JoinRequest } from '@hoodcloud/contracts/wire/agent-v1';
 import { sql } from 'kysely';
-import { JoinRefusedError } from '../../commands/gateway-error.ts';
 import type { Database, Db } from '../../db/database.ts';
 import { platformOf, storableText } from '../../db/storable-json.ts';
 import { appendEvent } from '../../events/append-event.ts';
+import { resolveNodeIncidents } from '../../incidents/incident-service.ts';
 import { hashAgentSecret, newAgentCredential } from '../../nodes/agent-secret.ts';
 import { closeStreamsOfNode } from '../../nodes/agent-session-store.ts';
+import { noteJoined, redeemJoinToken, setQuarantined } from '../../nodes/node-identity.ts';
+import { JoinRefusedError } from './gateway-error.ts';
 
 const ACTOR = 'system:gateway';
 
@@ -27,14 +29,7 @@ export interface JoinedNode {
 export async function joinAgent(db: Database, request: JoinRequest): Promise<JoinedNode> {
   const tokenHash = hashAgentSecret(request.joinToken);
   return db.transaction().execute(async (tx) => {
-    const token = await tx
-      .updateTable('join_tokens')
-      .set({ used_at: sql<Date>`now()` })
-      .where('token_hash', '=', tokenHash)
-      .where('used_at', 'is', null)
-      .where('expires_at', '>', sql<Date>`now()`)
-      .returning('node_id')
-      .executeTakeFirst();
+    const token = await redeemJoinToken(tx, tokenHash);
     if (!token) throw await refusal(tx, tokenHash);
     const node = await tx
       .selectFrom('nodes')
@@ -50,11 +45,7 @@ export async function joinAgent(db: Database, request: JoinRequest): Promise<Joi
     }
     const credential = await replaceCredential(tx, node.id);
     if (node.quarantined_at) await liftQuarantine(tx, node.id);
-    await tx
-      .updateTable('nodes')
-      .set({ joined_at: sql<Date>`now()`, platform: platformOf(request.platform), updated_at: sql<Date>`now()` })
-      .where('id', '=', node.id)
-      .execute();
+    await noteJoined(tx, node.id, platformOf(request.platform));
     await appendEvent(tx, {
       kind: 'node_joined',
       subjectType: 'node',
@@ -102,15 +93,8 @@ async function replaceCredential(tx: Db, nodeId: string): Promise<string> {
 }
 
 async function liftQuarantine(tx: Db, nodeId: string): Promise<void> {
-  await tx.updateTable('nodes').set({ quarantined_at: null }).where('id', '=', nodeId).execute();
-  const resolved = await tx
-    .updateTable('incidents')
-    .set({ status: 'resolved', resolved_at: sql<Date>`now()`, resolved_by: ACTOR })
-    .where('node_id', '=', nodeId)
-    .where('category', '=', 'identity_cloned')
-    .where('status', '<>', 'resolved')
-    .returning('id')
-    .execute();
+  await setQuarantined(tx, nodeId, false);
+  const resolved = await resolveNodeIncidents(tx, nodeId, 'identity_cloned', ACTOR);
   for (const incident of resolved) {
     await appendEvent(tx, {
       kind: 'incident_resolved',

@@ -9,8 +9,8 @@ import {
   type Preflight,
   type Welcome,
 } from '@hoodcloud/contracts/wire/agent-v1';
-import type { GatewayError } from '../../commands/gateway-error.ts';
 import type { SessionEnd } from '../../nodes/agent-session-store.ts';
+import type { GatewayError } from './gateway-error.ts';
 
 export type GrpcStream = ServerDuplexStream<ConnectRequest, ConnectResponse>;
 

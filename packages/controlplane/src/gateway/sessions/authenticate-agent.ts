@@ -1,7 +1,7 @@
-import { NotAuthenticatedError } from '../../commands/gateway-error.ts';
 import { batched } from '../../db/batched.ts';
 import type { Db } from '../../db/database.ts';
 import { hashAgentSecret, sameHash } from '../../nodes/agent-secret.ts';
+import { NotAuthenticatedError } from './gateway-error.ts';
 
 /** The node that a credential belongs to. */
 export interface AuthenticatedNode {

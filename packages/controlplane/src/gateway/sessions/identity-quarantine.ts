@@ -1,10 +1,10 @@
 import type { Hello } from '@hoodcloud/contracts/wire/agent-v1';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
-import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { storableText } from '../../db/storable-json.ts';
 import { appendEvent } from '../../events/append-event.ts';
 import { openIncident } from '../../incidents/open-incident.ts';
+import { setQuarantined } from '../../nodes/node-identity.ts';
 import type { AuthenticatedNode } from './authenticate-agent.ts';
 
 const ACTOR = 'system:gateway';
@@ -24,11 +24,7 @@ export function alternates(earlier: readonly string[], nonce: string): boolean {
  * with a new token. Opens at most one incident.
  */
 export async function quarantineClone(tx: Db, node: AuthenticatedNode, hello: Hello): Promise<void> {
-  await tx
-    .updateTable('nodes')
-    .set({ quarantined_at: sql<Date>`now()`, updated_at: sql<Date>`now()` })
-    .where('id', '=', node.nodeId)
-    .execute();
+  await setQuarantined(tx, node.nodeId, true);
   const sessions = await tx
     .selectFrom('agent_sessions')
     .select(['instance_nonce', 'hostname', 'boot_id'])

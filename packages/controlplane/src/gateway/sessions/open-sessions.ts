@@ -1,9 +1,9 @@
 import type { Hello } from '@hoodcloud/contracts/wire/agent-v1';
 import { sql } from 'kysely';
 import type { Database, Db } from '../../db/database.ts';
-import { platformOf, storableJson, storableText } from '../../db/storable-json.ts';
 import { dropMissingComponents, upsertComponents } from '../../health/component-store.ts';
 import { closeStreamsOfNode, endSessionsOfNodes, notifyGateways } from '../../nodes/agent-session-store.ts';
+import { insertSessions, type NewSession, storeHosts } from '../../nodes/new-sessions.ts';
 import type { AuthenticatedNode } from './authenticate-agent.ts';
 import { alternates, quarantineClone } from './identity-quarantine.ts';
 
@@ -11,13 +11,6 @@ import { alternates, quarantineClone } from './identity-quarantine.ts';
 export interface Arrival {
   readonly node: AuthenticatedNode;
   readonly hello: Hello;
-}
-
-interface NewSession {
-  readonly nodeId: string;
-  readonly sessionId: string;
-  /** Increases with each session of a node. */
-  readonly openedAt: number;
 }
 
 /** `credential_revoked` means that the node has joined again since it was authenticated. */
@@ -45,6 +38,9 @@ export function openSessions(db: Database, gatewayId: string, arrivals: readonly
     }
     const welcome = admitted.filter(({ node }) => sessions.has(node.nodeId));
     await storeHosts(tx, welcome);
+    const reports = welcome.map(({ node, hello }) => ({ nodeId: node.nodeId, components: hello.components }));
+    await upsertComponents(tx, reports);
+    await dropMissingComponents(tx, reports);
     await notifyGateways(
       tx,
       [...sessions.values()].map(({ nodeId, sessionId }) => ({
@@ -85,52 +81,4 @@ async function noncesOfValidCredentials(tx: Db, arrivals: readonly Arrival[]): P
       from agent_credentials c
      where c.id = any(${arrivals.map(({ node }) => node.credentialId)}::uuid[]) and c.revoked_at is null`.execute(tx);
   return new Map(rows.map(({ node_id, nonces }) => [node_id, nonces]));
-}
-
-/** @returns by node */
-async function insertSessions(
-  tx: Db,
-  gatewayId: string,
-  arrivals: readonly Arrival[],
-): Promise<Map<string, NewSession>> {
-  const said = arrivals.map(({ node, hello }) => ({
-    node_id: node.nodeId,
-    instance_nonce: hello.instanceNonce,
-    boot_id: storableText(hello.bootId, 100),
-    agent_version: storableText(hello.agentVersion, 50),
-    hostname: storableText(hello.hostname, 255),
-    os: storableText(hello.platform?.os ?? '', 20),
-    arch: storableText(hello.platform?.arch ?? '', 20),
-  }));
-  // Not now(): two transactions that waited for one another may carry start times in the wrong order.
-  const { rows } = await sql<NewSession>`
-    insert into agent_sessions (gateway_id, connected_at, node_id, instance_nonce, boot_id, agent_version, hostname, os, arch)
-    select ${gatewayId}, clock_timestamp(), s.*
-      from jsonb_to_recordset(${storableJson(said)}::jsonb)
-           as s(node_id uuid, instance_nonce text, boot_id text, agent_version text, hostname text, os text, arch text)
-    returning node_id as "nodeId", id as "sessionId", extract(epoch from connected_at)::float8 as "openedAt"`.execute(
-    tx,
-  );
-  return new Map(rows.map((row) => [row.nodeId, row]));
-}
-
-/** A host may have been replaced, so the agent's hello overwrites the stored platform, capabilities and components. */
-async function storeHosts(tx: Db, arrivals: readonly Arrival[]): Promise<void> {
-  const hosts = arrivals.map(({ node, hello }) => ({
-    id: node.nodeId,
-    platform: platformOf(hello.platform),
-    capabilities: hello.capabilities,
-    label: hello.host === '' ? {} : { host: storableText(hello.host, 500) },
-  }));
-  // An operator's own `host` label wins. Rows that would not change are not written, for the sake of reconnect storms.
-  await sql`
-    update nodes n
-       set platform = coalesce(h.platform, n.platform), agent_capabilities = h.capabilities, labels = h.label || n.labels
-      from jsonb_to_recordset(${storableJson(hosts)}::jsonb) as h(id uuid, platform text, capabilities text[], label jsonb)
-     where n.id = any(${nodeIdsOf(arrivals)}::uuid[]) and n.id = h.id
-       and (n.platform, n.agent_capabilities, n.labels)
-           is distinct from (coalesce(h.platform, n.platform), h.capabilities, h.label || n.labels)`.execute(tx);
-  const reports = arrivals.map(({ node, hello }) => ({ nodeId: node.nodeId, components: hello.components }));
-  await upsertComponents(tx, reports);
-  await dropMissingComponents(tx, reports);
 }

@@ -11,7 +11,8 @@ import {
   type PreflightCommand,
 } from '../../commands/preflight-store.ts';
 import type { Db } from '../../db/database.ts';
-import type { PlannedNode, PreparedRollout, RolloutSources } from '../../rollouts/create/prepare-rollout.ts';
+import type { PreparedRollout, RolloutSources } from '../../rollouts/create/prepare-rollout.ts';
+import type { PlannedNode } from '../../rollouts/create/survey-fleet.ts';
 import { preflightCommands } from './preflight-commands.ts';
 
 /** How long a plan waits for the slowest host. */

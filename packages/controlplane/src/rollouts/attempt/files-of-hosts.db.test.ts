@@ -5,12 +5,12 @@ import { decodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
 import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { attemptIdOf } from '../../commands/attempt-id.ts';
 import { json } from '../../db/json.ts';
 import { PLAIN_PAYLOADS } from '../../db/payload-cipher.ts';
 import type { AttemptRef } from '../../workflows/activity-types.ts';
 import { listRolloutNodes } from '../read/rollout-node-read-model.ts';
 import { loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
-import { attemptIdOf } from '../store/attempt-rows.ts';
 import { markNodeUpgradeFailed } from './mark-node-failed.ts';
 import { sendUpgradeCommand, updateNodeBinaryVersion } from './node-upgrade-steps.ts';
 

@@ -1,25 +1,22 @@
 import type { ConfigDrift } from '@hoodcloud/contracts/wire/agent-v1';
 import { messageOf, type Reason } from '@hoodcloud/domain/reasons/reasons';
 import { isAbandoned } from '@hoodcloud/domain/rollout/decide/stalled-answer';
+import { type AgentCommandRow, findCommand, resultOf } from '../../commands/attempt-commands.ts';
+import { attemptIdOf } from '../../commands/attempt-id.ts';
 import type { Database, Db } from '../../db/database.ts';
 import { json } from '../../db/json.ts';
+import { findValidation } from '../../health-checks/attempt-checks.ts';
 import { openIncident } from '../../incidents/open-incident.ts';
 import { leaveMaintenance } from '../../nodes/node-transition.ts';
+import { restoreVersion } from '../../nodes/rolled-out-version.ts';
 import { wakeRollout } from '../../temporal/temporal-outbox.ts';
 import type { AttemptRef } from '../../workflows/activity-types.ts';
 import { wantedVersion } from '../release/upgrade-command.ts';
-import {
-  type AgentCommandRow,
-  attemptIdOf,
-  findCommand,
-  findValidation,
-  resultOf,
-  takeResults,
-} from '../store/attempt-rows.ts';
 import { transitionRolloutNode } from '../store/rollout-node-transition.ts';
 import { lockRolloutNode, type RolloutNodeRow, type RolloutRow } from '../store/rollout-row.ts';
 import { type AttemptEnd, type AttemptEvidence, type CommandEvidence, evaluateAttemptEnd } from './attempt-end.ts';
 import { priorState } from './node-upgrade-steps.ts';
+import { takeResults } from './take-results.ts';
 
 const ACTOR = 'system:rollout';
 
@@ -118,23 +115,17 @@ function diffOf({ path, diff }: ConfigDrift): string[] {
 
 /** Restores the recorded version after an undo. */
 async function recordPreviousVersion(tx: Db, rollout: RolloutRow, row: RolloutNodeRow): Promise<void> {
-  await tx
-    .updateTable('node_config_state')
-    .set({
-      binary_version: row.previous_version,
-      binary_url: row.previous_binary_url,
-      binary_checksum: row.previous_checksum,
-      artifact_member: row.previous_artifact_member,
-      artifact_contents: row.previous_artifact_contents,
-      installed_checksum: row.previous_installed_checksum,
-      rolled_out_checksum: row.previous_installed_checksum,
-      config_hashes: json(row.previous_config_hashes),
-      updated_at: new Date(),
-    })
-    .where('node_id', '=', row.node_id)
-    .where('binary_name', '=', rollout.binary_name)
-    .where('binary_checksum', '=', wantedVersion(rollout, row).checksum)
-    .execute();
+  const component = { node_id: row.node_id, binary_name: rollout.binary_name };
+  await restoreVersion(tx, component, wantedVersion(rollout, row).checksum, {
+    binary_version: row.previous_version,
+    binary_url: row.previous_binary_url,
+    binary_checksum: row.previous_checksum,
+    artifact_member: row.previous_artifact_member,
+    artifact_contents: row.previous_artifact_contents,
+    installed_checksum: row.previous_installed_checksum,
+    rolled_out_checksum: row.previous_installed_checksum,
+    config_hashes: json(row.previous_config_hashes),
+  });
 }
 
 async function raiseIncident(

@@ -6,12 +6,16 @@ import type { NodeState } from '@hoodcloud/domain/state/node-state';
 import type { NodeUpgradeStatus } from '@hoodcloud/domain/state/node-upgrade-status';
 import { confirmationRunsSteps } from '@hoodcloud/domain/state/vendor-hook';
 import { sql } from 'kysely';
+import { type AgentCommandRow, findCommand, resultOf } from '../../commands/attempt-commands.ts';
+import { attemptIdOf } from '../../commands/attempt-id.ts';
+import { insertCommand } from '../../commands/command-store.ts';
 import type { Database, Db } from '../../db/database.ts';
 import { databaseNow } from '../../db/database-clock.ts';
-import { json } from '../../db/json.ts';
 import { type PayloadCipher, PLAIN_PAYLOADS } from '../../db/payload-cipher.ts';
 import { appendEvent } from '../../events/append-event.ts';
+import { findValidation, insertValidation } from '../../health-checks/attempt-checks.ts';
 import { enterMaintenance, leaveMaintenance } from '../../nodes/node-transition.ts';
+import { writeRolledOutVersion } from '../../nodes/rolled-out-version.ts';
 import { heartbeatTimeoutMs } from '../../temporal/heartbeat-timeout.ts';
 import { wakeRolloutWithOthers } from '../../temporal/temporal-outbox.ts';
 import type { AttemptRef, NextHealthCheck, SentCommand } from '../../workflows/activity-types.ts';
@@ -21,16 +25,10 @@ import { storedHooks } from '../release/rollout-hooks.ts';
 import { commandBudgetMs, loadCommandSettings, upgradePayload, wantedVersion } from '../release/upgrade-command.ts';
 import type { ChainFiles, RenderConfigs } from '../snapshot/chain-facts.ts';
 import { loadForkOfNode } from '../snapshot/load-fork-positions.ts';
-import {
-  type AgentCommandRow,
-  attemptIdOf,
-  findCommand,
-  findValidation,
-  resultOf,
-  takeResults,
-} from '../store/attempt-rows.ts';
+import { writePhases } from '../store/node-phases.ts';
 import { transitionRolloutNode } from '../store/rollout-node-transition.ts';
 import { lockRolloutNode, type RolloutNodeRow, type RolloutRow } from '../store/rollout-row.ts';
+import { takeResults } from './take-results.ts';
 
 const ACTOR = 'system:rollout';
 /** Added to the row's deadline for the Temporal timeout, so that the row's deadline always expires first. */
@@ -181,22 +179,18 @@ async function writeCommand(
     fork: await loadForkOfNode(tx, rollout, ref.nodeId),
   });
   const budgetMs = commandBudgetMs(operation, settings.runtime, storedHooks(rollout));
-  const command = await tx
-    .insertInto('agent_commands')
-    .values({
-      node_id: ref.nodeId,
-      rollout_id: ref.rolloutId,
-      rollout_node_id: row.id,
-      attempt_id: attemptIdOf(ref),
-      operation,
-      payload: (sources.payloads ?? PLAIN_PAYLOADS).seal(payload),
-      workflow_id: nodeWorkflowId(ref.rolloutId, ref.nodeId),
-      deadline_at: sql<Date>`clock_timestamp() + make_interval(secs => ${budgetMs / 1000})`,
-      heartbeat_timeout_ms:
-        operation !== 'CONFIRM' || isAwaited(operation, { rollout, row }) ? heartbeatTimeoutMs() : null,
-    })
-    .returningAll()
-    .executeTakeFirstOrThrow();
+  const command = await insertCommand(tx, {
+    node_id: ref.nodeId,
+    rollout_id: ref.rolloutId,
+    rollout_node_id: row.id,
+    attempt_id: attemptIdOf(ref),
+    operation,
+    payload: (sources.payloads ?? PLAIN_PAYLOADS).seal(payload),
+    workflow_id: nodeWorkflowId(ref.rolloutId, ref.nodeId),
+    deadline_at: sql<Date>`clock_timestamp() + make_interval(secs => ${budgetMs / 1000})`,
+    heartbeat_timeout_ms:
+      operation !== 'CONFIRM' || isAwaited(operation, { rollout, row }) ? heartbeatTimeoutMs() : null,
+  });
   if (operation === 'COMPENSATE') await showRollingBack(tx, ref, row);
   return command;
 }
@@ -229,11 +223,7 @@ export async function lastWrittenChecksums(
 }
 
 async function showRollingBack(tx: Db, ref: AttemptRef, row: RolloutNodeRow): Promise<void> {
-  await tx
-    .updateTable('rollout_nodes')
-    .set({ upgrade_phase: 'ROLLBACKING', phase_changed_at: sql<Date>`clock_timestamp()`, updated_at: sql<Date>`now()` })
-    .where('id', '=', row.id)
-    .execute();
+  await writePhases(tx, new Map([[row.id, 'ROLLBACKING']]));
   await appendEvent(tx, {
     kind: 'node_upgrade_phase_changed',
     subjectType: 'node',
@@ -311,19 +301,8 @@ async function recordVersion(
     artifact_contents: wanted.contents,
     installed_checksum: installedChecksum || null,
     rolled_out_checksum: installedChecksum || null,
-    version_source: 'rollout' as const,
-    updated_at: new Date(),
   };
-  await tx
-    .insertInto('node_config_state')
-    .values({ node_id: ref.nodeId, binary_name: rollout.binary_name, ...state, config_hashes: json(configChecksums) })
-    .onConflict((conflict) =>
-      conflict.columns(['node_id', 'binary_name']).doUpdateSet({
-        ...state,
-        config_hashes: sql`node_config_state.config_hashes || ${JSON.stringify(configChecksums)}::jsonb`,
-      }),
-    )
-    .execute();
+  await writeRolledOutVersion(tx, { node_id: ref.nodeId, binary_name: rollout.binary_name }, state, configChecksums);
 }
 
 /** Heartbeats count only after the moment the command's result was written. */
@@ -336,22 +315,18 @@ async function openValidation(
 ): Promise<NextHealthCheck> {
   const opened =
     (await findValidation(tx, ref)) ??
-    (await tx
-      .insertInto('health_validations')
-      .values({
-        node_id: ref.nodeId,
-        rollout_id: ref.rolloutId,
-        rollout_node_id: row.id,
-        attempt_id: attemptIdOf(ref),
-        binary_name: rollout.binary_name,
-        expected_checksum: installedChecksum,
-        health_wait_ms: rollout.health_wait_ms,
-        workflow_id: nodeWorkflowId(ref.rolloutId, ref.nodeId),
-        since,
-        heartbeat_timeout_ms: heartbeatTimeoutMs(),
-      })
-      .returningAll()
-      .executeTakeFirstOrThrow());
+    (await insertValidation(tx, {
+      node_id: ref.nodeId,
+      rollout_id: ref.rolloutId,
+      rollout_node_id: row.id,
+      attempt_id: attemptIdOf(ref),
+      binary_name: rollout.binary_name,
+      expected_checksum: installedChecksum,
+      health_wait_ms: rollout.health_wait_ms,
+      workflow_id: nodeWorkflowId(ref.rolloutId, ref.nodeId),
+      since,
+      heartbeat_timeout_ms: heartbeatTimeoutMs(),
+    }));
   return {
     kind: 'validate',
     validationId: opened.id,

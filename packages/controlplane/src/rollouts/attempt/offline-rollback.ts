@@ -1,12 +1,12 @@
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import { isoTime } from '@hoodcloud/domain/time/iso-time';
+import { attemptIdOf } from '../../commands/attempt-id.ts';
 import type { Db } from '../../db/database.ts';
 import { databaseNow } from '../../db/database-clock.ts';
 import { openIncident } from '../../incidents/open-incident.ts';
 import { isOnline, silenceCountsFrom } from '../../nodes/liveness.ts';
 import type { AttemptRef } from '../../workflows/activity-types.ts';
-import { attemptIdOf } from '../store/attempt-rows.ts';
 import { transitionRolloutNode } from '../store/rollout-node-transition.ts';
 
 const ACTOR = 'system:rollout';

@@ -5,6 +5,7 @@ import { evaluateAttemptStart } from '@hoodcloud/domain/rollout/decide/attempt-s
 import { purposeOf } from '@hoodcloud/domain/rollout/gates/start-gate';
 import { hasUnknownOutcome } from '@hoodcloud/domain/rollout/snapshot/rollout-rows';
 import { DomainError } from '@hoodcloud/domain/state/errors';
+import { attemptIdOf } from '../../commands/attempt-id.ts';
 import type { Database, Db } from '../../db/database.ts';
 import { databaseNow } from '../../db/database-clock.ts';
 import { json } from '../../db/json.ts';
@@ -13,12 +14,12 @@ import type { AttemptRef, PreCheck } from '../../workflows/activity-types.ts';
 import { targetArtifacts } from '../release/target-artifacts.ts';
 import { loadControls } from '../snapshot/load-rollout-snapshot.ts';
 import { nodeFacts, rolloutFacts } from '../snapshot/rollout-facts.ts';
-import { attemptIdOf } from '../store/attempt-rows.ts';
 import { newerRolloutOfNode } from '../store/newer-rollouts.ts';
+import { withdrawOffer } from '../store/node-rows.ts';
 import { restateSkipped, skipNodes, transitionRolloutNode } from '../store/rollout-node-transition.ts';
 import { lockRolloutNode, type RolloutNodeRow, type RolloutRow, shareRollout } from '../store/rollout-row.ts';
+import { previousVersions } from '../store/target-rows.ts';
 import { evaluateTargets, type TargetSources } from '../targets/evaluate-targets.ts';
-import { previousVersions } from '../targets/resolve-targets.ts';
 import { failOfflineRollback, isOffline } from './offline-rollback.ts';
 import { reserveStart } from './reserve-start.ts';
 import { resumeAttempt } from './resume-attempt.ts';
@@ -108,12 +109,7 @@ async function beginIfEligible(
 
 /** Withdraws the offer and wakes the rollout, whose next evaluation records what the node is waiting for. */
 async function giveUpOffer(tx: Db, ref: AttemptRef): Promise<void> {
-  await tx
-    .updateTable('rollout_nodes')
-    .set({ offered_at: null })
-    .where('rollout_id', '=', ref.rolloutId)
-    .where('node_id', '=', ref.nodeId)
-    .execute();
+  await withdrawOffer(tx, ref);
   await wakeRollout(tx, ref.rolloutId);
 }
 
@@ -127,8 +123,8 @@ async function whyNot(
   // A retry may have waited at a gate for so long that its version would now be a downgrade.
   if (row.status === 'skipped' && (await newerRolloutOfNode(tx, rollout.id, row.node_id))) return reason('superseded');
   try {
-    const judged = await evaluateTargets(tx, sources, rollout, [row.node_id], await databaseNow(tx));
-    const eligibility = judged.get(row.node_id);
+    const evaluated = await evaluateTargets(tx, sources, rollout, [row.node_id], await databaseNow(tx));
+    const eligibility = evaluated.get(row.node_id);
     return eligibility?.kind === 'skipped' ? eligibility.reason : null;
   } catch (error) {
     // A node whose configs cannot be rendered counts as failed, not skipped.

@@ -1,13 +1,11 @@
-import { MIN_SCHEDULE_TO_CLOSE_MS } from '@hoodcloud/domain/attempt/activity-timeouts';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
-import { AGENT_OPERATIONS } from '@hoodcloud/domain/state/agent-operation';
 import { sql } from 'kysely';
-import { applyLateResult } from '../../commands/command-result.ts';
+import { findCommand, reopenCommand, resultOf } from '../../commands/attempt-commands.ts';
 import type { Db } from '../../db/database.ts';
-import { json } from '../../db/json.ts';
+import { reopenValidation } from '../../health-checks/attempt-checks.ts';
 import { wakeRollout } from '../../temporal/temporal-outbox.ts';
 import type { AttemptRef } from '../../workflows/activity-types.ts';
-import { type AgentCommandRow, attemptIdOf, findCommand, resultOf } from '../store/attempt-rows.ts';
+import { restoreStartTime } from '../store/node-rows.ts';
 import { restateSkipped, transitionRolloutNode } from '../store/rollout-node-transition.ts';
 import type { RolloutNodeRow } from '../store/rollout-row.ts';
 
@@ -52,43 +50,8 @@ export async function resumeAttempt(tx: Db, ref: AttemptRef, row: RolloutNodeRow
   }
   const change = { ...ref, from: 'skipped', to: 'in_progress', actor: ACTOR } as const;
   await transitionRolloutNode(tx, { ...change, reason: reason('attempt_resumed') });
-  await tx.updateTable('rollout_nodes').set({ started_at: row.started_at }).where('id', '=', row.id).execute();
+  await restoreStartTime(tx, row);
   await reopenCommand(tx, ref);
   await reopenValidation(tx, ref);
   return true;
-}
-
-async function reopenCommand(tx: Db, ref: AttemptRef): Promise<void> {
-  const command: AgentCommandRow | undefined = await tx
-    .updateTable('agent_commands')
-    .set({
-      status: 'pending',
-      ended_at: null,
-      result_taken_at: null,
-      deadline_at: sql<Date>`clock_timestamp() + make_interval(secs => ${MIN_SCHEDULE_TO_CLOSE_MS / 1000})`,
-    })
-    .where('attempt_id', '=', attemptIdOf(ref))
-    .where('operation', 'in', AGENT_OPERATIONS)
-    .where('status', '=', 'expired')
-    .returningAll()
-    .executeTakeFirst();
-  const late = resultOf({ result: command?.late_result });
-  if (command && late) await applyLateResult(tx, command, late);
-}
-
-/** Restarts the check, so that the time in which the node was unreachable does not count against it. */
-async function reopenValidation(tx: Db, ref: AttemptRef): Promise<void> {
-  await tx
-    .updateTable('health_validations')
-    .set({
-      status: 'open',
-      reasons: json([]),
-      stalled_at: null,
-      since: sql<Date>`clock_timestamp()`,
-      ended_at: null,
-      result_taken_at: null,
-    })
-    .where('attempt_id', '=', attemptIdOf(ref))
-    .where(sql<boolean>`reasons -> 0 ->> 'code' = 'outcome_unknown'`)
-    .execute();
 }

@@ -15,6 +15,7 @@ import { newerRolloutOf, newerRolloutOfNode } from '../store/newer-rollouts.ts';
 import { ControlRefusedError } from '../store/rollout-errors.ts';
 import { lockRollout, type RolloutRow } from '../store/rollout-row.ts';
 import { transitionRollout } from '../store/rollout-transition.ts';
+import { insertControl } from '../store/rollout-updates.ts';
 import { stageAgain } from '../store/stage-again.ts';
 import type { TargetSources } from '../targets/evaluate-targets.ts';
 import { refuseWithoutTargets } from '../targets/start-targets.ts';
@@ -98,17 +99,14 @@ async function refuseSamePerson(tx: Db, rollout: RolloutRow, actor: string): Pro
 }
 
 async function storeControl(tx: Db, order: ControlCall, snapshot: RolloutSnapshot): Promise<void> {
-  await tx
-    .insertInto('rollout_controls')
-    .values({
-      rollout_id: order.rolloutId,
-      kind: order.kind,
-      node_id: order.nodeId ?? null,
-      actor: order.actor,
-      reason: order.reason ?? null,
-      failures_acknowledged: order.kind === 'resume' ? snapshot.nodes.filter(isFailure).length : null,
-    })
-    .execute();
+  await insertControl(tx, {
+    rollout_id: order.rolloutId,
+    kind: order.kind,
+    node_id: order.nodeId ?? null,
+    actor: order.actor,
+    reason: order.reason ?? null,
+    failures_acknowledged: order.kind === 'resume' ? snapshot.nodes.filter(isFailure).length : null,
+  });
   await appendEvent(tx, {
     kind: 'rollout_control_ordered',
     subjectType: 'rollout',

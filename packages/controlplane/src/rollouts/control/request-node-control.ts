@@ -5,6 +5,7 @@ import { databaseNow } from '../../db/database-clock.ts';
 import { startNodeUpgrade } from '../../temporal/temporal-outbox.ts';
 import { suspendAttempt } from '../attempt/suspend-attempt.ts';
 import { nameNodesIn } from '../store/name-nodes.ts';
+import { requestAttempt, withdrawAttempt } from '../store/node-rows.ts';
 import { ControlRefusedError } from '../store/rollout-errors.ts';
 import { restateSkipped, skipNodes } from '../store/rollout-node-transition.ts';
 import { lockRolloutNode, type RolloutNodeRow, type RolloutRow } from '../store/rollout-row.ts';
@@ -28,11 +29,7 @@ export async function requestRetry(
 ): Promise<void> {
   const row = await lockRow(tx, rollout, nodeId);
   const attempt = row.attempt_count + 1;
-  await tx
-    .updateTable('rollout_nodes')
-    .set({ requested_attempt: attempt, attempt_direction: rollout.direction, offered_at: null, updated_at: new Date() })
-    .where('id', '=', row.id)
-    .execute();
+  await requestAttempt(tx, row, rollout.direction);
   if (row.status !== 'skipped') return startNodeUpgrade(tx, rollout.id, nodeId);
   if (rollout.direction === 'upgrade') await refuseIneligible(tx, sources, rollout, row.node_id);
   // The rollout offers it when its turn comes.
@@ -41,9 +38,9 @@ export async function requestRetry(
 
 /** An offline agent may be back by the node's turn, so that is left to the pre-check. */
 async function refuseIneligible(tx: Db, sources: TargetSources, rollout: RolloutRow, nodeId: string): Promise<void> {
-  const judged = (await evaluateTargets(tx, sources, rollout, [nodeId], await databaseNow(tx))).get(nodeId);
-  if (judged?.kind !== 'skipped' || judged.reason.code === 'agent_offline') return;
-  const [why = judged.reason] = await nameNodesIn(tx, [judged.reason]);
+  const evaluated = (await evaluateTargets(tx, sources, rollout, [nodeId], await databaseNow(tx))).get(nodeId);
+  if (evaluated?.kind !== 'skipped' || evaluated.reason.code === 'agent_offline') return;
+  const [why = evaluated.reason] = await nameNodesIn(tx, [evaluated.reason]);
   const message = `The node would be skipped again. ${messageOf(why)}`;
   throw new ControlRefusedError('retry', { code: 'node_not_retryable', message });
 }
@@ -63,10 +60,5 @@ export async function skipNode(tx: Db, rollout: RolloutRow, nodeId: string, why:
       'The attempt is between two steps: try again in a moment. If this persists, check that a worker is running.';
     throw new ControlRefusedError('skip', { code: 'node_not_pending', message });
   }
-  // The row keeps its status, which says what is on the host.
-  await tx
-    .updateTable('rollout_nodes')
-    .set({ requested_attempt: row.attempt_count, offered_at: null, updated_at: new Date() })
-    .where('id', '=', row.id)
-    .execute();
+  await withdrawAttempt(tx, row);
 }

@@ -2,7 +2,7 @@ import { reason } from '@hoodcloud/domain/reasons/reasons';
 import type { Db } from '../../db/database.ts';
 import { wakeRollout } from '../../temporal/temporal-outbox.ts';
 import { transitionRollout } from '../store/rollout-transition.ts';
-import { type AcceptedDraft, insertRollout, type NewRollout } from './create-rollout.ts';
+import { type AcceptedDraft, insertRollout, type NewRollout } from './insert-rollout.ts';
 
 /** By this time the group's workflow has started the component's, unless the activity result was lost. */
 const START_EXPIRES_MS = 15_000;

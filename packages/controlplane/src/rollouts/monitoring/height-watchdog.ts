@@ -4,10 +4,9 @@ import type { Database, Db } from '../../db/database.ts';
 import type { Reconciler } from '../../feature/feature.ts';
 import { storedReason, storedReasons } from '../../http/reason-view.ts';
 import { openIncident } from '../../incidents/open-incident.ts';
+import { noteHeightsReached } from '../store/rollout-updates.ts';
 
 const INTERVAL_MS = 15_000;
-/** A chain that stays one block below the height for this long has reached it: its nodes halt there. */
-const HALTED_AFTER_MS = 60_000;
 /** How long a rollout may be idle after its height before an incident is opened. */
 export const IDLE_AFTER_HEIGHT_MS = 120_000;
 
@@ -24,21 +23,10 @@ export function heightWatchdog(db: Database): Reconciler {
 
 /** @returns how many incidents were opened */
 export async function watchHeights(db: Db): Promise<number> {
-  await noteReached(db);
+  await noteHeightsReached(db);
   const idle = await idleRollouts(db);
   for (const rollout of idle) await raise(db, rollout);
   return idle.length;
-}
-
-async function noteReached(db: Db): Promise<void> {
-  await sql`
-    update rollouts r set height_reached_at = clock_timestamp()
-      from chain_heights h
-     where h.chain_profile_id = r.chain_profile_id and r.start_at_height is not null and r.height_reached_at is null
-       and r.status in ('pending', 'running', 'paused') and r.direction = 'upgrade'
-       and (h.best_height >= r.start_at_height
-            or (h.best_height = r.start_at_height - 1
-                and h.grew_at < clock_timestamp() - make_interval(secs => ${HALTED_AFTER_MS / 1000})))`.execute(db);
 }
 
 interface IdleRollout {

@@ -3,19 +3,19 @@ import { CommandResultSchema, Operation, Outcome } from '@hoodcloud/contracts/wi
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, afterEach, beforeEach, expect, it } from 'vitest';
-import { recordResult } from '../../commands/command-result.ts';
+import { attemptIdOf } from '../../commands/attempt-id.ts';
 import { GoTemplateRenderer } from '../../config-rendering/go-template-renderer.ts';
 import { renderForNodes } from '../../config-rendering/render-for-nodes.ts';
 import { json } from '../../db/json.ts';
 import { appendEvents } from '../../events/append-event.ts';
+import { recordResult } from '../../gateway/messages/record-result.ts';
 import { ChainFiles } from '../../manifests/chain-files.ts';
-import { takeDueHeartbeats } from '../../temporal/activity-heartbeats.ts';
 import { wakeRolloutWithOthers } from '../../temporal/temporal-outbox.ts';
 import type { AttemptRef } from '../../workflows/activity-types.ts';
+import { takeDueHeartbeats } from '../attempt/activity-heartbeats.ts';
 import { sendUpgradeCommand, updateNodeBinaryVersion } from '../attempt/node-upgrade-steps.ts';
 import { preCheckNode } from '../attempt/pre-check-node.ts';
 import { loadFactsOfStart } from '../snapshot/load-node-facts.ts';
-import { attemptIdOf } from '../store/attempt-rows.ts';
 
 const renderer = new GoTemplateRenderer();
 const sources = { chains: new ChainFiles(() => '/nonexistent'), renderConfigs: renderForNodes(renderer) };

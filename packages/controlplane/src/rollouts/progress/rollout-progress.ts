@@ -10,20 +10,20 @@ import type { RolloutDecision } from '@hoodcloud/domain/rollout/snapshot/rollout
 import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { attemptId } from '@hoodcloud/domain/state/agent-operation';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
-import { sql } from 'kysely';
 import type { Database, Db } from '../../db/database.ts';
 import { databaseNow } from '../../db/database-clock.ts';
-import { json } from '../../db/json.ts';
 import { appendEvent } from '../../events/append-event.ts';
 import type { RolloutAnswer, SignalledControl } from '../../workflows/activity-types.ts';
 import { suspendAttempt } from '../attempt/suspend-attempt.ts';
 import type { ChainFiles } from '../snapshot/chain-facts.ts';
 import { DECISION, loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
 import { nameNodesOf } from '../store/name-nodes.ts';
+import { offerNodes } from '../store/node-rows.ts';
 import { recountRollout } from '../store/recount-rollout.ts';
 import { requestRollbacks } from '../store/request-rollbacks.ts';
 import { lockRollout, type RolloutRow } from '../store/rollout-row.ts';
 import { transitionRollout } from '../store/rollout-transition.ts';
+import { writeDecision, writeReasonParams } from '../store/rollout-updates.ts';
 import { storeSignalledControls } from '../store/signalled-controls.ts';
 import { pickUpLateNodes } from '../targets/pick-up-late-nodes.ts';
 
@@ -101,11 +101,7 @@ async function applyStatus(db: Db, rollout: RolloutRow, decision: RolloutDecisio
 async function updateSummary(db: Db, rollout: RolloutRow, { code, params }: Reason): Promise<void> {
   const isSummary = SUMMARIES[code] !== undefined || code === 'canceled_by_operator';
   if (!isSummary || rollout.status_reason !== code) return;
-  await db
-    .updateTable('rollouts')
-    .set({ status_reason_params: json(params) })
-    .where('id', '=', rollout.id)
-    .execute();
+  await writeReasonParams(db, rollout.id, params);
 }
 
 /** Attributes the start or resume of a rollout to the latest control that could have caused it. */
@@ -140,18 +136,14 @@ async function reportApprovalIsDue(db: Db, rollout: RolloutRow, decision: Rollou
 async function rememberDecision(db: Db, rolloutId: string, decision: RolloutDecision, now: number): Promise<void> {
   const reasons = 'reasons' in decision ? decision.reasons : [decision.reason];
   const until = decision.kind === 'wait' && decision.until !== null ? new Date(decision.until).toISOString() : null;
-  await db
-    .updateTable('rollouts')
-    .set({ last_decision: json({ kind: decision.kind, until, reasons }), updated_at: new Date(now) })
-    .where('id', '=', rolloutId)
-    .execute();
+  await writeDecision(db, rolloutId, { kind: decision.kind, until, reasons }, new Date(now));
   if (decision.kind !== 'run') return;
-  await db
-    .updateTable('rollout_nodes')
-    .set({ offered_at: new Date(now) })
-    .where('rollout_id', '=', rolloutId)
-    .where('node_id', '=', sql<string>`any(${decision.nodes.map((node) => node.nodeId)}::uuid[])`)
-    .execute();
+  await offerNodes(
+    db,
+    rolloutId,
+    decision.nodes.map((node) => node.nodeId),
+    new Date(now),
+  );
 }
 
 function answerOf(rollout: RolloutRow, decision: RolloutDecision, now: number): RolloutAnswer {

@@ -12,6 +12,7 @@ import type { Db } from '../../db/database.ts';
 import { json } from '../../db/json.ts';
 import { appendEvent } from '../../events/append-event.ts';
 import { wakeGroup } from '../../temporal/temporal-outbox.ts';
+import { releaseChain } from './chain-owner.ts';
 
 export interface RolloutTransition {
   readonly rolloutId: string;
@@ -68,7 +69,7 @@ export async function transitionRollout(db: Db, change: RolloutTransition): Prom
 /** A rollout claims its chain when it reopens and releases it when it finishes. */
 async function keepChainOwner(db: Db, chainProfileId: string, change: RolloutTransition): Promise<void> {
   if (isEndedRollout(change.to)) {
-    await db.deleteFrom('active_chains').where('owner_id', '=', change.rolloutId).execute();
+    await releaseChain(db, change.rolloutId);
   } else if (isEndedRollout(change.from)) {
     await db
       .insertInto('active_chains')

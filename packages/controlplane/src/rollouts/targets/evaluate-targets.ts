@@ -76,7 +76,7 @@ export async function evaluateTargets(
     fieldsOf(targets).map(({ artifact }) => [artifact, capabilitiesFor(spec, artifact, settings)]),
   );
   const configs = await sources.renderConfigs(db, spec, nodeIds);
-  const judged = [...fleet.values()].map((facts) => {
+  const evaluated = [...fleet.values()].map((facts) => {
     const artifact = artifactFor(targets, facts.platform);
     const digest = artifact && installedChecksumOf(artifact, installed.get(facts.nodeId));
     const target: RolloutTargetFacts = {
@@ -99,5 +99,5 @@ export async function evaluateTargets(
     };
     return [facts.nodeId, evaluateEligibility(facts, target)] as const;
   });
-  return new Map(judged);
+  return new Map(evaluated);
 }

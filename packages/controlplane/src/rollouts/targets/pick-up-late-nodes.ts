@@ -2,13 +2,13 @@ import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { isLate, lateBatches } from '@hoodcloud/domain/rollout/batching/late-nodes';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
-import { json } from '../../db/json.ts';
 import { appendEvent } from '../../events/append-event.ts';
 import { isOnline } from '../../nodes/liveness.ts';
 import { scopedNodes, storedBatchOrder } from '../store/batch-order-of.ts';
+import { deleteNodeRows, writeNodeReason } from '../store/node-rows.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';
+import { insertRows } from '../store/target-rows.ts';
 import { targetNodeIds } from './evaluate-targets.ts';
-import { insertRows } from './resolve-targets.ts';
 
 /**
  * Appends late nodes after all others, once each, with an event. `skipped` is final (spec "NodeUpgradeStatus"), so a
@@ -33,11 +33,7 @@ export async function pickUpLateNodes(tx: Db, rollout: RolloutRow, now: number):
     },
     await lastBatch(tx, rollout.id),
   );
-  await tx
-    .deleteFrom('rollout_nodes')
-    .where('rollout_id', '=', rollout.id)
-    .where('node_id', '=', sql<string>`any(${nodeIds}::uuid[])`)
-    .execute();
+  await deleteNodeRows(tx, rollout.id, nodeIds);
   await insertRows(tx, rollout, nodeIds, batches, { late: true });
   for (const [nodeId, came] of late) await report(tx, rollout.id, nodeId, came, batches.get(nodeId) ?? 0);
   return late.size;
@@ -93,12 +89,7 @@ async function lastBatch(tx: Db, rolloutId: string): Promise<number | null> {
 
 async function report(tx: Db, rolloutId: string, nodeId: string, came: Came, batch: number): Promise<void> {
   const why = reason('picked_up_late', { came });
-  await tx
-    .updateTable('rollout_nodes')
-    .set({ status_reason: why.code, status_reason_params: json(why.params) })
-    .where('rollout_id', '=', rolloutId)
-    .where('node_id', '=', nodeId)
-    .execute();
+  await writeNodeReason(tx, { rolloutId, nodeId }, why);
   await appendEvent(tx, {
     kind: 'node_upgrade_picked_up',
     subjectType: 'node',

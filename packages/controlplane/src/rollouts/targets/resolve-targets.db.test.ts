@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { json } from '../../db/json.ts';
 import { skipNodes } from '../store/rollout-node-transition.ts';
 import { lockRollout } from '../store/rollout-row.ts';
-import { insertRows } from './resolve-targets.ts';
+import { insertRows } from '../store/target-rows.ts';
 
 let database: MigratedDatabase;
 beforeAll(async () => {

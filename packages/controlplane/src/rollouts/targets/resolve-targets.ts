@@ -2,24 +2,13 @@ import { planBatches } from '@hoodcloud/domain/rollout/batching/batch-plan';
 import { sql } from 'kysely';
 import type { Database, Db } from '../../db/database.ts';
 import { databaseNow } from '../../db/database-clock.ts';
-import { json } from '../../db/json.ts';
 import { scopedNodes, storedBatchOrder } from '../store/batch-order-of.ts';
 import { skipNodes } from '../store/rollout-node-transition.ts';
-import { lockRollout, type RolloutRow } from '../store/rollout-row.ts';
+import { lockRollout } from '../store/rollout-row.ts';
+import { noteTargetsResolved } from '../store/rollout-updates.ts';
+import { insertRows } from '../store/target-rows.ts';
 import { evaluateTargets, type TargetSources, targetNodeIds } from './evaluate-targets.ts';
 
-/** The columns that record the version to roll back to. */
-const PREVIOUS = [
-  'previous_version',
-  'previous_binary_url',
-  'previous_checksum',
-  'previous_artifact_member',
-  'previous_artifact_contents',
-  'previous_installed_checksum',
-  'previous_config_hashes',
-] as const;
-/** The batch index of a node that was skipped at the start and so belongs to no batch. */
-const NO_BATCH = -1;
 const MANY_ROWS = 500;
 
 /**
@@ -32,8 +21,8 @@ export async function resolveTargets(db: Database, sources: TargetSources, rollo
     if (rollout.targets_resolved_at !== null) return;
     const now = await databaseNow(tx);
     const nodeIds = await targetNodeIds(tx, rollout);
-    const judged = await evaluateTargets(tx, sources, rollout, nodeIds, now);
-    const eligible = [...judged].filter(([, { kind }]) => kind === 'eligible').map(([id]) => id);
+    const evaluated = await evaluateTargets(tx, sources, rollout, nodeIds, now);
+    const eligible = [...evaluated].filter(([, { kind }]) => kind === 'eligible').map(([id]) => id);
     const order = storedBatchOrder(rollout.batch_order);
     const batches = planBatches({
       strategy: rollout.strategy,
@@ -44,15 +33,11 @@ export async function resolveTargets(db: Database, sources: TargetSources, rollo
       order,
       ...(order !== null && { facts: await scopedNodes(tx, eligible) }),
     });
-    await insertRows(tx, rollout, [...judged.keys()], batches);
-    if (judged.size >= MANY_ROWS) await analyzeTables(tx);
-    const skipped = [...judged].flatMap(([id, one]) => (one.kind === 'skipped' ? [[id, one.reason] as const] : []));
+    await insertRows(tx, rollout, [...evaluated.keys()], batches);
+    if (evaluated.size >= MANY_ROWS) await analyzeTables(tx);
+    const skipped = [...evaluated].flatMap(([id, one]) => (one.kind === 'skipped' ? [[id, one.reason] as const] : []));
     await skipNodes(tx, rolloutId, new Map(skipped));
-    await tx
-      .updateTable('rollouts')
-      .set({ targets_resolved_at: new Date(now), total_nodes: judged.size, updated_at: new Date(now) })
-      .where('id', '=', rolloutId)
-      .execute();
+    await noteTargetsResolved(tx, rolloutId, evaluated.size, new Date(now));
   });
 }
 
@@ -62,89 +47,4 @@ export async function resolveTargets(db: Database, sources: TargetSources, rollo
  */
 async function analyzeTables(db: Db): Promise<void> {
   await sql`analyze (skip_locked) rollout_nodes (rollout_id, batch_index, status, attempt_count)`.execute(db);
-}
-
-/**
- * Inserts a pending row for each node, with its current version, in one statement. `batches` need not list every node.
- */
-export async function insertRows(
-  db: Db,
-  rollout: RolloutRow,
-  nodeIds: readonly string[],
-  batches: ReadonlyMap<string, number>,
-  marks: { readonly late: boolean } = { late: false },
-): Promise<void> {
-  const indexes = nodeIds.map((nodeId) => batches.get(nodeId) ?? NO_BATCH);
-  await db
-    .insertInto('rollout_nodes')
-    .columns(['rollout_id', 'node_id', 'batch_index', 'late', ...PREVIOUS])
-    .expression(
-      db
-        .selectFrom(
-          sql<{ node_id: string; batch_index: number }>`unnest(${[...nodeIds]}::uuid[], ${indexes}::int[])`.as<'t'>(
-            sql`t(node_id, batch_index)`,
-          ),
-        )
-        .leftJoin(selectPrevious(db, rollout.binary_name).as('p'), 'p.node_id', 't.node_id')
-        .select([
-          sql<string>`${rollout.id}::uuid`.as('rollout_id'),
-          't.node_id',
-          't.batch_index',
-          sql<boolean>`${marks.late}::boolean`.as('late'),
-          'p.previous_version',
-          'p.previous_binary_url',
-          'p.previous_checksum',
-          'p.previous_artifact_member',
-          'p.previous_artifact_contents',
-          'p.previous_installed_checksum',
-          sql`coalesce(p.previous_config_hashes, '{}')`.as('previous_config_hashes'),
-        ]),
-    )
-    .onConflict((conflict) => conflict.columns(['rollout_id', 'node_id']).doNothing())
-    .execute();
-}
-
-/** The nodes' current versions, to roll back to (spec `rollout_nodes.previous_*`). */
-export async function previousVersions(
-  db: Db,
-  binaryName: string,
-  nodeIds: readonly string[],
-): Promise<Map<string, PreviousVersion>> {
-  const rows = await selectPrevious(db, binaryName).where('c.node_id', 'in', nodeIds).execute();
-  return new Map(
-    rows.map(({ node_id, previous_config_hashes, ...previous }) => [
-      node_id,
-      { ...previous, previous_config_hashes: json(previous_config_hashes) },
-    ]),
-  );
-}
-
-/** A row for each node that has the component, in the columns that a rollout keeps it in. */
-function selectPrevious(db: Db, binaryName: string) {
-  return db
-    .selectFrom('node_components as c')
-    .leftJoin('node_config_state as s', (join) =>
-      join.onRef('s.node_id', '=', 'c.node_id').onRef('s.binary_name', '=', 'c.binary_name'),
-    )
-    .select([
-      'c.node_id',
-      's.binary_version as previous_version',
-      's.binary_url as previous_binary_url',
-      sql<string | null>`coalesce(s.binary_checksum, c.running_checksum, c.installed_checksum)`.as('previous_checksum'),
-      's.artifact_member as previous_artifact_member',
-      's.artifact_contents as previous_artifact_contents',
-      'c.installed_checksum as previous_installed_checksum',
-      sql<object>`coalesce(s.config_hashes, '{}')`.as('previous_config_hashes'),
-    ])
-    .where('c.binary_name', '=', binaryName);
-}
-
-interface PreviousVersion {
-  readonly previous_version: string | null;
-  readonly previous_binary_url: string | null;
-  readonly previous_checksum: string | null;
-  readonly previous_artifact_member: string | null;
-  readonly previous_artifact_contents: string | null;
-  readonly previous_installed_checksum: string | null;
-  readonly previous_config_hashes: ReturnType<typeof json>;
 }

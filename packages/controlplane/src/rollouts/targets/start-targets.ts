@@ -16,10 +16,10 @@ export async function refuseWithoutTargets(
   rollout: TargetSpec,
   now: number,
 ): Promise<void> {
-  const judged = await evaluateTargets(db, sources, rollout, await targetNodeIds(db, rollout), now);
-  if ([...judged.values()].some(({ kind }) => kind === 'eligible')) return;
-  const names = await nodeNames(db, [...judged.keys()]);
-  const skipped = [...judged].flatMap(([id, it]) => (it.kind === 'skipped' ? [{ id, reason: it.reason }] : []));
+  const evaluated = await evaluateTargets(db, sources, rollout, await targetNodeIds(db, rollout), now);
+  if ([...evaluated.values()].some(({ kind }) => kind === 'eligible')) return;
+  const names = await nodeNames(db, [...evaluated.keys()]);
+  const skipped = [...evaluated].flatMap(([id, it]) => (it.kind === 'skipped' ? [{ id, reason: it.reason }] : []));
   const reasons = await nameNodesIn(
     db,
     skipped.map(({ reason }) => reason),

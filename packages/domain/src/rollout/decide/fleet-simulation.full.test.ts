@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { simulateFleets } from './testing/simulate-fleets.ts';
+import { simulateFleets } from '../../testing/simulate-fleets.ts';
 
 /** A bound against a hang, not an expectation. */
 const TIMEOUT_MS = 600_000;

@@ -1,10 +1,9 @@
 import type { CommandProgress } from '@hoodcloud/contracts/wire/agent-v1';
-import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
 import type { UpgradePhase } from '@hoodcloud/domain/state/upgrade-phase';
 import { MAX_STEP_NAME } from '@hoodcloud/domain/state/vendor-hook';
 import { sql } from 'kysely';
-import type { Db } from '../../db/database.ts';
-import { storableJson, storableText } from '../../db/storable-json.ts';
+import type { Db } from '../db/database.ts';
+import { storableJson, storableText } from '../db/storable-json.ts';
 
 /** The progress that an agent has reported for a command since the last write. */
 export interface PendingProgress {
@@ -12,37 +11,6 @@ export interface PendingProgress {
   latest: CommandProgress;
   /** Phases in arrival order, without consecutive duplicates, each with its first action. */
   readonly phases: { readonly phase: UpgradePhase; readonly actionName: string }[];
-}
-
-/**
- * Locks the rows in ID order.
- * @returns the phases of those in flight, by rollout node ID
- */
-export async function lockPhases(tx: Db, commands: readonly OpenCommand[]): Promise<Map<string, UpgradePhase | null>> {
-  const rows = await tx
-    .selectFrom('rollout_nodes')
-    .select(['id', 'status', 'upgrade_phase'])
-    .where(
-      'id',
-      'in',
-      commands.map(({ rolloutNodeId }) => rolloutNodeId),
-    )
-    .orderBy('id')
-    .forUpdate()
-    .execute();
-  // Filtered here because, with stale statistics, Postgres would scan the index of all nodes in flight.
-  const inFlight = rows.filter(({ status }) => isInFlight(status));
-  return new Map(inFlight.map(({ id, upgrade_phase }) => [id, upgrade_phase]));
-}
-
-/** By id of the rollout's node. */
-export async function writePhases(tx: Db, phases: ReadonlyMap<string, UpgradePhase>): Promise<void> {
-  const rows = [...phases].map(([id, phase]) => ({ id, phase }));
-  await sql`
-    update rollout_nodes r
-       set upgrade_phase = p.phase, phase_changed_at = clock_timestamp(), updated_at = now()
-      from jsonb_to_recordset(${storableJson(rows)}::jsonb) as p(id uuid, phase text)
-     where r.id = p.id and r.id = any(${[...phases.keys()]}::uuid[])`.execute(tx);
 }
 
 /** A command that can still report progress. */

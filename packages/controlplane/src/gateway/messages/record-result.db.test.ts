@@ -1,10 +1,10 @@
 import { status } from '@grpc/grpc-js';
 import { Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { Gateway } from '../gateway/gateway.ts';
-import { eventually } from '../testing/gateway/eventually.ts';
-import { GatewayFixture } from '../testing/gateway/gateway-fixture.ts';
-import type { WireAgent } from '../testing/gateway/wire-agent.ts';
+import { eventually } from '../../testing/gateway/eventually.ts';
+import { GatewayFixture } from '../../testing/gateway/gateway-fixture.ts';
+import type { WireAgent } from '../../testing/gateway/wire-agent.ts';
+import type { Gateway } from '../gateway.ts';
 
 let fixture: GatewayFixture;
 let gateway: Gateway;

@@ -1,0 +1,70 @@
+import { fromJson, type JsonValue } from '@bufbuild/protobuf';
+import { type CommandResult, CommandResultSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import { MIN_SCHEDULE_TO_CLOSE_MS } from '@hoodcloud/domain/attempt/activity-timeouts';
+import { AGENT_OPERATIONS, type AgentOperation } from '@hoodcloud/domain/state/agent-operation';
+import { type Selectable, sql } from 'kysely';
+import type { Db } from '../db/database.ts';
+import type { AgentCommandsTable } from '../db/generated/tables.ts';
+import type { AttemptRef } from '../workflows/activity-types.ts';
+import { attemptIdOf } from './attempt-id.ts';
+import type { AwaitedRow } from './awaited-row.ts';
+import { applyLateResult } from './command-result.ts';
+import { OPEN_COMMAND_STATUSES } from './command-store.ts';
+
+export type AgentCommandRow = Selectable<AgentCommandsTable>;
+
+/** The command of an attempt for one operation; null when it was not sent. */
+export async function findCommand(db: Db, ref: AttemptRef, operation: AgentOperation): Promise<AgentCommandRow | null> {
+  const row = await db
+    .selectFrom('agent_commands')
+    .selectAll()
+    .where('attempt_id', '=', attemptIdOf(ref))
+    .where('operation', '=', operation)
+    .executeTakeFirst();
+  return row ?? null;
+}
+
+/** The agent's result as a protocol message; null until one has arrived. */
+export function resultOf(command: Pick<AgentCommandRow, 'result'> | null): CommandResult | null {
+  if (!command?.result) return null;
+  return fromJson(CommandResultSchema, command.result as JsonValue, { ignoreUnknownFields: true });
+}
+
+/** Records that the workflow has read the results of the attempt's finished commands. */
+export async function takeCommandResults(db: Db, attemptId: string): Promise<void> {
+  await sql`
+    update agent_commands set result_taken_at = clock_timestamp()
+     where attempt_id = ${attemptId} and operation in ('UPGRADE', 'COMPENSATE', 'CONFIRM')
+       and ended_at is not null and result_taken_at is null`.execute(db);
+}
+
+/** A confirmation that is not awaited has no heartbeat timeout; its attempt finishes without the agent. */
+export async function closeCommand(tx: Db, ref: AttemptRef): Promise<AwaitedRow | undefined> {
+  return tx
+    .updateTable('agent_commands')
+    .set({ status: 'expired', ended_at: sql<Date>`clock_timestamp()` })
+    .where('attempt_id', '=', attemptIdOf(ref))
+    .where('operation', 'in', AGENT_OPERATIONS)
+    .where('status', 'in', OPEN_COMMAND_STATUSES)
+    .where('heartbeat_timeout_ms', 'is not', null)
+    .returning(['id', 'workflow_id', sql<boolean>`operation = 'UPGRADE' and deliveries = 0`.as('undelivered')])
+    .executeTakeFirst();
+}
+
+export async function reopenCommand(tx: Db, ref: AttemptRef): Promise<void> {
+  const command: AgentCommandRow | undefined = await tx
+    .updateTable('agent_commands')
+    .set({
+      status: 'pending',
+      ended_at: null,
+      result_taken_at: null,
+      deadline_at: sql<Date>`clock_timestamp() + make_interval(secs => ${MIN_SCHEDULE_TO_CLOSE_MS / 1000})`,
+    })
+    .where('attempt_id', '=', attemptIdOf(ref))
+    .where('operation', 'in', AGENT_OPERATIONS)
+    .where('status', '=', 'expired')
+    .returningAll()
+    .executeTakeFirst();
+  const late = resultOf({ result: command?.late_result });
+  if (command && late) await applyLateResult(tx, command, late);
+}

@@ -1,0 +1,61 @@
+import { reason } from '@hoodcloud/domain/reasons/reasons';
+import { type InsertObject, type Selectable, sql } from 'kysely';
+import { attemptIdOf } from '../commands/attempt-id.ts';
+import type { AwaitedRow } from '../commands/awaited-row.ts';
+import type { Db } from '../db/database.ts';
+import type { HealthValidationsTable, Tables } from '../db/generated/tables.ts';
+import { json } from '../db/json.ts';
+import type { AttemptRef } from '../workflows/activity-types.ts';
+
+export async function findValidation(db: Db, ref: AttemptRef): Promise<Selectable<HealthValidationsTable> | null> {
+  const row = await db
+    .selectFrom('health_validations')
+    .selectAll()
+    .where('attempt_id', '=', attemptIdOf(ref))
+    .executeTakeFirst();
+  return row ?? null;
+}
+
+/** Records that the workflow has read the result of the attempt's check, if it has finished. */
+export async function takeCheckResult(db: Db, attemptId: string): Promise<void> {
+  await sql`
+    update health_validations set result_taken_at = clock_timestamp()
+     where attempt_id = ${attemptId} and ended_at is not null and result_taken_at is null`.execute(db);
+}
+
+/** The reason lets `resumeAttempt` distinguish this from a real health check failure. */
+export async function closeValidation(tx: Db, ref: AttemptRef): Promise<AwaitedRow | undefined> {
+  const reasons = json([reason('outcome_unknown', { cause: 'The health check starts again then.' })]);
+  return tx
+    .updateTable('health_validations')
+    .set({ status: 'failed', reasons, ended_at: sql<Date>`clock_timestamp()` })
+    .where('attempt_id', '=', attemptIdOf(ref))
+    .where('status', '=', 'open')
+    .returning(['id', 'workflow_id', sql<boolean>`false`.as('undelivered')])
+    .executeTakeFirst();
+}
+
+/** Restarts the check, so that the time in which the node was unreachable does not count against it. */
+export async function reopenValidation(tx: Db, ref: AttemptRef): Promise<void> {
+  await tx
+    .updateTable('health_validations')
+    .set({
+      status: 'open',
+      reasons: json([]),
+      stalled_at: null,
+      since: sql<Date>`clock_timestamp()`,
+      ended_at: null,
+      result_taken_at: null,
+    })
+    .where('attempt_id', '=', attemptIdOf(ref))
+    .where(sql<boolean>`reasons -> 0 ->> 'code' = 'outcome_unknown'`)
+    .execute();
+}
+
+/** Opens the health check of an attempt. */
+export function insertValidation(
+  tx: Db,
+  check: InsertObject<Tables, 'health_validations'>,
+): Promise<Selectable<HealthValidationsTable>> {
+  return tx.insertInto('health_validations').values(check).returningAll().executeTakeFirstOrThrow();
+}

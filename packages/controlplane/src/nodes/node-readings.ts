@@ -1,0 +1,32 @@
+import { sql } from 'kysely';
+import type { Db } from '../db/database.ts';
+import { storableJson } from '../db/storable-json.ts';
+
+/** What a node's last heartbeat showed. Times are epoch milliseconds. */
+interface NodeReading {
+  readonly id: string;
+  readonly application_health: string;
+  readonly sync_status: string;
+  readonly height: number | null;
+  readonly height_grew_at: number | null;
+  readonly clock_skew_ms: number | null;
+  readonly voting_power: number | string | null;
+  readonly chain_power: number | string | null;
+}
+
+/** Marks the nodes as seen now, with their readings. The caller has locked their rows. */
+export async function writeNodeReadings(tx: Db, rows: readonly NodeReading[]): Promise<void> {
+  await sql`
+    update nodes n
+       set last_heartbeat_at = clock_timestamp(), application_health = h.application_health,
+           sync_status = h.sync_status, height = h.height, height_grew_at = to_timestamp(h.height_grew_at / 1000),
+           clock_skew_ms = coalesce(h.clock_skew_ms, n.clock_skew_ms),
+           -- keep the last reported power when a heartbeat has none, as just after a restart
+           voting_power = coalesce(h.voting_power, n.voting_power), chain_power = coalesce(h.chain_power, n.chain_power),
+           voting_power_at = case when coalesce(h.voting_power, h.chain_power) is null then n.voting_power_at
+                                  else clock_timestamp() end,
+           updated_at = clock_timestamp()
+      from jsonb_to_recordset(${storableJson(rows)}::jsonb) as h(id uuid, application_health text, sync_status text,
+           height bigint, height_grew_at float8, clock_skew_ms int, voting_power bigint, chain_power bigint)
+     where n.id = h.id`.execute(tx);
+}

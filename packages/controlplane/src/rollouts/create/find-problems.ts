@@ -1,0 +1,138 @@
+import type { FieldError } from '@hoodcloud/contracts/http/problem';
+import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
+import { hasHalted } from '@hoodcloud/domain/fork/fork-position';
+import { covers } from '@hoodcloud/domain/policy/policy-scope';
+import { messageOf } from '@hoodcloud/domain/reasons/reasons';
+import { selectorText } from '@hoodcloud/domain/rollout/batching/batch-order';
+import { checkRolloutRules } from '@hoodcloud/domain/rollout/validation/rollout-rules';
+import type { Db } from '../../db/database.ts';
+import { countHostEdits } from '../release/release-spec.ts';
+import { fieldsOf, targetArtifacts } from '../release/target-artifacts.ts';
+import { loadForkPositions } from '../snapshot/load-fork-positions.ts';
+import { batchOrderOf } from '../store/batch-order-of.ts';
+import type { ChainOwner } from '../store/chain-owner.ts';
+import type { TargetSources } from '../targets/evaluate-targets.ts';
+import { haltHeightProblems } from './fork-request.ts';
+import { type ChainPower, unacknowledgedShare } from './power-shares.ts';
+import type { RolloutDraft } from './rollout-draft.ts';
+import { isKnownFork, stageProblems } from './stage-problems.ts';
+import type { FleetSurvey, PlannedNode } from './survey-fleet.ts';
+
+/** Every reason why the draft cannot become a rollout on this fleet. */
+export async function findProblems(
+  db: Db,
+  { chains }: TargetSources,
+  { draft, fleet, id }: { readonly draft: RolloutDraft; readonly fleet: FleetSurvey; readonly id: string },
+): Promise<FieldError[]> {
+  const { nodes, power } = fleet;
+  const eligible = nodes.filter(({ eligibility }) => eligibility.kind === 'eligible').map((node) => node.id);
+  return [
+    ...draft.problems,
+    ...nodeProblems(draft.request, nodes),
+    ...(await stageProblems(chains, draft)),
+    ...canaryProblems(draft.request, nodes),
+    ...fleet.sizeProblems,
+    ...brokenRules(draft, nodes, fleet.activeOwner),
+    ...haltHeightProblems(draft, fleet.configs),
+    ...(power === null ? [] : await quorumProblems(db, power, draft, eligible, id)),
+  ];
+}
+
+/** Nodes that a fork halts leave the quorum regardless of the rollout, so their share needs no acknowledgement. */
+async function quorumProblems(
+  db: Db,
+  power: ChainPower,
+  draft: RolloutDraft,
+  eligible: readonly string[],
+  id: string,
+): Promise<FieldError[]> {
+  if (isKnownFork(draft)) return [];
+  const { request, upgrade } = draft;
+  const height = request.start_at_height ?? null;
+  const positions = await loadForkPositions(
+    db,
+    { id, binary_name: upgrade.binary_name ?? '', start_at_height: height },
+    eligible,
+  );
+  const voting = eligible.filter((nodeId) => {
+    const position = positions.get(nodeId);
+    return position === undefined || !hasHalted(position, { height, plan: null }, null);
+  });
+  return voting.length === 0 && eligible.length > 0 ? [] : unacknowledgedShare(power, request, voting);
+}
+
+function nodeProblems(request: CreateRolloutRequest, nodes: readonly PlannedNode[]): FieldError[] {
+  const known = new Map(nodes.map((node) => [node.id, node]));
+  const problems: FieldError[] = [];
+  for (const [index, id] of (request.node_ids ?? []).entries()) {
+    const node = known.get(id);
+    const field = `node_ids.${index}`;
+    if (!node) problems.push({ field, code: 'unknown_node', message: `There is no node ${id}.` });
+    else if (node.chainProfileId !== request.chain_profile_id) {
+      problems.push({ field, code: 'other_chain', message: `${node.name} belongs to ${node.chainProfileId}.` });
+    }
+  }
+  return problems;
+}
+
+/** Reports requested canaries that are not eligible. */
+function canaryProblems(request: CreateRolloutRequest, nodes: readonly PlannedNode[]): FieldError[] {
+  const { canary_node_ids: ids = [], canary_selector: selector } = request;
+  const known = new Map(nodes.map((node) => [node.id, node]));
+  const problems: FieldError[] = [];
+  for (const [index, id] of ids.entries()) {
+    const node = known.get(id);
+    const field = `canary_node_ids.${index}`;
+    if (!node) problems.push({ field, code: 'canary_not_in_rollout', message: `The rollout has no node ${id}.` });
+    else if (node.eligibility.kind === 'skipped') {
+      const message = `${node.name} can't be a canary: ${messageOf(node.eligibility.reason)}`;
+      problems.push({ field, code: 'canary_ineligible', message });
+    }
+  }
+  const fits = nodes.some(
+    ({ scoped, eligibility }) => eligibility.kind === 'eligible' && covers(selector ?? {}, scoped),
+  );
+  if (selector === undefined || fits || nodes.length === 0) return problems;
+  const message = `No eligible node matches ${selectorText(selector)}.`;
+  return [...problems, { field: 'canary_selector', code: 'canary_selector_fits_none', message }];
+}
+
+/** The one version that all nodes have; null when there are several, none, or unknown ones. */
+function commonVersion(nodes: readonly PlannedNode[]): string | null {
+  const versions = new Set(nodes.map(({ version }) => version));
+  const [only = null] = versions;
+  return versions.size === 1 ? only : null;
+}
+
+function brokenRules(draft: RolloutDraft, nodes: readonly PlannedNode[], activeOwner: ChainOwner | null): FieldError[] {
+  const { request, upgrade } = draft;
+  const given = new Set(draft.problems.map(({ field }) => field));
+  const eligible = nodes.filter(({ eligibility }) => eligibility.kind === 'eligible').length;
+  const broken = checkRolloutRules({
+    artifactKind: draft.artifactKind,
+    sourceVersion: request.source_version ?? commonVersion(nodes),
+    targetVersion: upgrade.target_version ?? '',
+    artifacts: fieldsOf(targetArtifacts(upgrade)).map(({ field, artifact }) => ({ field, ...artifact })),
+    configChangeCount: draft.configChanges.length + countHostEdits(upgrade),
+    manifestContentHash: upgrade.manifest_content_hash,
+    migrationType: upgrade.migration_type,
+    isFork: isKnownFork(draft),
+    recoveryPlan: upgrade.recovery_plan,
+    acknowledgeStateRisk: request.acknowledge_state_risk,
+    activeRolloutId: activeOwner?.id ?? null,
+    strategy: request.strategy,
+    order: batchOrderOf(request),
+    batchSize: request.batch_size,
+    canarySize: request.canary_size,
+    failureThreshold: request.failure_threshold,
+    maxFailures: request.max_failures ?? null,
+    minAttempted: request.min_attempted,
+    maxInFlight: request.max_in_flight ?? null,
+    healthWaitMs: draft.healthWaitMs,
+    // A single node leaves nothing for a canary to protect, yet a breaking migration requires that strategy.
+    eligibleNodes: eligible > 1 ? eligible : null,
+  });
+  return broken
+    .filter(({ field }) => !given.has(field))
+    .map(({ rule, code, field, message }) => ({ rule, code, field, message }));
+}

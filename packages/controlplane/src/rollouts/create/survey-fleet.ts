@@ -1,0 +1,153 @@
+import type { FieldError } from '@hoodcloud/contracts/http/problem';
+import type { Eligibility } from '@hoodcloud/domain/node/eligibility';
+import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
+import type { Db } from '../../db/database.ts';
+import { databaseNow } from '../../db/database-clock.ts';
+import { isOnline } from '../../nodes/liveness.ts';
+import type { RenderedConfig } from '../snapshot/chain-facts.ts';
+import { type ChainOwner, ownerOf } from '../store/chain-owner.ts';
+import { nameNodesIn } from '../store/name-nodes.ts';
+import { evaluateTargets, selectTargets, type TargetSources, type TargetSpec } from '../targets/evaluate-targets.ts';
+import { LargestConfigs } from './config-size.ts';
+import { type ChainPower, loadChainPower } from './power-shares.ts';
+import type { RolloutDraft } from './rollout-draft.ts';
+
+/** The current state of a node that the request targets. */
+export interface PlannedNode {
+  readonly id: string;
+  readonly name: string;
+  readonly online: boolean;
+  readonly chainProfileId: string;
+  /** Null when no version is recorded. */
+  readonly version: string | null;
+  readonly scoped: ScopedNode;
+  readonly eligibility: Eligibility;
+}
+
+/** The fleet as a draft finds it. */
+export interface FleetSurvey {
+  readonly nodes: readonly PlannedNode[];
+  /** By node id: the config files as they would be written. */
+  readonly configs: ReadonlyMap<string, readonly RenderedConfig[]>;
+  /** Errors for config files that are too large to send. */
+  readonly sizeProblems: readonly FieldError[];
+  readonly activeOwner: ChainOwner | null;
+  /** Null when the chain has no quorum guard. */
+  readonly power: ChainPower | null;
+}
+
+/**
+ * Evaluates the nodes that a draft targets, and renders their config files.
+ * @throws TemplateError when a config cannot be rendered for a node
+ */
+export async function surveyFleet(
+  db: Db,
+  sources: TargetSources,
+  draft: RolloutDraft,
+  id: string,
+): Promise<FleetSurvey> {
+  const chain = draft.request.chain_profile_id;
+  const largest = new LargestConfigs();
+  const nodes = await plannedNodes(
+    db,
+    { ...sources, renderConfigs: largest.watching(sources.renderConfigs) },
+    draft,
+    id,
+  );
+  return {
+    nodes,
+    configs: largest.all,
+    sizeProblems: largest.problems(draft.configChanges.length),
+    activeOwner: await ownerOf(db, chain),
+    power: await loadChainPower(db, sources.chains, chain),
+  };
+}
+
+async function plannedNodes(db: Db, sources: TargetSources, draft: RolloutDraft, id: string): Promise<PlannedNode[]> {
+  if (draft.upgrade.binary_name === null) return [];
+  const spec = targetSpecOf(draft, id);
+  const now = await databaseNow(db);
+  const rows = await nodeFacts(db, spec);
+  const nodeIds = rows.map((row) => row.id);
+  const evaluated = await named(db, await evaluateTargets(db, sources, spec, nodeIds, now));
+  return rows.flatMap((row) => {
+    const eligibility = evaluated.get(row.id);
+    if (!eligibility) return [];
+    const online = isOnline(row.last_heartbeat_at, new Date(now));
+    return [
+      {
+        id: row.id,
+        name: row.name,
+        chainProfileId: row.chain_profile_id,
+        version: row.binary_version,
+        scoped: {
+          chainProfileId: row.chain_profile_id,
+          nodeType: row.node_type,
+          labels: row.labels as ScopedNode['labels'],
+        },
+        online,
+        eligibility,
+      },
+    ];
+  });
+}
+
+/** Replaces node ids with names in the skip reasons, which operators read. */
+async function named(db: Db, evaluated: ReadonlyMap<string, Eligibility>): Promise<Map<string, Eligibility>> {
+  const all = [...evaluated];
+  const skipped = all.flatMap(([, one]) => (one.kind === 'skipped' ? [one.reason] : []));
+  const reasons = (await nameNodesIn(db, skipped)).values();
+  return new Map(
+    all.map(([id, one]): [string, Eligibility] => {
+      if (one.kind === 'eligible') return [id, one];
+      const { value: reason = one.reason } = reasons.next();
+      return [id, { ...one, reason }];
+    }),
+  );
+}
+
+/**
+ * The nodes and target of a draft.
+ * @param id of the rollout, or of the group it would be part of
+ */
+export function targetSpecOf(
+  { request, upgrade, configChanges }: Pick<RolloutDraft, 'request' | 'upgrade' | 'configChanges'>,
+  id: string,
+): TargetSpec {
+  return {
+    id,
+    chain_profile_id: request.chain_profile_id,
+    node_type: request.node_type,
+    binary_name: upgrade.binary_name ?? '',
+    target_version: upgrade.target_version ?? '',
+    target_binary_url: upgrade.target_binary_url,
+    target_binary_checksum: upgrade.target_binary_checksum,
+    target_artifact_member: upgrade.target_artifact_member,
+    target_artifact_signature: upgrade.target_artifact_signature,
+    artifacts: upgrade.artifacts,
+    release_spec: upgrade.release_spec,
+    hooks: upgrade.hooks,
+    offline_policy: request.offline_policy,
+    retry_failed: request.retry_failed,
+    config_changes: configChanges,
+    node_ids: request.node_ids ?? null,
+  };
+}
+
+function nodeFacts(db: Db, spec: TargetSpec) {
+  return selectTargets(db, spec)
+    .leftJoin('node_config_state as s', (join) =>
+      join.onRef('s.node_id', '=', 'n.id').on('s.binary_name', '=', spec.binary_name),
+    )
+    .select([
+      'n.id',
+      'n.name',
+      'n.chain_profile_id',
+      'n.node_type',
+      'n.labels',
+      'n.last_heartbeat_at',
+      's.binary_version',
+    ])
+    .orderBy('n.name')
+    .execute();
+}
