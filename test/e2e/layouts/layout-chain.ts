@@ -1,8 +1,9 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { CreateRolloutInput } from '@hoodcloud/contracts/http/rollout-requests';
-import type { RolloutDetail, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-views';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { until } from '@hoodcloud/testkit/until';
 import { type ManifestFields, writeManifest } from '../stack/chain-folder.ts';
 import type { Api } from './api.ts';
