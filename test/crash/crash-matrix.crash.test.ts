@@ -1,4 +1,5 @@
 import { dockerAvailable } from '@hoodcloud/testkit/docker-lab/docker-lab';
+import { byRun } from '@hoodcloud/testkit/full-run';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type CrashCell, cellsOf, FAULTS, type Fault, nameOf, sampleCells } from './crash-cells.ts';
 import { CrashGround } from './crash-ground.ts';
@@ -10,8 +11,8 @@ const ADAPTERS: readonly Adapter[] = ['systemd', 'docker', 'process'];
 /** `npm test` runs a sample, `npm run test:crash` everything (docs/testing.md). `sample` keeps what a sample saw. */
 const MODE = process.env.HOODCLOUD_CRASH;
 const WHOLE = MODE !== undefined && MODE !== 'sample';
-/** A sample has one cell out of this many. */
-const SAMPLE = 10;
+/** A sample has one cell out of this many: in `npm test`, an upgrade and a rollback for each fault and runtime. */
+const SAMPLE = byRun({ sample: 28, full: 10 });
 /** A disk that can be filled is one that a power cut takes away: such faults have a host of their own. */
 const ON_SMALL_DISK: readonly Fault[] = ['disk_full'];
 

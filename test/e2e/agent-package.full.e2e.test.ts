@@ -5,7 +5,7 @@ import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { createLab, type HostLab, hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
-import { until } from '@hoodcloud/testkit/until';
+import { until, untilOrExplain } from '@hoodcloud/testkit/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   AGENT,
@@ -54,7 +54,7 @@ describe.skipIf(!hostsAvailable())('the agent as operators install it, on a fres
     artifacts = await ArtifactServer.listen(lab.controlAddress);
     programs = await bundlePrograms();
     stores = await sharedStores();
-    plane = await ControlPlane.start({ programs, ...stores, bind: lab.controlAddress });
+    plane = await ControlPlane.start({ programs, ...stores, bind: lab.controlAddress, heartbeatSeconds: 2 });
     writePackagedChain(plane.configDir, [first, second], shipped);
   }, 600_000);
 
@@ -168,11 +168,12 @@ describe.skipIf(!hostsAvailable())('the agent as operators install it, on a fres
   }
 
   function untilEnded(id: string): Promise<RolloutDetail> {
-    return until(`rollout ${id} to end`, async () => {
-      const rollout = await plane.hoodctl.get<RolloutDetail>(`/rollouts/${id}`);
-      if (['completed', 'failed', 'paused'].includes(rollout.status)) return rollout;
-      throw new Error(JSON.stringify({ rollout, row: await rowOf(id), journal: await journal() }));
-    });
+    const rollout = () => plane.hoodctl.get<RolloutDetail>(`/rollouts/${id}`);
+    const probe = async () => {
+      const now = await rollout();
+      return ['completed', 'failed', 'paused'].includes(now.status) && now;
+    };
+    return untilOrExplain(`rollout ${id} to end`, probe, () => Promise.all([rollout(), rowOf(id), journal()]));
   }
 
   async function rowOf(id: string): Promise<RolloutNodeView | undefined> {

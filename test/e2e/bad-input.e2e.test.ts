@@ -3,6 +3,7 @@ import { chownSync, existsSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeView } from '@hoodcloud/contracts/http/nodes';
 import type { Behaviour } from '@hoodcloud/testkit/artifact-server';
+import { byRun } from '@hoodcloud/testkit/full-run';
 import { until } from '@hoodcloud/testkit/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
@@ -364,36 +365,19 @@ async function overrunShown(host: TinyHost): Promise<boolean> {
   return row?.upgrade_phase === 'ROLLBACKING';
 }
 
-describe.concurrent('on the host', () => {
-  it.each(Object.keys(HOST_CASES))('%s', async (input) => {
-    const found = HOST_CASES[input];
-    if (!found) throw new Error(`no case ${input}`);
-    const chain = `host-${Object.keys(HOST_CASES).indexOf(input)}`;
-    const host = await chainWithHost(chain, { budgets: { stop_seconds: 600, ...found.budgets } });
-    const restore = found.prepare?.(host);
-    try {
-      const before = await stateOf(host);
-      const release = found.release?.() ?? tinyRelease('v2');
-      const url = stack.artifacts.publish(`${chain}/v2`, release.content, ...(found.behaviours ?? []));
-      const upgrade = writeManifest(stack.plane.configDir, manifestFor(chain, release, url, found.manifest?.(host)));
-      const id = await stack.create(chain, upgrade, '--strategy', 'rolling', '--start');
-      await found.meanwhile?.(host);
-      await stack.untilStatus(id, 'paused');
-      const shown = await stack.plane.hoodctl.does('rollout', 'nodes', id);
-      expect(shown.replace(/\s+/g, ' ')).toMatch(found.message);
-      const [row] = await stack.nodesOf(id);
-      expect(row?.error_message).toMatch(found.message);
-      const untouched = found.node === 'untouched';
-      expect(row?.error_message).toMatch(untouched ? /before the node was changed/ : /failed and was rolled back/);
-      const state = await expectOldVersion(host, before);
-      expect(state).toBe(found.node);
-      await stack.plane.hoodctl.does('rollout', 'cancel', id);
-      await stack.untilStatus(id, 'canceled');
-    } finally {
-      restore?.();
-    }
-  });
+/** The agent's own host tests cover the other causes; here they only add the way to the operator. */
+const INPUTS = byRun({
+  sample: [
+    'a stop that exceeds its timeout',
+    'a checksum that is not the artifact’s',
+    'a config that the node refuses',
+    'a full disk',
+  ],
+  full: Object.keys(HOST_CASES),
+});
 
+describe.concurrent('on the host', () => {
+  // These two come first because they wait 30 s for the agent to count as offline.
   it('an agent that is offline at the start', async () => {
     const host = await chainWithHost('offline-before');
     const before = await stateOf(host);
@@ -420,5 +404,34 @@ describe.concurrent('on the host', () => {
     host.agent.start();
     await stack.untilStatus(id, 'completed');
     expect(host.journal('stops')).toEqual([`${OLD.version} runs`]);
+  });
+
+  it.each(INPUTS)('%s', async (input) => {
+    const found = HOST_CASES[input];
+    if (!found) throw new Error(`no case ${input}`);
+    const chain = `host-${Object.keys(HOST_CASES).indexOf(input)}`;
+    const host = await chainWithHost(chain, { budgets: { stop_seconds: 600, ...found.budgets } });
+    const restore = found.prepare?.(host);
+    try {
+      const before = await stateOf(host);
+      const release = found.release?.() ?? tinyRelease('v2');
+      const url = stack.artifacts.publish(`${chain}/v2`, release.content, ...(found.behaviours ?? []));
+      const upgrade = writeManifest(stack.plane.configDir, manifestFor(chain, release, url, found.manifest?.(host)));
+      const id = await stack.create(chain, upgrade, '--strategy', 'rolling', '--start');
+      await found.meanwhile?.(host);
+      await stack.untilStatus(id, 'paused');
+      const shown = await stack.plane.hoodctl.does('rollout', 'nodes', id);
+      expect(shown.replace(/\s+/g, ' ')).toMatch(found.message);
+      const [row] = await stack.nodesOf(id);
+      expect(row?.error_message).toMatch(found.message);
+      const untouched = found.node === 'untouched';
+      expect(row?.error_message).toMatch(untouched ? /before the node was changed/ : /failed and was rolled back/);
+      const state = await expectOldVersion(host, before);
+      expect(state).toBe(found.node);
+      await stack.plane.hoodctl.does('rollout', 'cancel', id);
+      await stack.untilStatus(id, 'canceled');
+    } finally {
+      restore?.();
+    }
   });
 });

@@ -21,14 +21,11 @@ export const cometbftChain = (id: string, runtimeType: RealChain['runtimeType'],
 /** A release as manifests and profiles refer to it. */
 export const versionOf = ({ release, sha256 }: CometbftBinary) => ({ version: release, checksum: `sha256:${sha256}` });
 
-/** Writes the live chain's profile, with `health` as overrides, and one manifest per target. */
+/** Writes the live chain's profile and one manifest per target. */
 export function writeCometbftChain(
   configDir: string,
   running: CometbftBinary,
   targets: readonly OfferedVersion[],
-  health: RealChain['health'] = {},
 ): Promise<void> {
-  const chain = cometbftChain(CHAIN, 'systemd');
-  const wanted = { ...chain, health: { ...chain.health, ...health } };
-  return writeRealChain(configDir, wanted, versionOf(running), targets);
+  return writeRealChain(configDir, cometbftChain(CHAIN, 'systemd'), versionOf(running), targets);
 }

@@ -1,4 +1,3 @@
-import type { JoinTokenView } from '@hoodcloud/contracts/http/nodes';
 import { COMETBFT_ON_HOST, installCometbft } from '@hoodcloud/testkit/chains/cometbft-host';
 import { createNetwork, DEFAULT_PORTS, type Validator } from '@hoodcloud/testkit/chains/cometbft-network';
 import { installAgent } from '@hoodcloud/testkit/host-lab/agent-on-host';
@@ -27,7 +26,7 @@ export async function startFleet(
     const validator = validators[index];
     return validator === undefined ? [] : [{ host, validator }];
   });
-  for (const { host, validator } of fleet) await installCometbft(host, validator, binary);
+  await Promise.all(fleet.map(({ host, validator }) => installCometbft(host, validator, binary)));
   await Promise.all(fleet.map(({ host }) => host.must('systemctl', 'start', COMETBFT_ON_HOST.unit)));
   return fleet;
 }
@@ -43,9 +42,8 @@ export async function joinFleet(
   { chain = CHAIN, companion = '' } = {},
 ): Promise<void> {
   for (const { host, validator } of fleet) {
-    await plane.hoodctl.does('node', 'add', host.name, '--chain', chain, '--type', 'validator');
-    const { join_token } = await plane.hoodctl.asks<JoinTokenView>('node', 'join-token', host.name);
-    await installAgent(host, agentConfig(plane.gateway, artifactHost, validator) + companion, join_token);
+    const token = await plane.hoodctl.register(host.name, chain, 'validator');
+    await installAgent(host, agentConfig(plane.gateway, artifactHost, validator) + companion, token);
   }
 }
 

@@ -1,4 +1,4 @@
-import type { JoinTokenView, NodeView } from '@hoodcloud/contracts/http/nodes';
+import type { JoinTokenView } from '@hoodcloud/contracts/http/nodes';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { createDockerLab, type DockerLab, dockerAvailable } from '@hoodcloud/testkit/docker-lab/docker-lab';
@@ -6,7 +6,7 @@ import { imageHere } from '@hoodcloud/testkit/docker-lab/image-pull';
 import { serviceImage } from '@hoodcloud/testkit/docker-lab/service-image';
 import { installAgent } from '@hoodcloud/testkit/host-lab/agent-on-host';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
-import { until } from '@hoodcloud/testkit/until';
+import { until, untilOrExplain } from '@hoodcloud/testkit/until';
 import type Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { manifestFor, writeChain, writeManifest } from './stack/chain-folder.ts';
@@ -55,7 +55,7 @@ describe.skipIf(!dockerAvailable())('a node in a container, upgraded by hoodctl'
     [first, second, broken] = [await push('v1'), await push('v2'), await push('v3', 'crash')];
     programs = await bundlePrograms();
     stores = await sharedStores();
-    plane = await ControlPlane.start({ programs, ...stores, bind: lab.hosts.controlAddress });
+    plane = await ControlPlane.start({ programs, ...stores, bind: lab.hosts.controlAddress, heartbeatSeconds: 2 });
     const known = [first, second].map(({ version, checksum }) => ({ version, checksum, content: Buffer.alloc(0) }));
     writeChain(plane.configDir, CHAIN, { known, artifactKind: 'image', runtimeType: 'docker' });
     await operatorsContainer();
@@ -160,11 +160,11 @@ describe.skipIf(!dockerAvailable())('a node in a container, upgraded by hoodctl'
   const rollout = (id: string) => plane.hoodctl.get<RolloutDetail>(`/rollouts/${id}`);
 
   function untilEnded(id: string): Promise<RolloutDetail> {
-    return until(`rollout ${id} to end`, async () => {
+    const probe = async () => {
       const now = await rollout(id);
-      if (['completed', 'failed', 'paused'].includes(now.status)) return now;
-      throw new Error(JSON.stringify({ now, row: await rowOf(id), agent: await agentLog() }));
-    });
+      return ['completed', 'failed', 'paused'].includes(now.status) && now;
+    };
+    return untilOrExplain(`rollout ${id} to end`, probe, () => Promise.all([rollout(id), rowOf(id), agentLog()]));
   }
 
   async function rowOf(id: string): Promise<RolloutNodeView | undefined> {
@@ -172,13 +172,15 @@ describe.skipIf(!dockerAvailable())('a node in a container, upgraded by hoodctl'
   }
 
   async function untilRuns({ version, checksum }: ImageRelease): Promise<void> {
-    await until(`the host to run ${version}`, async () => {
-      const [shown] = (await plane.hoodctl.get<{ items: NodeView[] }>('/nodes')).items;
-      const running = shown?.components[0];
-      const right = running?.binary_version === version && running.running_checksum === checksum;
-      if (right && shown?.online && shown.state === 'healthy') return true;
-      throw new Error(`${JSON.stringify(shown)}\n${await agentLog()}`);
-    });
+    const node = () => plane.hoodctl.node('dockbox');
+    const probe = async () => {
+      const { components, online, state } = await node();
+      const [running] = components;
+      return (
+        running?.binary_version === version && running.running_checksum === checksum && online && state === 'healthy'
+      );
+    };
+    await untilOrExplain(`the host to run ${version}`, probe, () => Promise.all([node(), agentLog()]));
   }
 
   const agentLog = () => host.sh('journalctl -u hoodcloud-agent -o cat -n 15 --no-pager');

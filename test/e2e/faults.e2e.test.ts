@@ -1,3 +1,4 @@
+import { byRun } from '@hoodcloud/testkit/full-run';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
@@ -35,7 +36,9 @@ const killed = (...roles: Role[]): Fault => ({
   recover: () => stack.plane.startRoles(...roles),
 });
 
-const FAULTS: readonly [what: string, fault: () => Fault][] = [
+type Faults = readonly [what: string, fault: () => Fault][];
+
+const SMALL_FAULTS: Faults = [
   ['the worker is killed', () => killed('worker')],
   ['the gateway is killed', () => killed('gateway')],
   ['the api is killed', () => killed('api')],
@@ -47,9 +50,12 @@ const FAULTS: readonly [what: string, fault: () => Fault][] = [
       recover: async () => undefined,
     }),
   ],
+];
+const LARGE_FAULTS: Faults = [
   ['Postgres is killed', () => ({ strike: () => stores.postgres.kill(), recover: () => stores.postgres.start() })],
   ['all four roles are killed', () => killed(...ROLES)],
 ];
+const FAULTS = byRun({ sample: LARGE_FAULTS, full: [...SMALL_FAULTS, ...LARGE_FAULTS] });
 
 /** Kills the host's agent, and spares the test the 30 s until it counts as offline. */
 async function silence(host: TinyHost): Promise<void> {

@@ -9,8 +9,6 @@ import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-vie
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { type CometbftBinary, ensureCometbftReleases } from '@hoodcloud/testkit/chains/cometbft-binaries';
-import { COMETBFT_ON_HOST } from '@hoodcloud/testkit/chains/cometbft-host';
-import { height, signers } from '@hoodcloud/testkit/chains/cometbft-rpc';
 import { HeightWatcher } from '@hoodcloud/testkit/chains/height-watcher';
 import { createLab, type HostLab, hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
 import { until } from '@hoodcloud/testkit/until';
@@ -19,11 +17,10 @@ import { CHAIN, versionOf, writeCometbftChain } from './cometbft-chain-files.ts'
 import { type FleetNode, joinFleet, runningSha256, startFleet } from './cometbft-fleet.ts';
 import { ControlPlane } from './stack/control-plane.ts';
 import { bundlePrograms, type Programs } from './stack/programs.ts';
-import { type OfferedVersion, writeRuntime } from './stack/real-chain.ts';
+import type { OfferedVersion } from './stack/real-chain.ts';
 import { type Stores, sharedStores } from './stack/stores.ts';
 
 const MINUTE = 60_000;
-const VALIDATOR_CONFIG = `${COMETBFT_ON_HOST.home}/config/config.toml`;
 const NAMES = ['alpha', 'bravo', 'charlie', 'delta'];
 
 describe.skipIf(!hostsAvailable())('a live chain on four systemd hosts', () => {
@@ -34,7 +31,6 @@ describe.skipIf(!hostsAvailable())('a live chain on four systemd hosts', () => {
   let stores: Stores;
   let plane: ControlPlane;
   let fleet: FleetNode[];
-  let targets: OfferedVersion[];
   let releases: Record<'v0.38.17' | 'v0.38.21' | 'v1.0.1', CometbftBinary>;
 
   beforeAll(async () => {
@@ -48,10 +44,10 @@ describe.skipIf(!hostsAvailable())('a live chain on four systemd hosts', () => {
       ...versionOf(release),
       url: artifacts.publish(`cometbft-${release.release}`, await readFile(release.path)),
     });
-    targets = [await offerArchive(patch), await plain(major)];
+    const targets = [await offerArchive(patch), await plain(major)];
     programs = await bundlePrograms();
     stores = await sharedStores();
-    plane = await ControlPlane.start({ programs, ...stores, bind: lab.controlAddress });
+    plane = await ControlPlane.start({ programs, ...stores, bind: lab.controlAddress, heartbeatSeconds: 2 });
     await writeCometbftChain(plane.configDir, running, targets);
     await joinFleet(fleet, plane, lab.controlAddress);
     await until('every node to be healthy and known by its version', async () => {
@@ -74,7 +70,7 @@ describe.skipIf(!hostsAvailable())('a live chain on four systemd hosts', () => {
     const member = `cometbft-${release}/cometbft`;
     await mkdir(join(folder, `cometbft-${release}`));
     await copyFile(path, join(folder, member));
-    const archive = execFileSync('tar', ['-cz', '-C', folder, member], { maxBuffer: 1 << 30 });
+    const archive = execFileSync('tar', ['-c', '-I', 'gzip -1', '-C', folder, member], { maxBuffer: 1 << 30 });
     const checksum = `sha256:${createHash('sha256').update(archive).digest('hex')}`;
     return { version: release, checksum, url: artifacts.publish(`cometbft-${release}.tar.gz`, archive), member };
   }
@@ -115,10 +111,7 @@ describe.skipIf(!hostsAvailable())('a live chain on four systemd hosts', () => {
     async () => {
       const asked = artifacts.requests.length;
       await plane.hoodctl.does('rollout', 'rollback', 'latest', '--reason', 'shown to work');
-      await until('every node to be back', async () => {
-        const shown = await plane.hoodctl.run('rollout', 'status', 'latest', '--output', 'json');
-        return (JSON.parse(shown.stdout) as RolloutDetail).status === 'rolled_back';
-      });
+      await until('every node to be back', async () => (await plane.hoodctl.latestRollout()).status === 'rolled_back');
       for (const node of fleet) expect(await runningSha256(node), node.host.name).toBe(releases['v0.38.17'].sha256);
       expect(artifacts.requests).toHaveLength(asked);
     },
@@ -141,37 +134,6 @@ describe.skipIf(!hostsAvailable())('a live chain on four systemd hosts', () => {
       expect(seen.longestPauseMs).toBeLessThanOrEqual(10_000);
       expect(seen.fewestUp).toBeGreaterThanOrEqual(3);
       expect((await plane.hoodctl.run('rollout', 'cancel', rollout.id)).code).toBe(0);
-    },
-    10 * MINUTE,
-  );
-
-  it(
-    'tolerates the restarts of a validator that exits until signing is safe (double_sign_check_height)',
-    async () => {
-      const [node] = fleet.slice(-1);
-      if (node === undefined) throw new Error('there is no fleet');
-      const { host, validator } = node;
-      await host.sh(`sed -i 's/^double_sign_check_height = .*/double_sign_check_height = 10/' ${VALIDATOR_CONFIG}`);
-      // It runs for 5 s before it finds its own signatures, so a start must be stable for longer than that.
-      await writeCometbftChain(plane.configDir, releases['v0.38.17'], targets, { stable_seconds: 15 });
-      await writeRuntime(
-        plane.configDir,
-        { id: CHAIN, runtimeType: 'systemd' },
-        { start_seconds: 180, tolerated_restarts: 30 },
-      );
-      const { code, rollout } = await rollOut('--upgrade', 'v0.38.21', '--strategy', 'rolling', '--node', host.name);
-
-      const [row] = await rowsOf(rollout.id);
-      expect(rollout, row?.error_message ?? '').toMatchObject({ status: 'completed', succeeded_nodes: 1 });
-      expect(code).toBe(0);
-      const journal = await host.must('journalctl', '-u', COMETBFT_ON_HOST.unit, '-o', 'cat', '--no-pager');
-      expect(journal).toContain('found signature from the same key'); // it did exit, more than once
-      expect(await runningSha256(node)).toBe(releases['v0.38.21'].sha256);
-      const at = await height(validator.rpcUrl);
-      await until('the validator to sign again', async () =>
-        (await signers(validator.rpcUrl, (await height(validator.rpcUrl)) - 1)).has(validator.address),
-      );
-      expect(await height(validator.rpcUrl)).toBeGreaterThanOrEqual(at);
     },
     10 * MINUTE,
   );

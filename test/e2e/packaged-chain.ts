@@ -181,9 +181,8 @@ export async function builtFile(tool: 'agent-program' | 'debian-package'): Promi
 export function agentThatStaysAway(agent: Buffer): Buffer {
   const right = Buffer.from('`Bearer $');
   const content = Buffer.from(agent);
-  const at = content.indexOf(right);
-  if (at < 0 || content.indexOf(right, at + 1) >= 0)
-    throw new Error('the agent sends its credential in another way now');
-  content.write('`Bearei $', at, 'latin1');
+  if (!content.includes(right)) throw new Error('the agent sends its credential in another way now');
+  for (let at = content.indexOf(right); at >= 0; at = content.indexOf(right, at))
+    content.write('`Bearei $', at, 'latin1');
   return content;
 }

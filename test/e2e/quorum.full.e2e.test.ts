@@ -1,7 +1,6 @@
 import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { EventView } from '@hoodcloud/contracts/http/events';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
-import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { createApiKey } from '@hoodcloud/controlplane/auth/api-keys';
 import { COMETBFT_ON_HOST } from '@hoodcloud/testkit/chains/cometbft-host';
 import { height } from '@hoodcloud/testkit/chains/cometbft-rpc';
@@ -50,10 +49,7 @@ describe.skipIf(!hostsAvailable())('the quorum guard on a live chain of four val
 
   const watch = () => new HeightWatcher(fleet.map(({ validator }) => validator.rpcUrl));
 
-  async function latest(): Promise<RolloutDetail> {
-    const { stdout } = await plane.hoodctl.run('rollout', 'status', 'latest', '--output', 'json');
-    return JSON.parse(stdout) as RolloutDetail;
-  }
+  const latest = () => plane.hoodctl.latestRollout();
 
   /** Waits until this many nodes of the current batch report that the quorum guard blocks them. */
   async function untilTheyWaitForQuorum(nodes: number): Promise<void> {

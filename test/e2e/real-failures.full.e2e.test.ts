@@ -1,4 +1,3 @@
-import type { JoinTokenView, NodeView } from '@hoodcloud/contracts/http/nodes';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
@@ -6,7 +5,7 @@ import { ensureCometbftReleases } from '@hoodcloud/testkit/chains/cometbft-binar
 import { ensureGethReleases } from '@hoodcloud/testkit/chains/geth-binaries';
 import { createDockerLab, type DockerLab, dockerAvailable } from '@hoodcloud/testkit/docker-lab/docker-lab';
 import { AGENT_ON_HOST, installAgent } from '@hoodcloud/testkit/host-lab/agent-on-host';
-import { until } from '@hoodcloud/testkit/until';
+import { until, untilOrExplain } from '@hoodcloud/testkit/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { cometbftInDocker } from './real-failures/cometbft-in-docker.ts';
 import { gethInDocker } from './real-failures/geth-in-docker.ts';
@@ -47,7 +46,7 @@ describe.skipIf(!dockerAvailable())('an upgrade that cannot open the chain’s d
     artifacts = await ArtifactServer.listen(lab.hosts.controlAddress);
     programs = await bundlePrograms();
     stores = await sharedStores();
-    plane = await ControlPlane.start({ programs, ...stores, bind: lab.hosts.controlAddress });
+    plane = await ControlPlane.start({ programs, ...stores, bind: lab.hosts.controlAddress, heartbeatSeconds: 2 });
     nodes = {
       'geth under systemd': await gethOnSystemd(lab.hosts, geth),
       'geth in Docker': await gethInDocker(docker, lab.registry, geth),
@@ -77,16 +76,16 @@ describe.skipIf(!dockerAvailable())('an upgrade that cannot open the chain’s d
       allow_http_hosts: [lab.hosts.controlAddress],
       components: [component],
     };
-    await plane.hoodctl.does('node', 'add', host.name, '--chain', chain.id, '--type', NODE_TYPE);
-    const { join_token } = await plane.hoodctl.asks<JoinTokenView>('node', 'join-token', host.name);
-    await installAgent(host, JSON.stringify(agent), join_token);
-    await until(`${host.name} to be healthy with ${running.version}`, async () => {
-      const node = await plane.hoodctl.asks<NodeView>('node', 'show', host.name);
-      if (node.online && node.state === 'healthy' && node.components[0]?.binary_version === running.version)
-        return true;
-      const log = await host.exec('journalctl', '-u', AGENT_ON_HOST.unit, '-n', '20', '--no-pager', '-o', 'cat');
-      throw new Error(`${JSON.stringify(node)}\n${log.stdout}`);
-    });
+    await installAgent(host, JSON.stringify(agent), await plane.hoodctl.register(host.name, chain.id, NODE_TYPE));
+    const node = () => plane.hoodctl.node(host.name);
+    const probe = async () => {
+      const { online, state, components } = await node();
+      return online && state === 'healthy' && components[0]?.binary_version === running.version;
+    };
+    const log = () => host.exec('journalctl', '-u', AGENT_ON_HOST.unit, '-n', '20', '--no-pager', '-o', 'cat');
+    await untilOrExplain(`${host.name} to be healthy with ${running.version}`, probe, () =>
+      Promise.all([node(), log()]),
+    );
   }
 
   it.each(NODES)(
@@ -98,8 +97,7 @@ describe.skipIf(!dockerAvailable())('an upgrade that cannot open the chain’s d
       const { code } = await plane.hoodctl.run('rollout', 'create', '--upgrade', node.refused, ...words);
       expect(code).not.toBe(0);
 
-      const shown = await plane.hoodctl.run('rollout', 'status', 'latest', '--output', 'json');
-      const rollout = JSON.parse(shown.stdout) as RolloutDetail;
+      const rollout = await plane.hoodctl.latestRollout();
       const { items } = await plane.hoodctl.get<{ items: RolloutNodeView[] }>(`/rollouts/${rollout.id}/nodes`);
       expect(items).toHaveLength(1);
       expect(items[0], items[0]?.error_message ?? '').toMatchObject({ status: 'rolled_back', attempt_count: 1 });
@@ -134,8 +132,7 @@ describe.skipIf(!dockerAvailable())('an upgrade that cannot open the chain’s d
 
       const { code, stdout, stderr } = await plane.hoodctl.run(...upgrade, '--acknowledge-state-risk');
       expect(code, stdout + stderr).toBe(0);
-      const shown = await plane.hoodctl.run('rollout', 'status', 'latest', '--output', 'json');
-      const rollout = JSON.parse(shown.stdout) as RolloutDetail;
+      const rollout = await plane.hoodctl.latestRollout();
       const { items } = await plane.hoodctl.get<{ items: RolloutNodeView[] }>(`/rollouts/${rollout.id}/nodes`);
       expect(items[0], items[0]?.error_message ?? '').toMatchObject({ status: 'succeeded' });
       console.log(`geth with the hook: ${items[0]?.downtime_ms} ms of downtime`);

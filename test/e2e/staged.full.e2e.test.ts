@@ -35,7 +35,7 @@ describe.skipIf(!hostsAvailable())('a live chain that is swapped at a height', (
     const words = ['--chain', CHAIN, '--type', 'validator', '--upgrade', version, '--strategy', 'all_at_once'];
     const staged = ['--stage', '--at-height', `${at}`, '--activate', 'height'];
     await fleet.plane.hoodctl.does('rollout', 'create', ...words, ...staged, '--start');
-    const { id } = await fleet.plane.hoodctl.asks<RolloutDetail>('rollout', 'status', 'latest');
+    const { id } = await fleet.plane.hoodctl.latestRollout();
     await until('every node to be armed', async () =>
       (await rowsOf(id)).every(({ staged: row }) => row?.state === 'armed'),
     );

@@ -7,15 +7,24 @@ import { promisify } from 'node:util';
 
 const BUILD = fileURLToPath(new URL('../../../tools/build/bundle-program.mjs', import.meta.url));
 
+const bundles = new Map<string, Promise<Buffer>>();
+
 /**
  * One program in one file, bundled as it is shipped: it starts in a tenth of the time and needs nothing beside it.
+ * A process builds each program once.
  * @param entry `agent`, `cli`, or where any TypeScript program lies
  */
-export async function bundledProgram(entry: string | URL): Promise<Buffer> {
+export function bundledProgram(entry: string | URL): Promise<Buffer> {
+  const named = typeof entry === 'string' ? entry : fileURLToPath(entry);
+  const built = bundles.get(named) ?? build(named);
+  bundles.set(named, built);
+  return built;
+}
+
+async function build(named: string): Promise<Buffer> {
   const folder = await mkdtemp(join(tmpdir(), 'hoodcloud-bundle-'));
   try {
     const file = join(folder, 'program.mjs');
-    const named = typeof entry === 'string' ? entry : fileURLToPath(entry);
     await promisify(execFile)(process.execPath, [BUILD, named, file]);
     return await readFile(file);
   } finally {

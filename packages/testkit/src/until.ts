@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const POLL_MS = 50;
+/** The pause between polls is a tenth of the time waited so far, so that long waits leave the CPU to what they wait for. */
+const PAUSE_MS = { shortest: 50, longest: 250 };
 /** Generous: the machine of a test run may be busy with ten other things. */
 const WITHIN_MS = 300_000;
 
@@ -14,7 +15,7 @@ export async function until<T>(
   probe: () => Promise<T | null | undefined | false>,
   withinMs = WITHIN_MS,
 ): Promise<T> {
-  const end = Date.now() + withinMs;
+  const started = Date.now();
   for (let trouble: unknown; ; ) {
     try {
       const found = await probe();
@@ -23,8 +24,23 @@ export async function until<T>(
     } catch (error) {
       trouble = error;
     }
-    if (Date.now() > end)
+    const waited = Date.now() - started;
+    if (waited > withinMs)
       throw new Error(`timed out after ${withinMs / 1000} s waiting for ${what}`, { cause: trouble });
-    await sleep(POLL_MS);
+    await sleep(Math.min(Math.max(waited / 10, PAUSE_MS.shortest), PAUSE_MS.longest));
+  }
+}
+
+/** As `until`, for evidence that is too expensive to collect at every poll. A timeout's message includes it. */
+export async function untilOrExplain<T>(
+  what: string,
+  probe: () => Promise<T | null | undefined | false>,
+  explain: () => Promise<unknown>,
+): Promise<T> {
+  try {
+    return await until(what, probe);
+  } catch (error) {
+    const evidence = await explain().catch(String);
+    throw new Error(`${String(error)}\n${JSON.stringify(evidence, null, 2)}`, { cause: error });
   }
 }

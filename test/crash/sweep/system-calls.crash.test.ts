@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { dockerAvailable } from '@hoodcloud/testkit/docker-lab/docker-lab';
 import { TestRegistry } from '@hoodcloud/testkit/docker-lab/test-registry';
+import { byRun } from '@hoodcloud/testkit/full-run';
 import { createLab, type HostLab } from '@hoodcloud/testkit/host-lab/host-lab';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { keepSweep, type SweepRow } from '../crash-results.ts';
@@ -18,6 +19,8 @@ const DIRECTIONS: readonly Direction[] = ['upgrade', 'undo'];
 const ALL = process.env.HOODCLOUD_CRASH === 'all';
 /** `2/5`: only the second of five shares, each of which harms every call. */
 const SHARE = process.env.HOODCLOUD_CRASH_SHARE ?? '1/1';
+/** Each runtime takes one share of that sample, so `npm test` runs a third of it. */
+const SAMPLE_SHARES = ADAPTERS.length * byRun({ sample: 3, full: 1 });
 const timeout = ALL ? 4 * 3_600_000 : 600_000;
 const titleOf = (adapter: Adapter) => `under ${adapter}`;
 
@@ -42,7 +45,7 @@ describe.skipIf(!dockerAvailable())('every mutating system call of the agent', (
     kept = await mkdtemp(join(tmpdir(), 'hoodcloud-sweep-'));
     for (const [host, adapter] of ADAPTERS.entries()) {
       if (!asked.includes(titleOf(adapter))) continue;
-      const choose = ALL ? undefined : { host, hosts: ADAPTERS.length };
+      const choose = ALL ? undefined : { host, hosts: SAMPLE_SHARES };
       const release = (version: string, behaviour?: Behaviour) =>
         adapter === 'docker' ? imageRelease(registry, version, behaviour) : fileRelease(artifacts, version, behaviour);
       const good = [await release('v1'), await release('v2')] as const;

@@ -33,7 +33,7 @@ export class ForkRollout {
     const exits = await fleet.chain.onEveryHost(exitCount);
     const words = ['--chain', CHAIN, '--type', NODE_TYPE, '--upgrade', release.release, ...flags];
     await fleet.plane.hoodctl.does('rollout', 'create', ...words, '--start');
-    const { id } = await fleet.plane.hoodctl.asks<RolloutDetail>('rollout', 'status', 'latest');
+    const { id } = await fleet.plane.hoodctl.latestRollout();
     return new ForkRollout(fleet, release, id, exits);
   }
 

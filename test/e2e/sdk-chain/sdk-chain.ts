@@ -29,7 +29,7 @@ export class SdkChain {
     const places = hosts.map(({ name, ip }) => ({ name, host: ip, ...DEFAULT_PORTS }));
     const network = await SdkNetwork.create(binary, dir, places);
     const nodes = network.validators.map((validator, index) => ({ host: hosts[index] as Host, validator }));
-    for (const { host, validator } of nodes) await installForkd(host, validator, binary);
+    await Promise.all(nodes.map(({ host, validator }) => installForkd(host, validator, binary)));
     const chain = new SdkChain(nodes, network);
     await chain.onEveryHost((host) => host.must('systemctl', 'start', FORKD_ON_HOST.unit));
     return chain;

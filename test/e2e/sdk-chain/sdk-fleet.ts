@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Page } from '@hoodcloud/contracts/common/fields';
-import type { JoinTokenView, NodeView } from '@hoodcloud/contracts/http/nodes';
+import type { NodeView } from '@hoodcloud/contracts/http/nodes';
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { ensureSdkReleases, type SdkBinary, type SdkRelease } from '@hoodcloud/testkit/chains/sdk-chain-binaries';
 import { FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
@@ -86,8 +86,7 @@ async function writeProfile(configDir: string, running: SdkBinary): Promise<void
 }
 
 async function joinNode({ host, validator }: FleetNode, plane: ControlPlane, artifactHost: string): Promise<void> {
-  await plane.hoodctl.does('node', 'add', host.name, '--chain', CHAIN, '--type', NODE_TYPE);
-  const { join_token } = await plane.hoodctl.asks<JoinTokenView>('node', 'join-token', host.name);
+  const token = await plane.hoodctl.register(host.name, CHAIN, NODE_TYPE);
   const config = `control_plane: { address: '${plane.gateway}' }
 state_dir: /var/lib/hoodcloud
 allow_http_hosts: [${artifactHost}]
@@ -99,7 +98,7 @@ components:
     metrics_url: ${validator.metricsUrl}
     runtime: { type: systemd, unit: ${FORKD_ON_HOST.unit} }
 `;
-  await installAgent(host, config, join_token);
+  await installAgent(host, config, token);
 }
 
 async function offer(

@@ -74,6 +74,7 @@ export class ControlPlane {
     const taskQueue = options.beside?.taskQueue ?? `e2e-${api}-${process.pid}`;
     const env = {
       ...process.env,
+      HOODCLOUD_API_REQUESTS_PER_MINUTE: '1000000', // concurrent tests poll with one key
       ...options.env,
       DATABASE_URL: databaseUrl,
       TEMPORAL_ADDRESS: temporalAddress,

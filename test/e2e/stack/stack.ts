@@ -5,7 +5,7 @@ import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-vie
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import type { RolloutStatus } from '@hoodcloud/domain/state/rollout-status';
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
-import { until } from '@hoodcloud/testkit/until';
+import { until, untilOrExplain } from '@hoodcloud/testkit/until';
 import { type ManifestFields, manifestFor, writeManifest } from './chain-folder.ts';
 import { ControlPlane } from './control-plane.ts';
 import { MetricsExporter } from './metrics-exporter.ts';
@@ -110,11 +110,12 @@ export class Stack {
 
   /** Waits until the rollout has one of the statuses. */
   untilStatus(id: string, ...statuses: RolloutStatus[]): Promise<RolloutDetail> {
-    return until(`rollout ${id} to be ${statuses.join(' or ')}`, async () => {
+    const probe = async () => {
       const rollout = await this.rollout(id);
-      if (statuses.includes(rollout.status)) return rollout;
-      throw new Error(JSON.stringify({ rollout, nodes: await this.nodesOf(id) }));
-    });
+      return statuses.includes(rollout.status) && rollout;
+    };
+    const explain = () => Promise.all([this.rollout(id), this.nodesOf(id)]);
+    return untilOrExplain(`rollout ${id} to be ${statuses.join(' or ')}`, probe, explain);
   }
 
   async dispose(): Promise<void> {

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { JoinTokenView, NodeView } from '@hoodcloud/contracts/http/nodes';
+import type { NodeView } from '@hoodcloud/contracts/http/nodes';
 import { Child } from './child.ts';
 import type { Hoodctl } from './hoodctl.ts';
 import type { MetricsExporter } from './metrics-exporter.ts';
@@ -87,11 +87,9 @@ export class TinyHost {
     writeFileSync(this.agentFile, JSON.stringify(agent, null, 2)); // JSON is YAML too
   }
 
-  /** Registers the node and exchanges a one-time token, as an operator does it. @returns the token, now used */
+  /** Registers the node and exchanges a one-time token. @returns the token, now used */
   async join(): Promise<string> {
-    const { hoodctl } = this.#parts.plane;
-    await hoodctl.does('node', 'add', this.name, '--chain', this.chain, '--type', NODE_TYPE);
-    const { join_token: token } = await hoodctl.asks<JoinTokenView>('node', 'join-token', this.name);
+    const token = await this.#parts.plane.hoodctl.register(this.name, this.chain, NODE_TYPE);
     await this.agentDoes('join', '--token', token);
     return token;
   }
@@ -105,7 +103,7 @@ export class TinyHost {
   }
 
   view(): Promise<NodeView> {
-    return this.#parts.plane.hoodctl.asks<NodeView>('node', 'show', this.name);
+    return this.#parts.plane.hoodctl.node(this.name);
   }
 
   /** Lines of the node's own journal: one per start or stop, naming the release. */

@@ -32,12 +32,9 @@ KillMode=process
 WantedBy=multi-user.target
 `;
 
-let bundle: Promise<Buffer> | undefined;
-
 /** The agent as it is shipped, one file; built once a process. */
 export function agentBundle(): Promise<Buffer> {
-  bundle ??= bundledProgram('agent');
-  return bundle;
+  return bundledProgram('agent');
 }
 
 /**

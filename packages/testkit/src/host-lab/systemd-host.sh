@@ -79,6 +79,11 @@ mkdisk() {
     >"$R/etc/systemd/journald.conf.d/lab.conf"
   ln -sfn /lib/systemd/system/multi-user.target "$R/etc/systemd/system/default.target"
   for f in $MASKED; do ln -sfn /dev/null "$R/etc/systemd/system/$f"; done
+  # Generators have nothing to do here and are more than half the cost of a daemon-reload. Benchmarks keep them.
+  if [ -n "${VITEST:-}" ]; then
+    mkdir "$R/etc/systemd/system-generators"
+    for f in /lib/systemd/system-generators/*; do ln -s /dev/null "$R/etc/systemd/system-generators/${f##*/}"; done
+  fi
 }
 
 # ---------------------------------------------------------------- network

@@ -1,6 +1,5 @@
 import { fileURLToPath } from 'node:url';
 import { createLab, type HostLab, hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
-import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
 import { CHECKOUT_BINDS, vitestInside } from '@hoodcloud/testkit/host-lab/vitest-inside';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
@@ -8,15 +7,15 @@ const inside = (name: string) => fileURLToPath(new URL(name, import.meta.url));
 
 describe.skipIf(!hostsAvailable())('the systemd adapter inside a host', () => {
   let lab: HostLab;
-  let host: Host;
+  let hosts = 0;
 
   beforeAll(async () => {
     lab = await createLab();
-    host = await lab.up('adapter', { binds: CHECKOUT_BINDS });
   });
   afterAll(() => lab.clean());
 
-  it.each([
+  // In parallel on a host each, since they mostly wait.
+  it.concurrent.each([
     ['keeps the contract of runtime adapters', '../../testing/systemd/systemd-conformance.inside.ts'],
     ['undoes a changed unit file', '../../testing/systemd/systemd-adapter.inside.ts'],
     ['replaces and restores a link to versioned directories', '../../testing/systemd/release-link.inside.ts'],
@@ -27,6 +26,7 @@ describe.skipIf(!hostsAvailable())('the systemd adapter inside a host', () => {
     ['polls many units at once', '../../testing/systemd/many-units.inside.ts'],
     ['runs hooks with the unit’s settings', '../../testing/systemd/unit-hooks.inside.ts'],
   ])('%s', { timeout: 600_000 }, async (_, file) => {
+    const host = await lab.up(`units-${++hosts}`, { binds: CHECKOUT_BINDS });
     const tests = await vitestInside(host, inside(file));
     for (const { name, passed, durationMs } of tests) console.log(`${passed ? '✓' : '✗'} ${name} ${durationMs} ms`);
     expect(tests.filter(({ passed }) => !passed)).toEqual([]);

@@ -51,7 +51,7 @@ describe.skipIf(!hostsAvailable())('a chain with two binaries on each of two hos
     artifacts = await ArtifactServer.listen(lab.controlAddress);
     programs = await bundlePrograms();
     stores = await sharedStores();
-    plane = await ControlPlane.start({ programs, ...stores, bind: lab.controlAddress });
+    plane = await ControlPlane.start({ programs, ...stores, bind: lab.controlAddress, heartbeatSeconds: 2 });
     const url = artifacts.publish('cometbft-v0.38.21', await readFile(target.path));
     groupFile = await writePair(plane.configDir, running, target, url);
     await until('the chain', async () => (await height(rpcOf(0))) > 1);
