@@ -1,7 +1,7 @@
-import { byRun } from '@hoodcloud/testkit/full-run';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import { byRun } from '@hoodcloud/testkit/full-run';
 import { until } from '@hoodcloud/testkit/until';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { writeChain } from './stack/chain-folder.ts';

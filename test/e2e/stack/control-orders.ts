@@ -1,6 +1,6 @@
-import { byRun } from '@hoodcloud/testkit/full-run';
 import { CONTROL_LEGAL_IN, ROLLOUT_CONTROLS, type RolloutControlKind } from '@hoodcloud/domain/state/rollout-control';
 import type { RolloutStatus } from '@hoodcloud/domain/state/rollout-status';
+import { byRun } from '@hoodcloud/testkit/full-run';
 import type { Stack } from './stack.ts';
 
 /** Controls whose name in hoodctl and the API differs from the stored one. */

@@ -1,7 +1,7 @@
 import { startVitest } from 'vitest/node';
 
 /** The program that `vitestInside` starts in a host. The checkout is read-only there, so nothing is cached in it. */
-const [file = ''] = process.argv.slice(2);
+const [file = '', testNamePattern = ''] = process.argv.slice(2);
 const vitest = await startVitest(
   'test',
   [file],
@@ -9,6 +9,7 @@ const vitest = await startVitest(
     config: false,
     include: ['**/*.inside.ts'],
     reporters: ['json'],
+    testNamePattern,
     watch: false,
     fileParallelism: false,
     testTimeout: 300_000,

@@ -27,10 +27,11 @@ export interface InsideTest {
 /**
  * Runs a file of tests (`*.inside.ts`) by vitest inside a host that has `CHECKOUT_BINDS`, for code that must itself be
  * on the host: it looks at /proc, at files and at systemd as the agent does.
+ * @param only runs just the tests whose full name matches
  * @throws HostLabError when vitest itself could not run
  */
-export async function vitestInside(host: Host, file: string): Promise<InsideTest[]> {
-  const command = ['node', '--import', 'tsx', RUNNER, relative(CHECKOUT, file)];
+export async function vitestInside(host: Host, file: string, only?: RegExp): Promise<InsideTest[]> {
+  const command = ['node', '--import', 'tsx', RUNNER, relative(CHECKOUT, file), only?.source ?? ''];
   const outcome = await host.exec('env', '-C', CHECKOUT, ...command);
   const report = outcome.stdout.split('\n').find((line) => line.startsWith('{"numTotalTestSuites"'));
   if (report === undefined)
@@ -38,7 +39,8 @@ export async function vitestInside(host: Host, file: string): Promise<InsideTest
   const { testResults } = JSON.parse(report) as VitestReport;
   return testResults.flatMap(({ message, assertionResults }) => {
     if (assertionResults.length === 0) return [{ name: file, passed: false, failure: message, durationMs: 0 }];
-    return assertionResults.map(({ fullName, status, failureMessages, duration }) => ({
+    const wanted = assertionResults.filter(({ fullName }) => only?.test(fullName) ?? true);
+    return wanted.map(({ fullName, status, failureMessages, duration }) => ({
       name: fullName,
       passed: status === 'passed',
       failure: failureMessages.join('\n'),

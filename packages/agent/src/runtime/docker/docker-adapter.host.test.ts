@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { createDockerLab, type DockerLab, dockerAvailable } from '@hoodcloud/testkit/docker-lab/docker-lab';
+import { byRun } from '@hoodcloud/testkit/full-run';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
 import { CHECKOUT_BINDS, vitestInside } from '@hoodcloud/testkit/host-lab/vitest-inside';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -12,6 +13,16 @@ const binds = [
   ...CHECKOUT_BINDS,
   ...(COMPOSE_BIN ? [{ source: COMPOSE_BIN, target: '/usr/local/bin/docker-compose' }] : []),
 ];
+
+/** By host: the tests that `npm test` runs. Containers are expensive, so the others are left to the full run. */
+const SAMPLES: Readonly<Record<string, RegExp>> = {
+  trouble: /leaves one container|Docker itself was killed|data would be lost|requires credentials/,
+  backups: /after a prune/,
+  steps: /runs hooks in the old image/,
+  compose: /has one container after an upgrade/,
+  status: /has crashed when it exited|names its copy/,
+  preflight: /refuses one that cannot run|the uid changes/,
+};
 
 describe.skipIf(!dockerAvailable())('the Docker adapter inside a host', () => {
   let lab: DockerLab;
@@ -33,13 +44,26 @@ describe.skipIf(!dockerAvailable())('the Docker adapter inside a host', () => {
   it.concurrent.each([
     ['keeps the contract of runtime adapters', 'contract', '../../testing/docker/docker-conformance.inside.ts'],
     ['handles failures of hosts, Docker and registries', 'trouble', '../../testing/docker/docker-adapter.inside.ts'],
-    ['leaves no old container behind, and removes nobody else’s', 'backups', '../../testing/docker/docker-backups.inside.ts'],
+    [
+      'leaves no old container behind, and removes nobody else’s',
+      'backups',
+      '../../testing/docker/docker-backups.inside.ts',
+    ],
     ['runs hooks with the container’s settings', 'steps', '../../testing/docker/container-hooks.inside.ts'],
-    ['keeps one instance and the rollback under Compose and prune', 'compose', '../../testing/docker/docker-compose.inside.ts'],
-    ['reports crashes, duplicates, health and a stop that is ignored', 'status', '../../testing/docker/docker-status.inside.ts'],
+    [
+      'keeps one instance and the rollback under Compose and prune',
+      'compose',
+      '../../testing/docker/docker-compose.inside.ts',
+    ],
+    [
+      'reports crashes, duplicates, health and a stop that is ignored',
+      'status',
+      '../../testing/docker/docker-status.inside.ts',
+    ],
     ['refuses an unfit image before the stop', 'preflight', '../../testing/docker/preflight.inside.ts'],
   ] as const)('%s', { timeout: 600_000 }, async (_, host, file) => {
-    const tests = await vitestInside(await unusedHost(host), inside(file));
+    const only = byRun({ sample: SAMPLES[host], full: undefined });
+    const tests = await vitestInside(await unusedHost(host), inside(file), only);
     for (const { name, passed } of tests) console.log(`${passed ? '✓' : '✗'} ${name}`);
     expect(tests.filter(({ passed }) => !passed)).toEqual([]);
     expect(tests.length).toBeGreaterThan(0);
