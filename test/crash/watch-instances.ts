@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync, readlinkSync, renameSync, writeFileSync } from 'node:fs';
+import { basename } from 'node:path';
 
 /**
  * Runs inside a lab host, polls for the processes of one executable and writes what it saw to a file. Two instances at
@@ -39,8 +40,9 @@ function instances(): string[] {
 }
 
 function isInstance(pid: string): boolean {
-  const runsIt = tryTo(() => readlinkSync(`/proc/${pid}/exe`).replace(/ \(deleted\)$/, '') === executable) ?? false;
-  return runsIt && !isTrialRun(pid);
+  const path = tryTo(() => readlinkSync(`/proc/${pid}/exe`).replace(/ \(deleted\)$/, '')) ?? '';
+  // By file name, because a release behind a symlink runs from a directory of its own.
+  return basename(path) === basename(executable) && !isTrialRun(pid);
 }
 
 /**
