@@ -2,6 +2,7 @@ import { checksumOf, insertNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { appendEvent } from '../events/append-event.ts';
 import { eventsAfter } from '../events/event-read-model.ts';
+import { publishEvents } from '../events/event-relay.ts';
 import { ApiFixture, TEST_PROFILE } from '../testing/http/api-fixture.ts';
 
 const URL = 'https://ann:SECRET@releases.test/node?token=SECRET&ref=v2';
@@ -51,8 +52,8 @@ it('masks them in events, which streams, NATS and notifications read without the
     reason,
     data: { note: URL },
   });
-  await db.updateTable('events').set({ published_seq: 1_000 }).where('actor', '=', 'system:test').execute();
-  const events = JSON.stringify(await eventsAfter(db, 999, 10));
+  await publishEvents(db);
+  const events = JSON.stringify(await eventsAfter(db, 0, 100));
   expect(events).toContain(MASKED);
   expect(events).not.toContain('SECRET');
 });

@@ -18,6 +18,7 @@ export async function startGatewayRole(parts: ProcessParts): Promise<RunningRole
     tls,
     heartbeatIntervalMs: config.heartbeatIntervalMs,
     openPayload: payloadCipher(config.payloadKeys).open,
+    downloadCredentials: parts.downloadCredentials,
     checksumSeen: async (nodeId, binaryName, runningChecksum) => {
       const component = { nodeId, binaryName, runningChecksum, installedChecksum: null };
       await nameRunningComponent(db, { chains, manifests }, component);
