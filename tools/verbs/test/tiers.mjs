@@ -7,8 +7,17 @@ import { isFullRun } from './full-run.mjs';
 /** Debian packages that the browser tests need, including a font. */
 const WEB_PACKAGES = { chromium: 'chromium', 'fonts-dejavu-core': '/usr/share/fonts/truetype/dejavu/DejaVuSans.ttf' };
 
-/** The tests of signatures use the real tools. */
-const SIGNING_PACKAGES = { gpg: 'gpg', 'gpg-agent': 'gpg-agent', gpgv: 'gpgv', openssl: 'openssl' };
+/** Tests sign and pack releases with the real tools. */
+const RELEASE_PACKAGES = {
+  gpg: 'gpg',
+  'gpg-agent': 'gpg-agent',
+  gpgv: 'gpgv',
+  openssl: 'openssl',
+  bzip2: 'bzip2',
+  zstd: 'zstd',
+  'xz-utils': 'xz',
+  zip: 'zip',
+};
 
 /**
  * The tiers in the order they run; vitest.config.ts has a project of the same name for each (docs/testing.md).
@@ -19,7 +28,7 @@ export const TIERS = {
     what: 'pure rules and everything that needs no server',
     stores: false,
     hosts: false,
-    packages: SIGNING_PACKAGES,
+    packages: RELEASE_PACKAGES,
   },
   db: { what: 'real Postgres', stores: true, hosts: false },
   workflow: { what: 'real Temporal server and Postgres', stores: true, hosts: false },
@@ -52,6 +61,9 @@ const DEBIAN_PACKAGES = {
   prometheus: 'promtool',
 };
 
+/** The same for the nodes that only the long tests build and run. */
+const FULL_RUN_PACKAGES = { litecoind: 'litecoind', gcc: 'gcc', 'libc6-dev': '/usr/include/stdio.h', maven: 'mvn' };
+
 /** The same for the servers that tests start. */
 const SERVER_PACKAGES = { 'nats-server': 'nats-server' };
 
@@ -66,7 +78,8 @@ export async function prepareTier(tier) {
     return 'it boots real systemd hosts, which needs Linux; run it in a Debian VM or container.';
   if (process.getuid() !== 0)
     return 'it boots real systemd hosts, which needs root; run it as root on a Debian machine kept for tests.';
-  const missing = missingPackages({ ...DEBIAN_PACKAGES, ...SERVER_PACKAGES, ...SIGNING_PACKAGES });
+  const long = isFullRun(process.env) ? FULL_RUN_PACKAGES : {};
+  const missing = missingPackages({ ...DEBIAN_PACKAGES, ...SERVER_PACKAGES, ...RELEASE_PACKAGES, ...long });
   const canInstall = findOnPath('apt-get') !== undefined;
   if (missing.length > 0 && !canInstall)
     return `these packages are missing, and apt-get is not available: ${missing.join(', ')}.`;
