@@ -22,7 +22,6 @@ const shared = { isolate: false, maxWorkers: 4 };
 
 export default defineConfig({
   test: {
-    experimental: { fsModuleCache: true }, // keeps transformed modules in node_modules, by their content
     sequence: { sequencer: LongestFirst },
     projects: [
       {
@@ -32,6 +31,8 @@ export default defineConfig({
           hookTimeout: 120_000,
           ...patient,
           ...shared,
+          // Keeps transformed modules on disk. Only here: it makes vitest 4.1 hide the errors of a global set-up.
+          experimental: { fsModuleCache: true },
           ...files('test', ['**/*.{db,workflow,host,crash,e2e,web}.test.ts']),
         },
       },
@@ -40,7 +41,7 @@ export default defineConfig({
         test: {
           name: 'workflow',
           ...files('workflow.test'),
-          globalSetup: [postgres, temporal],
+          globalSetup: [postgres, temporal, './test/set-up/workflow-bundle.ts'],
           maxWorkers: 4, // isolated, because the Temporal SDK has one runtime and one logger per process
           ...slow,
         },

@@ -1,12 +1,11 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { ChildServer } from '@hoodcloud/controlplane/dev/child-server';
+import { controlPlaneProgram } from '../../tools/build/build-controlplane.mjs';
 
-const PROGRAM = fileURLToPath(new URL('../../packages/controlplane/src/bin/hoodcloud.ts', import.meta.url));
 const READY_MS = 120_000;
 
-/** A TypeScript program as a process of its own; `log` is everything that it printed. */
+/** A TypeScript program, or its bundle, as a process of its own; `log` is everything that it printed. */
 export class TypeScriptProcess {
   readonly #server: ChildServer;
   readonly #logFile: string;
@@ -21,7 +20,7 @@ export class TypeScriptProcess {
     this.#server = new ChildServer({
       name,
       program: process.execPath,
-      args: ['--import', 'tsx', file, ...args],
+      args: [...(file.endsWith('.ts') ? ['--import', 'tsx'] : []), file, ...args],
       logFile: this.#logFile,
       ...(options.env && { env: options.env }),
     });
@@ -52,10 +51,11 @@ export class TypeScriptProcess {
  * One role of the control plane as it is installed: `hoodcloud ROLE`.
  * @param name one for each start, since logs are kept
  */
-export function roleProcess(
+export async function roleProcess(
   name: string,
   role: 'api' | 'reconciler',
   options: { folder: string; env: NodeJS.ProcessEnv },
 ): Promise<TypeScriptProcess> {
-  return new TypeScriptProcess(name, PROGRAM, [role], options).printed(`${role} is up`);
+  const program = join(await controlPlaneProgram(), 'hoodcloud.mjs');
+  return new TypeScriptProcess(name, program, [role], options).printed(`${role} is up`);
 }

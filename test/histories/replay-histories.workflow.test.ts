@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { loadWorkflowBundle, type WorkflowBundle } from '@hoodcloud/controlplane/temporal/workflow-bundle';
+import type { WorkflowBundle } from '@hoodcloud/controlplane/temporal/workflow-bundle';
+import { cachedWorkflowBundle } from '@hoodcloud/testkit/cached-workflow-bundle';
 import { historyFromText, replay } from '@hoodcloud/testkit/workflow-history';
 import { beforeAll, expect, it } from 'vitest';
 import { GROUP_HISTORY_SCENES } from './group-scenes.ts';
@@ -13,7 +14,7 @@ const read = (file: string) => historyFromText(readFileSync(`${FOLDER}${file}`, 
 
 let workflowBundle: WorkflowBundle;
 beforeAll(async () => {
-  workflowBundle = await loadWorkflowBundle();
+  workflowBundle = await cachedWorkflowBundle();
 });
 
 it('there is a recorded history of every scene, of the rollout and of a node', () => {

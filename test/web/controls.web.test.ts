@@ -4,7 +4,7 @@ import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { accessibilityViolations, DASHBOARD, DESKTOP, openBrowser, type SignedIn, signIn } from './browser.ts';
-import { EXAMPLE_FILES, type ExampleFleet, insertExampleFleet } from './example-fleet.ts';
+import { EXAMPLE_FILES, type ExampleFleet, insertExampleFleet, keepAlive } from './example-fleet.ts';
 import { TcpProxy } from './tcp-proxy.ts';
 
 let api: ApiFixture;
@@ -40,6 +40,7 @@ afterEach(async () => {
 
 /** Signs in, opens a page and waits until it is live. */
 async function look(path: string, text: string, key = api.key): Promise<Page> {
+  await keepAlive(api.database.db);
   tab = await signIn(browser, { url, key }, { scheme: 'light', size: DESKTOP });
   await tab.page.goto(`${url}${path}`);
   await tab.page.getByText(text).first().waitFor();

@@ -1,6 +1,4 @@
 import { randomUUID } from 'node:crypto';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { UpgradePayload } from '@hoodcloud/contracts/wire/agent-v1';
 import { decodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-codec';
 import { ReconcilerRunner } from '@hoodcloud/controlplane/app/reconciler-runner';
@@ -22,7 +20,6 @@ import { completeActivity, startNodeUpgrade, wakeRollout } from '@hoodcloud/cont
 import { temporalRelay } from '@hoodcloud/controlplane/temporal/temporal-relay';
 import { installTemporalRuntime } from '@hoodcloud/controlplane/temporal/temporal-runtime';
 import { startTemporalWorker, type TemporalWorker } from '@hoodcloud/controlplane/temporal/temporal-worker';
-import { loadWorkflowBundle } from '@hoodcloud/controlplane/temporal/workflow-bundle';
 import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import {
   type AgentOperation,
@@ -33,6 +30,7 @@ import {
 import type { RolloutControlKind } from '@hoodcloud/domain/state/rollout-control';
 import type { Client } from '@temporalio/client';
 import { sql } from 'kysely';
+import { cachedWorkflowBundle } from './cached-workflow-bundle.ts';
 import { createMigratedDatabase, type MigratedDatabase } from './migrated-database.ts';
 import { insertNode, insertRollout } from './rows.ts';
 import { sharedTemporalAddress } from './temporal.ts';
@@ -70,7 +68,7 @@ export interface Scene {
 }
 
 const SILENT_LOG = { info: () => undefined, warn: () => undefined, error: () => undefined };
-const POLL_MS = 15;
+const POLL_MS = 40;
 const HEARTBEAT_MS = 5_000;
 const SILENT_SINCE = new Date('2020-01-01T00:00:00Z');
 
@@ -159,7 +157,7 @@ export class RolloutLab {
     const sources = this.sources();
     const worker = await startTemporalWorker({
       ...this.#address(),
-      bundle: await loadWorkflowBundle(join(tmpdir(), `hoodcloud-workflows-${process.getuid?.() ?? 0}`)),
+      bundle: await cachedWorkflowBundle(),
       activities: {
         ...rolloutActivities(this.db, sources),
         ...groupActivities(this.db, sources),

@@ -2,11 +2,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { ChildServer } from '@hoodcloud/controlplane/dev/child-server';
 import type { RolloutLab } from './rollout-lab.ts';
 
-const PROGRAM = fileURLToPath(new URL('../../controlplane/src/bin/hoodcloud.ts', import.meta.url));
 const READY_MS = 90_000;
 
 /** The real `hoodcloud worker` as a process of its own on a lab's stores, so that it can be killed. */
@@ -19,13 +17,16 @@ export class WorkerProcess {
     this.#folder = folder;
   }
 
-  /** Answers when the worker polls for tasks. */
-  static async start(lab: RolloutLab): Promise<WorkerProcess> {
+  /**
+   * Answers when the worker polls for tasks.
+   * @param build the directory of the built control plane, which starts much faster than the source
+   */
+  static async start(lab: RolloutLab, build: string): Promise<WorkerProcess> {
     const folder = mkdtempSync(join(tmpdir(), 'hoodcloud-worker-'));
     const server = new ChildServer({
       name: 'worker',
       program: process.execPath,
-      args: ['--import', 'tsx', PROGRAM, 'worker'],
+      args: [join(build, 'hoodcloud.mjs'), 'worker'],
       logFile: join(folder, 'worker.log'),
       env: {
         ...process.env,

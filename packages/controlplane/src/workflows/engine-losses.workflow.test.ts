@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { RolloutLab } from '@hoodcloud/testkit/rollout-lab';
 import { WorkerProcess } from '@hoodcloud/testkit/worker-process';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { controlPlaneProgram } from '../../../../tools/build/build-controlplane.mjs';
 import { TemporalServer } from '../dev/temporal-server.ts';
 import { wakeRollout } from '../temporal/temporal-outbox.ts';
 import { sweep } from '../temporal/temporal-sweep.ts';
@@ -95,8 +96,9 @@ it('the sweep does not duplicate a message that is already queued', async () => 
 
 describe('a worker', () => {
   it('killed by SIGKILL in the middle of a batch is replaced, and nothing is lost or repeated', async () => {
+    const build = await controlPlaneProgram();
     await lab.stopWorker();
-    const first = await WorkerProcess.start(lab);
+    const first = await WorkerProcess.start(lab, build);
     const { rolloutId, nodes } = await inTheMiddle(4, 2);
     await first.kill();
     lab.script = {};
@@ -108,7 +110,7 @@ describe('a worker', () => {
         .execute();
       return ended.every(({ ended_at }) => ended_at !== null);
     });
-    const second = await WorkerProcess.start(lab);
+    const second = await WorkerProcess.start(lab, build);
     try {
       await lab.until(rolloutId, 'completed');
       await expectNoneTwice(rolloutId, nodes);
@@ -177,5 +179,5 @@ describe('continue-as-new', () => {
       .execute();
     expect(sent).toBeGreaterThan(12);
     expect(stored).toHaveLength(sent);
-  });
+  }, 300_000);
 });

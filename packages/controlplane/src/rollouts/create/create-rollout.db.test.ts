@@ -42,6 +42,7 @@ beforeEach(async () => {
   await api.writeConfig('testchain/profile.yaml', TEST_PROFILE);
   await api.writeConfig('upgrades/testchain/v2.yaml', MANIFEST);
   await api.database.pool.query('truncate active_chains; delete from rollouts');
+  await api.database.pool.query('update nodes set last_heartbeat_at = now()'); // offline after 30 s otherwise
 });
 afterAll(() => api.dispose());
 
