@@ -20,7 +20,9 @@ describe.skipIf(!hostsAvailable())('a live chain that is swapped at a height', (
   let fleet: LiveFleet;
 
   beforeAll(async () => {
-    fleet = await startLiveFleet(['staged-a', 'staged-b', 'staged-c', 'staged-d']);
+    // Other files run at the same time, so the validators may need a few seconds to find their peers.
+    const health = { health_wait_seconds: 8 };
+    fleet = await startLiveFleet(['staged-a', 'staged-b', 'staged-c', 'staged-d'], { health });
   }, 10 * MINUTE);
   afterAll(async () => fleet?.dispose());
 
