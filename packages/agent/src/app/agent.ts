@@ -18,6 +18,7 @@ import { bootId } from '../host/process-table.ts';
 import { LocalRollback } from '../local-cli/rollback/local-rollback.ts';
 import { SocketServer } from '../local-cli/rollback/socket-server.ts';
 import { ComponentProbes } from '../probes/component-probes.ts';
+import { CommandCredentials } from '../runtime/artifacts/download/command-credentials.ts';
 import { ownComponent } from '../self-upgrade/own-component.ts';
 import type { RestartGate } from '../self-upgrade/restart-gate.ts';
 import { SelfUpgrade } from '../self-upgrade/self-upgrade.ts';
@@ -107,7 +108,13 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
   const store = await AttemptStore.open(config.state_dir, (path, error) =>
     log.error({ err: error, path }, 'could not read an attempt record; it was quarantined'),
   );
-  const router = new CommandRouter({ store, log, send: (message) => client.send(message), now: Date.now });
+  const router = new CommandRouter({
+    store,
+    log,
+    credentials: new CommandCredentials(config.state_dir),
+    send: (message) => client.send(message),
+    now: Date.now,
+  });
   const environment = { store, log, faultPoint: faultPointFromEnvironment(process.env), now: Date.now };
   const reports: HandlerReports = {
     onProgress: (commandId, attemptId, progress) => {
@@ -152,6 +159,7 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
         });
       },
       onCommand: (command) => router.onCommand(command),
+      onPreflight: (preflight) => handler.preflight(preflight),
       onResultAck: (commandId) => {
         const result = router.onResultAck(commandId);
         if (result !== null && changesNode(result)) heartbeat.hasten();
