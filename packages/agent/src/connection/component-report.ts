@@ -2,13 +2,13 @@ import type { MessageInitShape } from '@bufbuild/protobuf';
 import {
   ArtifactKind,
   type ComponentReportSchema,
+  type Probe,
   RuntimeHealth,
   RuntimeType,
 } from '@hoodcloud/contracts/wire/agent-v1';
-import { NO_PROBE } from '@hoodcloud/domain/health/probe-limits';
+import { heightOf } from '@hoodcloud/domain/health/series-selector';
 import { describeError } from '../errors/agent-error.ts';
-import { type Scrape, scrapeMetrics } from '../probes/metrics-scrape.ts';
-import { heightIn } from '../probes/read-height.ts';
+import { type ComponentProbes, selectSamples, type WantedValues } from '../probes/component-probes.ts';
 import type { RuntimeAdapter } from '../runtime/contract/runtime-adapter.ts';
 import { checksumsOf } from '../upgrade/record/attempt-result.ts';
 
@@ -27,7 +27,7 @@ const RUNTIME_HEALTHS = {
 export interface ReportedComponent {
   readonly binaryName: string;
   readonly runtime: RuntimeAdapter;
-  readonly metricsUrl: string | null;
+  readonly probes: ComponentProbes;
   /**
    * What the node has announced about stopping for a fork.
    * @param isHeightUnchanged its height is the same as in the previous report, or can't be read
@@ -36,30 +36,40 @@ export interface ReportedComponent {
 }
 
 /** The metrics that a session requests for a component. */
-export interface ProbeRequest {
-  readonly metricNames: readonly string[];
-  /** 0: the default. */
-  readonly probeTimeoutMs: number;
+export interface ProbeRequest extends WantedValues {
   readonly heightMetric: string;
+  readonly reference?: Probe | undefined;
 }
 
-const lastHeights = new WeakMap<ReportedComponent, number | null>();
+const NOTHING: ProbeRequest = { metricNames: [], probes: [], probeTimeoutMs: 0, heightMetric: '' };
 
-/** Reports the current state of one component, with the metrics that the session requested. */
+/** A component's report, and the height in it; null if there is none. */
+export interface Reported {
+  readonly report: MessageInitShape<typeof ComponentReportSchema>;
+  readonly height: number | null;
+}
+
+/**
+ * Reports the current state of one component, with the metrics that the session requested.
+ * @param lastHeight the height of its previous report
+ */
 export async function reportOn(
   component: ReportedComponent,
-  probe: ProbeRequest | undefined,
   configPaths: readonly string[],
-): Promise<MessageInitShape<typeof ComponentReportSchema>> {
-  const { binaryName, runtime, metricsUrl } = component;
+  lastHeight: number | null,
+  wanted: ProbeRequest = NOTHING,
+): Promise<Reported> {
+  const { binaryName, runtime, probes } = component;
   // The probe may take seconds, so it comes first: the status must be current when the report is sent.
-  const metrics = await scrape(metricsUrl, probe);
+  const metrics = await probes.read(wanted);
+  const height = heightOf(selectSamples(metrics.samples, wanted.heightMetric));
+  const head = wanted.reference && probes.referenceHead(wanted.reference, wanted.probeTimeoutMs);
   const [status, configChecksums, notice] = await Promise.all([
     runtime.status(),
     checksumsOf(runtime, configPaths),
-    component.haltNotice?.(isHeightUnchanged(component, metrics, probe?.heightMetric)),
+    component.haltNotice?.(height === null || height === lastHeight),
   ]);
-  return {
+  const report = {
     binaryName,
     runtimeType: RUNTIME_TYPES[runtime.runtimeType],
     artifactKind: runtime.artifactKind === 'image' ? ArtifactKind.IMAGE : ArtifactKind.FILE,
@@ -72,6 +82,9 @@ export async function reportOn(
     installedChecksum: status.installedChecksum ?? '',
     metrics: metrics.samples.map((sample) => ({ ...sample })),
     metricsError: metrics.error,
+    valueErrors: metrics.valueErrors,
+    ...(head?.height != null && { referenceHeight: BigInt(head.height) }),
+    referenceError: head?.error ?? '',
     configChecksums,
     crashed: status.crashed ?? false,
     otherInstances: [...(status.otherInstances ?? [])],
@@ -79,13 +92,7 @@ export async function reportOn(
     startPeriodMs: Math.min(Math.round(status.healthCheck?.startPeriodMs ?? 0), 2 ** 32 - 1),
     ...(notice && { haltNotice: { height: BigInt(notice.height), planName: notice.planName } }),
   };
-}
-
-function isHeightUnchanged(component: ReportedComponent, { samples }: Scrape, heightMetric = ''): boolean {
-  const height = heightIn(samples, heightMetric);
-  const before = lastHeights.get(component);
-  lastHeights.set(component, height);
-  return height === null || height === before;
+  return { report, height };
 }
 
 /** A component whose status can't be read is reported as not running, because unknown never counts as healthy. */
@@ -100,10 +107,4 @@ export function reportOnTrouble(
     active: false,
     metricsError: `the component's status can't be read: ${describeError(error).message}`,
   };
-}
-
-async function scrape(url: string | null, probe: ProbeRequest | undefined): Promise<Scrape> {
-  if (probe === undefined || probe.metricNames.length === 0) return { samples: [], error: '' };
-  if (url === null) return { samples: [], error: NO_PROBE };
-  return scrapeMetrics(url, probe.metricNames, probe.probeTimeoutMs || undefined);
 }

@@ -24,6 +24,7 @@ export class Heartbeat {
   #hurry: AbortController = new AbortController();
   #pauseMs = Number.POSITIVE_INFINITY;
   #wanted: ReadonlyMap<string, ProbeRequest> = new Map();
+  readonly #lastHeights = new Map<string, number | null>();
 
   constructor(options: HeartbeatOptions) {
     this.#options = options;
@@ -83,7 +84,11 @@ export class Heartbeat {
   async #report(component: ReportedComponent): Promise<MessageInitShape<typeof ComponentReportSchema>> {
     const { binaryName } = component;
     try {
-      return await reportOn(component, this.#wanted.get(binaryName), this.#options.configPathsOf(binaryName));
+      const configPaths = this.#options.configPathsOf(binaryName);
+      const lastHeight = this.#lastHeights.get(binaryName) ?? null;
+      const { report, height } = await reportOn(component, configPaths, lastHeight, this.#wanted.get(binaryName));
+      this.#lastHeights.set(binaryName, height);
+      return report;
     } catch (error) {
       this.#options.log.warn({ err: error, component: binaryName }, 'could not read the status of a component');
       return reportOnTrouble(component, error);

@@ -1,25 +1,33 @@
-import { request as httpRequest, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';
-import { request as httpsRequest } from 'node:https';
+import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import { startRequest } from '@hoodcloud/contracts/network/proxied-request';
+import { proxyFor } from '@hoodcloud/contracts/network/proxy-settings';
+import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import { errnoOf } from '../errors/agent-error.ts';
 
 /** A probe failed for a reason that the message gives. The message continues a sentence that names the endpoint. */
 export class ProbeFailure extends Error {}
+
+export interface Exchange {
+  readonly headers?: OutgoingHttpHeaders;
+  readonly body?: string | undefined;
+  /** The server is not the node, so the host's proxy settings apply. */
+  readonly remote?: boolean | undefined;
+}
 
 /**
  * Sends a GET, or a POST if there is a body, and follows no redirect. Uses node:http, because fetch compiles a parser
  * of its own that stays in the agent's memory. Opens a new connection each time, because the node may close a kept one
  * just as it is reused.
  */
-export function send(
-  url: string | URL,
+export async function send(
+  url: URL,
   signal: AbortSignal,
-  headers: OutgoingHttpHeaders = {},
-  body?: string,
+  { headers = {}, body, remote }: Exchange = {},
 ): Promise<IncomingMessage> {
-  const request = String(url).startsWith('https:') ? httpsRequest : httpRequest;
   const method = body === undefined ? 'GET' : 'POST';
+  const request = await startRequest(url, { agent: false, method, headers, signal }, remote ? proxyFor(url) : null);
   return new Promise((resolve, reject) => {
-    request(url, { agent: false, method, headers, signal }, resolve).on('error', reject).end(body);
+    request.on('response', resolve).on('error', reject).end(body);
   });
 }
 
@@ -30,5 +38,5 @@ export function causeOf(error: unknown, timeout: AbortSignal, timeoutMs: number)
   // A name with several addresses, such as localhost, fails once for each.
   const first = error instanceof AggregateError ? error.errors[0] : error;
   if (errnoOf(first) === 'ECONNREFUSED') return "can't be read: connection refused";
-  return `can't be read: ${(first instanceof Error && first.message) || errnoOf(first) || first}`;
+  return `can't be read: ${networkErrorText(error)}`;
 }

@@ -1,9 +1,8 @@
 import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
 import { type ProbeResponse, probeValueOf } from '@hoodcloud/domain/health/probe-value';
-import type { EndpointConfig } from '../config/probe-fields.ts';
 import { isAllowedRead } from './allowed-reads.ts';
 import { causeOf, ProbeFailure } from './http-exchange.ts';
-import { messageIn, requestJson, statusFailure } from './json-request.ts';
+import { type Endpoint, messageIn, requestJson, statusFailure } from './json-request.ts';
 import type { Scrape } from './metrics-scrape.ts';
 import type { MetricSample } from './prometheus-text.ts';
 
@@ -14,7 +13,7 @@ export interface ProbeReading extends Scrape {
 }
 
 /** Sends one HTTP JSON or JSON-RPC request and extracts its values. Never throws. */
-export async function runProbe(probe: Probe, endpoint: EndpointConfig, timeoutMs: number): Promise<ProbeReading> {
+export async function runProbe(probe: Probe, endpoint: Endpoint, timeoutMs: number): Promise<ProbeReading> {
   const signal = AbortSignal.timeout(timeoutMs);
   try {
     return valuesOf(probe, await ask(probe, endpoint, signal));
@@ -28,7 +27,7 @@ export function probeName({ endpoint, method, path }: Probe): string {
   return `${method || `GET ${path}`} on endpoint ${endpoint}`;
 }
 
-async function ask(probe: Probe, endpoint: EndpointConfig, signal: AbortSignal): Promise<ProbeResponse> {
+async function ask(probe: Probe, endpoint: Endpoint, signal: AbortSignal): Promise<ProbeResponse> {
   const { method, path, paramsJson } = probe;
   const [name = ''] = method === '' ? path.split('?') : [method];
   if (!isAllowedRead(name, endpoint.allow) || name.startsWith('/') !== (method === '')) {

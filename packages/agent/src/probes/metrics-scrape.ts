@@ -25,7 +25,7 @@ export async function scrapeMetrics(
   if (names.length === 0) return { samples: [], error: '' };
   const signal = AbortSignal.timeout(timeoutMs);
   try {
-    return { samples: await readSamples(await send(url, signal), new Set(names)), error: '' };
+    return { samples: await readSamples(await send(new URL(url), signal), new Set(names)), error: '' };
   } catch (error) {
     return { samples: [], error: `${maskUrls(url)} ${causeOf(error, signal, timeoutMs)}` };
   }

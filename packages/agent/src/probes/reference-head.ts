@@ -31,7 +31,7 @@ export class ReferenceHead {
 
   async #refresh(probe: Probe, endpoint: EndpointConfig, timeoutMs: number): Promise<void> {
     this.#dueAt = Number.POSITIVE_INFINITY;
-    const { samples, error, valueErrors } = await runProbe(probe, endpoint, timeoutMs);
+    const { samples, error, valueErrors } = await runProbe(probe, { ...endpoint, remote: true }, timeoutMs);
     const height = heightOf(samples);
     const cause = error || (Object.values(valueErrors)[0] ?? `${probeName(probe)} gave no height`);
     this.#last = height === null ? { height: this.#last.height, error: cause } : { height, error: '' };

@@ -4,6 +4,7 @@ import { acquireArtifact } from './acquire-artifact.ts';
 import { backupState } from './backup-state.ts';
 import { dutyQuestion } from './duty-question.ts';
 import { installArtifact } from './install-artifact.ts';
+import { withProbeCheck } from './probe-check.ts';
 import { reloadDaemon } from './reload-daemon.ts';
 import { startNode } from './start-node.ts';
 import { stopNode } from './stop-node.ts';
@@ -13,7 +14,7 @@ import { writeConfigs } from './write-configs.ts';
 
 /** The eight primitives in their order; the same for every chain and every runtime (spec "Action Primitives"). */
 export const UPGRADE_ACTIONS: readonly UpgradeAction[] = [
-  backupState,
+  withProbeCheck(backupState),
   acquireArtifact,
   verifyArtifact,
   stopNode,

@@ -94,7 +94,11 @@ it('a node that is on duty is not stopped before its program says that it is fre
     host.journal.lastIndexOf('hook window: {binary} wait-for-restart-window'),
   );
   expect(states().indexOf(QUESTION)).toBe(states().indexOf('stop_node') - 1);
-  expect(notes).toContain('on duty (window): its next free window starts in about 0 s, checking again in 1 s');
+  expect(notes).toContainEqual(
+    expect.stringMatching(
+      /^on duty \(window\): its next free window starts in about 0 s, checking again in 1 s, giving up in /,
+    ),
+  );
 });
 
 it('a node that is never free is untouched after the longest wait, with its own error code', async () => {

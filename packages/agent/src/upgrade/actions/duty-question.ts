@@ -7,54 +7,82 @@ import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { AgentError } from '../../errors/agent-error.ts';
 import { type CommandEnd, lastWords } from '../../host/run-command.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
+import { askBeacon, type Busy } from './beacon-duty.ts';
 import { hookLogName, howItEnded, keepWords } from './vendor-hook.ts';
 
+/** A plan waits for its hosts only briefly. */
+const PLAN_TIMEOUT_MS = 3_000;
+
 /**
- * The duty check, the last step before the stop. It runs the chain's command until that reports the node as free. A
- * node that is not running has no duty to miss. If the answer is unknown, the node is not stopped.
+ * The duty check, the last step before the stop. It asks the chain's command or the beacon node until the node is free.
+ * A node that is not running has no duty to miss. If the answer is unknown, the node is not stopped.
  */
 export function dutyQuestion(hook: VendorHook): UpgradeAction {
+  const endCommand = async ({ runtime }: ActionParams): Promise<void> => {
+    if (!hook.beacon) await runtime.hooks.end(hook.name);
+  };
   return {
     name: hookStepName(hook),
     timeoutMs: () => hookStepBudgetMs(hook),
     isAlreadyDone: async ({ runtime }) => (await runtime.status()).mainPid === null,
+    // A command is not run for a plan, because only the Beacon API is known to change nothing.
+    check: async (params) => {
+      const busy = hook.beacon && (await askBeacon({ ...hook, timeoutMs: PLAN_TIMEOUT_MS }, hook.beacon, params));
+      return { notes: busy ? [dutyText(hook, busy)] : [] };
+    },
     execute: async (params) => {
-      if (params.inDoubt) await params.runtime.hooks.end(hook.name); // left by an agent that died
+      if (params.inDoubt) await endCommand(params); // left by an agent that died
       await askUntilFree(hook, params);
     },
-    compensate: ({ runtime }) => runtime.hooks.end(hook.name), // a duty check changes nothing
+    compensate: endCommand, // a duty check changes nothing
   };
 }
 
 /** @throws AgentError `hook_failed` if the check fails, `still_on_duty` if the node stays on duty for too long */
-async function askUntilFree(hook: VendorHook, { runtime, backupDir, signal, onProgress }: ActionParams): Promise<void> {
-  const { name, command, timeoutMs, askAgain } = hook;
-  const { exitCodes = [], longestWaitMs = 0 } = askAgain ?? {};
-  const file = join(backupDir, hookLogName(hookStepName(hook), 'step'));
+async function askUntilFree(hook: VendorHook, params: ActionParams): Promise<void> {
+  const { beacon, askAgain } = hook;
+  const { longestWaitMs = 0, thenProceed = false } = askAgain ?? {};
   const began = performance.now();
-  for (;;) {
-    const end = await runtime.hooks.run({ name, command, timeoutMs }, signal);
-    await keepWords(file, command, end);
-    if (end.code === 0 && !end.timedOut) return;
-    if (!isNotYet(end, exitCodes)) {
-      const ended = howItEnded(end, timeoutMs);
-      throw new AgentError('hook_failed', `the duty check ${name} failed: ${command.join(' ')} ${ended}`);
-    }
-    const freeIn = freeInSeconds(end.output);
-    const waitMs = askAgainInMs(freeIn);
-    if (performance.now() - began + waitMs > longestWaitMs) throw stillOnDuty(name, longestWaitMs, end.output);
-    onProgress(0, `on duty (${name}): ${nextWindowText(freeIn)}, checking again in ${renderDuration(waitMs)}`);
-    await sleep(waitMs, undefined, { signal });
+  for (let isLast = false; ; ) {
+    const busy = beacon ? await askBeacon(hook, beacon, params) : await askCommand(hook, params);
+    if (busy === null) return;
+    const leftMs: number = isLast ? 0 : longestWaitMs - (performance.now() - began);
+    const duty = dutyText(hook, busy);
+    if (leftMs <= 0 && thenProceed) return params.onProgress(0, `${duty}; stopping it, as the longest wait is over`);
+    if (leftMs <= 0) throw stillOnDuty(hook, busy);
+    const waitMs = Math.min(askAgainInMs(busy.freeInSeconds), leftMs);
+    isLast = waitMs === leftMs;
+    const limit = `${thenProceed ? 'stopping it anyway' : 'giving up'} in ${renderDuration(leftMs)}`;
+    params.onProgress(0, `${duty}, checking again in ${renderDuration(waitMs)}, ${limit}`);
+    await sleep(waitMs, undefined, { signal: params.signal });
   }
+}
+
+function dutyText({ name, beacon }: VendorHook, busy: Busy): string {
+  return `on duty (${name}): ${beacon ? `${busy.reason}; ` : ''}${nextWindowText(busy.freeInSeconds)}`;
+}
+
+async function askCommand(hook: VendorHook, { runtime, backupDir, signal }: ActionParams): Promise<Busy | null> {
+  const { name, command, timeoutMs, askAgain } = hook;
+  const end = await runtime.hooks.run({ name, command, timeoutMs }, signal);
+  await keepWords(join(backupDir, hookLogName(hookStepName(hook), 'step')), command, end);
+  if (end.code === 0 && !end.timedOut) return null;
+  if (isNotYet(end, askAgain?.exitCodes ?? [])) return { freeInSeconds: freeInSeconds(end.output), reason: end.output };
+  throw new AgentError(
+    'hook_failed',
+    `the duty check ${name} failed: ${command.join(' ')} ${howItEnded(end, timeoutMs)}`,
+  );
 }
 
 function isNotYet({ code, timedOut }: CommandEnd, exitCodes: readonly number[]): boolean {
   return timedOut || (code !== null && exitCodes.includes(code));
 }
 
-function stillOnDuty(name: string, longestWaitMs: number, output: string): AgentError {
+function stillOnDuty({ name, beacon, askAgain }: VendorHook, busy: Busy): AgentError {
+  const waited = renderDuration(askAgain?.longestWaitMs ?? 0);
+  const detail = beacon ? `: ${busy.reason}; ${nextWindowText(busy.freeInSeconds)}` : lastWords(busy.reason);
   return new AgentError(
     'still_on_duty',
-    `the node was on duty (${name}) for ${renderDuration(longestWaitMs)}, so it was not stopped${lastWords(output)}`,
+    `the node was on duty (${name}) for ${waited}, so it was not stopped${detail}`,
   );
 }

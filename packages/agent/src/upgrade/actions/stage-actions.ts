@@ -1,6 +1,7 @@
 import type { UpgradeAction } from '../executor/action.ts';
 import { acquireArtifact } from './acquire-artifact.ts';
 import { backupState, checkBeforeBackup } from './backup-state.ts';
+import { withProbeCheck } from './probe-check.ts';
 import { verifyArtifact } from './verify-artifact.ts';
 
 /**
@@ -14,4 +15,4 @@ const checkConfigs: UpgradeAction = {
 };
 
 /** The actions that do not need a stopped node, in upgrade order. */
-export const STAGE_ACTIONS: readonly UpgradeAction[] = [checkConfigs, acquireArtifact, verifyArtifact];
+export const STAGE_ACTIONS: readonly UpgradeAction[] = [withProbeCheck(checkConfigs), acquireArtifact, verifyArtifact];

@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { ComponentProbes } from '../../probes/component-probes.ts';
 import { FakeHost } from '../../testing/fake/fake-host.ts';
 import { FakeRuntime } from '../../testing/fake/fake-runtime.ts';
 import { evaluateActivation, UNAPPLIED_MS } from './activation-trigger.ts';
@@ -43,7 +44,12 @@ const address = () => `127.0.0.1:${(server.address() as AddressInfo).port}`;
 function watch(planName: string | null, heightMetric = 'height{status="best"}') {
   const activation = { height: 500, planName, heightMetric, expiresAtMs: null };
   const runtime = new FakeRuntime(host, () => undefined);
-  const component = { binaryName: 'node', dataDir: home, runtime, metricsUrl: `http://${address()}/metrics` };
+  const component = {
+    binaryName: 'node',
+    dataDir: home,
+    runtime,
+    probes: new ComponentProbes({ metrics_url: `http://${address()}/metrics` }),
+  };
   const observer = new NodeObserver(component, activation);
   return async (afterMs = 1_000) => {
     nowMs += afterMs;

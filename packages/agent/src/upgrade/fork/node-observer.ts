@@ -1,5 +1,4 @@
 import { isAlive, type ProcessIdentity } from '../../host/process-table.ts';
-import { readHeight } from '../../probes/read-height.ts';
 import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
 import { lastWriteBeside, type PlanFile, readPlanFile } from '../../runtime/cosmovisor/plan-file.ts';
 import type { Component } from '../executor/component.ts';
@@ -19,13 +18,9 @@ const RECOVERED_MS = 10_000;
 const LAST_BLOCK_MS = 60_000;
 const SHUTDOWN_MS = 5_000;
 
-export interface WatchedComponent extends Component {
-  readonly metricsUrl: string | null;
-}
-
 /** Collects the evidence about one node for one fork, and remembers what a single poll cannot show. */
 export class NodeObserver {
-  readonly #component: WatchedComponent;
+  readonly #component: Component;
   readonly #activation: Activation;
   readonly #log: HaltLog;
   #height: number | null = null;
@@ -42,7 +37,7 @@ export class NodeObserver {
   /** Modification time of a plan file that was there while the node was still short of its height. */
   #planAheadAtMs: number | null = null;
 
-  constructor(component: WatchedComponent, activation: Activation) {
+  constructor(component: Component, activation: Activation) {
     this.#component = component;
     this.#activation = activation;
     this.#log = new HaltLog(component.runtime);
@@ -70,10 +65,10 @@ export class NodeObserver {
 
   /** The last applied block; null when the node does not say. */
   async #readHeight(): Promise<number | null> {
-    const { metricsUrl } = this.#component;
-    const { heightMetric } = this.#activation;
-    if (metricsUrl === null || heightMetric === null) return null;
-    const value = await readHeight(metricsUrl, heightMetric, PROBE_MS);
+    const { probes } = this.#component;
+    const { heightMetric, probes: wanted = [] } = this.#activation;
+    if (probes === undefined || heightMetric === null) return null;
+    const value = await probes.readHeight(heightMetric, wanted, PROBE_MS);
     if (value === null || value <= 0) return null; // A gauge is 0 until the first block after a start.
     // CometBFT's `consensus_height` is the block that is being decided.
     return /^\w+_consensus_height\b/.test(heightMetric) ? value - 1 : value;

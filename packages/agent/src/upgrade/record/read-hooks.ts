@@ -17,7 +17,8 @@ const POINTS: Readonly<Partial<Record<HookPoint, VendorHook['at']>>> = {
  */
 export function readHooks(hooks: readonly Hook[]): VendorHook[] {
   const names = new Set<string>();
-  return hooks.map(({ name, point, command, timeoutMs, undo, repeatable, askAgain, acceptedExitCodes }, index) => {
+  return hooks.map((hook, index) => {
+    const { name, point, command, timeoutMs, undo, repeatable, askAgain, acceptedExitCodes, beacon } = hook;
     const field = `hooks[${index}]`;
     const at = POINTS[point];
     if (!NAME.test(name)) throw invalid(`${field}.name`, `"${name.slice(0, 80)}" isn't a safe file name`);
@@ -25,7 +26,11 @@ export function readHooks(hooks: readonly Hook[]): VendorHook[] {
     names.add(name);
     if (at === undefined) throw invalid(`${field}.point`, `${point} is not supported by this agent: upgrade the agent`);
     if (timeoutMs === 0) throw invalid(`${field}.timeout_ms`, 'a hook must have a timeout');
-    if (!isCommand(command)) throw invalid(`${field}.command`, 'it must begin with {binary} or an absolute path');
+    if (beacon && (at !== 'duty' || command.length > 0)) {
+      throw invalid(`${field}.beacon`, 'it is allowed only for a duty check without a command');
+    }
+    if (!beacon && !isCommand(command))
+      throw invalid(`${field}.command`, 'it must begin with {binary} or an absolute path');
     if (undo.length > 0 && !isCommand(undo)) {
       throw invalid(`${field}.undo`, 'it must begin with {binary} or an absolute path');
     }
@@ -38,13 +43,20 @@ export function readHooks(hooks: readonly Hook[]): VendorHook[] {
     }
     return {
       ...(acceptedExitCodes.length > 0 && { acceptedExitCodes }),
+      ...(beacon && { beacon }),
       name,
       at,
       command,
       timeoutMs,
       undo: undo.length === 0 ? null : undo,
       repeatable,
-      askAgain: askAgain ? { exitCodes: askAgain.exitCodes, longestWaitMs: askAgain.longestWaitMs } : null,
+      askAgain: askAgain
+        ? {
+            exitCodes: askAgain.exitCodes,
+            longestWaitMs: askAgain.longestWaitMs,
+            ...(askAgain.thenProceed && { thenProceed: true }),
+          }
+        : null,
     };
   });
 }

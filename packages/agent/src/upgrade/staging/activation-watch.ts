@@ -3,8 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isPermanentError } from '@hoodcloud/domain/attempt/permanent-error';
 import type { Logger } from 'pino';
 import { describeError } from '../../errors/agent-error.ts';
+import type { Component } from '../executor/component.ts';
 import { type Activation, evaluateActivation, type NodeSight } from '../fork/activation-trigger.ts';
-import { NodeObserver, type WatchedComponent } from '../fork/node-observer.ts';
+import { NodeObserver } from '../fork/node-observer.ts';
 import { hasCosmovisorSwitched } from './cosmovisor-staging.ts';
 import type { StagedCommand, StagedCommands } from './staged-commands.ts';
 import { activationOf } from './staging.ts';
@@ -17,7 +18,7 @@ const NEAR_BLOCKS = 30;
 
 export interface ActivationWatchParts {
   readonly orders: StagedCommands;
-  readonly components: readonly WatchedComponent[];
+  readonly components: readonly Component[];
   /** Performs the staged upgrade, unless it was canceled in the meantime. */
   readonly activate: (order: StagedCommand) => Promise<void>;
   /** Reports to the control plane that the node has a different plan; once per plan. */
@@ -59,14 +60,14 @@ export class ActivationWatch {
   }
 
   /** Each component has its own loop, so that one slow probe or swap delays no other. */
-  async #watch(component: WatchedComponent, signal: AbortSignal): Promise<void> {
+  async #watch(component: Component, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       // Only the signal ends it early.
       await sleep(await this.#lookSafely(component, signal), undefined, { signal }).catch(() => undefined);
     }
   }
 
-  async #lookSafely(component: WatchedComponent, signal: AbortSignal): Promise<number> {
+  async #lookSafely(component: Component, signal: AbortSignal): Promise<number> {
     try {
       return await this.#look(component, signal);
     } catch (error) {
@@ -79,7 +80,7 @@ export class ActivationWatch {
   }
 
   /** @returns the milliseconds until the next poll */
-  async #look(component: WatchedComponent, signal: AbortSignal): Promise<number> {
+  async #look(component: Component, signal: AbortSignal): Promise<number> {
     const { orders, reportOtherPlan, now, log } = this.#parts;
     const order = await orders.of(component.binaryName);
     const activation = order && activationOf(order);
@@ -120,7 +121,7 @@ export class ActivationWatch {
     }
   }
 
-  #memoryOf(component: WatchedComponent, { attemptId }: StagedCommand, activation: Activation): Remembered {
+  #memoryOf(component: Component, { attemptId }: StagedCommand, activation: Activation): Remembered {
     const fork = JSON.stringify([attemptId, activation.height, activation.planName, activation.heightMetric]);
     const known = this.#remembered.get(component.binaryName);
     if (known?.fork === fork) return known;

@@ -17,6 +17,7 @@ import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { checksumOf } from '../../host/file-hash.ts';
 import { readProcess } from '../../host/process-table.ts';
+import { ComponentProbes, type ProbeConfig } from '../../probes/component-probes.ts';
 import { FakeHost } from '../../testing/fake/fake-host.ts';
 import { FakeRuntime } from '../../testing/fake/fake-runtime.ts';
 import { AttemptStore } from '../record/attempt-store.ts';
@@ -48,7 +49,7 @@ afterEach(() => rm(folder, { recursive: true, force: true }));
 
 /** A new agent process on the same host and disk. */
 /** `at`: the time that the activation watch sees. */
-async function agent(metricsUrl: string | null = null, at: () => number = Date.now) {
+async function agent(probeConfig: ProbeConfig | null = null, at: () => number = Date.now) {
   const store = await AttemptStore.open(folder, () => undefined);
   const log = pino({ level: 'silent' });
   const environment = { store, log, faultPoint: async () => undefined, now: Date.now };
@@ -59,7 +60,7 @@ async function agent(metricsUrl: string | null = null, at: () => number = Date.n
   const handler = new UpgradeHandler(environment, [component], reports, staging);
   const watch = new ActivationWatch({
     orders: await StagedCommands.open(folder),
-    components: [{ ...component, metricsUrl }],
+    components: [{ ...component, probes: new ComponentProbes(probeConfig ?? {}) }],
     activate: (order) => handler.activate(order),
     reportOtherPlan: (order, message) => reports.onResult(otherPlan(order, message)),
     reportRefusal: (order, error) => reports.onResult(notSwapped(order, error)),
@@ -78,7 +79,13 @@ async function watching(watch: ActivationWatch, isThere: () => boolean): Promise
   await ended;
 }
 
-function command(operation: Operation, attemptId = ATTEMPT, member = '', activation?: Armed) {
+function command(
+  operation: Operation,
+  attemptId = ATTEMPT,
+  member = '',
+  activation?: Armed,
+  probes: (typeof HEIGHT_PROBE)[] = [],
+) {
   const artifact = { kind: ArtifactKind.FILE, url: URL, checksum: target, member };
   const upgrade = {
     attemptId,
@@ -87,6 +94,7 @@ function command(operation: Operation, attemptId = ATTEMPT, member = '', activat
     binaryName: 'node',
     artifact,
     ...(activation && { activation }),
+    healthProbes: { probes },
   };
   const commandId = `${Operation[operation]}-${attemptId}`;
   return create(CommandSchema, { commandId, type: CommandType.UPGRADE, expiresInMs: 60_000, upgrade });
@@ -98,6 +106,11 @@ interface Armed {
   readonly heightMetric: string;
   readonly lapseAfterSeconds?: number;
 }
+const HEIGHT_PROBE = {
+  endpoint: 'rpc',
+  method: 'eth_blockNumber',
+  values: [{ name: 'height', path: 'result', type: 'number' }],
+};
 const PLANNED: Armed = { height: 500n, planName: 'v19', heightMetric: '' };
 const writePlan = async (name: string) => {
   await mkdir(join(folder, 'data'), { recursive: true });
@@ -261,16 +274,20 @@ test('an armed upgrade that is not renewed expires, and swaps nothing until it i
   await ended;
 });
 
-test('an armed node is swapped once its own metrics say that it is past the height', async () => {
+test.each([
+  ['metrics say', (height: number) => `# TYPE height gauge\nheight ${height}\n`, []],
+  ['RPC says', (height: number) => JSON.stringify({ result: `0x${height.toString(16)}` }), [HEIGHT_PROBE]],
+])('an armed node is swapped once its own %s that it is past the height', async (_, page, probes) => {
   const self = await readProcess(process.pid);
   if (host.process === null || self === null) throw new Error('nothing runs');
   let height = 499;
-  const metrics = createServer((_, response) => response.end(`# TYPE height gauge\nheight ${height}\n`));
+  const metrics = createServer((_, response) => response.end(page(height)));
   await new Promise<void>((listening) => metrics.listen(0, '127.0.0.1', listening));
   const { port } = metrics.address() as AddressInfo;
-  const { handle, watch } = await agent(`http://127.0.0.1:${port}/metrics`);
+  const url = `http://127.0.0.1:${port}`;
+  const { handle, watch } = await agent({ metrics_url: url, endpoints: { rpc: { url } } });
   const activation = { height: 500n, planName: '', heightMetric: 'height' };
-  await handle(command(Operation.STAGE, ATTEMPT, '', activation));
+  await handle(command(Operation.STAGE, ATTEMPT, '', activation, probes));
   Object.assign(host.process, { pid: self.pid, startedAt: self.startedAt }); // a process that /proc shows as alive
   const ending = new AbortController();
   const ended = watch.run(ending.signal);
