@@ -1,6 +1,14 @@
 import { isSea } from 'node:sea';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Command, type CommandResult, Operation } from '@hoodcloud/contracts/wire/agent-v1';
+import { create } from '@bufbuild/protobuf';
+import {
+  type Command,
+  type CommandResult,
+  Operation,
+  type Preflight,
+  type PreflightResult,
+  PreflightResultSchema,
+} from '@hoodcloud/contracts/wire/agent-v1';
 import { phaseOfStep, UPGRADE_ACTION_NAMES } from '@hoodcloud/domain/state/upgrade-phase';
 import type { Logger } from 'pino';
 import { AgentError, describeError } from '../errors/agent-error.ts';
@@ -10,7 +18,7 @@ import type { ExecutionProgress } from '../upgrade/executor/executor.ts';
 import type { AttemptRecord } from '../upgrade/record/attempt-record.ts';
 import { refusal } from '../upgrade/record/attempt-result.ts';
 import type { AttemptStore } from '../upgrade/record/attempt-store.ts';
-import type { HandlerReports } from '../upgrade/upgrade-handler.ts';
+import type { HandlerReports, UpgradeHandler } from '../upgrade/upgrade-handler.ts';
 import { Handovers } from './handover.ts';
 import { UPGRADE_UNIT } from './own-component.ts';
 
@@ -79,6 +87,19 @@ export class SelfUpgrade {
     return (await this.#orders.order())?.command.upgrade?.attemptId === attemptId;
   }
 
+  /**
+   * Answers a plan's question. What stands in the way of the agent's own upgrade is checked here, and the rest as usual.
+   * Never rejects.
+   */
+  async preflight(question: Preflight, handler: Pick<UpgradeHandler, 'preflight'>): Promise<PreflightResult | null> {
+    const { preflightId, upgrade } = question;
+    if (!this.owns(upgrade?.binaryName)) return handler.preflight(question);
+    if (!isSea()) return create(PreflightResultSchema, { preflightId, refusals: [describeError(notPackaged())] });
+    return this.#watching === null
+      ? handler.preflight(question)
+      : create(PreflightResultSchema, { preflightId, busy: true });
+  }
+
   /** Passes a command to the upgrade process. If that fails, nothing has changed and the error is the result. */
   async handle(command: Command, signal: AbortSignal): Promise<void> {
     const { reports, log, now } = this.#parts;
@@ -96,12 +117,7 @@ export class SelfUpgrade {
   }
 
   async #handOver(command: Command, deadlineAtMs: number): Promise<void> {
-    if (!isSea()) {
-      throw new AgentError(
-        'self_upgrade_unavailable',
-        "this agent runs as a Node.js script, which a rollout can't upgrade: install the package hoodcloud-agent",
-      );
-    }
+    if (!isSea()) throw notPackaged();
     await this.#orders.create();
     // Not from the install path, which may hold a different version than the one known to work.
     await copyDurably('/proc/self/exe', this.#orders.program, { mode: 0o755, uid: 0, gid: 0 });
@@ -173,4 +189,11 @@ function progressOf({ progress }: AttemptRecord): ExecutionProgress | null {
     phase: undoing ? 'ROLLBACKING' : phaseOfStep(step.name),
     note: undoing ? `undoing ${step.name}` : '',
   };
+}
+
+function notPackaged(): AgentError {
+  return new AgentError(
+    'self_upgrade_unavailable',
+    "this agent runs as a Node.js script, which a rollout can't upgrade: install the package hoodcloud-agent",
+  );
 }
