@@ -3,7 +3,7 @@ import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import { Outcome, type Preflight, type PreflightResultSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
 import { checksumOf } from '@hoodcloud/testkit/rows';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { createApiKey } from '../../auth/api-keys.ts';
 import type { Gateway } from '../../gateway/gateway.ts';
 import { eventually } from '../../testing/gateway/eventually.ts';
@@ -15,18 +15,27 @@ const PATH = '/etc/node/config.toml';
 const AUTO = { chain_profile_id: 'testchain', node_type: 'validator', upgrade_id: 'v2', strategy: 'rolling' };
 
 let api: ApiFixture;
+/** A second api process, which waits only briefly. */
+let impatient: ApiFixture;
 let fleet: GatewayFixture;
 let gateway: Gateway;
 
-beforeEach(async () => {
-  // Every host answers in these tests unless one says otherwise, so the wait is never used up.
+beforeAll(async () => {
+  // Every host that this one asks answers, so its wait is never used up.
   api = await ApiFixture.create({ hostWaitMs: 100_000 });
+  await api.database.db.updateTable('api_keys').set({ name: 'first' }).execute();
+  impatient = await ApiFixture.create({ database: api.database, hostWaitMs: 200 });
+  await writeChain(impatient, '');
   fleet = GatewayFixture.over(api.database);
   gateway = await fleet.gateway();
+});
+beforeEach(async () => {
+  await api.database.pool.query("update nodes set state = 'terminated', name = id::text");
   await writeChain(api, '');
 });
-afterEach(async () => {
+afterAll(async () => {
   await fleet.dispose();
+  await impatient.dispose();
   await api.dispose();
 });
 
@@ -107,11 +116,8 @@ describe('a plan', () => {
   });
 
   it('stops waiting for a silent host', async () => {
-    await fleet.db.updateTable('api_keys').set({ name: 'first' }).execute();
-    const impatient = await ApiFixture.create({ database: api.database, hostWaitMs: 200 });
-    await writeChain(impatient, '');
     await host('silent');
-    const view = await plan(AUTO, impatient).finally(() => impatient.dispose());
+    const view = await plan(AUTO, impatient);
     expect(view.host_checks?.unchecked).toMatchObject([{ reason: 'no_answer', nodes: named('silent') }]);
   });
 

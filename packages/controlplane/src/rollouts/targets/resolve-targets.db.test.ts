@@ -102,7 +102,7 @@ it('two statements skip many nodes, each with its own reason and event, but not 
   await counted.dispose();
   expect(counted.statements()).toBe(2);
   const { rows } = await pool.query(
-    `select node_id, status, status_reason, status_reason_params as stored, reason_params as told
+    `select node_id, status, status_reason, status_reason_params as stored, reason_params as reported
        from rollout_nodes join events using (rollout_id, node_id) where rollout_id = $1 order by node_id`,
     [id],
   );
