@@ -32,11 +32,14 @@ export async function confinePath(path: string, roots: readonly string[]): Promi
   throw refused(path, `it resolves to a path outside the config_roots of the agent's configuration (${allowed})`);
 }
 
-function refuseByName(path: string): void {
+/** Whether the path has a well-known name of a key, a signing state or a database. */
+export function isKeyOrState(path: string): boolean {
   const folders = dirname(path).split(sep);
-  if (REFUSED_NAMES.some((name) => name.test(basename(path))) || folders.some((name) => REFUSED_FOLDERS.test(name))) {
-    throw refused(path, 'keys, signing states and databases are never touched by an upgrade');
-  }
+  return REFUSED_NAMES.some((name) => name.test(basename(path))) || folders.some((name) => REFUSED_FOLDERS.test(name));
+}
+
+function refuseByName(path: string): void {
+  if (isKeyOrState(path)) throw refused(path, 'keys, signing states and databases are never touched by an upgrade');
 }
 
 async function realFolder(path: string, target: string): Promise<string> {

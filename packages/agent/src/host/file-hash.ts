@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
+import { createReadStream, statSync } from 'node:fs';
 import { errnoOf } from '../errors/agent-error.ts';
 
 const CHUNK_BYTES = 1 << 20;
-const CACHE_ENTRIES = 64;
+/** Enough for several releases of thousands of files. An entry takes about 200 bytes. */
+const CACHE_ENTRIES = 60_000;
 
 /** `sha256:<hex>` of bytes. */
 export function checksumOf(content: Uint8Array | string): string {
@@ -42,11 +42,11 @@ export class FileHashes {
   /** `sha256:<hex>`; null when there is no such file, or the process behind `/proc/<pid>/exe` has gone. */
   async of(path: string): Promise<string | null> {
     try {
-      const identity = await identityOf(path);
+      const identity = identityOf(path);
       const known = this.#known.get(identity);
       if (known !== undefined) return known;
       const hash = await hashFile(path);
-      if ((await identityOf(path)) === identity) this.#remember(identity, hash);
+      if (identityOf(path) === identity) this.#remember(identity, hash);
       return hash;
     } catch (error) {
       if (errnoOf(error) === 'ENOENT' || errnoOf(error) === 'ESRCH') return null;
@@ -54,9 +54,18 @@ export class FileHashes {
     }
   }
 
+  /** The hash of a file that was hashed before; null if it must be read, or is not there. */
+  cached(path: string): string | null {
+    try {
+      return this.#known.get(identityOf(path)) ?? null;
+    } catch {
+      return null; // `of` reports what is wrong
+    }
+  }
+
   /** Stores a hash that was computed while the file was written. */
   async learn(path: string, hash: string): Promise<void> {
-    this.#remember(await identityOf(path), hash);
+    this.#remember(identityOf(path), hash);
   }
 
   #remember(identity: string, hash: string): void {
@@ -66,7 +75,8 @@ export class FileHashes {
   }
 }
 
-async function identityOf(path: string): Promise<string> {
-  const { dev, ino, size, mtimeNs } = await stat(path, { bigint: true });
+/** Synchronous, because a release's files are looked up by the hundred while the node is down. */
+function identityOf(path: string): string {
+  const { dev, ino, size, mtimeNs } = statSync(path, { bigint: true });
   return `${dev}:${ino}:${size}:${mtimeNs}`;
 }

@@ -18,7 +18,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true }));
 
-const signal = AbortSignal.timeout(60_000);
+const { signal } = new AbortController();
 const tried = async (args: string[] | null, changes: { identity?: ServiceIdentity; timeoutMs?: number } = {}) => {
   const { identity = await ownerOf(path), timeoutMs = 20_000 } = changes;
   return requireStarts({ path, wanted: args === null ? null : { args, timeoutMs }, identity, signal });

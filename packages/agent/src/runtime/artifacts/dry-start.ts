@@ -21,6 +21,9 @@ export const DEFAULT_DRY_START = { args: ['--version'], timeoutMs: 5_000 };
 const LOADER_TROUBLE =
   /error while loading shared libraries|version `[^']+' not found|symbol lookup error|Error (?:loading shared library|relocating)/;
 
+/** What a JVM says when it is too old for a release, or when a jar is missing. */
+const JVM_TROUBLE = /^.*(UnsupportedClassVersionError|NoClassDefFoundError|Could not find or load main class).*$/m;
+
 /** The `setpriv` options for dropping capabilities, strictest first. */
 const DROPS = [['--inh-caps=-all', '--bounding-set=-all'], ['--inh-caps=-all']] as const;
 /**
@@ -94,6 +97,13 @@ function cannotRun({ output, code, killedBy, timedOut }: CommandEnd): RuntimeErr
     return new RuntimeError(
       'not_executable',
       `the new binary can't run on this host: it was killed by ${killedBy} immediately${words}; was it built for another processor?`,
+    );
+  }
+  const jvm = code === 0 ? null : JVM_TROUBLE.exec(output);
+  if (jvm !== null) {
+    return new RuntimeError(
+      'not_executable',
+      `the new release can't run on this host's Java (${jvm[0].trim().slice(0, 500)}): install the version that it needs, or correct the release`,
     );
   }
   if (code !== 126 && code !== 127 && !LOADER_TROUBLE.test(output)) return null;

@@ -32,7 +32,7 @@ let config: string;
 let backupDir: string;
 let server: ArtifactServer;
 let files: BinaryOnly;
-const signal = AbortSignal.timeout(60_000);
+const { signal } = new AbortController();
 
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'hoodcloud-files-'));

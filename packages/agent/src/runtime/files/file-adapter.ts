@@ -1,19 +1,12 @@
-import { basename, dirname, join } from 'node:path';
-import {
-  attributesOf,
-  type FileAttributes,
-  followLinks,
-  removeDurably,
-  renameDurably,
-} from '../../host/atomic-file.ts';
-import { type FileHashes, hashFileIfThere } from '../../host/file-hash.ts';
-import { explainingHostErrors } from '../../host/host-error.ts';
+import { join } from 'node:path';
+import { attributesOf, removeDurably } from '../../host/atomic-file.ts';
 import { partBeside } from '../../host/part-file.ts';
-import { requireStarts } from '../artifacts/dry-start.ts';
-import { requireExecutable } from '../artifacts/elf-header.ts';
-import { fetchArtifact, fetchedPath } from '../artifacts/fetch-artifact.ts';
+import { namesInFolder } from '../../host/read-if-there.ts';
+import { resolveLinks } from '../../host/resolve-links.ts';
 import { packageOf } from '../artifacts/package-owner.ts';
-import { backUpFiles, copyDurably, findInBackups, requireBackup, restoreFile } from '../backup/file-backup.ts';
+import { backupRoot } from '../backup/backup-root.ts';
+import { backUpFiles } from '../backup/file-backup.ts';
+import { knownChecksum } from '../contract/known-checksum.ts';
 import {
   type AcquireOptions,
   type ArtifactHandle,
@@ -21,49 +14,47 @@ import {
   type WantedArtifact,
 } from '../contract/runtime-adapter.ts';
 import { findLayout } from '../cosmovisor/layout.ts';
-import { planRecordToCarry } from '../cosmovisor/plan-record.ts';
-import { ArtifactAttributes } from '../release/artifact-attributes.ts';
+import { fetchedPath } from '../kinds/fetcher.ts';
+import { DebianPackage } from '../kinds/package/debian-package.ts';
+import { readReleaseBackup, releaseBackupsOf, saveOriginals } from '../kinds/release-backup.ts';
+import type { ReleaseKind, ReleaseSettings } from '../kinds/release-kind.ts';
+import { SingleFile } from '../kinds/single-file.ts';
+import { FileTree } from '../kinds/tree/file-tree.ts';
+import { tryRelease } from '../kinds/trial-run.ts';
 import { Cosmovisor } from '../release/cosmovisor.ts';
-import { checkReleasePath, otherReleases, type ReleasePath, releasePath } from '../release/release-path.ts';
-import { switchRelease, undoRelease } from '../release/release-switch.ts';
-import { identityOfProcess, ownerOf } from '../service/service-identity.ts';
+import { undoRelease } from '../release/release-switch.ts';
+import { claimedRelease, releaseChecksum } from '../tree/inventory.ts';
+import { isSwitchStarted, readStaged, removeStaging, stagingDirectories } from '../tree/staged-release.ts';
+import { acquireRelease } from './acquire-release.ts';
+import { checkRelease } from './check-release.ts';
 import { ConfigFileAdapter } from './config-file-adapter.ts';
 
-export interface FileAdapterSettings {
-  /** Absolute path of the binary; a link is followed, or replaced where a command asks for it. */
-  readonly installPath: string;
-  /** Directory of the releases for a replaced symlink; by default that of the current release. */
-  readonly releasesDir?: string | null;
-  readonly configRoots: readonly string[];
-  readonly allowHttpHosts: readonly string[];
-  /** Keys, one of which must have signed every download. If absent, the chain's keys apply. */
-  readonly signedBy?: readonly string[] | undefined;
-  /** Shared by the whole agent, so that `status()` reuses the hash from the download. */
-  readonly hashes: FileHashes;
-}
-
 /**
- * The file handling of a `RuntimeAdapter` whose artifact is a binary. The systemd and process adapters extend it with
- * service management (spec "Systemd Adapter"). `RuntimeAdapter` documents the methods.
+ * The file handling of a `RuntimeAdapter` whose artifact is installed as files. It passes each step to the release's
+ * kind. The systemd and process adapters extend it with service management (spec "Systemd Adapter"). `RuntimeAdapter`
+ * documents the methods.
  */
 export abstract class FileAdapter extends ConfigFileAdapter {
   readonly artifactKind = 'file';
-  readonly #settings: FileAdapterSettings;
-  readonly #attributes = new ArtifactAttributes();
+  readonly #settings: ReleaseSettings;
+  readonly #single: SingleFile;
+  readonly #kinds: Readonly<Record<NonNullable<ArtifactHandle['kind']>, ReleaseKind>>;
 
-  constructor(settings: FileAdapterSettings) {
+  constructor(settings: ReleaseSettings) {
     super(settings.configRoots);
     this.#settings = settings;
+    this.#single = new SingleFile(settings, () => this.#backupDirs());
+    this.#kinds = { tree: new FileTree(settings), package: new DebianPackage(settings) };
   }
 
-  /** The file that gets replaced: the install path with its links followed. */
-  protected target(): Promise<string> {
-    return followLinks(this.#settings.installPath);
+  /** `sha256:<hex>` that identifies the installed release; null when there is none. */
+  protected installedChecksum(): Promise<string | null> {
+    return releaseChecksum(this.#settings.installPath, this.#settings.hashes);
   }
 
-  /** `sha256:<hex>` of the installed binary; null when there is none. */
-  protected async installedChecksum(): Promise<string | null> {
-    return this.#settings.hashes.of(await this.target());
+  /** Main process of the service; null when none runs. */
+  protected async serviceProcess(): Promise<number | null> {
+    return null;
   }
 
   async cosmovisor(): Promise<Cosmovisor | null> {
@@ -72,92 +63,63 @@ export abstract class FileAdapter extends ConfigFileAdapter {
   }
 
   override async warnings(): Promise<readonly string[]> {
-    const path = await this.target();
+    const path = resolveLinks(this.#settings.installPath);
     const owner = await packageOf(path);
     const sentence = `${path} belongs to the package ${owner}: the next upgrade of that package overwrites it`;
     return owner === null ? [] : [sentence];
   }
 
+  checkArtifact(artifact: WantedArtifact, options: Pick<AcquireOptions, 'signal' | 'backupDirs'>): Promise<string[]> {
+    return checkRelease(artifact, this.#settings, this.#single, options);
+  }
+
   async acquireArtifact(artifact: WantedArtifact, options: AcquireOptions): Promise<ArtifactHandle> {
-    await this.#requirePlace(artifact, knownChecksum(artifact));
-    const target = await this.#downloadPath(artifact);
-    const attributes = await this.#attributesToGive();
-    const known = knownChecksum(artifact);
-    const kept = known === null ? null : await findInBackups(options.backupDirs, known);
-    const { allowHttpHosts, signedBy } = this.#settings;
-    const installedChecksum =
-      known !== null && kept !== null
-        ? await copyKept(kept, target, attributes, known)
-        : await fetchArtifact({ artifact, target, attributes, allowHttpHosts, options, ...(signedBy && { signedBy }) });
-    await this.#settings.hashes.learn(target, installedChecksum);
-    return { artifact, location: target, installedChecksum };
+    await this.checkArtifact(artifact, options);
+    await this.#removeStaging(artifact);
+    const target = await this.#single.downloadPath(artifact);
+    try {
+      const installedChecksum = await acquireRelease({ artifact, target, settings: this.#settings, options });
+      requireRecorded(artifact, installedChecksum);
+      return this.#findStaged(artifact, installedChecksum) ?? { artifact, location: target, installedChecksum };
+    } catch (error) {
+      await this.discardArtifact(artifact).catch(() => undefined); // the first error is the cause
+      throw error;
+    }
   }
 
   async findAcquiredArtifact(artifact: WantedArtifact): Promise<ArtifactHandle | null> {
-    const installedChecksum = knownChecksum(artifact);
-    if (installedChecksum === null) return null;
-    const place = await this.#place(artifact);
-    const prepared = place === null || place.newRoot === place.oldRoot ? [] : [place.binary];
-    const locations = [await this.#downloadPath(artifact), ...prepared];
-    for (const location of locations) {
-      if ((await this.#settings.hashes.of(location)) === installedChecksum)
-        return { artifact, location, installedChecksum };
-    }
-    return null;
+    const checksum = knownChecksum(artifact);
+    if (checksum === null) return null;
+    const staged = this.#findStaged(artifact, checksum);
+    if (staged !== null) return (await this.isArtifactInstalled(checksum)) ? null : staged;
+    // Pointing a symlink back would leave the operator's files in the newer directory.
+    if (artifact.release?.anyWithContent && (await releaseBackupsOf(await this.#backupDirs(), checksum)).length > 0)
+      return null;
+    return this.#single.find(artifact, checksum);
   }
 
   async discardArtifact(artifact: WantedArtifact): Promise<void> {
-    const path = await this.#downloadPath(artifact);
+    await this.#removeStaging(artifact);
+    const path = await this.#single.downloadPath(artifact);
     for (const leftover of [path, partBeside(path), fetchedPath(path), partBeside(fetchedPath(path))]) {
       if ((await attributesOf(leftover)) !== null) await removeDurably(leftover);
     }
   }
 
   async verifyArtifact(handle: ArtifactHandle, signal: AbortSignal): Promise<void> {
-    const checksum = await hashFileIfThere(handle.location);
-    signal.throwIfAborted();
-    if (checksum !== handle.installedChecksum) {
-      throw new RuntimeError(
-        'checksum_mismatch',
-        `${handle.location} is ${checksum ?? 'missing'}, expected ${handle.installedChecksum}: the disk is faulty or the file was modified`,
-      );
-    }
-    await this.#settings.hashes.learn(handle.location, checksum);
-    const place = await this.#requirePlace(handle.artifact, handle.installedChecksum);
-    if (handle.location !== place?.binary) await this.#attributes.give(await this.target(), handle.location);
-    await requireExecutable(handle.location);
-    await this.#tryIt(handle, signal);
+    const trial = await this.#kind(handle).verify(handle, signal);
+    await tryRelease(trial, handle.artifact, await this.serviceProcess(), signal);
   }
 
-  /** Main process of the service; null when none runs. */
-  protected async serviceProcess(): Promise<number | null> {
-    return null;
-  }
-
-  async #tryIt({ artifact, location: path }: ArtifactHandle, signal: AbortSignal): Promise<void> {
-    const pid = await this.serviceProcess();
-    const identity = (pid === null ? null : await identityOfProcess(pid)) ?? (await ownerOf(path));
-    await requireStarts({ path, wanted: artifact.dryStart ?? null, identity, signal });
-  }
-
+  /** The inventory is compared first, so that the usual answer during the downtime does not depend on its length. */
   async isArtifactInstalled(installedChecksum: string): Promise<boolean> {
-    return (await this.installedChecksum()) === installedChecksum;
+    const claimed = await claimedRelease(this.#settings.installPath, this.#settings.hashes);
+    if (claimed?.checksum !== installedChecksum) return false;
+    return claimed.inventory === null || (await this.installedChecksum()) === installedChecksum;
   }
 
-  async installArtifact(handle: ArtifactHandle, backupDir: string): Promise<void> {
-    const target = await this.target();
-    await explainingHostErrors(`install ${target}`, async () => {
-      if ((await attributesOf(handle.location)) === null) {
-        if ((await this.installedChecksum()) === handle.installedChecksum) return;
-        throw new RuntimeError('artifact_missing', `${handle.location} was removed: try the upgrade again`);
-      }
-      const place = await this.#place(handle.artifact);
-      if (handle.location !== place?.binary) await this.#attributes.give(target, handle.location);
-      if (place === null) return renameDurably(handle.location, target);
-      const layout = place.inside === '' ? null : await findLayout(this.#settings.installPath);
-      const plan = layout && (await planRecordToCarry(layout, place.oldRoot, place.newRoot));
-      await switchRelease(place, handle.location, backupDir, plan);
-    });
+  installArtifact(handle: ArtifactHandle, backupDir: string, signal = NEVER): Promise<void> {
+    return this.#kind(handle).install(handle, backupDir, signal);
   }
 
   async backupState(backupDir: string, configPaths: readonly string[], signal: AbortSignal): Promise<void> {
@@ -166,67 +128,60 @@ export abstract class FileAdapter extends ConfigFileAdapter {
     await backUpFiles({ backupDir, artifactPath, configPaths, hashes, signal });
   }
 
-  async restoreArtifact(backupDir: string): Promise<void> {
-    const { artifact } = await requireBackup(backupDir);
-    if (artifact === null) throw new RuntimeError('backup_corrupt', `the backup ${backupDir} contains no binary`);
-    await restoreFile(backupDir, artifact);
-    await undoRelease(backupDir); // after the file, so that the link never points to an unverified binary
+  backUpReplaced(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void> {
+    return this.#kind(handle).backUp(handle, backupDir, signal);
   }
 
-  /** Beside the binary, so that the swap is a rename (spec: `{InstallTarget}/.download-{name}`). */
-  async #downloadPath(artifact: WantedArtifact): Promise<string> {
-    const folder = artifact.release?.directory ?? (await this.#place(artifact))?.folder ?? dirname(await this.target());
-    return join(folder, downloadName(artifact.name));
+  async removeReplaced(): Promise<void> {
+    await this.#removeStaging();
   }
 
-  /** The path for a release whose symlink is replaced; null if symlinks are followed. */
-  async #place(artifact: WantedArtifact): Promise<ReleasePath | null> {
-    const { release } = artifact;
-    if (release === undefined) return null;
-    const { installPath, releasesDir = null, hashes } = this.#settings;
-    const named = await releasePath(installPath, release.directory ?? releasesDir, release.name);
-    if (!release.anyWithContent) return named;
-    for (const name of await otherReleases(named)) {
-      const other = await releasePath(installPath, releasesDir, name);
-      if ((await hashes.of(other.binary)) === knownChecksum(artifact)) return other;
+  async restoreArtifact(backupDir: string, signal = NEVER): Promise<void> {
+    await this.#kind((await readReleaseBackup(backupDir)) ?? {}).restore(backupDir, signal);
+    await undoRelease(backupDir); // after the files, so that the link never points to an unverified binary
+  }
+
+  override async removeBackup(backupDir: string): Promise<void> {
+    await saveOriginals(backupDir);
+    await super.removeBackup(backupDir);
+  }
+
+  #kind({ kind }: Pick<ArtifactHandle, 'kind'>): ReleaseKind {
+    return kind === undefined ? this.#single : this.#kinds[kind];
+  }
+
+  #findStaged(artifact: WantedArtifact, installedChecksum: string): ArtifactHandle | null {
+    for (const location of this.#stagingDirectories(artifact)) {
+      const staged = readStaged(location);
+      if (staged?.checksum !== installedChecksum) continue;
+      // Since it was staged, somebody may have pointed a symlink elsewhere.
+      const stillFits = staged.kind === 'package' || staged.replaces === resolveLinks(this.#settings.installPath);
+      if (stillFits || isSwitchStarted(location)) return { artifact, location, installedChecksum, kind: staged.kind };
     }
-    return named;
+    return null;
   }
 
-  /**
-   * @param installedChecksum null if not yet known; an existing binary at the path is then checked by the next call
-   * @throws RuntimeError when the link can't be replaced for this artifact
-   */
-  async #requirePlace(artifact: WantedArtifact, installedChecksum: string | null): Promise<ReleasePath | null> {
-    const place = await this.#place(artifact);
-    if (place === null) return null;
-    const occupiedBy = artifact.release?.replacesOther ? null : await this.#settings.hashes.of(place.binary);
-    await checkReleasePath(place, occupiedBy, installedChecksum ?? occupiedBy ?? '');
-    return place;
+  async #removeStaging(artifact?: WantedArtifact): Promise<void> {
+    for (const staging of this.#stagingDirectories(artifact)) await removeStaging(staging);
   }
 
-  /** The owner and mode of the replaced binary, or the agent's user and 0755 if there is none. */
-  async #attributesToGive(): Promise<FileAttributes> {
-    const old = await attributesOf(await this.target());
-    if (old !== null) return { mode: old.mode, uid: old.uid, gid: old.gid };
-    return { mode: 0o755, uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
+  #stagingDirectories(artifact?: WantedArtifact): string[] {
+    return stagingDirectories(this.#settings, artifact?.release?.directory);
+  }
+
+  async #backupDirs(): Promise<string[]> {
+    if (this.#settings.dataDir === undefined) return [];
+    const root = backupRoot(this.#settings.dataDir);
+    return (await namesInFolder(root)).map((name) => join(root, name));
   }
 }
 
-/** The name of a component's binary between its download and its install. */
-export function downloadName(binaryName: string): string {
-  return `.download-${basename(binaryName)}`;
-}
+const NEVER = new AbortController().signal;
 
-async function copyKept(kept: string, target: string, attributes: FileAttributes, checksum: string): Promise<string> {
-  await explainingHostErrors(`copy ${kept} to ${target}`, async () => {
-    await copyDurably(kept, partBeside(target), attributes);
-    await renameDurably(partBeside(target), target);
-  });
-  return checksum;
-}
-
-/** The checksum of the file to install; null for an archive member that has not been unpacked yet. */
-function knownChecksum({ checksum, member, installedChecksum }: WantedArtifact): string | null {
-  return installedChecksum ?? (member === null ? checksum : null);
+function requireRecorded({ installedChecksum, member, name }: WantedArtifact, found: string): void {
+  if (installedChecksum === undefined || installedChecksum === found) return;
+  throw new RuntimeError(
+    'checksum_mismatch',
+    `"${member ?? name}" of the download is ${found}, but this node recorded ${installedChecksum}: the download is correct, so the node's record is wrong, or is of a release with further files`,
+  );
 }

@@ -15,7 +15,7 @@ class BinaryOnly extends FileAdapter {}
 
 const run = promisify(execFile);
 const asRoot = process.getuid?.() === 0;
-const signal = AbortSignal.timeout(60_000);
+const { signal } = new AbortController();
 const LABEL = Buffer.from('system_u:object_r:bin_t:s0\0');
 
 let folder: string;

@@ -8,6 +8,8 @@ import { type RuntimeAdapter, RuntimeError } from '../contract/runtime-adapter.t
 import { type CosmovisorLayout, keepsCase, planDirectoryName } from '../cosmovisor/layout.ts';
 import { isSamePlanName } from '../cosmovisor/plan-file.ts';
 import { isNamedAfterPlan, readNodePlan, readPlanRecord, writePlanRecord } from '../cosmovisor/plan-record.ts';
+import { releaseChecksum } from '../tree/inventory.ts';
+import { placeStagedTree, readStaged, withdrawStagedTree } from '../tree/staged-release.ts';
 import { type ReleasePath, releasePath } from './release-path.ts';
 import {
   installRelease,
@@ -77,7 +79,7 @@ export class Cosmovisor {
     const place = await releasePath(join(current, inside), upgrades, name);
     const fresh = await surveyRelease(place);
     const { binary, folders } = earlier?.place.binary === place.binary ? earlier.found : fresh;
-    const previousChecksum = await this.#hashes.of(join(place.oldRoot, inside));
+    const previousChecksum = await releaseChecksum(join(place.oldRoot, inside), this.#hashes);
     const followsFailure = await this.hasApplied(planName);
     return { planName, move: { place, found: { ...fresh, binary, folders }, previousChecksum, followsFailure } };
   }
@@ -104,17 +106,22 @@ export class Cosmovisor {
 
   /** Whether the plan's directory has the binary with this checksum. */
   async holds({ place }: CosmovisorMove, checksum: string | null): Promise<boolean> {
-    return checksum !== null && (await this.#hashes.of(place.binary)) === checksum;
+    return checksum !== null && (await releaseChecksum(place.binary, this.#hashes)) === checksum;
   }
 
-  /** Moves a verified binary to where Cosmovisor looks for it. */
+  /**
+   * Moves a verified release to where Cosmovisor looks for it.
+   * @param acquired the binary, or the staging directory of several files
+   */
   async place({ place, found }: CosmovisorMove, acquired: string): Promise<void> {
     await explainingHostErrors(`stage ${place.binary}`, async () => {
       // It may be the operator's, so it is kept.
       if (acquired !== place.binary && (await attributesOf(place.binary)) !== null) {
         await renameDurably(place.binary, join(place.folder, `.failed-${basename(place.newRoot)}-${Date.now()}`));
       }
-      await installRelease(place, found, acquired);
+      const staged = readStaged(acquired);
+      if (staged?.kind === 'tree') await placeStagedTree(acquired, staged);
+      else await installRelease(place, found, acquired);
     });
   }
 
@@ -125,7 +132,8 @@ export class Cosmovisor {
   async withdraw(move: CosmovisorMove, checksum: string, downloadName: string): Promise<void> {
     const { place, found } = move;
     if (await this.hasSwitched(move)) return;
-    if (found.binary !== null && (await this.holds(move, checksum))) {
+    const isOurs = found.binary !== null && (await this.holds(move, checksum));
+    if (isOurs && !(await withdrawStagedTree(place.folder, place.binary))) {
       await renameDurably(place.binary, join(place.folder, downloadName));
       await syncFolder(dirname(place.binary));
     }

@@ -4,6 +4,7 @@ import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
 import { errnoOf } from '../../errors/agent-error.ts';
 import { followLinks } from '../../host/atomic-file.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
+import { inventoryPath } from '../tree/inventory.ts';
 
 /** Where a new version is installed when the symlink is replaced instead of followed. Paths are absolute. */
 export interface ReleasePath {
@@ -91,11 +92,11 @@ async function refuseCompany({ oldRoot, newRoot, inside }: ReleasePath): Promise
     .filter((entry) => !entry.isDirectory())
     .map((entry) => relative(oldRoot, join(entry.parentPath, entry.name)))
     // Cosmovisor writes its own copy into the upgrade's directory.
-    .filter((path) => path !== inside && path !== 'upgrade-info.json');
+    .filter((path) => ![inside, inventoryPath(inside), 'upgrade-info.json'].includes(path));
   if (files.length === 0) return;
   throw new RuntimeError(
     'release_has_more',
-    `${oldRoot} contains more than the binary (${files.slice(0, 3).join(', ')}), which ${newRoot} would lack: create that directory with the files it needs, or use link: follow`,
+    `${oldRoot} contains more than the binary (${files.slice(0, 3).join(', ')}), which ${newRoot} would lack: list them in the manifest's target_files, create that directory with the files it needs, or use link: follow`,
   );
 }
 

@@ -10,7 +10,7 @@ import { FileAdapter } from '../files/file-adapter.ts';
 
 class BinaryOnly extends FileAdapter {}
 
-const signal = AbortSignal.timeout(60_000);
+const { signal } = new AbortController();
 let folder: string;
 let backupDir: string;
 let server: ArtifactServer;

@@ -1,5 +1,5 @@
 import { lchown, lstat, lutimes, mkdir, open, readlink, rename, rm, rmdir, symlink } from 'node:fs/promises';
-import { dirname, join, relative } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { errnoOf } from '../../errors/agent-error.ts';
 import {
   applyAttributes,
@@ -12,9 +12,10 @@ import {
 } from '../../host/atomic-file.ts';
 import { HostError } from '../../host/host-error.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
+import { resolveLinks } from '../../host/resolve-links.ts';
 import { BACKUP_FILE_MODE } from '../backup/backup-manifest.ts';
 import { readPlanRecord, writePlanRecord } from '../cosmovisor/plan-record.ts';
-import type { ReleasePath } from './release-path.ts';
+import { type ReleasePath, releasePath } from './release-path.ts';
 
 /** The `release.json` of a backup. It is written before the first change, so that an undo knows what to remove. */
 export interface ReleaseRecord {
@@ -28,7 +29,7 @@ export interface ReleaseRecord {
   readonly plans?: readonly { readonly directory: string; readonly text: string | null }[];
 }
 
-interface LinkAsFound {
+export interface LinkAsFound {
   readonly path: string;
   readonly text: string;
   readonly uid: number;
@@ -75,6 +76,21 @@ export async function undoRelease(backupDir: string): Promise<void> {
   const { binary, folders } = record;
   if (binary !== null && (await attributesOf(binary)) !== null) await removeDurably(binary);
   for (const folder of folders.toReversed()) await removeIfEmpty(folder);
+}
+
+/** The releases that the symlink pointed to before the attempts of these backups, other than the current one. */
+export async function earlierReleases(installPath: string, backupDirs: readonly string[]): Promise<ReleasePath[]> {
+  const records = await Promise.all(backupDirs.map((backupDir) => readRecord(backupDir).catch(() => null)));
+  const links = records.flatMap((record) => record?.link ?? []);
+  if (links.length === 0) return [];
+  const current = await releasePath(installPath, null, 'earlier');
+  return links
+    .filter(({ path }) => path === current.link)
+    .map(({ text }) => {
+      const newRoot = resolveLinks(resolve(dirname(current.link), text));
+      return { ...current, linkText: text, newRoot, binary: join(newRoot, current.inside), folder: dirname(newRoot) };
+    })
+    .filter(({ newRoot }) => newRoot !== current.oldRoot);
 }
 
 async function writeRecord(place: ReleasePath, backupDir: string, writesPlan: boolean): Promise<ReleaseRecord> {

@@ -1,9 +1,10 @@
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { errnoOf } from '../../errors/agent-error.ts';
-import { followLinks } from '../../host/atomic-file.ts';
 import { executableOf, type ProcessIdentity, readProcess } from '../../host/process-table.ts';
+import { resolveLinks } from '../../host/resolve-links.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
+import { interpretsRelease } from './running-release.ts';
 
 /** Backups are inside the data directory, but a process that writes there is not a node. */
 const NOT_THE_NODES = '/.upgrade-backup/';
@@ -19,14 +20,15 @@ export interface NodeFiles {
 /**
  * Finds instances of a node that run outside its service, such as a manually started binary or a `.bak` copy. To avoid
  * refusing a start by mistake, a process must meet two conditions: it runs the installed binary or one named after it
- * (`node.bak`, `node-v1`), and it has a file in the data directory open for writing. This excludes a query with the
- * same binary, a backup tool, and a second node with its own data.
+ * (`node.bak`, `node-v1`), or is an interpreter that runs the release, and it has a file in the data directory open for
+ * writing. This excludes a query with the same binary, a backup tool, and a second node with its own data.
  * @param own processes that belong to the service
  */
 export async function instancesOutside(files: NodeFiles, own: readonly ProcessIdentity[]): Promise<ProcessIdentity[]> {
-  const names = [basename(files.installPath), basename(await followLinks(files.installPath))];
-  const folder = `${await followLinks(files.dataDir)}/`;
-  const isInstance = async (pid: number) => (await runsOneOf(pid, names)) && (await writesIn(pid, folder));
+  const names = [basename(files.installPath), basename(resolveLinks(files.installPath))];
+  const folder = `${resolveLinks(files.dataDir)}/`;
+  const isInstance = async (pid: number) =>
+    (await runsNode(pid, names, files.installPath)) && (await writesIn(pid, folder));
   const known = new Set([process.pid, ...own.map(({ pid }) => pid)]);
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name)).map(Number);
   const found = await Promise.all(
@@ -50,9 +52,13 @@ export async function requireNoInstanceOutside(
   );
 }
 
-async function runsOneOf(pid: number, programs: readonly string[]): Promise<boolean> {
+async function runsNode(pid: number, programs: readonly string[], installPath: string): Promise<boolean> {
   const executable = await executableOf(pid).catch(unlessForeign);
-  return executable !== null && programs.some((program) => isNamedAfter(basename(executable), program));
+  if (executable === null) return false;
+  return (
+    programs.some((program) => isNamedAfter(basename(executable), program)) ||
+    interpretsRelease(pid, executable, installPath)
+  );
 }
 
 /** Whether a file name is the binary's, or a variant such as `node.bak` or `node-v1`. */

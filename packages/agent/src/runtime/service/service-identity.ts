@@ -8,11 +8,14 @@ export interface ServiceIdentity {
   readonly groups: readonly number[];
   /** The dynamic loader's variables, which a new binary of the service also needs. */
   readonly loaderEnv: Readonly<Record<string, string>>;
+  /** What a start script needs to find its interpreter. Options are left out, because they may claim memory or ports. */
+  readonly interpreterEnv?: Readonly<Record<string, string>>;
   /** The service is not running, so the user was taken from the binary's owner. */
   readonly guessed: boolean;
 }
 
 const LOADER_VARIABLES = ['LD_LIBRARY_PATH', 'LD_PRELOAD'];
+const INTERPRETER_VARIABLES = ['PATH', 'JAVA_HOME', 'DOTNET_ROOT', 'VIRTUAL_ENV'];
 
 /** The binary's owner, the best guess for the service's user while it is stopped. */
 export async function ownerOf(path: string): Promise<ServiceIdentity> {
@@ -33,8 +36,9 @@ export async function identityOfProcess(pid: number): Promise<ServiceIdentity | 
     const [, uid] = numbers('Uid'); // real, effective, saved, file system
     const [, gid] = numbers('Gid');
     if (uid === undefined || gid === undefined) return null;
-    const loaderEnv = Object.fromEntries(pairs.filter(([name = '']) => LOADER_VARIABLES.includes(name)));
-    return { uid, gid, groups: numbers('Groups'), loaderEnv, guessed: false };
+    const only = (names: readonly string[]) => Object.fromEntries(pairs.filter(([name = '']) => names.includes(name)));
+    const environment = { loaderEnv: only(LOADER_VARIABLES), interpreterEnv: only(INTERPRETER_VARIABLES) };
+    return { uid, gid, groups: numbers('Groups'), ...environment, guessed: false };
   } catch (error) {
     if (['ENOENT', 'ESRCH', 'EACCES'].includes(errnoOf(error) ?? '')) return null;
     throw error;

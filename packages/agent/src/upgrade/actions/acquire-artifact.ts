@@ -1,4 +1,4 @@
-import type { UpgradeAction } from '../executor/action.ts';
+import type { ActionParams, Findings, UpgradeAction } from '../executor/action.ts';
 import { knownArtifact, wantedChecksum } from './wanted-checksum.ts';
 
 const MB = 1024 * 1024;
@@ -16,7 +16,10 @@ export const acquireArtifact: UpgradeAction = {
     params.learn({ installedChecksum: checksum });
     return true;
   },
-  execute: async ({ runtime, artifact, earlierBackupDirs, signal, learn, onProgress }) => {
+  check,
+  execute: async (params) => {
+    const { runtime, artifact, earlierBackupDirs, signal, learn, onProgress } = params;
+    await check(params);
     const handle = await runtime.acquireArtifact(artifact, {
       signal,
       backupDirs: earlierBackupDirs,
@@ -30,3 +33,7 @@ export const acquireArtifact: UpgradeAction = {
   },
   compensate: ({ runtime, artifact }) => runtime.discardArtifact(artifact),
 };
+
+async function check({ runtime, artifact, signal, earlierBackupDirs: backupDirs }: ActionParams): Promise<Findings> {
+  return { notes: (await runtime.checkArtifact?.(artifact, { signal, backupDirs })) ?? [] };
+}

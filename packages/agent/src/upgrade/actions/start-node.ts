@@ -15,9 +15,11 @@ export const startNode: UpgradeAction = {
     return !params.inDoubt && !status.held && status.state === 'running' && runsWanted(params, status.runningChecksum);
   },
   execute: async (params) => {
-    if (!params.before.wantedRunning) return params.runtime.release();
     // A node that is still activating goes on to the health check, which knows how long its migration may take.
-    await startAndWatch(params, requireWantedChecksum(params));
+    if (params.before.wantedRunning) await startAndWatch(params, requireWantedChecksum(params));
+    else await params.runtime.release();
+    // Files that stay are removed before the next download, and must not undo a good start.
+    await params.runtime.removeReplaced?.().catch(() => undefined);
   },
   compensate: async (params) => {
     const { runtime, budgets } = params;

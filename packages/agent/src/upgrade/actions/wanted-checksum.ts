@@ -1,12 +1,13 @@
 import { AgentError } from '../../errors/agent-error.ts';
+import { knownChecksum } from '../../runtime/contract/known-checksum.ts';
 import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
 import type { ActionParams } from '../executor/action.ts';
 
 type Known = Pick<ActionParams, 'artifact' | 'installedChecksum'>;
 
-/** The checksum of the file to install; null for an archive member that has not been unpacked yet. */
+/** The checksum of what gets installed; null for an archive or several files that have not been downloaded yet. */
 export function wantedChecksum({ artifact, installedChecksum }: Known): string | null {
-  return installedChecksum ?? artifact.installedChecksum ?? (artifact.member === null ? artifact.checksum : null);
+  return installedChecksum ?? knownChecksum(artifact);
 }
 
 /** Like `wantedChecksum`, for the actions after `acquire_artifact`, which learned it. */

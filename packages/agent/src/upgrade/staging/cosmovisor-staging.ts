@@ -1,5 +1,5 @@
 import type { RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
-import { downloadName } from '../../runtime/files/file-adapter.ts';
+import { downloadName } from '../../runtime/kinds/single-file.ts';
 import { cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
 import { needsStoppedNode } from '../cosmovisor/cosmovisor-fork.ts';
 import type { ExecutionParams } from '../executor/executor.ts';

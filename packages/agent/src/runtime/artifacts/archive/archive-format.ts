@@ -1,30 +1,33 @@
-import { open } from 'node:fs/promises';
+import { firstBytes } from '../../../host/file-type.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 
-export type ArchiveFormat = 'tar.gz' | 'tar.xz' | 'zip';
+export type Compression = 'gz' | 'xz' | 'bz2' | 'zst';
+export type ArchiveFormat = Compression | 'zip';
 
-const SIGNATURES: readonly (readonly [ArchiveFormat, Buffer])[] = [
-  ['tar.gz', Buffer.from([0x1f, 0x8b])],
-  ['tar.xz', Buffer.from([0xfd, 0x37, 0x7a, 0x58, 0x5a, 0x00])],
-  ['zip', Buffer.from('PK\x03\x04', 'latin1')],
+const SIGNATURES: readonly (readonly [ArchiveFormat, RegExp])[] = [
+  ['gz', /^1f8b/],
+  ['xz', /^fd377a585a00/],
+  ['bz2', /^425a683[1-9]/],
+  // pzstd starts with a skippable frame.
+  ['zst', /^(28b52ffd|5.2a4d18)/],
+  ['zip', /^504b0304/],
 ];
+const DEB = '!<arch>\ndebian-binary';
 
 /**
  * Detects the format from the first bytes, because a URL's extension is unreliable, especially after a redirect.
  * @throws RuntimeError `archive_unsupported`
  */
 export async function archiveFormat(path: string, url: string): Promise<ArchiveFormat> {
-  const file = await open(path, 'r');
-  try {
-    const start = Buffer.alloc(8);
-    await file.read(start, 0, start.length, 0);
-    const found = SIGNATURES.find(([, signature]) => start.subarray(0, signature.length).equals(signature));
-    if (found) return found[0];
-  } finally {
-    await file.close();
-  }
+  const start = (await firstBytes(path, 8)).toString('hex');
+  const found = SIGNATURES.find(([, signature]) => signature.test(start));
+  if (found) return found[0];
   throw new RuntimeError(
     'archive_unsupported',
-    `${url} is not a .tar.gz, .tar.xz or .zip: if it is the binary itself, remove "member" from the manifest`,
+    `${url} is not a .tar.gz, .tar.xz, .tar.bz2, .tar.zst or .zip: if it is the binary itself, remove "member" from the manifest`,
   );
+}
+
+export async function isDebianPackage(path: string): Promise<boolean> {
+  return (await firstBytes(path, DEB.length)).toString('latin1') === DEB;
 }

@@ -15,9 +15,19 @@ export function explainArchiveError(error: unknown, url: string, signal: AbortSi
   if (/error code 6$/.test(error.message)) {
     return archiveRefused(
       url,
-      'its xz options are not supported: pack it with `xz --check=crc64` and no filter',
+      'its xz options are not supported: install the package xz-utils, or pack it with `xz --check=crc64` and no filter',
       error,
     );
+  }
+  if (/error code 4$/.test(error.message)) {
+    return archiveRefused(
+      url,
+      'its xz dictionary exceeds 64 MiB, the limit without the xz program: install the package xz-utils',
+      error,
+    );
+  }
+  if (/memory usage limit|too much memory/i.test(error.message)) {
+    return archiveRefused(url, 'its dictionary exceeds the limit of 1 GiB: pack it with a smaller one', error);
   }
   return archiveRefused(url, `it can't be read (${error.message}): the archive is damaged or in another format`, error);
 }
@@ -31,12 +41,15 @@ export function memberMissing(url: string, member: string, files: readonly strin
   );
 }
 
-/** An entry's name as manifests write it, without the "./" that `tar -C dir .` adds. */
+/** An entry's name as manifests write it, without the "./" that `tar -C dir .` adds, or a trailing "/". */
 export function entryName(path: string): string {
-  return path.replace(/^(\.\/+)+/, '');
+  return path
+    .split('/')
+    .filter((part) => part !== '' && part !== '.')
+    .join('/');
 }
 
-/** The agent never writes to an archive's own paths, but an archive with such paths is probably malicious. */
+/** An archive with such a path is probably malicious, so it is refused even if that entry is not needed. */
 export function leavesFolder(path: string): boolean {
   return path.startsWith('/') || /^[A-Za-z]:/.test(path) || path.split(/[/\\]/).includes('..');
 }

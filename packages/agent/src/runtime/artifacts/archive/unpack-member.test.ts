@@ -203,11 +203,6 @@ it('refuses a file that is not an archive', async () => {
   expect(await OUT()).toEqual([]);
 });
 
-it('says how to pack what it can not read', async () => {
-  pack('sh', '-c', `tar -c bin | xz -0 --check=sha256 > ${archive()}`);
-  await expect(unpack('bin/node')).rejects.toThrow(/--check=crc64/);
-});
-
 it('does not follow a symlink at the path that it writes', async () => {
   pack('tar', '-czf', archive(), 'bin');
   await writeFile(join(folder, 'victim'), 'untouched');

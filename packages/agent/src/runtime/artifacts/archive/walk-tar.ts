@@ -1,0 +1,85 @@
+import { once } from 'node:events';
+import { stat } from 'node:fs/promises';
+import type { ReadEntry } from 'tar';
+import { type ArchiveEntry, type ArchiveToRead, type EntryVisitor, mostUnpackedBytes } from './archive-entry.ts';
+import type { Compression } from './archive-format.ts';
+import { archiveRefused, entryName, leavesFolder } from './archive-refusal.ts';
+import { decompress } from './decompress.ts';
+
+const TYPES: Readonly<Record<string, ArchiveEntry['type']>> = {
+  File: 'file',
+  OldFile: 'file',
+  ContiguousFile: 'file',
+  Directory: 'directory',
+  SymbolicLink: 'symlink',
+  Link: 'hardlink',
+};
+
+/** Feeds the parser with backpressure. No visitor is still running when it settles. */
+export async function walkTar(archive: ArchiveToRead, compression: Compression, visit: EntryVisitor): Promise<void> {
+  const { Parser } = await import('tar'); // loaded on demand, to keep the agent's memory low
+  const { path, url } = archive;
+  const failure = new AbortController();
+  const signal = AbortSignal.any([archive.signal, failure.signal]);
+  const fail = (error: unknown) => failure.abort(error);
+  let visits: Promise<void> = Promise.resolve();
+  const visitNext = async (entry: ReadEntry) => {
+    signal.throwIfAborted();
+    if (leavesFolder(entry.path)) throw archiveRefused(url, `"${entry.path}" points outside the archive`);
+    await visit(entryOf(entry, signal));
+    entry.resume();
+  };
+  const parser = new Parser({
+    strict: true,
+    onReadEntry: (entry) => {
+      visits = visits.then(() => visitNext(entry)).catch(fail);
+    },
+  });
+  parser.on('error', fail);
+  // The parser skips types that it does not know, such as sparse files, and the release would lack them.
+  parser.on('ignoredEntry', ({ path, type }: ReadEntry) => fail(archiveRefused(url, `"${path}" is a ${type}`)));
+  const most = mostUnpackedBytes((await stat(path)).size);
+  try {
+    let bytes = 0;
+    for await (const chunk of decompress(path, compression)) {
+      signal.throwIfAborted();
+      bytes += chunk.length;
+      if (bytes > most) throw archiveRefused(url, `it grows to more than ${most} bytes while it is unpacked`);
+      if (!parser.write(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length)))
+        await once(parser, 'drain', { signal });
+    }
+    const ended = once(parser, 'end', { signal });
+    parser.end();
+    await ended;
+  } catch (error) {
+    fail(error);
+  }
+  await visits;
+  signal.throwIfAborted();
+}
+
+function entryOf(entry: ReadEntry, signal: AbortSignal): ArchiveEntry {
+  return {
+    name: entryName(entry.path),
+    type: TYPES[entry.type] ?? 'other',
+    description: `a ${entry.type}${entry.linkpath ? ` to "${entry.linkpath}"` : ''}`,
+    sizeBytes: entry.size,
+    mode: entry.mode ?? null,
+    target: async () => entry.linkpath ?? '',
+    content: async () => untilAborted(entry, signal),
+  };
+}
+
+/** An entry of a damaged archive never ends, so its reader must be woken. */
+async function* untilAborted(entry: ReadEntry, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+  const wake = () => entry.destroy(signal.reason);
+  entry.on('error', () => undefined); // thrown below
+  signal.throwIfAborted();
+  signal.addEventListener('abort', wake);
+  try {
+    if (entry.size > 0) yield* entry;
+  } finally {
+    signal.removeEventListener('abort', wake);
+  }
+  signal.throwIfAborted();
+}

@@ -1,0 +1,51 @@
+import { text } from 'node:stream/consumers';
+import type { Entry, ZipFile } from 'yauzl';
+import type { ArchiveEntry, ArchiveToRead, EntryVisitor } from './archive-entry.ts';
+import { archiveRefused, entryName } from './archive-refusal.ts';
+
+const STORED = 0;
+const DEFLATED = 8;
+const MADE_BY_UNIX = 3;
+const FILE_TYPE = 0o170000;
+const TYPES: Readonly<Record<number, ArchiveEntry['type']>> = {
+  0: 'file',
+  16807: 'file',
+  9604: 'directory',
+  21609: 'symlink',
+};
+const MAX_LINK_BYTES = 4096;
+
+export async function walkZip({ path, url, signal }: ArchiveToRead, visit: EntryVisitor): Promise<void> {
+  const { openPromise } = await import('yauzl'); // loaded on demand, to keep the agent's memory low
+  const zip = await openPromise(path, { autoClose: false });
+  try {
+    for await (const entry of zip.eachEntry()) {
+      signal.throwIfAborted();
+      await visit(entryOf(zip, entry, url));
+    }
+  } finally {
+    zip.close();
+  }
+}
+
+function entryOf(zip: ZipFile, entry: Entry, url: string): ArchiveEntry {
+  const name = entryName(entry.fileName);
+  const mode = entry.versionMadeBy >>> 8 === MADE_BY_UNIX ? entry.externalFileAttributes >>> 16 : 0;
+  const type = entry.fileName.endsWith('/') ? 'directory' : (TYPES[mode & FILE_TYPE] ?? 'other');
+  const content = async () => {
+    if (entry.isEncrypted()) throw archiveRefused(url, `"${name}" is encrypted: publish it without a password`);
+    if (entry.compressionMethod !== STORED && entry.compressionMethod !== DEFLATED) {
+      throw archiveRefused(url, `"${name}" is compressed by method ${entry.compressionMethod}: use deflate or store`);
+    }
+    return zip.openReadStreamPromise(entry);
+  };
+  return {
+    name,
+    type: type === 'symlink' && entry.uncompressedSize > MAX_LINK_BYTES ? 'other' : type,
+    description: type === 'directory' ? 'a directory' : 'a link or a device',
+    sizeBytes: entry.uncompressedSize,
+    mode: mode === 0 ? null : mode & 0o7777,
+    target: async () => text(await content()),
+    content,
+  };
+}

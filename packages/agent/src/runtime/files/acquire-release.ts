@@ -1,0 +1,136 @@
+import { rm } from 'node:fs/promises';
+import { attributesOf, type FileAttributes, renameDurably } from '../../host/atomic-file.ts';
+import { programType } from '../../host/file-type.ts';
+import { explainingHostErrors } from '../../host/host-error.ts';
+import { partBeside } from '../../host/part-file.ts';
+import { resolveLinks } from '../../host/resolve-links.ts';
+import { isDebianPackage } from '../artifacts/archive/archive-format.ts';
+import { copyDurably, findInBackups } from '../backup/file-backup.ts';
+import { knownChecksum } from '../contract/known-checksum.ts';
+import { type AcquireOptions, RuntimeError, type WantedArtifact } from '../contract/runtime-adapter.ts';
+import { Fetcher, fetchedPath } from '../kinds/fetcher.ts';
+import { debOfBackup } from '../kinds/package/debian-package.ts';
+import { stagePackage } from '../kinds/package/stage-package.ts';
+import { releaseBackupsOf, unlessCorrupt } from '../kinds/release-backup.ts';
+import type { ReleaseSettings } from '../kinds/release-kind.ts';
+import { destinationOfBackup, stageBackup } from '../kinds/tree/stage-backup.ts';
+import { stageDirectory } from '../kinds/tree/stage-directory.ts';
+import { type MainFile, stageFiles } from '../kinds/tree/stage-files.ts';
+import { claimedRelease } from '../tree/inventory.ts';
+import { CompanionFiles } from './companion-files.ts';
+
+/** One acquisition of a release. */
+export interface Acquisition {
+  readonly artifact: WantedArtifact;
+  /** The path of a single binary until it is installed. Other kinds are staged in a directory. */
+  readonly target: string;
+  readonly settings: ReleaseSettings;
+  readonly options: AcquireOptions;
+}
+
+/**
+ * Gets a release from a backup, or else from the network, and decides what kind it is.
+ * @returns its identity
+ * @throws RuntimeError `artifact_unavailable` without an address, and those of downloading, unpacking and staging
+ */
+export async function acquireRelease(job: Acquisition): Promise<string> {
+  const { artifact, target, settings, options } = job;
+  const attributes = await attributesToGive(settings.installPath);
+  const fetcher = new Fetcher(artifact, settings, attributes, options);
+  const known = knownChecksum(artifact);
+  if (known !== null && (await stageFromBackups(job, known))) return known;
+  const kept = known === null || artifact.files ? null : await findInBackups(options.backupDirs, known);
+  if (known !== null && kept !== null) {
+    await explainingHostErrors(`copy ${kept} to ${target}`, async () => {
+      await copyDurably(kept, partBeside(target), attributes);
+      await renameDurably(partBeside(target), target);
+    });
+    return withListedFiles(job, { path: target, checksum: known, archive: null }, fetcher);
+  }
+  requireUrl(artifact);
+  try {
+    return await explainingHostErrors(`stage ${artifact.url}`, () => download(job, fetcher));
+  } finally {
+    await rm(fetchedPath(target), { force: true });
+  }
+}
+
+/** @throws RuntimeError `artifact_unavailable` */
+export function requireUrl({ url, installedChecksum, checksum }: WantedArtifact): void {
+  if (url !== '') return;
+  throw new RuntimeError(
+    'artifact_unavailable',
+    `no backup contains ${installedChecksum ?? checksum} and no URL is known for it: provide the URL of that version`,
+  );
+}
+
+async function download(job: Acquisition, fetcher: Fetcher): Promise<string> {
+  const { artifact, target, settings, options } = job;
+  const { member, layout, url } = artifact;
+  const fetched = member === null ? target : fetchedPath(target);
+  await fetcher.download(artifact, fetched);
+  if (layout === 'package' || (layout === undefined && (await isDebianPackage(fetched)))) {
+    return (await stagePackage(fetched, artifact, settings, options.signal)).checksum;
+  }
+  if (member === null)
+    return withListedFiles(job, { path: target, checksum: artifact.checksum, archive: null }, fetcher);
+  const archive = { path: fetched, url, signal: options.signal };
+  if (layout === 'directory') return stageDirectory(archive, member, artifact, settings);
+  const isUnspecified = layout === undefined && artifact.files === undefined;
+  const companions = new CompanionFiles(archive, member, resolveLinks(settings.installPath), settings.hashes);
+  const compares = isUnspecified && artifact.release === undefined;
+  const checksum = await fetcher.unpack({
+    ...{ archive: fetched, url, member, target },
+    ...(compares && { onOtherFile: (entry) => companions.compare(entry) }),
+  });
+  if (isUnspecified && (await programType(target)) === 'script') {
+    await rm(target);
+    return stageDirectory(archive, member, artifact, settings);
+  }
+  companions.requireUnchanged();
+  return withListedFiles(job, { path: target, checksum, archive: fetched }, fetcher);
+}
+
+/** A binary that replaces a release of several files is staged too, because the old inventory must go with it. */
+async function withListedFiles({ artifact, settings }: Acquisition, main: MainFile, fetcher: Fetcher): Promise<string> {
+  const inventory = (await claimedRelease(settings.installPath, settings.hashes))?.inventory;
+  if (artifact.files || (inventory && artifact.release === undefined))
+    return stageFiles(main, artifact, fetcher, settings);
+  await settings.hashes.learn(main.path, main.checksum);
+  return main.checksum;
+}
+
+/**
+ * A damaged backup is skipped if another has the release. The binary alone is no substitute, though.
+ * @throws HostError `backup_corrupt` if all that have it are damaged, and it cannot be downloaded either
+ */
+async function stageFromBackups(
+  { artifact, target, settings, options }: Acquisition,
+  checksum: string,
+): Promise<boolean> {
+  let damage: unknown = null;
+  for (const { backupDir, backup } of await releaseBackupsOf(options.backupDirs, checksum)) {
+    try {
+      if (backup.kind === 'package') {
+        await copyDurably(await debOfBackup(backupDir, backup), target, await attributesToGive(settings.installPath));
+        await stagePackage(target, backup, settings, options.signal);
+        return true;
+      }
+      const destination = destinationOfBackup(backup, settings.installPath);
+      if (destination === null) continue;
+      await stageBackup(backupDir, backup, destination, settings, options.signal);
+      return true;
+    } catch (error) {
+      damage = unlessCorrupt(error) ?? error;
+    }
+  }
+  if (damage !== null && artifact.layout === undefined && artifact.files === undefined) throw damage;
+  return false;
+}
+
+/** The owner and mode of the replaced binary, or the agent's user and 0755 if there is none. */
+async function attributesToGive(installPath: string): Promise<FileAttributes> {
+  const old = await attributesOf(installPath);
+  if (old !== null) return { mode: old.mode, uid: old.uid, gid: old.gid };
+  return { mode: 0o755, uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
+}

@@ -1,0 +1,45 @@
+import { dirname } from 'node:path';
+import type { FileAttributes } from '../../host/atomic-file.ts';
+import { requireFreeSpace } from '../../host/free-space.ts';
+import { type Unpacking, unpackMember } from '../artifacts/archive/unpack-member.ts';
+import type { DownloadPolicy } from '../artifacts/download/download-policy.ts';
+import { type DownloadSource, downloadVerified } from '../artifacts/verified-download.ts';
+import type { AcquireOptions, WantedArtifact } from '../contract/runtime-adapter.ts';
+
+/** The path of an archive that is not yet unpacked. It is on the target's file system. */
+export function fetchedPath(target: string): string {
+  return `${target}.fetched`;
+}
+
+/** Downloads and unpacks the parts of one release, all under the same signature policy. */
+export class Fetcher {
+  readonly signal: AbortSignal;
+  readonly #chain: WantedArtifact;
+  readonly #policy: DownloadPolicy;
+  readonly #attributes: FileAttributes;
+  readonly #onProgress: AcquireOptions['onProgress'];
+
+  constructor(artifact: WantedArtifact, policy: DownloadPolicy, attributes: FileAttributes, options: AcquireOptions) {
+    this.signal = options.signal;
+    this.#chain = artifact;
+    this.#policy = policy;
+    this.#attributes = attributes;
+    this.#onProgress = options.onProgress;
+  }
+
+  download(download: DownloadSource['download'], target: string): Promise<void> {
+    return downloadVerified({
+      ...{ download, target, chain: this.#chain, policy: this.#policy, signal: this.signal },
+      attributes: this.#attributes,
+      onProgress: this.#onProgress,
+      // Space for the download, and for restoring the old binary next to it.
+      requireSpace: (bytes) => requireFreeSpace(dirname(target), 2 * bytes, 4),
+    });
+  }
+
+  /** @returns `sha256:<hex>` of the member */
+  unpack(job: Pick<Unpacking, 'archive' | 'url' | 'member' | 'target' | 'onOtherFile'>): Promise<string> {
+    const requireSpace = (bytes: number) => requireFreeSpace(dirname(job.target), bytes, 4);
+    return unpackMember({ ...job, attributes: this.#attributes, signal: this.signal, requireSpace });
+  }
+}

@@ -1,0 +1,120 @@
+import { mkdir, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { removeDurably, replaceFile } from '../../../host/atomic-file.ts';
+import { checksumOf, hashFile, hashFileIfThere } from '../../../host/file-hash.ts';
+import { explainingHostErrors } from '../../../host/host-error.ts';
+import { resolveLinks } from '../../../host/resolve-links.ts';
+import { type ArtifactHandle, RuntimeError } from '../../contract/runtime-adapter.ts';
+import { type Inventory, identifyRelease, inventoryPath } from '../../tree/inventory.ts';
+import { stagingPaths } from '../../tree/staged-release.ts';
+import { lstatIfThere } from '../../tree/tree-entry.ts';
+import {
+  copiesOf,
+  damagedBackup,
+  type PackageBackup,
+  readReleaseBackup,
+  writeReleaseBackup,
+} from '../release-backup.ts';
+import type { ReleaseKind, ReleaseSettings, Trial } from '../release-kind.ts';
+import { libraryDirsOf } from '../trial-run.ts';
+import { requireStaged, verifyStaged } from '../verify-staged.ts';
+import { installPackage, packageRefused, query, requireInstallable } from './dpkg.ts';
+import { repack } from './repack.ts';
+
+/** Stands in for the inventory while dpkg works, so that a half-configured package is never taken for installed. */
+const UNFINISHED: Inventory = {
+  format: 1,
+  layout: 'package',
+  checksum: checksumOf('dpkg has not finished'),
+  binaryChecksum: null,
+  root: '',
+  entries: [],
+};
+
+/**
+ * The .deb of a backup, after checking it.
+ * @throws HostError `backup_corrupt`
+ */
+export async function debOfBackup(backupDir: string, { debChecksum }: PackageBackup): Promise<string> {
+  const { deb } = stagingPaths(copiesOf(backupDir));
+  if ((await hashFileIfThere(deb)) !== debChecksum) throw damagedBackup(deb);
+  return deb;
+}
+
+/** A release that is a .deb. dpkg installs it and rolls it back, so its database stays true. */
+export class DebianPackage implements ReleaseKind {
+  readonly #settings: ReleaseSettings;
+
+  constructor(settings: ReleaseSettings) {
+    this.#settings = settings;
+  }
+
+  async verify(handle: ArtifactHandle, signal: AbortSignal): Promise<Trial> {
+    const staged = requireStaged(handle, 'package');
+    const { tree, deb } = stagingPaths(handle.location);
+    if ((await hashFileIfThere(deb)) !== staged.debChecksum) {
+      throw new RuntimeError(
+        'checksum_mismatch',
+        `${deb} differs from what was downloaded: the disk is faulty or the file was modified`,
+      );
+    }
+    await verifyStaged(tree, staged, this.#settings.hashes, signal);
+    await requireInstallable(deb, staged.name, signal);
+    return { binary: join(tree, staged.binary), libraryDirs: libraryDirsOf(tree, staged.entries), roots: null };
+  }
+
+  async backUp(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void> {
+    const { name } = requireStaged(handle, 'package');
+    const status = await query('dpkg-query', ['--status', name], signal);
+    const [, selection, state] = /^Status: (\S+) \S+ (\S+)/m.exec(status) ?? [];
+    if (state !== 'installed')
+      throw packageRefused(`the package ${name} is ${state}: run dpkg --configure -a, then try again`);
+    const installed = await identifyRelease(this.#settings.installPath, this.#settings.hashes);
+    const { deb } = stagingPaths(copiesOf(backupDir));
+    await explainingHostErrors(`back up the package ${name} to ${backupDir}`, async () => {
+      await mkdir(dirname(deb), { recursive: true, mode: 0o700 });
+      await repack(name, deb, signal);
+      await writeReleaseBackup(backupDir, {
+        format: 1,
+        kind: 'package',
+        name,
+        isHeld: selection === 'hold',
+        checksum: installed?.checksum ?? '',
+        inventory: installed?.inventory ?? null,
+        debChecksum: await hashFile(deb, signal),
+      });
+    });
+  }
+
+  async install(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void> {
+    const { inventory } = requireStaged(handle, 'package');
+    await this.#install(
+      stagingPaths(handle.location).deb,
+      { ...(await requirePackageBackup(backupDir)), inventory },
+      signal,
+    );
+  }
+
+  async restore(backupDir: string, signal: AbortSignal): Promise<void> {
+    const backup = await requirePackageBackup(backupDir);
+    const installed = await identifyRelease(this.#settings.installPath, this.#settings.hashes);
+    if (installed?.checksum !== backup.checksum)
+      await this.#install(await debOfBackup(backupDir, backup), backup, signal);
+  }
+
+  async #install(deb: string, { name, isHeld, inventory }: PackageBackup, signal: AbortSignal): Promise<void> {
+    const pathNow = () => inventoryPath(resolveLinks(this.#settings.installPath));
+    const before = pathNow();
+    if (lstatIfThere(dirname(before)) !== null) await replaceFile(before, JSON.stringify(UNFINISHED));
+    await installPackage(deb, name, isHeld, signal);
+    const after = pathNow();
+    if (after !== before) await rm(before, { force: true });
+    await (inventory === null ? removeDurably(after) : replaceFile(after, JSON.stringify(inventory)));
+  }
+}
+
+async function requirePackageBackup(backupDir: string): Promise<PackageBackup> {
+  const backup = await readReleaseBackup(backupDir);
+  if (backup?.kind !== 'package') throw damagedBackup(backupDir);
+  return backup;
+}

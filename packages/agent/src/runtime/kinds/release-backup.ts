@@ -1,0 +1,112 @@
+import { mkdir, rename } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { replaceFile, syncFolder } from '../../host/atomic-file.ts';
+import { HostError } from '../../host/host-error.ts';
+import { readTextIfThere } from '../../host/read-if-there.ts';
+import { BACKUP_FILE_MODE } from '../backup/backup-manifest.ts';
+import type { LinkAsFound } from '../release/release-switch.ts';
+import type { Inventory } from '../tree/inventory.ts';
+import { digestOf, lstatIfThere, type TreeEntry } from '../tree/tree-entry.ts';
+
+/**
+ * The `replaced.json` of a backup: what a release of several files replaces. The copies are in `replaced/`. It is
+ * written after the download, because only the new release shows which files are the old one's.
+ */
+export type ReleaseBackup = TreeBackup | PackageBackup;
+
+export interface TreeBackup {
+  readonly format: 1;
+  readonly kind: 'tree';
+  /** The identity of the replaced release. */
+  readonly checksum: string;
+  readonly layout: 'files' | 'directory';
+  /** Where the entries were, and the binary's path below it. */
+  readonly root: string;
+  readonly binary: string;
+  readonly entries: readonly TreeEntry[];
+  /** Absolute paths that the upgrade may replace or remove, and those that it creates. */
+  readonly outgoing: readonly string[];
+  readonly added: readonly string[];
+  /** The operator's versions of files that the new release also has. */
+  readonly kept: readonly string[];
+  /** `stays`: the paths in the new directory that an undo does not move back. */
+  readonly link: { readonly found: LinkAsFound; readonly newRoot: string; readonly stays: readonly string[] } | null;
+  /** The copies may include the operator's work, so they outlive the backup. */
+  readonly isOriginal: boolean;
+}
+
+export interface PackageBackup {
+  readonly format: 1;
+  readonly kind: 'package';
+  readonly checksum: string;
+  readonly name: string;
+  /** `apt-mark hold` was set, which installing a package clears. */
+  readonly isHeld: boolean;
+  readonly debChecksum: string;
+  readonly inventory: Inventory | null;
+}
+
+const NAME = 'replaced.json';
+
+export function copiesOf(backupDir: string): string {
+  return join(backupDir, 'replaced');
+}
+
+export async function writeReleaseBackup(backupDir: string, backup: ReleaseBackup): Promise<void> {
+  await replaceFile(join(backupDir, NAME), JSON.stringify(backup), {
+    mode: BACKUP_FILE_MODE,
+    uid: process.getuid?.() ?? 0,
+    gid: process.getgid?.() ?? 0,
+  });
+}
+
+/**
+ * Null for the backup of a single binary.
+ * @throws HostError `backup_corrupt`
+ */
+export async function readReleaseBackup(backupDir: string): Promise<ReleaseBackup | null> {
+  const path = join(backupDir, NAME);
+  const text = await readTextIfThere(path);
+  if (text === null) return null;
+  try {
+    const backup = JSON.parse(text) as ReleaseBackup | null;
+    if (backup?.format === 1) return backup;
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+  }
+  throw damagedBackup(path);
+}
+
+export function damagedBackup(path: string): HostError {
+  return new HostError('backup_corrupt', `the backup ${path} is missing or damaged, so nothing is restored from it`);
+}
+
+/** The backups of several files that have the release with this identity, in the given order. */
+export async function releaseBackupsOf(
+  backupDirs: readonly string[],
+  checksum: string,
+): Promise<{ backupDir: string; backup: ReleaseBackup }[]> {
+  const found: { backupDir: string; backup: ReleaseBackup }[] = [];
+  for (const backupDir of backupDirs) {
+    const backup = await readReleaseBackup(backupDir).catch(unlessCorrupt);
+    if (backup?.checksum === checksum) found.push({ backupDir, backup });
+  }
+  return found;
+}
+
+/** Moves copies that may be the operator's only ones to `{data_dir}/.upgrade-originals`, before a backup is removed. */
+export async function saveOriginals(backupDir: string): Promise<void> {
+  const backup = await readReleaseBackup(backupDir).catch(unlessCorrupt);
+  if (backup?.kind !== 'tree' || !backup.isOriginal || lstatIfThere(copiesOf(backupDir)) === null) return;
+  const saved = join(backupDir, '../../.upgrade-originals', digestOf(backup.entries).slice(-12));
+  if (lstatIfThere(saved) !== null) return;
+  await mkdir(dirname(saved), { recursive: true, mode: 0o700 });
+  await rename(copiesOf(backupDir), saved);
+  await syncFolder(dirname(saved));
+}
+
+/** Another backup may have the release. */
+export function unlessCorrupt(error: unknown): null {
+  if (error instanceof HostError && error.code === 'backup_corrupt') return null;
+  throw error;
+}

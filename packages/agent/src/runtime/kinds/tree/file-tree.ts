@@ -1,0 +1,156 @@
+import { readlink, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { explainingHostErrors } from '../../../host/host-error.ts';
+import { resolveLinks } from '../../../host/resolve-links.ts';
+import { type ArtifactHandle, RuntimeError } from '../../contract/runtime-adapter.ts';
+import { findLayout } from '../../cosmovisor/layout.ts';
+import { PLAN_FILE } from '../../cosmovisor/plan-file.ts';
+import { planRecordToCarry, writePlanRecord } from '../../cosmovisor/plan-record.ts';
+import { pointLink, removeIfEmpty } from '../../release/release-switch.ts';
+import { moveOwnFiles, ownFiles } from '../../tree/own-files.ts';
+import { prefixOf } from '../../tree/shared-directory.ts';
+import {
+  placeStagedTree,
+  removeStaging,
+  type StagedTree,
+  stagingDirectories,
+  stagingPaths,
+} from '../../tree/staged-release.ts';
+import { switchTree } from '../../tree/switch-tree.ts';
+import { contentOf, entryOnDisk, isCode, lstatIfThere } from '../../tree/tree-entry.ts';
+import { damagedBackup, readReleaseBackup, type TreeBackup } from '../release-backup.ts';
+import type { ReleaseKind, ReleaseSettings, Trial } from '../release-kind.ts';
+import { libraryDirsOf } from '../trial-run.ts';
+import { requireStaged, verifyStaged } from '../verify-staged.ts';
+import { backUpTree, planSwitch } from './back-up-tree.ts';
+import { stageBackup } from './stage-backup.ts';
+
+/** A release of several files: a binary with listed files, or a whole directory. In place, or behind a symlink. */
+export class FileTree implements ReleaseKind {
+  readonly #settings: ReleaseSettings;
+
+  constructor(settings: ReleaseSettings) {
+    this.#settings = settings;
+  }
+
+  async verify(handle: ArtifactHandle, signal: AbortSignal): Promise<Trial> {
+    const staged = requireStaged(handle, 'tree');
+    const { tree } = stagingPaths(handle.location);
+    await verifyStaged(tree, staged, this.#settings.hashes, signal);
+    // At staging, this is what refuses an upgrade that would lose an edit.
+    await planSwitch(handle.location, staged, this.#settings, handle.artifact.overwritesEdits ?? false);
+    const binary = join(tree, staged.binary);
+    const roots = { installed: staged.link?.oldRoot ?? staged.root, trial: tree };
+    const own = libraryDirsOf(tree, staged.entries);
+    if (staged.layout === 'directory') {
+      // It may bundle libraries for other platforms or for a JVM, which the loader must not find.
+      const usual = [dirname(binary), join(prefixOf(binary), 'lib')];
+      return { binary, libraryDirs: own.filter((directory) => usual.includes(directory)), roots };
+    }
+    if (staged.link !== null) return { binary, libraryDirs: own, roots };
+    return {
+      binary,
+      libraryDirs: own,
+      roots: null,
+      unchangedDirs: [dirname(staged.replaces), join(prefixOf(staged.replaces), 'lib')],
+    };
+  }
+
+  async backUp(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void> {
+    const overwritesEdits = handle.artifact.overwritesEdits ?? false;
+    const backup = await planSwitch(handle.location, requireStaged(handle, 'tree'), this.#settings, overwritesEdits);
+    await backUpTree(backup, backupDir, this.#settings, signal);
+  }
+
+  async install(handle: ArtifactHandle, backupDir: string): Promise<void> {
+    const staged = requireStaged(handle, 'tree');
+    const backup = await requireTreeBackup(backupDir);
+    await explainingHostErrors(`install ${join(staged.root, staged.binary)}`, async () => {
+      if (staged.link === null || backup.link === null) return switchInPlace(handle.location, staged, backup.outgoing);
+      const { root, link } = staged;
+      await placeStagedTree(handle.location, staged);
+      if (staged.layout === 'directory') {
+        const own = ownFiles(link.oldRoot, [PLAN_FILE, ...backup.entries.map(({ path }) => path)]);
+        await moveOwnFiles(link.oldRoot, root, own, backup.kept);
+      }
+      const layout = await findLayout(this.#settings.installPath);
+      const plan = layout && (await planRecordToCarry(layout, link.oldRoot, root));
+      if (plan !== null) await writePlanRecord(root, plan);
+      await pointLink({ ...backup.link.found, text: link.text, mtimeMs: Date.now() });
+    });
+  }
+
+  async restore(backupDir: string, signal: AbortSignal): Promise<void> {
+    const backup = await requireTreeBackup(backupDir);
+    const { root, binary, link, added } = backup;
+    const { installPath } = this.#settings;
+    await explainingHostErrors(`restore ${join(root, binary)}`, async () => {
+      // What is staged or was replaced goes first, to make room for the copies.
+      for (const staging of stagingDirectories(this.#settings, link ? dirname(link.newRoot) : undefined))
+        await removeStaging(staging);
+      if (!(await this.#isAsBefore(backup))) {
+        const { staging, staged } = await stageBackup(
+          backupDir,
+          backup,
+          { root, binary, link: null },
+          this.#settings,
+          signal,
+        );
+        if (link === null) await switchInPlace(staging, staged, [...backup.outgoing, ...added]);
+        else await placeStagedTree(staging, staged);
+        await removeStaging(staging);
+      }
+      if (link !== null) await leaveNewDirectory(backup, link);
+      await removeAdded(added);
+    });
+    if (resolveLinks(installPath) === join(root, binary) && (await this.#isAsBefore(backup))) return;
+    throw new RuntimeError(
+      'restore_failed',
+      `${join(root, binary)} was restored but reads back differently: check the disk`,
+    );
+  }
+
+  /** An old directory behind a symlink was not touched, so its data files may have changed for good reasons. */
+  async #isAsBefore({ root, entries, link, added }: TreeBackup): Promise<boolean> {
+    for (const entry of entries) {
+      const found = contentOf(await entryOnDisk(root, entry.path, this.#settings.hashes));
+      if (found === null || (found !== contentOf(entry) && (link === null || isCode(entry)))) return false;
+    }
+    return link !== null || added.every((path) => lstatIfThere(path)?.isDirectory() ?? true);
+  }
+}
+
+function switchInPlace(
+  staging: string,
+  { root: to, binary, entries }: StagedTree,
+  outgoing: readonly string[],
+): Promise<void> {
+  const { tree: from, trash } = stagingPaths(staging);
+  const incoming = new Set(entries.map(({ path }) => `${to === '/' ? '' : to}/${path}`));
+  return switchTree({ from, to, trash, binary: join(to, binary), incoming, outgoing: new Set(outgoing) });
+}
+
+async function leaveNewDirectory(
+  { root, layout, added }: TreeBackup,
+  link: NonNullable<TreeBackup['link']>,
+): Promise<void> {
+  const { newRoot, stays, found } = link;
+  if (layout === 'directory') await moveOwnFiles(newRoot, root, ownFiles(newRoot, stays));
+  if ((await readlink(found.path).catch(() => null)) !== found.text) await pointLink(found);
+  if (added.includes(newRoot)) await rm(join(newRoot, PLAN_FILE), { force: true });
+}
+
+/** A directory that something else has been put into stays. */
+async function removeAdded(added: readonly string[]): Promise<void> {
+  for (const path of added.toSorted((a, b) => b.length - a.length)) {
+    const stats = lstatIfThere(path);
+    if (stats?.isDirectory()) await removeIfEmpty(path);
+    else if (stats !== null) await rm(path);
+  }
+}
+
+async function requireTreeBackup(backupDir: string): Promise<TreeBackup> {
+  const backup = await readReleaseBackup(backupDir);
+  if (backup?.kind !== 'tree') throw damagedBackup(backupDir);
+  return backup;
+}

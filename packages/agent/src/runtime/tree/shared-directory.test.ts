@@ -1,0 +1,20 @@
+import { expect, it } from 'vitest';
+import { isSharedDirectory } from './shared-directory.ts';
+
+it.each([
+  '/',
+  '/opt',
+  '/bin',
+  '/usr',
+  '/usr/local',
+  '/usr/local/bin',
+  '/usr/lib/x86_64-linux-gnu',
+  '/home/sol',
+  '/root/go/bin',
+  '/var/lib',
+])('%s is shared', (path) => expect(isSharedDirectory(path)).toBe(true));
+
+it.each(['/opt/besu', '/usr/local/bin/nethermind', '/usr/share/teku', '/home/sol/active_release/bin', '/var/lib/node'])(
+  '%s can belong to one release',
+  (path) => expect(isSharedDirectory(path)).toBe(false),
+);

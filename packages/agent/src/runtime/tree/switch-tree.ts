@@ -1,0 +1,111 @@
+import { mkdirSync, readdirSync, renameSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { syncFolder } from '../../host/atomic-file.ts';
+import { ancestorsOf, isWithin } from '../../host/resolve-links.ts';
+import { inventoryPath } from './inventory.ts';
+import { lstatIfThere } from './tree-entry.ts';
+
+export interface TreeSwitch {
+  /** The new files. They are moved, so this directory is used up. */
+  readonly from: string;
+  readonly to: string;
+  /** The absolute paths of the binary, and of all new files, below `to`. */
+  readonly binary: string;
+  readonly incoming: ReadonlySet<string>;
+  /** The absolute paths that may be replaced or removed. Everything else stays as it is. */
+  readonly outgoing: ReadonlySet<string>;
+  /** Receives what is replaced, because deleting it would add to the downtime. Its existence marks a started switch. */
+  readonly trash: string;
+}
+
+/**
+ * Replaces one release's files with another's, by renames only. A directory that holds nothing but outgoing files is
+ * exchanged as a whole, so the time does not grow with the release. The operator's files are never moved.
+ *
+ * It is safe to repeat after a crash. The inventory and the binary change last, so the new release is not identified
+ * before it is complete.
+ */
+export async function switchTree(job: TreeSwitch): Promise<void> {
+  const isResumed = lstatIfThere(job.trash) !== null;
+  mkdirSync(job.trash, { recursive: true, mode: 0o700 });
+  await new Switch(job, isResumed).run();
+}
+
+/** The calls are synchronous, because the node is down meanwhile and each takes microseconds. */
+class Switch {
+  readonly #job: TreeSwitch;
+  readonly #isResumed: boolean;
+  readonly #changed = new Set<string>();
+  #aboveOutgoing: Set<string> | null = null;
+  #discarded: number;
+
+  constructor(job: TreeSwitch, isResumed: boolean) {
+    this.#job = job;
+    this.#isResumed = isResumed;
+    this.#discarded = isResumed ? readdirSync(job.trash).length : 0;
+  }
+
+  async run(): Promise<void> {
+    if (lstatIfThere(this.#job.from) !== null) await this.#move(this.#job.from, this.#job.to);
+    await this.#flush();
+  }
+
+  async #move(from: string, to: string): Promise<void> {
+    const existing = lstatIfThere(to);
+    const bothDirectories = existing?.isDirectory() === true && lstatIfThere(from)?.isDirectory() === true;
+    // After a crash the directory may already hold some of the new files, under the same names as the old ones.
+    if (bothDirectories && (this.#isResumed || !this.#isAllOutgoing(to, true))) return this.#merge(from, to);
+    if (existing !== null && !bothDirectories && !this.#isAllOutgoing(to, existing.isDirectory())) return;
+    if (isWithin(to, this.#job.binary)) await this.#flush();
+    // A binary is replaced in one step, because other programs may start it at any time.
+    if (existing !== null && to !== this.#job.binary) this.#discard(to);
+    renameSync(from, to);
+    this.#changed.add(dirname(to));
+  }
+
+  async #merge(from: string, to: string): Promise<void> {
+    const { binary } = this.#job;
+    const inventory = inventoryPath(binary);
+    const waiting = new Set(readdirSync(from));
+    const rank = (name: string) => 2 * Number(isWithin(join(to, name), binary)) + Number(join(to, name) === inventory);
+    const names = [...new Set([...waiting, ...readdirSync(to)])].map((name) => ({ name, rank: rank(name) }));
+    for (const { name } of names.sort((a, b) => a.rank - b.rank)) {
+      if (join(to, name) === inventory) await this.#flush();
+      if (waiting.has(name)) await this.#move(join(from, name), join(to, name));
+      else this.#removeStale(join(to, name));
+    }
+  }
+
+  #removeStale(path: string): void {
+    if (this.#job.incoming.has(path)) return; // moved in before a crash
+    if (!this.#job.outgoing.has(path) && !this.#hasOutgoingBelow(path)) return;
+    const isDirectory = lstatIfThere(path)?.isDirectory() === true;
+    if (this.#isAllOutgoing(path, isDirectory)) this.#discard(path);
+    else if (isDirectory) for (const name of readdirSync(path)) this.#removeStale(join(path, name));
+  }
+
+  #hasOutgoingBelow(path: string): boolean {
+    this.#aboveOutgoing ??= new Set(
+      [...new Set([...this.#job.outgoing].map(dirname))].flatMap((at) => [at, ...ancestorsOf(at)]),
+    );
+    return this.#aboveOutgoing.has(path);
+  }
+
+  #isAllOutgoing(path: string, isDirectory: boolean): boolean {
+    if (!this.#job.outgoing.has(path)) return false;
+    if (!isDirectory) return true;
+    const children = readdirSync(path, { withFileTypes: true });
+    return children.every((child) => this.#isAllOutgoing(`${path}/${child.name}`, child.isDirectory()));
+  }
+
+  #discard(path: string): void {
+    this.#discarded += 1;
+    renameSync(path, join(this.#job.trash, String(this.#discarded)));
+    this.#changed.add(dirname(path));
+  }
+
+  async #flush(): Promise<void> {
+    await Promise.all([...this.#changed].map(syncFolder));
+    this.#changed.clear();
+  }
+}

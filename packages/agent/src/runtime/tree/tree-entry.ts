@@ -1,0 +1,78 @@
+import { lstatSync, readlinkSync, type Stats } from 'node:fs';
+import { join } from 'node:path';
+import { errnoOf } from '../../errors/agent-error.ts';
+import { checksumOf, type FileHashes } from '../../host/file-hash.ts';
+
+/** A file, symlink or directory of a release. `path` is relative to the release's root. */
+export type TreeEntry = { readonly path: string } & (
+  | { readonly type: 'file'; readonly checksum: string; readonly executable: boolean }
+  | { readonly type: 'link'; readonly target: string }
+  | { readonly type: 'directory' }
+);
+
+const LIBRARY = /\.(jar|dll|node|wasm|so(\.\d+)*)$/;
+const DOCUMENT =
+  /(^|\/)((readme|licen[cs]e|copying|changelog|changes|notice|authors|upgrading|security|release[-_]notes)[^/]*|[^/]*\.(md|rst|pdf|asc|sig|sha\d+(sum)?))$|(^|\/)(docs?|man|licenses)\//i;
+
+/** The identity of a release: a digest of its sorted paths, modes and contents. Owners differ between hosts. */
+export function digestOf(entries: readonly TreeEntry[]): string {
+  const lines = entries.filter(({ type }) => type !== 'directory').map(describe);
+  return checksumOf(lines.sort().join('\n'));
+}
+
+function describe(entry: TreeEntry): string {
+  return JSON.stringify([entry.path, contentOf(entry), entry.type === 'file' && entry.executable]);
+}
+
+/** Equal for two entries with the same content, whatever their modes. */
+export function contentOf(entry: TreeEntry | null | undefined): string | null {
+  if (!entry) return null;
+  if (entry.type === 'directory') return 'directory';
+  return entry.type === 'file' ? entry.checksum : `link to ${entry.target}`;
+}
+
+/** What is at `path` below `root` now; null if there is nothing, or a socket, pipe or device. */
+export async function entryOnDisk(root: string, path: string, hashes: FileHashes): Promise<TreeEntry | null> {
+  const absolute = join(root, path);
+  const stats = lstatIfThere(absolute);
+  if (stats?.isDirectory()) return { path, type: 'directory' };
+  if (stats?.isSymbolicLink()) return { path, type: 'link', target: readlinkSync(absolute) };
+  const checksum = stats?.isFile() ? await hashes.of(absolute) : null;
+  return stats && checksum !== null ? { path, type: 'file', checksum, executable: (stats.mode & 0o111) !== 0 } : null;
+}
+
+/** Synchronous, because hundreds of calls through the thread pool would add to the downtime. */
+export function lstatIfThere(path: string): Stats | null {
+  try {
+    return lstatSync(path, { throwIfNoEntry: false }) ?? null;
+  } catch (error) {
+    if (errnoOf(error) === 'ENOTDIR') return null;
+    throw error;
+  }
+}
+
+export function isLibrary(path: string): boolean {
+  return LIBRARY.test(path);
+}
+
+/** Whether a file is text for people, which no node reads. */
+export function isDocument(path: string): boolean {
+  return DOCUMENT.test(path) && !isLibrary(path);
+}
+
+/** Programs and libraries. Some archives mark every file as executable, so known types of data never count. */
+export function isCode(entry: TreeEntry): boolean {
+  if (entry.type === 'directory') return false;
+  if (isLibrary(entry.path)) return true;
+  return (
+    entry.type === 'file' &&
+    entry.executable &&
+    !/\.(json|ya?ml|toml|xml|conf(ig)?|cfg|ini|env|properties|txt|md)$/.test(entry.path)
+  );
+}
+
+/** A list for a message, cut off after a few names. */
+export function someOf(paths: readonly string[], most = 5): string {
+  const more = paths.length > most ? ` and ${paths.length - most} more` : '';
+  return `${paths.slice(0, most).join(', ')}${more}`;
+}
