@@ -59,6 +59,11 @@ export class CrashGround {
     return new CrashGround({ lab, fixture, logs, artifacts, registry, releases: { file, image } });
   }
 
+  /** Serves a file. @returns its URL */
+  publish(name: string, content: Buffer): string {
+    return this.#artifacts.publish(name, content);
+  }
+
   releasesOf(kind: Release['kind']): Releases {
     return this.#releases[kind];
   }

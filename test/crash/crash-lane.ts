@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ArtifactKind } from '@hoodcloud/contracts/wire/agent-v1';
+import { ArtifactKind, LinkPolicy } from '@hoodcloud/contracts/wire/agent-v1';
 import { issueJoinToken } from '@hoodcloud/controlplane/nodes/node-service';
 import { AGENT_ON_HOST, installAgent } from '@hoodcloud/testkit/host-lab/agent-on-host';
 import { insertNode } from '@hoodcloud/testkit/rows';
@@ -11,6 +11,7 @@ import { CrashHost } from './crash-host.ts';
 import { FAULT_ACTIONS, giveSmallDisk, LaneGateway } from './faults.ts';
 import { differences, type Snapshot } from './host-view.ts';
 import { installWatcher, watchReport } from './host-watcher.ts';
+import type { CrashLayout } from './release-layouts.ts';
 import { type Adapter, agentConfig, RUNTIMES } from './runtimes.ts';
 import { type Release, SERVICE } from './small-service.ts';
 import type { WatchReport } from './watch-instances.ts';
@@ -53,6 +54,7 @@ export class CrashLane {
   readonly #gateway: LaneGateway;
   readonly #nodeId: string;
   readonly #releases: Releases;
+  readonly #layout: CrashLayout | undefined;
   /** Version → the whole host as it is when everything is of that release. */
   readonly #states = new Map<string, Snapshot>();
   #installed: Release;
@@ -66,6 +68,7 @@ export class CrashLane {
       readonly gateway: LaneGateway;
       readonly nodeId: string;
       readonly releases: Releases;
+      readonly layout: CrashLayout | undefined;
     },
   ) {
     this.#ground = ground;
@@ -74,16 +77,27 @@ export class CrashLane {
     this.#gateway = parts.gateway;
     this.#nodeId = parts.nodeId;
     this.#releases = parts.releases;
+    this.#layout = parts.layout;
     this.#installed = parts.releases.good[0];
   }
 
-  /** A new host with the service, a joined agent and a watcher; it has been upgraded once without any fault. */
-  static async open(ground: CrashGround, adapter: Adapter, name: string, smallDisk: boolean): Promise<CrashLane> {
+  /**
+   * A new host with the service, a joined agent and a watcher; it has been upgraded without any fault.
+   * @param layout of a release that is not one file
+   */
+  static async open(
+    ground: CrashGround,
+    adapter: Adapter,
+    name: string,
+    smallDisk: boolean,
+    layout?: CrashLayout,
+  ): Promise<CrashLane> {
     const { lab, fixture } = ground;
     const host = await lab.up(name);
     if (smallDisk) await giveSmallDisk(host);
-    const releases = ground.releasesOf(adapter === 'docker' ? 'image' : 'file');
+    const releases = layout?.releases ?? ground.releasesOf(adapter === 'docker' ? 'image' : 'file');
     await RUNTIMES[adapter].install(lab, host, releases.good[0]);
+    await layout?.install(host);
     const gateway = await LaneGateway.listen(fixture, lab.controlAddress);
     const nodeId = await insertNode(fixture.db, {
       name: `${name}-${Date.now()}`,
@@ -92,12 +106,18 @@ export class CrashLane {
     });
     const token = await issueJoinToken(fixture.db, { nodeId, expiresInSeconds: 600, actor: 'key:test' });
     await installWatcher(host);
-    await installAgent(host, agentConfig(adapter, gateway.address, lab.controlAddress), token.join_token);
+    await installAgent(
+      host,
+      agentConfig(adapter, gateway.address, lab.controlAddress, layout?.component),
+      token.join_token,
+    );
     const crash = new CrashHost(host, adapter);
-    const lane = new CrashLane(ground, adapter, { crash, gateway, nodeId, releases });
+    const lane = new CrashLane(ground, adapter, { crash, gateway, nodeId, releases, layout });
     await until('the service to run', async () => (await crash.instances()).length === 1);
-    lane.#states.set(releases.good[0].version, await crash.snapshot());
+    lane.#states.set(releases.good[0].version, await lane.#snapshot());
     await lane.#upgradeInPeace();
+    // The first release was installed by hand, so it had no inventory.
+    if (layout !== undefined) await lane.#upgradeInPeace();
     return lane;
   }
 
@@ -118,6 +138,7 @@ export class CrashLane {
     const to = cell.release === 'bad' ? this.#releases.bad : this.#other();
     const stops = await this.#crash.stops();
     await RUNTIMES[this.adapter].forget(this.#crash.host, to);
+    await this.#layout?.forget?.(this.#crash.host, to);
     await this.#crash.arm(cell.point, this.#middleOf(cell.point));
     const upgrade = await this.#command('UPGRADE', to);
     const harmed = cell.release === 'recalled' ? await this.#recall(upgrade, to) : upgrade;
@@ -207,7 +228,12 @@ export class CrashLane {
     }
     const leftovers = await withPatience(() => this.#crash.leftovers());
     found.push(...leftovers.map((path) => `${path} was left over`));
-    return [...found, ...differences(this.#states.get(version) ?? {}, await this.#crash.snapshot())];
+    return [...found, ...differences(this.#states.get(version) ?? {}, await this.#snapshot())];
+  }
+
+  async #snapshot(): Promise<Snapshot> {
+    const lines = Object.entries(await this.#crash.snapshot());
+    return Object.fromEntries(lines.filter(([path]) => !this.#layout?.ignores?.(path, this.#installed)));
   }
 
   async #bootedInto(from: Release, to: Release): Promise<CrashOutcome['atBoot']> {
@@ -245,7 +271,7 @@ export class CrashLane {
     await this.#endRow(upgrade.rolloutNodeId);
     await this.#confirm(to, upgrade.attemptId);
     this.#installed = to;
-    this.#states.set(to.version, await this.#crash.snapshot());
+    this.#states.set(to.version, await this.#snapshot());
   }
 
   /** As after a passed health validation: a container that only an undo needs goes. */
@@ -270,7 +296,8 @@ export class CrashLane {
         upgradeId: to.version,
         binaryName: SERVICE.name,
         targetVersion: to.version,
-        artifact: { kind, url: to.url, checksum: to.checksum },
+        artifact: { kind, url: to.url, checksum: to.checksum, ...to.artifact },
+        ...(this.#layout?.replacesLink && { linkPolicy: LinkPolicy.REPLACE, releaseName: to.version }),
         configFiles: RUNTIMES[this.adapter].configsOf(to.version),
         budgets: { stableMs: 200 },
       },

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { BigIntStats } from 'node:fs';
 import { lstat, readdir, readFile, readlink } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { extendedAttributesOf } from '@hoodcloud/agent/host/extended-attributes';
 import { checksumOf } from '@hoodcloud/agent/host/file-hash';
 import { SERVICE } from './small-service.ts';
@@ -46,7 +46,7 @@ export class HostView {
     return readFile(join(this.root, path), 'utf8');
   }
 
-  /** Processes whose executable was started from the service's path. */
+  /** Processes whose executable has the name of the service's binary. */
   async instances(): Promise<Instance[]> {
     const pids = (await readdir(join(this.root, 'proc'))).filter((name) => /^\d+$/.test(name));
     const found = await Promise.all(pids.map((pid) => this.#instance(pid)));
@@ -68,7 +68,8 @@ export class HostView {
     const folder = join(this.root, 'proc', pid);
     try {
       const exe = await readlink(join(folder, 'exe'));
-      if (exe !== SERVICE.binary && exe !== `${SERVICE.binary} (deleted)`) return null;
+      // Behind a symlink, it is in another directory.
+      if (basename(exe.replace(/ \(deleted\)$/, '')) !== basename(SERVICE.binary)) return null;
       const environment = (await readFile(join(folder, 'environ'), 'utf8')).split('\0');
       const version = environment.find((entry) => entry.startsWith('APP_VERSION='))?.split('=')[1] ?? null;
       return { pid: Number(pid), executable: checksumOf(await readFile(join(folder, 'exe'))), version };

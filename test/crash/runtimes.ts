@@ -122,13 +122,18 @@ async function installFiles(host: Host, { version, kind, binary }: Release, adap
 }
 
 /** The agent's own file for a host with this service. */
-export function agentConfig(adapter: Adapter, gateway: string, artifactHost: string): string {
+export function agentConfig(
+  adapter: Adapter,
+  gateway: string,
+  artifactHost: string,
+  component = RUNTIMES[adapter].component,
+): string {
   return `control_plane: { address: '${gateway}' }
 state_dir: /var/lib/hoodcloud
 allow_http_hosts: [${artifactHost}]
 components:
   - binary_name: ${SERVICE.name}
     data_dir: ${SERVICE.dataDir}
-    ${RUNTIMES[adapter].component}
+    ${component}
 `;
 }

@@ -1,5 +1,7 @@
 import { readFile } from 'node:fs/promises';
+import type { MessageInitShape } from '@bufbuild/protobuf';
 import { checksumOf } from '@hoodcloud/agent/host/file-hash';
+import type { ArtifactSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import type { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import type { TestRegistry } from '@hoodcloud/testkit/docker-lab/test-registry';
 
@@ -45,6 +47,8 @@ export interface Release {
   readonly executable: string;
   /** The file; empty for an image. */
   readonly binary: Buffer;
+  /** Further fields of the command's artifact, for a release that is not one file. */
+  readonly artifact?: MessageInitShape<typeof ArtifactSchema>;
 }
 
 /** One that runs, or one that passes every check before the stop and ends as soon as it is started. */
