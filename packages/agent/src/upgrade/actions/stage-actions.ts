@@ -2,7 +2,7 @@ import type { UpgradeAction } from '../executor/action.ts';
 import { acquireArtifact } from './acquire-artifact.ts';
 import { backupState, checkBeforeBackup } from './backup-state.ts';
 import { withProbeCheck } from './probe-check.ts';
-import { verifyArtifact } from './verify-artifact.ts';
+import { verifyOnly } from './verify-artifact.ts';
 
 /**
  * Staging runs the checks for a backup, but does not make one. Otherwise an undo would lose config edits made between
@@ -15,4 +15,4 @@ const checkConfigs: UpgradeAction = {
 };
 
 /** The actions that do not need a stopped node, in upgrade order. */
-export const STAGE_ACTIONS: readonly UpgradeAction[] = [withProbeCheck(checkConfigs), acquireArtifact, verifyArtifact];
+export const STAGE_ACTIONS: readonly UpgradeAction[] = [withProbeCheck(checkConfigs), acquireArtifact, verifyOnly];
