@@ -4,6 +4,8 @@ import { ChildServer } from '@hoodcloud/controlplane/dev/child-server';
 import { controlPlaneProgram } from '../../tools/build/build-controlplane.mjs';
 
 const READY_MS = 120_000;
+/** Roles start at the same time, and one process must not run two builds at once. */
+let build: Promise<string> | undefined;
 
 /** A TypeScript program, or its bundle, as a process of its own; `log` is everything that it printed. */
 export class TypeScriptProcess {
@@ -56,6 +58,7 @@ export async function roleProcess(
   role: 'api' | 'reconciler',
   options: { folder: string; env: NodeJS.ProcessEnv },
 ): Promise<TypeScriptProcess> {
-  const program = join(await controlPlaneProgram(), 'hoodcloud.mjs');
+  build ??= controlPlaneProgram();
+  const program = join(await build, 'hoodcloud.mjs');
   return new TypeScriptProcess(name, program, [role], options).printed(`${role} is up`);
 }
