@@ -42,6 +42,7 @@ it.each([
   ['0::/user.slice/user-1000.slice/user@1000.service/app.slice/vc@main.service/inner\n', 'vc@main.service'],
   ['4:memory:/\n1:name=systemd:/system.slice/signer.service\n0::/\n', 'signer.service'],
   ['0::/user.slice/user-1000.slice/user@1000.service/app.slice/terminal.scope\n', null],
+  ['9:name=systemd:/\n0::/system.slice/signer.service\n', 'signer.service'],
   ['0::/system.slice/docker-1f.scope\n', null],
 ])('the service of the control groups %j is %s', (cgroups, unit) => {
   expect(serviceIn(cgroups)).toBe(unit);

@@ -20,8 +20,8 @@ async function unitIfRunning(pid: number, target: string): Promise<string | null
 
 /** The innermost unit in /proc/PID/cgroup, if it is a service. Containers and login sessions are scopes. */
 export function serviceIn(cgroups: string): string | null {
-  const paths = [/^\d+:name=systemd:(.*)$/m, /^0::(.*)$/m].map((hierarchy) => hierarchy.exec(cgroups)?.[1]);
-  const path = paths.find((found) => found !== undefined) ?? '';
-  const unit = path.split('/').findLast((name) => /\.(service|scope)$/.test(name));
+  // systemd uses one of these two hierarchies, and the other may exist as well.
+  const names = (cgroups.match(/^(0:|\d+:name=systemd):.*$/gm) ?? []).flatMap((line) => line.split('/'));
+  const unit = names.findLast((name) => /\.(service|scope)$/.test(name));
   return unit?.endsWith('.service') ? unit : null;
 }
