@@ -80,11 +80,9 @@ export async function openNode(config: AgentConfig, host: HostParts, log: Logger
 async function prepareComponents(config: AgentConfig, shared: SharedByAdapters, log: Logger) {
   const components = config.components.map((component) => {
     const node = { dataDir: component.data_dir, runtime: adapterFor(config, component, shared) };
-    const { binary_name: binaryName, metrics_url: metricsUrl } = component;
     return {
       ...node,
-      binaryName,
-      metricsUrl,
+      binaryName: component.binary_name,
       probes: new ComponentProbes(component),
       haltNotice: haltNoticeReader(node),
     };
@@ -159,7 +157,7 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
         });
       },
       onCommand: (command) => router.onCommand(command),
-      onPreflight: (preflight) => handler.preflight(preflight),
+      onPreflight: (preflight) => selfUpgrade.preflight(preflight, handler),
       onResultAck: (commandId) => {
         const result = router.onResultAck(commandId);
         if (result !== null && changesNode(result)) heartbeat.hasten();

@@ -1,3 +1,4 @@
+import type { DownloadPolicy } from '../artifacts/download/download-policy.ts';
 import type { HookRunner } from '../contract/hook-contract.ts';
 import { noHooks } from '../contract/hook-runner.ts';
 import type { RuntimeAdapter, RuntimeStatus, StartOptions } from '../contract/runtime-adapter.ts';
@@ -9,14 +10,12 @@ import { UnitHooks } from './unit-hooks.ts';
 import { unitsRunning } from './units-running.ts';
 
 /** A component that runs under systemd, from the agent's configuration. */
-export interface SystemdComponent {
+export interface SystemdComponent extends DownloadPolicy {
   /** Full name of the unit, e.g. `cometbft.service`. */
   readonly unit: string;
   readonly installPath: string;
   readonly releasesDir?: string | null;
   readonly configRoots: readonly string[];
-  readonly allowHttpHosts: readonly string[];
-  readonly signedBy?: readonly string[] | undefined;
   readonly dataDir: string;
   readonly hookPrograms?: readonly string[];
   readonly holdDir?: string;

@@ -3,6 +3,7 @@ import { isSameProcess, type ProcessIdentity } from '../../host/process-table.ts
 import { RuntimeError, type RuntimeStatus, type StartOptions } from '../contract/runtime-adapter.ts';
 import { instancesOutside, requireNoInstanceOutside } from '../service/data-dir-fence.ts';
 import { NodeProcessTracker } from '../service/node-process.ts';
+import { releaseChecksum } from '../tree/inventory.ts';
 import { Hold } from './hold.ts';
 import { requireLinger } from './manager-scope.ts';
 import { type StartSample, startFailed, watchStart } from './start-watch.ts';
@@ -257,7 +258,7 @@ export class SystemdService {
 
   async #observe({ view: { mainPid, rootDirectory }, processes }: StatusSample) {
     const main = processes.find(({ pid }) => pid === mainPid) ?? null;
-    const installedChecksum = await this.#hashes.of(this.#where.installPath);
+    const installedChecksum = await releaseChecksum(this.#where.installPath, this.#hashes);
     const node = await this.#node.observe({ main, processes, rootDirectory }, installedChecksum);
     return { main, node, installedChecksum };
   }
