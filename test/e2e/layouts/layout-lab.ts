@@ -26,6 +26,12 @@ export interface ChainFiles {
   readonly files?: Readonly<Record<string, string>>;
 }
 
+export interface HostedNode {
+  readonly name: string;
+  readonly chain: LayoutChain;
+  readonly components: readonly Fields[];
+}
+
 /**
  * What a test of a host layout needs: a control plane, systemd hosts and a release server. Open one for each test file,
  * and give each test its own chain.
@@ -125,6 +131,21 @@ export class LayoutLab {
     return this.untilNode(host.name).catch(async (error: unknown) => {
       throw new Error(await host.must('journalctl', '-u', AGENT_ON_HOST.unit, '-n', '30'), { cause: error });
     });
+  }
+
+  /** Like `join`, for one agent with several nodes. Each has the same name locally and in the control plane. */
+  async joinNodes(host: Host, nodes: readonly HostedNode[]): Promise<NodeView[]> {
+    const { program, config, unit } = AGENT_ON_HOST;
+    const [first, ...others] = nodes;
+    const file = (some: readonly HostedNode[]): string =>
+      this.agentFile({ nodes: some.map(({ name, components }) => ({ name, components })) });
+    if (first !== undefined) await installAgent(host, file([first]), await this.register(first.name, first.chain));
+    await host.writeFile(config, file(nodes));
+    for (const { name, chain } of others) {
+      await host.must('node', program, 'join', '--node', name, '--token', await this.register(name, chain));
+    }
+    await host.must('systemctl', 'restart', unit);
+    return Promise.all(nodes.map(({ name }) => this.untilNode(name)));
   }
 
   /** Waits until the control plane shows the node like this; by default healthy, with a health reading. */

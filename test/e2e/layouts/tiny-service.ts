@@ -35,7 +35,11 @@ export interface TinyService {
 }
 
 /** Installs and starts a tiny node with its own user. Like a database, it keeps a lock file open for writing. */
-export async function startTinyService(lab: LayoutLab, host: Host, options: TinyServiceOptions): Promise<TinyService> {
+export async function startTinyService(
+  lab: Pick<LayoutLab, 'pages'>,
+  host: Host,
+  options: TinyServiceOptions,
+): Promise<TinyService> {
   const { name, execStart = (command) => command, settings = '' } = options;
   const home = `/srv/${name}`;
   const { installPath = `${home}/bin/${name}`, dataDir = `${home}/data` } = options;
