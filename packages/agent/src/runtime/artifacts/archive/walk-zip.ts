@@ -7,12 +7,12 @@ const STORED = 0;
 const DEFLATED = 8;
 const MADE_BY_UNIX = 3;
 const FILE_TYPE = 0o170000;
-const TYPES: Readonly<Record<number, ArchiveEntry['type']>> = {
-  0: 'file',
-  16807: 'file',
-  9604: 'directory',
-  21609: 'symlink',
-};
+const TYPES = new Map<number, ArchiveEntry['type']>([
+  [0, 'file'],
+  [0o100000, 'file'],
+  [0o040000, 'directory'],
+  [0o120000, 'symlink'],
+]);
 const MAX_LINK_BYTES = 4096;
 
 export async function walkZip({ path, url, signal }: ArchiveToRead, visit: EntryVisitor): Promise<void> {
@@ -31,7 +31,7 @@ export async function walkZip({ path, url, signal }: ArchiveToRead, visit: Entry
 function entryOf(zip: ZipFile, entry: Entry, url: string): ArchiveEntry {
   const name = entryName(entry.fileName);
   const mode = entry.versionMadeBy >>> 8 === MADE_BY_UNIX ? entry.externalFileAttributes >>> 16 : 0;
-  const type = entry.fileName.endsWith('/') ? 'directory' : (TYPES[mode & FILE_TYPE] ?? 'other');
+  const type = entry.fileName.endsWith('/') ? 'directory' : (TYPES.get(mode & FILE_TYPE) ?? 'other');
   const content = async () => {
     if (entry.isEncrypted()) throw archiveRefused(url, `"${name}" is encrypted: publish it without a password`);
     if (entry.compressionMethod !== STORED && entry.compressionMethod !== DEFLATED) {
