@@ -124,13 +124,16 @@ it('a leader that loses its connection repeatedly recovers each time, on one con
   };
   for (const _ of Array.from({ length: 10 })) {
     await untilAllRanAgain();
-    await sql`select pg_terminate_backend(pid) from pg_stat_activity
+    // With a timeout, the call returns only when the connection has ended.
+    await sql`select pg_terminate_backend(pid, 60000) from pg_stat_activity
                where datname = current_database() and application_name = 'hoodcloud leader'`.execute(database.db);
   }
+  const leaders = sql`select from pg_stat_activity
+    where datname = current_database() and application_name = 'hoodcloud leader'`;
+  const connections = async () => (await leaders.execute(database.db)).rows.length;
+  await expect.poll(connections).toBeGreaterThan(0);
   await untilAllRanAgain();
-  const { rows } = await sql`select count(*)::int as connections from pg_stat_activity
-    where datname = current_database() and application_name = 'hoodcloud leader'`.execute(database.db);
-  expect(rows).toEqual([{ connections: 1 }]);
+  expect(await connections()).toBe(1);
   await runner.stop();
 });
 
