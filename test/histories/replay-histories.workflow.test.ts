@@ -13,8 +13,10 @@ const files = readdirSync(FOLDER).filter((name) => name.endsWith('.json'));
 const read = (file: string) => historyFromText(readFileSync(`${FOLDER}${file}`, 'utf8'));
 
 let workflowBundle: WorkflowBundle;
+let outcomes: string[];
 beforeAll(async () => {
   workflowBundle = await cachedWorkflowBundle();
+  outcomes = await replay(workflowBundle, files.map(read));
 });
 
 it('there is a recorded history of every scene, of the rollout and of a node', () => {
@@ -31,8 +33,8 @@ it('there are recorded histories of every scene of a group, one for each compone
   }
 });
 
-it.each(files)('replays %s: running workflows of this kind continue under the current code', async (file) => {
-  await expect(replay(workflowBundle, read(file))).resolves.toBeUndefined();
+it.each(files)('replays %s: running workflows of this kind continue under the current code', (file) => {
+  expect(outcomes[files.indexOf(file)]).toBe('replayed');
 });
 
 it('detects a history that the current code would not produce', async () => {
@@ -42,5 +44,5 @@ it('detects a history that the current code would not produce', async () => {
     const type = event.activityTaskScheduledEventAttributes?.activityType;
     if (type) type.name = 'WaitForSomethingElse';
   }
-  await expect(replay(workflowBundle, recorded)).rejects.toThrow(/[Nn]ondeterminis/);
+  expect(await replay(workflowBundle, [recorded])).toEqual([expect.stringMatching(/[Nn]ondeterminis/)]);
 });

@@ -1,11 +1,12 @@
 import { appendEvent } from '@hoodcloud/controlplane/events/append-event';
 import { publishEvents } from '@hoodcloud/controlplane/events/event-relay';
 import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
+import { byRun } from '@hoodcloud/testkit/full-run';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { accessibilityViolations, DASHBOARD, DESKTOP, openBrowser, PHONE, type SignedIn, signIn } from './browser.ts';
 import { EXAMPLE_FILES, type ExampleFleet, insertExampleFleet, keepAlive } from './example-fleet.ts';
-import { documentedScreenshots, screenshot } from './screenshots.ts';
+import { documentedScreenshots, screenshot, TAKES_SCREENSHOTS } from './screenshots.ts';
 
 let api: ApiFixture;
 let url: string;
@@ -71,7 +72,8 @@ describe.each(DEVICES)('on a %s', (device, size) => {
   });
   afterAll(() => tab?.close());
 
-  it.each(PAGES)(
+  const sample = device === 'phone' && !TAKES_SCREENSHOTS ? PAGES.slice(0, 3) : PAGES;
+  it.each(byRun({ sample, full: PAGES }))(
     '%s shows its data in light and dark, without accessibility violations, errors or foreign requests',
     async (name, path, text) => {
       const { page, complaints } = tab;

@@ -8,6 +8,7 @@ const IN_DOCUMENTS = resolve(import.meta.dirname, '../../docs/images');
 /** An optional directory for PNG copies, for inspection. */
 const FOLDER = process.env.HOODCLOUD_SCREENSHOTS;
 const WRITES_DOCUMENTS = process.env.HOODCLOUD_WRITE_SCREENSHOTS === '1';
+export const TAKES_SCREENSHOTS = Boolean(FOLDER) || WRITES_DOCUMENTS;
 /** Longer pages are cropped; a screenshot need not show every row. */
 const MOST_PIXELS = 2400;
 

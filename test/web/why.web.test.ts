@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
 import { nextStepOf } from '@hoodcloud/domain/explain/waiting-reasons';
+import { byRun } from '@hoodcloud/testkit/full-run';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, it } from 'vitest';
 import { localTimes } from '../../packages/cli/src/output/local-time.ts';
@@ -29,7 +30,10 @@ afterAll(async () => {
 const goTo = (path: string) =>
   tab.page.evaluate(`history.pushState({}, '', '${path}'); dispatchEvent(new PopStateEvent('popstate'))`);
 
-it.each(WAITING_CODES)('the page of a rollout, node or group shows the reason %s', async (code) => {
+/** One component shows every reason, and the db tier checks the text of each. */
+const CODES = byRun({ sample: WAITING_CODES.filter((_, index) => index % 6 === 0), full: WAITING_CODES });
+
+it.each(CODES)('the page of a rollout, node or group shows the reason %s', async (code) => {
   const { ask, sentences } = await placeCase(api, code);
   await goTo(pathOf(ask.kind, ask.id));
   const why = tab.page.locator('.content .why').first();

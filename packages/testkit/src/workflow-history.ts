@@ -22,12 +22,17 @@ export function historyFromText(text: string): { workflowId: string; history: Wo
 }
 
 /**
- * Runs a history through workflow code as a worker would that takes over the run.
- * @throws DeterminismViolationError when the code would have done something else
+ * Runs histories through workflow code as a worker would that takes over their runs. They share one worker, because
+ * starting it takes much longer than a replay.
+ * @returns for each history `replayed`, or the error if the code would have done something else
  */
 export async function replay(
   workflowBundle: WorkflowBundle,
-  { workflowId, history }: { workflowId: string; history: WorkflowHistory },
-): Promise<void> {
-  await Worker.runReplayHistory({ workflowBundle }, history, workflowId);
+  histories: readonly { workflowId: string; history: WorkflowHistory }[],
+): Promise<string[]> {
+  const outcomes: string[] = [];
+  for await (const { error } of Worker.runReplayHistories({ workflowBundle }, histories)) {
+    outcomes.push(error ? String(error) : 'replayed');
+  }
+  return outcomes;
 }
