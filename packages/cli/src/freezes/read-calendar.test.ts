@@ -204,3 +204,43 @@ test('a rule with an invalid part is rejected with its line number', () => {
   const text = event('DTSTART:20260601T080000Z', 'DURATION:PT1H', 'RRULE:FREQ=DAILY;BYMONTH=40');
   expect(problems(text)[0]).toMatch(/^line 7: "FREQ=DAILY;BYMONTH=40" is not a valid rule: /);
 });
+
+describe('repeating events', () => {
+  const nine = ['DTSTART:20260203T090000Z', 'DTEND:20260203T170000Z'];
+
+  test.each(['DAILY', 'WEEKLY', 'HOURLY'])('a %s rule for 30 February is refused', (frequency) => {
+    const rule = `RRULE:FREQ=${frequency};BYMONTH=2;BYMONTHDAY=30`;
+    expect(problems(event(...nine, rule))).toEqual([expect.stringMatching(/gives no date|BYMONTHDAY/)]);
+  });
+
+  test('a rule whose first date is after the period gives nothing', () => {
+    expect(read(event(...nine, 'RRULE:FREQ=DAILY;BYMONTH=2;BYMONTHDAY=29'))).toEqual([]);
+  });
+
+  test('listed dates are added to the start', () => {
+    expect(read(event(...nine, 'RDATE:20260301T090000Z,20260203T090000Z'))).toEqual([
+      '20260203t090000z 02-03T09:00 02-03T17:00',
+      '20260301t090000z 03-01T09:00 03-01T17:00',
+    ]);
+  });
+
+  const weekly = ['DTSTART;VALUE=DATE:20261221', 'DTEND;VALUE=DATE:20261222', 'RRULE:FREQ=WEEKLY;COUNT=3'];
+  const moved = (id) =>
+    calendar(
+      'X-WR-TIMEZONE:UTC',
+      ...OUTLOOK_ZONE,
+      ...['BEGIN:VEVENT', 'UID:one', ...weekly, 'END:VEVENT'],
+      ...['BEGIN:VEVENT', 'UID:one', id, 'DTSTART;VALUE=DATE:20261230', 'DTEND;VALUE=DATE:20261231', 'END:VEVENT'],
+    );
+
+  test('a whole day that Outlook moved is on its new day', () => {
+    expect(read(moved('RECURRENCE-ID;TZID=W. Europe Standard Time:20261228T000000'))).toEqual([
+      '20261221 12-21T00:00 12-22T00:00',
+      '20261228 12-30T00:00 12-31T00:00',
+    ]);
+  });
+
+  test('an occurrence that was moved into the period from a later date is included', () => {
+    expect(read(moved('RECURRENCE-ID;VALUE=DATE:20270104'))).toContain('20270104 12-30T00:00 12-31T00:00');
+  });
+});

@@ -6,6 +6,7 @@ import type { Source } from '../imports/read-source.ts';
 import { calendarEvents, type WholeEvent } from './calendar-events.ts';
 import { calendarLines } from './calendar-lines.ts';
 import { eventProblems } from './event-problems.ts';
+import { listedTimes, startTimes } from './start-times.ts';
 
 /** One occurrence of a calendar event. Times are epoch milliseconds. */
 export interface Occurrence {
@@ -29,8 +30,7 @@ export interface CalendarQuery {
   readonly matching: string | null;
 }
 
-/** A rule with more occurrences than this before `before` is an error. */
-const MOST_REPETITIONS = 20_000;
+const DAY_MS = 86_400_000;
 
 /**
  * Expands the events of a calendar into occurrences, without the cancelled ones.
@@ -73,18 +73,30 @@ function occurrencesOf({ master, changed }: WholeEvent, query: CalendarQuery, zo
     add(event, id === null ? '' : keyOf(String(id)), event.startDate, event.endDate);
     return found;
   }
-  const times = event.iterator();
-  for (let count = 0; ; count += 1) {
-    const time = times.next();
-    if (!time || momentIn(time, zone) >= query.before) return isCancelled(master) ? [] : found;
-    if (count >= MOST_REPETITIONS) {
-      throw new Error(
-        `event ${event.uid} repeats more than ${MOST_REPETITIONS} times: limit its rule with UNTIL or COUNT`,
-      );
-    }
-    const { item, startDate, endDate } = event.getOccurrenceDetails(time);
+  if (isCancelled(master)) return [];
+  const exceptions = changed.map((component) => new ICAL.Event(component));
+  // An occurrence can be moved into the period from a later date.
+  const until = Math.max(query.before, ...exceptions.map(({ recurrenceId }) => momentIn(recurrenceId, zone) + DAY_MS));
+  const excluded = listedTimes(master, 'exdate');
+  const times = startTimes(event, (time) => momentIn(time, zone) >= until);
+  for (const time of new Map(times.map((one) => [momentIn(one, zone), one])).values()) {
+    if (excluded.some((id) => refersTo(id, time, zone))) continue;
+    const moved = exceptions.findLast(({ recurrenceId }) => refersTo(recurrenceId, time, zone));
+    const { item, startDate, endDate } = moved
+      ? { item: moved, startDate: moved.startDate, endDate: moved.endDate }
+      : event.getOccurrenceDetails(time);
     add(item, keyOf(time.toString()), startDate, endDate);
   }
+  return found;
+}
+
+/** Whether an EXDATE or RECURRENCE-ID means this occurrence. Outlook names a whole day by its local midnight. */
+function refersTo(id: ICAL.Time, time: ICAL.Time, zone: string): boolean {
+  const isByDay = id.isDate || (time.isDate && id.zone !== ICAL.Timezone.utcTimezone);
+  if (isByDay) return id.year === time.year && id.month === time.month && id.day === time.day;
+  // Offsets differ by about a day at most, and comparing moments is slow.
+  const apartMs = Math.abs(Date.UTC(id.year, id.month - 1, id.day) - Date.UTC(time.year, time.month - 1, time.day));
+  return apartMs <= 2 * DAY_MS && momentIn(id, zone) === momentIn(time, zone);
 }
 
 const keyOf = (time: string) => time.toLowerCase().replaceAll(/[^0-9tz]/g, '');
