@@ -17,8 +17,8 @@ export interface ChecksumList {
 /** `SHA256 (NAME) = HASH`, as BSD's and OpenSSL's tools write it. */
 const BSD = /^([A-Z0-9/-]+) ?\((.+)\) ?= ?(\S+)$/;
 /** `HASH  NAME` or `HASH *NAME`, as `sha256sum`, `shasum` and goreleaser write it. */
-const GNU = /^\\?([0-9a-fA-F]{16,})[ \t]+\*?(\S.*)$/;
-const ALONE = /^([0-9a-fA-F]{16,})$/;
+const GNU = /^\\?(?:sha256:)?([0-9a-fA-F]{16,})[ \t]+\*?(\S.*)$/;
+const ALONE = /^(?:sha256:)?([0-9a-fA-F]{16,})$/;
 
 /**
  * Reads a published checksum list: SHA256SUMS, goreleaser's checksums.txt, or `NAME.sha256` for one file. Hashes are

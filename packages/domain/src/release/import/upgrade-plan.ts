@@ -49,9 +49,17 @@ function candidates(whole: Readonly<Record<string, unknown>>): (readonly [field:
   return [
     ['', whole],
     ['plan', whole.plan],
-    ...messages.map((message, index) => [`${before}messages[${index}].plan`, asRecord(message)?.plan] as const),
-    [`${before}content.plan`, asRecord(proposal.content)?.plan],
+    ...messages.flatMap((message, index) => plansIn(message, `${before}messages[${index}]`)),
+    ...plansIn(proposal.content, `${before}content`),
   ];
+}
+
+/** The SDK's CLI wraps a message in `value`, and a legacy proposal in `content`. */
+function plansIn(message: unknown, field: string, depth = 0): (readonly [field: string, value: unknown])[] {
+  const fields = asRecord(message);
+  if (fields === null || depth > 3) return [];
+  const wrapped = ['value', 'content'].flatMap((name) => plansIn(fields[name], `${field}.${name}`, depth + 1));
+  return [[`${field}.plan`, fields.plan], ...wrapped];
 }
 
 /** Chains encode 64-bit integers as strings. */
