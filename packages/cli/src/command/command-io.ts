@@ -1,3 +1,4 @@
+import { printable } from '@hoodcloud/domain/text/printable';
 import type { Command } from 'commander';
 import { ApiClient } from '../api/api-client.ts';
 import type { CliContext, Terminal } from '../core/cli-context.ts';
@@ -45,12 +46,12 @@ export class CommandIo {
 
   /** Like `answer`, for text whose timestamps must not be rewritten: files and logs. */
   answerVerbatim<Value>(value: Value, text: (value: Value) => string): void {
-    this.context.out.write(renderOutput(this.#options.output, value, text));
+    this.context.out.write(renderOutput(this.#options.output, value, (shown) => printable(text(shown))));
   }
 
   /** Writes text output with its timestamps as local times. */
   print(text: string): void {
-    this.context.out.write(this.localTimes(text));
+    this.context.out.write(this.localTimes(printable(text)));
   }
 
   localTimes(text: string): string {
@@ -65,7 +66,7 @@ export class CommandIo {
 
   /** Prints a hint to stderr, so that it never mixes with the result. Omitted for JSON and YAML. */
   remark(text: string): void {
-    if (this.#options.output === 'table') this.context.err.write(`${text}\n`);
+    if (this.#options.output === 'table') this.context.err.write(`${printable(text)}\n`);
   }
 }
 

@@ -1,3 +1,4 @@
+import { printable } from '@hoodcloud/domain/text/printable';
 import { EXIT, type ExitCode } from './exit-code.ts';
 
 /** An error for the operator: a message, detail lines and the command to run next. */
@@ -30,5 +31,5 @@ export class UsageError extends CliError {
 export function renderError(error: CliError): string {
   const lines = [`✗ ${error.message}`, ...error.details.map((detail) => `  ${detail}`)];
   if (error.next) lines.push(`  Next: ${error.next}`);
-  return `${lines.join('\n')}\n`;
+  return `${lines.map((line) => printable(line).replaceAll('\n', '\n    ')).join('\n')}\n`;
 }

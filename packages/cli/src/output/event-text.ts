@@ -1,5 +1,6 @@
 import type { EventView } from '@hoodcloud/contracts/http/events';
 import { eventText } from '@hoodcloud/contracts/http/view-text';
+import { oneLine } from '@hoodcloud/domain/text/printable';
 import { localClock } from './local-time.ts';
 
 const MARKS = { info: ' ', warning: '!', critical: '‼' } as const;
@@ -9,5 +10,5 @@ export function renderEvent(event: EventView, timeZone?: string): string {
   const subject = event.node_name ?? event.subject_type;
   const why = event.reason?.sentence;
   const what = [eventText(event), why].filter((part) => part).join(' · ');
-  return `${localClock(event.occurred_at, timeZone)} ${MARKS[event.severity]} ${subject.padEnd(12)} ${what}`;
+  return oneLine(`${localClock(event.occurred_at, timeZone)} ${MARKS[event.severity]} ${subject.padEnd(12)} ${what}`);
 }

@@ -1,5 +1,6 @@
 import type { ReasonView } from '@hoodcloud/contracts/common/fields';
 import { nextStep } from '@hoodcloud/contracts/http/view-text';
+import { oneLine } from '@hoodcloud/domain/text/printable';
 
 interface WithReasons {
   readonly why: readonly ReasonView[];
@@ -10,7 +11,7 @@ interface WithReasons {
 export function reasonLines({ why, status_reason: shown = null }: WithReasons): string[] {
   const lines = why
     .filter(({ sentence }) => sentence !== shown?.sentence)
-    .map(({ sentence }) => `Waiting: ${sentence}\n`);
+    .map(({ sentence }) => `Waiting: ${oneLine(sentence)}\n`);
   const next = nextStep(why);
   return next === null ? lines : [...lines, `What to do: ${next}\n`];
 }

@@ -1,3 +1,4 @@
+import { oneLine } from '@hoodcloud/domain/text/printable';
 import { Box, render, Text, useInput, useStdout } from 'ink';
 import { type ReactNode, useEffect, useState } from 'react';
 import type { Terminal } from '../core/cli-context.ts';
@@ -76,7 +77,7 @@ function Lines({ lines, colours }: { readonly lines: readonly Line[]; readonly c
   return lines.map(({ text, tone }, at) => (
     // biome-ignore lint/suspicious/noArrayIndexKey: a line is identified by its position
     <Text key={at} wrap="truncate" {...(colours ? COLOURS[tone] : {})}>
-      {text === '' ? ' ' : localTimes(text)}
+      {text === '' ? ' ' : localTimes(oneLine(text))}
     </Text>
   ));
 }

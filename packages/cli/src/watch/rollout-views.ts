@@ -1,5 +1,6 @@
 import type { EventView } from '@hoodcloud/contracts/http/events';
 import type { RolloutNodeLogs } from '@hoodcloud/contracts/http/rollout-node-views';
+import { oneLine } from '@hoodcloud/domain/text/printable';
 import type { CommandIo } from '../command/command-io.ts';
 import type { ExitCode } from '../core/exit-code.ts';
 import { renderEvent } from '../output/event-text.ts';
@@ -28,12 +29,12 @@ const LINE_EVERY_MS = 5000;
 
 /** The closing lines of a watch. */
 export function endLines({ sentence, next }: WatchEnd): string {
-  return [sentence, ...(next ? [`Next: ${next}`] : [])].map((line) => `${line}\n`).join('');
+  return [sentence, ...(next ? [`Next: ${next}`] : [])].map((line) => `${oneLine(line)}\n`).join('');
 }
 
 export function logLines({ node_name, lines }: RolloutNodeLogs): string {
   const head = `         Last log lines of the version that failed on ${node_name}:`;
-  return [head, ...lines.map((line) => `         │ ${line}`)].map((line) => `${line}\n`).join('');
+  return [head, ...lines.map((line) => `         │ ${line}`)].map((line) => `${oneLine(line)}\n`).join('');
 }
 
 /** Line output for logs and pipes: every event, and periodic progress. */
@@ -69,7 +70,7 @@ export class LinesView implements RolloutWatchView {
     const now = this.#io.context.now().getTime();
     if (text === this.#last.text || now - this.#last.at < LINE_EVERY_MS) return;
     this.#last = { text, at: now };
-    this.#io.context.out.write(`         · ${this.#io.localTimes(text)}\n`);
+    this.#io.context.out.write(`         · ${this.#io.localTimes(oneLine(text))}\n`);
   }
 }
 

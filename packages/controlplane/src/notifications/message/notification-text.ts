@@ -1,4 +1,5 @@
 import type { EventView } from '@hoodcloud/contracts/http/events';
+import { oneLineIn } from '@hoodcloud/domain/text/printable';
 import type { NotificationMessage } from './notification-message.ts';
 
 /** A summary lists this many events and counts the rest. */
@@ -13,7 +14,9 @@ export interface NotificationText {
 }
 
 /** Formats a message for Slack and email. */
-export function notificationText(message: NotificationMessage): NotificationText {
+export function notificationText(given: NotificationMessage): NotificationText {
+  // Reasons, versions and names come from people and hosts, and must not pass for lines of the message.
+  const message = oneLineIn(given);
   switch (message.kind) {
     case 'event':
       return eventText(message.event);
