@@ -14,7 +14,7 @@ export async function readDocuments(paths: readonly string[]): Promise<YamlPart<
   const problems: string[] = [];
   for (const file of files) {
     try {
-      parts.push(...parseYamlDocuments(file, await readFile(file, 'utf8'), appliedDocumentSchema));
+      parts.push(...parseYamlDocuments(file, await readFile(file), appliedDocumentSchema));
     } catch (error) {
       if (!(error instanceof FileFormatError)) throw error;
       problems.push(...error.problems);

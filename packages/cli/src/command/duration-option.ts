@@ -1,5 +1,5 @@
+import { parseDuration } from '@hoodcloud/domain/time/duration-text';
 import { InvalidArgumentError } from 'commander';
-import { parseDuration } from '../output/time.ts';
 
 /** @returns milliseconds */
 export function duration(text: string): number {

@@ -1,10 +1,9 @@
 import { readFile } from 'node:fs/promises';
-import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
+import { FileFormatError, parseYamlInput } from '@hoodcloud/contracts/files/yaml-file';
 import { type CreateRolloutGroupInput, createRolloutGroupSchema } from '@hoodcloud/contracts/http/rollout-groups';
 import { FAILURE_POLICIES, type FailurePolicy } from '@hoodcloud/domain/state/rollout-group-status';
 import { ROLLOUT_STRATEGIES, type RolloutStrategyName } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { type Command, Option } from 'commander';
-import { parse } from 'yaml';
 import { duration } from '../command/duration-option.ts';
 import { wholeNumber } from '../command/number-options.ts';
 import { UsageError } from '../core/cli-error.ts';
@@ -49,7 +48,6 @@ export async function groupRequest(flags: GroupFlags): Promise<CreateRolloutGrou
   const request = { ...fromFile, ...fromFlags(flags) };
   const missing = [
     ['chain_profile_id', '--chain'],
-    ['node_type', '--type'],
     ['strategy', '--strategy'],
     ['component_order', '--component'],
   ].filter(([field]) => !(String(field) in request));
@@ -86,12 +84,11 @@ function component(text: string): { binary_name: string; version: string; upgrad
 }
 
 async function readGroupFile(file: string): Promise<Partial<CreateRolloutGroupInput>> {
-  const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
+  const content = await readFile(file).catch((error: NodeJS.ErrnoException) => {
     throw new UsageError(`${file} can't be read: ${error.message}`);
   });
   try {
-    parseYamlFile(file, text, createRolloutGroupSchema.partial());
-    return parse(text) as Partial<CreateRolloutGroupInput>; // as written, so that the server applies the defaults
+    return parseYamlInput(file, content, createRolloutGroupSchema.partial()) as Partial<CreateRolloutGroupInput>;
   } catch (error) {
     if (!(error instanceof FileFormatError)) throw error;
     throw new UsageError(`${file} is not a valid group.`, { details: error.problems });

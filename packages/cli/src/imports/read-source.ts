@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { decodeText } from '@hoodcloud/contracts/common/decode-text';
 import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import type { CommandIo } from '../command/command-io.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';
@@ -18,10 +19,10 @@ const MAX_CHARACTERS = 20_000_000;
  */
 export async function readSource({ context }: CommandIo, from: string): Promise<Source> {
   if (!/^[a-z][a-z0-9+.-]*:\/\//i.test(from)) {
-    const text = await readFile(from, 'utf8').catch((error: NodeJS.ErrnoException) => {
+    const bytes = await readFile(from).catch((error: NodeJS.ErrnoException) => {
       throw new UsageError(`${from} can't be read: ${error.message}`);
     });
-    return { name: from, text };
+    return { name: from, text: decodeText(bytes) };
   }
   if (!/^https:\/\//i.test(from)) throw new UsageError(`${from} is not https: it could be modified in transit`);
   const failed = (why: string, cause?: unknown) =>
@@ -30,7 +31,7 @@ export async function readSource({ context }: CommandIo, from: string): Promise<
     throw failed(networkErrorText(error), error);
   });
   if (!answer.ok) throw failed(`the server returned HTTP ${answer.status}`);
-  const text = await answer.text();
+  const text = decodeText(new Uint8Array(await answer.arrayBuffer()));
   if (text.length > MAX_CHARACTERS) throw failed(`it is too large (${text.length} characters)`);
   return { name: from, text };
 }

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
+import { FileFormatError, parseYamlInput } from '@hoodcloud/contracts/files/yaml-file';
 import { type CreateRolloutInput, createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
 import { forkText } from '@hoodcloud/domain/fork/fork';
 import { ACTIVATION_MODES } from '@hoodcloud/domain/fork/staging';
@@ -7,7 +7,6 @@ import { isoTime } from '@hoodcloud/domain/time/iso-time';
 import type { WeeklyWindow } from '@hoodcloud/domain/time/weekly-window';
 import { parseWeeklyWindow } from '@hoodcloud/domain/time/weekly-window-text';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { parse } from 'yaml';
 import type { ApiClient } from '../api/api-client.ts';
 import { resolveNodeId } from '../api/resolve-id.ts';
 import { duration } from '../command/duration-option.ts';
@@ -161,12 +160,11 @@ function fromFlags(flags: RequestFlags): Partial<CreateRolloutInput> {
 }
 
 async function readRequestFile(file: string): Promise<Partial<CreateRolloutInput>> {
-  const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
+  const content = await readFile(file).catch((error: NodeJS.ErrnoException) => {
     throw new UsageError(`${file} can't be read: ${error.message}`, { next: 'hoodctl rollout create --help' });
   });
   try {
-    parseYamlFile(file, text, createRolloutSchema.partial());
-    return parse(text) as Partial<CreateRolloutInput>; // as written, so that the server applies the defaults
+    return parseYamlInput(file, content, createRolloutSchema.partial()) as Partial<CreateRolloutInput>;
   } catch (error) {
     if (!(error instanceof FileFormatError)) throw error;
     throw new UsageError(`${file} is not a valid rollout.`, {

@@ -73,3 +73,8 @@ export const idListSchema = z
 export const auditReasonSchema = z.string().trim().min(1).max(1000);
 
 export const idParamsSchema = z.object({ id: uuidSchema.describe('The UUID of the resource that the path names.') });
+
+/** A time in a request or file: RFC 3339 with any offset. It is converted to UTC. */
+export const timeInputSchema = z.iso
+  .datetime({ offset: true, abort: true, error: 'must be a time such as 2026-12-05T22:00:00+01:00' })
+  .overwrite((text) => (text.endsWith('Z') ? text : new Date(text).toISOString()));

@@ -16,7 +16,7 @@ function problemsOf(fork: string): readonly string[] {
   }
 }
 
-it.each(['v19', 'V2 Lambda', 'Gravity-DEX', 'v2/ü +1'])('keeps the plan name %s as written', (plan) => {
+it.each(['v19', '2.0', 'V2 Lambda', 'Gravity-DEX', 'v2/ü +1'])('keeps the plan name %s as written', (plan) => {
   expect(read(`{ plan: "${plan}", height: 500 }`)).toEqual({ plan, height: 500 });
 });
 
@@ -33,7 +33,6 @@ it.each([
   ['{ halt_height: true }', /halt_height.*whole number/],
   ['{ plan: v2, height: 0 }', /height.*whole number/],
   ['{ plan: v2, height: 1.5 }', /height.*whole number/],
-  ['{ plan: 2.0, height: 500 }', /plan.*in quotes/],
   ['{ plan: "", height: 500 }', /plan.*name of the plan/],
   ['{ plan: "v2 ", height: 500 }', /plan.*spaces at its ends/],
   ['{ plan: "v\\0", height: 500 }', /plan.*control characters/],

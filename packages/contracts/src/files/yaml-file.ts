@@ -1,5 +1,9 @@
-import { type Document, LineCounter, type ParsedNode, parseAllDocuments, parseDocument } from 'yaml';
 import type { z } from 'zod';
+import { YamlProblem } from '../yaml/yaml-problem.ts';
+import { type YamlDocument, YamlSource } from '../yaml/yaml-source.ts';
+
+/** More problems than this are of no use to a reader, and locating each takes a search. */
+const MAX_PROBLEMS = 50;
 
 /** A config file is invalid. Each problem gives the file, line and column. */
 export class FileFormatError extends Error {
@@ -18,9 +22,21 @@ export class FileFormatError extends Error {
  * @param file name for messages
  * @throws FileFormatError with all problems, each as `file:line:column: what`
  */
-export function parseYamlFile<Schema extends z.ZodType>(file: string, text: string, schema: Schema): z.infer<Schema> {
-  const lines = new LineCounter();
-  return checked({ file, lines, document: parseDocument(text, { lineCounter: lines, uniqueKeys: true }) }, schema);
+export function parseYamlFile<Schema extends z.ZodType>(
+  file: string,
+  content: string | Uint8Array,
+  schema: Schema,
+): z.infer<Schema> {
+  return new YamlFile(file, content).only(schema).value;
+}
+
+/** Like `parseYamlFile`, but returns the fields as given, so that a server can apply its own defaults. */
+export function parseYamlInput<Schema extends z.ZodType>(
+  file: string,
+  content: string | Uint8Array,
+  schema: Schema,
+): z.input<Schema> {
+  return new YamlFile(file, content).only(schema).input;
 }
 
 /** One document of a multi-document file. */
@@ -36,74 +52,83 @@ export interface YamlPart<Value> {
  */
 export function parseYamlDocuments<Schema extends z.ZodType>(
   file: string,
-  text: string,
+  content: string | Uint8Array,
   schema: Schema,
 ): YamlPart<z.infer<Schema>>[] {
-  const lines = new LineCounter();
-  const documents = [...parseAllDocuments(text, { lineCounter: lines, uniqueKeys: true })] as Document.Parsed[];
-  const problems: string[] = [];
-  const parts: YamlPart<z.infer<Schema>>[] = [];
-  for (const document of documents) {
-    if (document.errors.length === 0 && document.contents === null) continue;
-    try {
-      const value = checked({ file, lines, document }, schema);
-      parts.push({ value, at: `${file}:${lines.linePos(document.contents?.range[0] ?? 0).line}` });
-    } catch (error) {
-      if (!(error instanceof FileFormatError)) throw error;
-      problems.push(...error.problems);
-    }
-  }
-  if (problems.length > 0) throw new FileFormatError(problems);
-  return parts;
+  return new YamlFile(file, content).all(schema);
 }
 
-interface ReadDocument {
-  readonly file: string;
-  readonly lines: LineCounter;
-  readonly document: Document.Parsed;
+interface Checked<Schema extends z.ZodType> {
+  readonly input: z.input<Schema>;
+  readonly value: z.infer<Schema>;
 }
 
-function checked<Schema extends z.ZodType>({ file, lines, document }: ReadDocument, schema: Schema): z.infer<Schema> {
-  if (document.errors.length > 0) {
-    throw new FileFormatError(document.errors.map((error) => `${at(error.pos[0])}: ${error.message.split('\n')[0]}`));
-  }
-  const parsed = schema.safeParse(document.toJS());
-  if (parsed.success) return parsed.data;
-  throw new FileFormatError(parsed.error.issues.flatMap((issue) => problemsOf(issue)));
+class YamlFile {
+  readonly #name: string;
+  readonly #source: YamlSource;
 
-  function at(offset: number): string {
-    const { line, col } = lines.linePos(offset);
-    return `${file}:${line}:${col}`;
+  constructor(name: string, content: string | Uint8Array) {
+    this.#name = name;
+    this.#source = new YamlSource(content);
   }
 
-  /** Position of the deepest part of the path that exists in the file. */
-  function position(path: readonly PropertyKey[], key?: string): string {
-    for (let length = path.length; length >= 0; length--) {
-      const parent = document.getIn(path.slice(0, length), true) as ParsedNode | undefined;
-      if (key !== undefined && parent && 'items' in parent) {
-        const pair = parent.items.find((item) => item && 'key' in item && String(item.key) === key);
-        if (
-          pair &&
-          'key' in pair &&
-          pair.key &&
-          typeof pair.key === 'object' &&
-          'range' in pair.key &&
-          pair.key.range
-        ) {
-          return at(pair.key.range[0]);
-        }
+  only<Schema extends z.ZodType>(schema: Schema): Checked<Schema> {
+    const document = this.#located(() => this.#source.onlyDocument());
+    if (document === null) throw this.#error([new YamlProblem(0, 'the file is empty')]);
+    return this.#checked(document, schema);
+  }
+
+  all<Schema extends z.ZodType>(schema: Schema): YamlPart<z.infer<Schema>>[] {
+    const problems: string[] = [];
+    const parts: YamlPart<z.infer<Schema>>[] = [];
+    for (const document of this.#located(() => this.#source.documents())) {
+      try {
+        const { line } = this.#source.position(document.offsetOf([]));
+        parts.push({ value: this.#checked(document, schema).value, at: `${this.#name}:${line}` });
+      } catch (error) {
+        if (!(error instanceof FileFormatError)) throw error;
+        problems.push(...error.problems);
       }
-      if (parent?.range) return at(parent.range[0]);
     }
-    return at(0);
+    if (problems.length > 0) throw new FileFormatError(problems);
+    return parts;
   }
 
-  function problemsOf(issue: z.core.$ZodIssue): string[] {
-    const where = issue.path.join('.');
-    if (issue.code === 'unrecognized_keys') {
-      return issue.keys.map((key) => `${position(issue.path, key)}: unknown field "${[...issue.path, key].join('.')}"`);
-    }
-    const isMissing = issue.code === 'invalid_type' && document.getIn([...(issue.path as string[])]) === undefined;
-    return [`${position(issue.path)}: ${where ? `"${where}": ` : ''}${isMissing ? 'is missing' : issue.message}`];
+  #checked<Schema extends z.ZodType>(document: YamlDocument, schema: Schema): Checked<Schema> {
+    const { problems } = document;
+    if (problems.length > 0) throw this.#error(problems);
+    const input = this.#located(() => document.valueFor(schema)) as z.input<Schema>;
+    const parsed = schema.safeParse(input, { reportInput: true });
+    if (parsed.success) return { input, value: parsed.data };
+    throw this.#error(parsed.error.issues.slice(0, MAX_PROBLEMS).flatMap((issue) => problemsOf(document, issue)));
   }
+
+  #located<Value>(read: () => Value): Value {
+    try {
+      return read();
+    } catch (error) {
+      throw error instanceof YamlProblem ? this.#error([error]) : error;
+    }
+  }
+
+  #error(problems: readonly YamlProblem[]): FileFormatError {
+    return new FileFormatError(
+      problems.slice(0, MAX_PROBLEMS).map(({ offset, message }) => {
+        const { line, col } = this.#source.position(offset);
+        return `${this.#name}:${line}:${col}: ${message}`;
+      }),
+    );
+  }
+}
+
+function problemsOf(document: YamlDocument, issue: z.core.$ZodIssue): YamlProblem[] {
+  if (issue.code === 'unrecognized_keys') {
+    return issue.keys.slice(0, MAX_PROBLEMS).map((key) => {
+      const path = [...issue.path, key];
+      return new YamlProblem(document.keyOffsetOf(path), `unknown field "${path.join('.')}"`);
+    });
+  }
+  const field = issue.path.length > 0 ? `"${issue.path.join('.')}": ` : '';
+  const isMissing = issue.code === 'invalid_type' && issue.input === undefined;
+  return [new YamlProblem(document.offsetOf(issue.path), `${field}${isMissing ? 'is missing' : issue.message}`)];
 }

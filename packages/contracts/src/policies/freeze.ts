@@ -1,12 +1,12 @@
 import { z } from 'zod';
-import { timestampSchema } from '../common/fields.ts';
+import { timeInputSchema } from '../common/fields.ts';
 import { policyScopeSchema } from './policy-scope.ts';
 
 export const freezeSchema = z
   .strictObject({
     scope: policyScopeSchema.default({}).describe('The nodes that the freeze covers. Default: all nodes.'),
-    from: timestampSchema.describe('When the freeze starts, in UTC.'),
-    to: timestampSchema.describe('When the freeze ends, in UTC. Must be after `from`.'),
+    from: timeInputSchema.describe('When the freeze starts.'),
+    to: timeInputSchema.describe('When the freeze ends. Must be after `from`.'),
     reason: z
       .string()
       .min(1)

@@ -3,6 +3,11 @@ import { z } from 'zod';
 import { policyScopeSchema } from './policy-scope.ts';
 
 const clock = z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, 'must be a time of day such as 22:00');
+/** The end of the day is stored as `00:00`, which already means the next day. */
+const closingClock = z
+  .string()
+  .regex(/^(([01]\d|2[0-3]):[0-5]\d|24:00)$/, 'must be a time of day such as 22:00')
+  .overwrite((text) => (text === '24:00' ? '00:00' : text));
 
 /** An IANA name, such as Europe/Berlin. Offsets are rejected because they do not follow daylight saving time. */
 export const timeZoneSchema = z
@@ -22,7 +27,7 @@ const weeklyWindow = {
           .min(1)
           .describe('The days on which the period opens.'),
         from: clock.describe('The time of day at which the period opens, as HH:MM.'),
-        to: clock.describe(
+        to: closingClock.describe(
           'The time of day at which it closes, as HH:MM. If not later than `from`, it is on the next day.',
         ),
       }),
@@ -39,7 +44,7 @@ const weeklyWindow = {
     .describe('No node starts upgrading when fewer than this many minutes of the window remain. Default: 0.'),
 };
 
-/** Weekly periods in the local time of a time zone (`WeeklyWindow` of domain/weekly-window.ts). */
+/** Weekly periods in the local time of a time zone (`WeeklyWindow` of weekly-window.ts). */
 export const weeklyWindowSchema = z.strictObject(weeklyWindow).meta({ id: 'WeeklyWindow' });
 
 export const maintenanceWindowSchema = z

@@ -43,7 +43,7 @@ export class FileReader implements ManifestReader {
     const bytes = await readConfigFile(this.#configDir(), file);
     if (!bytes) throw new ConfigFileNotFoundError(file, `write the manifest there or name another upgrade_id`);
     const signedBy = await this.#requireSigned(file, bytes);
-    const manifest = parseManifest(file, bytes.toString('utf8'), chainProfileId, upgradeId);
+    const manifest = parseManifest(file, bytes, chainProfileId, upgradeId);
     return { manifest, contentHash: contentHashOf(bytes), file, signedBy };
   }
 
@@ -93,7 +93,7 @@ export class FileReader implements ManifestReader {
     const parsed: { manifest?: UpgradeManifest } = {};
     const unreadable = await problemsOf(async () => {
       manifestPath(chainProfileId, upgradeId); // throws if the file name is not a valid upgrade ID
-      parsed.manifest = parseManifest(file, bytes.toString('utf8'), chainProfileId, upgradeId);
+      parsed.manifest = parseManifest(file, bytes, chainProfileId, upgradeId);
     });
     return {
       upgradeId,
@@ -135,7 +135,12 @@ function manifestPath(chainProfileId: string, upgradeId: string): string {
 }
 
 /** Parses a manifest; its ids must be those of its path, so that a copy with the old id is noticed. */
-export function parseManifest(file: string, text: string, chainProfileId: string, upgradeId: string): UpgradeManifest {
+export function parseManifest(
+  file: string,
+  content: string | Uint8Array,
+  chainProfileId: string,
+  upgradeId: string,
+): UpgradeManifest {
   const schema = upgradeManifestSchema.superRefine((manifest, context) => {
     if (manifest.upgrade_id !== upgradeId) {
       const message = `is "${manifest.upgrade_id}" but the file is named ${upgradeId}.yaml`;
@@ -146,5 +151,5 @@ export function parseManifest(file: string, text: string, chainProfileId: string
       context.addIssue({ code: 'custom', path: ['chain_profile_id'], message });
     }
   });
-  return parseYamlFile(file, text, schema);
+  return parseYamlFile(file, content, schema);
 }

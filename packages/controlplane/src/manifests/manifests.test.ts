@@ -49,7 +49,7 @@ describe('FileReader', () => {
     await write('upgrades/testchain/v2.yaml', MANIFEST);
     const reader = new FileReader(() => dir);
     const { manifest, contentHash } = await reader.get('testchain', 'v2');
-    expect(manifest).toMatchObject({ target_version: 'v2.0.0', drift: 'fail', config_changes: [] });
+    expect(manifest).toMatchObject({ target_version: 'v2.0.0', config_changes: [] });
     expect(await reader.contentHash('testchain', 'v2')).toBe(contentHash);
     await write('upgrades/testchain/v2.yaml', `${MANIFEST}# a comment\n`);
     expect(await reader.contentHash('testchain', 'v2')).not.toBe(contentHash);

@@ -25,7 +25,7 @@ export async function openChannels(file: string, env: NodeJS.ProcessEnv): Promis
 
 async function readConfigs(file: string): Promise<ChannelConfig[]> {
   try {
-    return parseYamlFile(file, await readFile(file, 'utf8'), notificationChannelsSchema).channels;
+    return parseYamlFile(file, await readFile(file), notificationChannelsSchema).channels;
   } catch (error) {
     if (error instanceof FileFormatError) throw new ConfigError(error.problems);
     const why = error instanceof Error ? error.message : String(error);

@@ -20,3 +20,16 @@ export function renderClock(time: string): string {
 function two(large: number, largeUnit: string, small: number, smallUnit: string): string {
   return small === 0 ? `${large} ${largeUnit}` : `${large} ${largeUnit} ${small} ${smallUnit}`;
 }
+
+export const DURATION_UNITS_MS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
+
+const DURATION_PART = /(\d+(?:\.\d+)?)(ms|s|m|h|d)/g;
+export const DURATION_PATTERN = new RegExp(`^(?:${DURATION_PART.source})+$`);
+
+/** Reads `500ms`, `90s`, `1h30m` or `7d` as milliseconds; null for anything else. */
+export function parseDuration(text: string): number | null {
+  if (!DURATION_PATTERN.test(text)) return null;
+  const parts = [...text.matchAll(DURATION_PART)];
+  const unitMs = (unit = '') => DURATION_UNITS_MS[unit as keyof typeof DURATION_UNITS_MS];
+  return Math.round(parts.reduce((sum, [, count, unit]) => sum + Number(count) * unitMs(unit), 0));
+}
