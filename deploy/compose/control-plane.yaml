@@ -4,6 +4,7 @@ HOODCLOUD_DATABASE_PASSWORD_FILE: /run/secrets/database-password
 HOODCLOUD_PAYLOAD_KEYS_FILE: /run/secrets/payload-key
 TEMPORAL_ADDRESS: temporal:7233
 HOODCLOUD_CONFIG_DIR: /etc/hoodcloud/chains
+HOODCLOUD_MANUAL_ROLLOUTS: deny
 HOODCLOUD_NATS_URL: nats://nats:4222
 HOODCLOUD_GATEWAY_TLS_KEY: /run/secrets/gateway-key
 HOODCLOUD_GATEWAY_TLS_CERT: /run/secrets/gateway-cert

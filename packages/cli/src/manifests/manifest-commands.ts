@@ -9,6 +9,7 @@ import { Argument, type Command } from 'commander';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { UsageError } from '../core/cli-error.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
+import { creationProblems } from './creation-problems.ts';
 import { listManifests } from './list-manifests.ts';
 
 const AFTER = `
@@ -92,14 +93,16 @@ async function unsigned(file: string, keys: readonly MinisignKey[]): Promise<str
  * `upgrades/{chain_profile_id}/{upgrade_id}.yaml`.
  */
 async function problemsOf(file: string): Promise<readonly string[]> {
-  const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
+  const content = await readFile(file).catch((error: NodeJS.ErrnoException) => {
     throw new UsageError(`${file} can't be read: ${error.message}`, { next: 'hoodctl manifest lint --help' });
   });
   try {
-    const manifest = parseYamlFile(file, text, upgradeManifestSchema);
+    const manifest = parseYamlFile(file, content, upgradeManifestSchema);
     const name = basename(file).replace(/\.ya?ml$/, '');
     const folder = basename(dirname(file));
     return [
+      ...creationProblems(manifest).map((problem) => `${file}: ${problem}`),
+      ...(file.endsWith('.yaml') ? [] : [`${file}: the control plane finds only files whose name ends in .yaml`]),
       ...(name === manifest.upgrade_id
         ? []
         : [`${file}: upgrade_id is "${manifest.upgrade_id}", the file is named "${name}"`]),

@@ -61,3 +61,16 @@ it('prints the JSON Schema of a manifest for editors', async () => {
   expect(code).toBe(0);
   expect(JSON.parse(out)).toMatchObject({ $schema: 'https://json-schema.org/draft/2020-12/schema', type: 'object' });
 });
+
+const change = (path) => `  - { path: ${path}, template: a.tmpl }\n`;
+
+it.each([
+  ['v2.yml', MANIFEST, 'ends in .yaml'],
+  ['v2.yaml', MANIFEST.replace('http://', ''), '"target_url": "releases.test/noded" cannot be downloaded'],
+  ['v2.yaml', MANIFEST.replace('http://releases.test/noded', `noded@sha256:${'b'.repeat(64)}`), 'must be the same'],
+  ['v2.yaml', `${MANIFEST}config_changes:\n${change('/a/b')}${change('/a/./b')}`, '"config_changes.1.path"'],
+  ['v2.yaml', `${MANIFEST}state_compatibility: { migration_type: breaking }\n`, '"recovery_plan": is missing'],
+  ['v2.yaml', `${MANIFEST}recovery_plan: *plan\n`, ':8:16: *plan has no anchor'],
+])('refuses what creation would refuse: %s, %#', async (name, text, problem) => {
+  expect(await lint(name, text)).toMatchObject({ code: 1, out: expect.stringContaining(problem) });
+});

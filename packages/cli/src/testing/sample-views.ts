@@ -1,4 +1,5 @@
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import { optionsOf } from '@hoodcloud/contracts/http/rollout-options';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { SavedPlanDetail } from '@hoodcloud/contracts/http/rollout-plans';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
@@ -30,20 +31,11 @@ export function rolloutView(differs: Partial<RolloutDetail> = {}): RolloutDetail
     target_binary_checksum: `sha256:${'a'.repeat(64)}`,
     artifacts: null,
     strategy: 'canary',
-    batch_size: 1,
-    canary_size: 1,
+    ...optionsOf({}),
+    config_changes: [],
     batch_order: null,
-    failure_threshold: 0,
-    max_failures: null,
-    min_attempted: 1,
-    max_in_flight: null,
     failure_classes: null,
     health_wait_ms: 10_000,
-    force_continue: false,
-    skip_validation: false,
-    offline_policy: 'skip',
-    retry_failed: false,
-    late_nodes: 'ignore',
     start_at_height: null,
     start_at: null,
     windows: null,
@@ -54,7 +46,6 @@ export function rolloutView(differs: Partial<RolloutDetail> = {}): RolloutDetail
     recovery_plan: null,
     two_person_approval: false,
     start_approval: false,
-    acknowledge_state_risk: false,
     manifest_content_hash: `sha256:${'b'.repeat(64)}`,
     status: 'running',
     status_reason: null,

@@ -5,6 +5,7 @@ import {
   pageSchema,
   reasonSchema,
   severitySchema,
+  timeInputSchema,
   timestampSchema,
   uuidSchema,
 } from '../common/fields.ts';
@@ -86,8 +87,8 @@ export const auditQuerySchema = pageQuerySchema.extend({
   chain_profile_id: z.string().max(100).optional().describe('Return only events of this chain.'),
   rollout_id: uuidSchema.optional().describe('Return only events of this rollout.'),
   node_id: uuidSchema.optional().describe('Return only events of this node.'),
-  since: timestampSchema.optional().describe('Return only events at or after this time.'),
-  until: timestampSchema.optional().describe('Return only events before this time.'),
+  since: timeInputSchema.optional().describe('Return only events at or after this time.'),
+  until: timeInputSchema.optional().describe('Return only events before this time.'),
 });
 export type AuditQuery = z.infer<typeof auditQuerySchema>;
 export const auditPageSchema = pageSchema(eventSchema);

@@ -16,13 +16,19 @@ const { shape } = createRolloutSchema;
 const settings = {
   ...optionInheritedFields,
   health_wait_ms: shape.health_wait_ms,
+  health_wait_duration: shape.health_wait_duration,
   drift_policy: shape.drift_policy,
   acknowledge_quorum_share: shape.acknowledge_quorum_share,
 };
 
 /** One entry of `component_order`. It defines the upgrade itself unless `upgrade_id` names a manifest. */
 const groupComponentRequestSchema = z.strictObject({
-  binary_name: z.string().min(1).max(100).describe('The component, by its name in the chain profile.'),
+  binary_name: z
+    .string()
+    .min(1)
+    .max(100)
+    .optional()
+    .describe("The component, by its name in the chain profile. Default: the manifest's."),
   component_index: z
     .number()
     .int()
@@ -38,6 +44,7 @@ const groupComponentRequestSchema = z.strictObject({
   artifacts: shape.artifacts,
   manifest_content_hash: shape.manifest_content_hash,
   migration_type: shape.migration_type,
+  state_compatibility: shape.state_compatibility,
   recovery_plan: shape.recovery_plan,
   config_changes: shape.config_changes,
   strategy: shape.strategy.optional().describe("The strategy for this component. Default: the group's."),
@@ -51,7 +58,9 @@ const groupComponentRequestSchema = z.strictObject({
 export const createRolloutGroupSchema = z
   .strictObject({
     chain_profile_id: shape.chain_profile_id,
-    node_type: shape.node_type,
+    node_type: shape.node_type
+      .optional()
+      .describe("The type of node. Default: that of the manifests, or the chain's only type."),
     failure_policy: z
       .enum(FAILURE_POLICIES)
       .optional()

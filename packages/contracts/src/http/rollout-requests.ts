@@ -10,13 +10,16 @@ import {
   ROLLOUT_STRATEGIES,
   type RolloutStrategyName,
 } from '@hoodcloud/domain/state/rollout-strategy-name';
+import { DURATION_PATTERN, parseDuration } from '@hoodcloud/domain/time/duration-text';
 import { z } from 'zod';
-import { auditReasonSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
+import { auditReasonSchema, timeInputSchema, uuidSchema } from '../common/fields.ts';
 import { weeklyWindowSchema } from '../policies/maintenance-window.ts';
 import { policyNameSchema } from '../policies/policy-document.ts';
 import { batchOrderFields } from './batch-order.ts';
 import { failureClassesSchema } from './failure-classes.ts';
 import { optionRequestFields } from './rollout-options.ts';
+
+const MAX_HEALTH_WAIT_MS = 24 * 3_600_000;
 
 /**
  * Body of `POST /api/v1/rollouts` and `POST /api/v1/rollouts/plan`. With `upgrade_id` the manifest defines the
@@ -95,7 +98,7 @@ export const createRolloutSchema = z
       .max(100)
       .optional()
       .describe(
-        'Hash of the manifest, as `sha256:<hex>`. Required without `upgrade_id`; ' +
+        'Hash of the manifest, as `sha256:<hex>`. Without `upgrade_id` it defaults to a hash of the upgrade in the request; ' +
           'with it, the request is rejected if the manifest has another hash.',
       ),
     migration_type: z
@@ -105,6 +108,13 @@ export const createRolloutSchema = z
         '`none`: node data is not migrated. `compatible`: the old version can read the migrated ' +
           "data. `breaking`: it may not be able to. Default: the manifest's, or `none`.",
       ),
+    state_compatibility: z
+      .strictObject({
+        migration_type: z.enum(MIGRATION_TYPES).default('none').describe('As the field `migration_type`.'),
+        notes: z.string().max(10_000).optional().describe('Accepted as in a manifest, and not stored.'),
+      })
+      .optional()
+      .describe('`migration_type` in the form that a manifest has.'),
     recovery_plan: z
       .string()
       .max(10_000)
@@ -142,12 +152,18 @@ export const createRolloutSchema = z
       .number()
       .int()
       .min(0)
-      .max(24 * 3_600_000)
+      .max(MAX_HEALTH_WAIT_MS)
       .optional()
       .describe(
         'How long the health check observes each node, in ' +
           "milliseconds. Default: the chain's `health_wait_seconds`.",
       ),
+    health_wait_duration: z
+      .string()
+      .regex(DURATION_PATTERN, { error: 'must be a duration such as 90s or 5m', abort: true })
+      .refine((text) => (parseDuration(text) ?? 0) <= MAX_HEALTH_WAIT_MS, 'must be at most 24h')
+      .optional()
+      .describe('`health_wait_ms` as a duration of at most 24 hours, such as `90s` or `5m`.'),
     start_at_height: z
       .number()
       .int()
@@ -155,9 +171,9 @@ export const createRolloutSchema = z
       .max(Number.MAX_SAFE_INTEGER)
       .optional()
       .describe('No node starts before it reaches this block height. For a fork, give the height as announced.'),
-    start_at: timestampSchema
+    start_at: timeInputSchema
       .optional()
-      .describe('No node starts before this time, in UTC. If omitted, nodes may start immediately.'),
+      .describe('No node starts before this time. If omitted, nodes may start immediately.'),
     windows: z
       .array(weeklyWindowSchema)
       .min(1)

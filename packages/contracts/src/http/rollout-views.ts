@@ -87,6 +87,15 @@ export const rolloutSchema = z
         'What triggers the swap at `start_at_height`: the `rollout`, or each agent ' +
           'when its node reaches the `height` or writes its `plan` file.',
       ),
+    config_changes: z
+      .array(
+        z.object({
+          path: z.string().describe('Absolute path of the config file on the host.'),
+          template: z.string().describe('The template that produces the file.'),
+          overrides: z.record(z.string(), z.string()).describe('Template variables for this file; secrets are masked.'),
+        }),
+      )
+      .describe('The config files that the rollout renders and writes to each host.'),
     drift_policy: z
       .enum(['fail', 'overwrite'])
       .describe("What to do if a config file was edited on the host: fail the node's upgrade, or overwrite the file."),

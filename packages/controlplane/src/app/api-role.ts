@@ -8,6 +8,7 @@ import { JwksSource } from '../auth/jwks-source.ts';
 import { jwtAuthenticator } from '../auth/jwt.ts';
 import { OidcDiscovery, type OidcSettings } from '../auth/oidc-discovery.ts';
 import { grantsOf } from '../auth/scope-grants.ts';
+import { configWarnings } from '../config/config-summary.ts';
 import type { Logger } from '../feature/feature.ts';
 import { metrics } from '../telemetry/registry.ts';
 import { hostAndPort } from '../telemetry/status-server.ts';
@@ -33,6 +34,7 @@ function authenticators({ config, db }: ProcessParts): Authenticator[] {
  * @throws when the port is in use
  */
 export async function startApiRole(parts: ProcessParts): Promise<RunningRole> {
+  for (const warning of configWarnings(parts.config)) parts.log.warn({}, warning);
   const { config, log } = parts;
   const app = await createApiServer({
     features: composeFeatures(parts),

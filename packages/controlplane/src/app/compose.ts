@@ -83,8 +83,8 @@ export function composeFeatures(parts: Parts): Feature[] {
   ];
 }
 
-function sourcesOf({ chains, manifests, targets, plans }: Parts): RolloutSources {
-  return { files: { chains, manifests }, targets, plans };
+function sourcesOf({ config, chains, manifests, targets, plans }: Parts): RolloutSources {
+  return { files: { chains, manifests, manualRollouts: config.manualRollouts }, targets, plans };
 }
 
 function rolloutsFeature(parts: Parts): Feature {

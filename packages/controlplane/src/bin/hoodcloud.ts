@@ -8,7 +8,7 @@ import { grantScope } from '../auth/scope-grants.ts';
 import { type Config, ConfigError, readConfig, readDevConfig } from '../config/config.ts';
 import { configReference } from '../config/config-reference.ts';
 import { settingsFrom } from '../config/config-sources.ts';
-import { configSummary } from '../config/config-summary.ts';
+import { configSummary, configWarnings } from '../config/config-summary.ts';
 import { type Database, openDatabase, openPool } from '../db/database.ts';
 import { migrate } from '../db/migrate.ts';
 import { processLog } from '../telemetry/process-log.ts';
@@ -101,7 +101,7 @@ config
   .command('check')
   .description('validate the settings; print any errors and exit with code 2')
   .action(() => {
-    configured();
+    for (const warning of configWarnings(configured())) process.stderr.write(`Warning: ${warning}\n`);
     process.stdout.write(`${configSummary(settings()).join('\n')}\nThe settings are valid.\n`);
   });
 config

@@ -1,3 +1,4 @@
+import { isSecretVariable, maskLiterals, maskOf } from '@hoodcloud/domain/config/secret-masks';
 import { z } from 'zod';
 
 /**
@@ -21,4 +22,18 @@ export type StoredConfigChange = z.infer<typeof storedConfigChangeSchema>;
 /** @throws ZodError when the column does not match the schema */
 export function parseConfigChanges(column: unknown): StoredConfigChange[] {
   return z.array(storedConfigChangeSchema).parse(column);
+}
+
+/** A config change as every reader may see it: without the template's text, and with secret values masked. */
+export function configChangeView({
+  path,
+  template,
+  overrides,
+  secret_variables,
+}: StoredConfigChange): Pick<StoredConfigChange, 'path' | 'template' | 'overrides'> {
+  const masked = Object.entries(overrides).map(([name, value]) => [
+    name,
+    isSecretVariable(name, secret_variables) ? maskOf(name, false) : maskLiterals(value, null).text,
+  ]);
+  return { path, template, overrides: Object.fromEntries(masked) };
 }

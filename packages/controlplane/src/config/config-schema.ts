@@ -159,6 +159,12 @@ export const SETTINGS = z.object({
     .describe(
       'Comma-separated minisign public keys. If set, each [upgrade manifest](../guides/manifests.md) needs a `.minisig` file signed by one of them.',
     ),
+  HOODCLOUD_MANUAL_ROLLOUTS: z
+    .enum(['allow', 'deny'])
+    .default('allow')
+    .describe(
+      'Whether a request may give a URL and checksum itself, without a manifest. Such a rollout bypasses `HOODCLOUD_MANIFEST_KEYS`.',
+    ),
   OTEL_EXPORTER_OTLP_ENDPOINT: httpUrl
     .optional()
     .describe(

@@ -1,3 +1,4 @@
+import type { Config } from './config.ts';
 import { SECRETS, SETTINGS } from './config-schema.ts';
 
 const HIDDEN: ReadonlySet<string> = new Set(SECRETS);
@@ -15,5 +16,13 @@ export function configSummary(settings: Readonly<Record<string, string>>): strin
     ...strangers
       .filter((name) => name !== 'HOODCLOUD_CONFIG')
       .map((name) => `${name} is not a control plane setting; check the spelling`),
+  ];
+}
+
+/** Settings that are valid, but probably do not do what was meant. */
+export function configWarnings({ manifestKeys, manualRollouts }: Config): string[] {
+  if (manifestKeys.length === 0 || manualRollouts === 'deny') return [];
+  return [
+    'manual rollouts bypass HOODCLOUD_MANIFEST_KEYS; set HOODCLOUD_MANUAL_ROLLOUTS=deny to require signed manifests',
   ];
 }

@@ -1,5 +1,7 @@
+import { manifestSigner } from '@hoodcloud/testkit/manifest-signer';
 import { expect, it } from 'vitest';
 import { ConfigError, readConfig, readDevConfig } from './config.ts';
+import { configWarnings } from './config-summary.ts';
 
 const ENOUGH = { DATABASE_URL: 'postgres://db/hoodcloud', HOODCLOUD_CONFIG_DIR: '/etc/hoodcloud/chains' };
 
@@ -43,6 +45,13 @@ it('refuses a TLS key without its certificate', () => {
 it('refuses to run in plain text when client certificates are required', () => {
   const env = { ...ENOUGH, HOODCLOUD_GATEWAY_TLS_CLIENT_CA: '/ca.pem' };
   expect(() => readConfig(env)).toThrow(/HOODCLOUD_GATEWAY_TLS_CLIENT_CA needs TLS/);
+});
+
+it('warns when manual rollouts can bypass the manifest keys', () => {
+  const signed = { ...ENOUGH, HOODCLOUD_MANIFEST_KEYS: manifestSigner().publicKey };
+  expect(configWarnings(readConfig(signed))).toEqual([expect.stringContaining('HOODCLOUD_MANUAL_ROLLOUTS=deny')]);
+  expect(configWarnings(readConfig({ ...signed, HOODCLOUD_MANUAL_ROLLOUTS: 'deny' }))).toEqual([]);
+  expect(configWarnings(readConfig(ENOUGH))).toEqual([]);
 });
 
 it('rejects an audit retention shorter than that of other events', () => {

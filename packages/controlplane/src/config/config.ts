@@ -44,6 +44,7 @@ export interface Config {
   readonly payloadKeys: readonly Buffer[];
   /** Keys that may sign manifests. If empty, no signature is required. */
   readonly manifestKeys: readonly MinisignKey[];
+  readonly manualRollouts: 'allow' | 'deny';
   /** Rate limit for each key or user, per API process. */
   readonly requestsPerMinute: number;
   /** null: API keys only. */
@@ -94,6 +95,7 @@ export function readConfig(env: NodeJS.ProcessEnv): Config {
     gatewayTls: tlsFiles(it),
     payloadKeys: it.HOODCLOUD_PAYLOAD_KEYS,
     manifestKeys: it.HOODCLOUD_MANIFEST_KEYS.filter((key) => key !== null),
+    manualRollouts: it.HOODCLOUD_MANUAL_ROLLOUTS,
     requestsPerMinute: it.HOODCLOUD_API_REQUESTS_PER_MINUTE,
     ...readJwt(it),
     maintenanceCleanupMs: it.HOODCLOUD_MAINTENANCE_CLEANUP_MINUTES * 60_000,

@@ -7,6 +7,7 @@ import { planView } from '../plans/rollout-plan.ts';
 import type { RolloutSources } from '../rollouts/create/prepare-rollout.ts';
 import { takeChain } from '../rollouts/store/chain-owner.ts';
 import { RolloutActiveError } from '../rollouts/store/rollout-errors.ts';
+import { type CompleteGroupRequest, completeRequest } from './complete-request.ts';
 import { GroupRulesError } from './group-errors.ts';
 import { type PreparedComponent, type PreparedGroup, prepareGroup } from './prepare-group.ts';
 import type { StoredComponent } from './stored-component.ts';
@@ -20,9 +21,10 @@ import type { StoredComponent } from './stored-component.ts';
 export async function createGroup(
   tx: Db,
   sources: RolloutSources,
-  request: CreateRolloutGroupRequest,
+  body: CreateRolloutGroupRequest,
   actor: string,
 ): Promise<string> {
+  const request = await completeRequest(sources.files, body);
   const id = randomUUID();
   const prepared = await prepareGroup(tx, sources, request, id);
   refuseBroken(request, prepared);
@@ -61,8 +63,9 @@ export async function createGroup(
 export async function planGroup(
   db: Db,
   sources: RolloutSources,
-  request: CreateRolloutGroupRequest,
+  body: CreateRolloutGroupRequest,
 ): Promise<RolloutGroupPlanView> {
+  const request = await completeRequest(sources.files, body);
   const { components, violations } = await prepareGroup(db, sources, request, randomUUID());
   // Only callers who may create groups can request a group plan.
   const plans = components.map(({ prepared }) => planView(db, sources, prepared, { mayCreate: true }));
@@ -79,7 +82,7 @@ export async function planGroup(
   };
 }
 
-function refuseBroken(request: CreateRolloutGroupRequest, { violations, activeOwner }: PreparedGroup): void {
+function refuseBroken(request: CompleteGroupRequest, { violations, activeOwner }: PreparedGroup): void {
   const others = violations.filter(({ rule }) => rule !== 5);
   if (others.length > 0) throw new GroupRulesError(violations);
   if (violations.length > 0) throw new RolloutActiveError(request.chain_profile_id, activeOwner);

@@ -73,6 +73,20 @@ const create = (differs: Partial<CreateRolloutGroupInput> = {}, headers: Record<
 const codes = ({ body }: { body: Pick<Problem, 'errors'> }) => (body.errors ?? []).map(({ code }) => code);
 
 describe('creation', () => {
+  it('takes the node type and the components from the manifests', async () => {
+    const component_order = [{ upgrade_id: 'execution-v2' }, { upgrade_id: 'companion-v2', health_wait_ms: 5 }];
+    const { status, body } = await create({ node_type: undefined, component_order, health_wait_duration: '2m' });
+    expect([status, body.node_type]).toEqual([201, 'validator']);
+    expect(body.component_order).toMatchObject([{ binary_name: 'execution' }, { binary_name: 'companion' }]);
+    const stored = await api.database.db.selectFrom('rollout_groups').selectAll().executeTakeFirstOrThrow();
+    expect(stored.component_order.map(({ draft }) => draft.healthWaitMs)).toEqual([120_000, 5]);
+  });
+
+  it('refuses an entry that names neither a component nor a manifest', async () => {
+    const { status, body } = await create({ component_order: [{}] });
+    expect([status, body.errors?.[0]?.field]).toEqual([422, 'component_order.0.binary_name']);
+  });
+
   it('stores the draft of each component, and starts nothing', async () => {
     const { status, body } = await create();
     expect(status).toBe(201);

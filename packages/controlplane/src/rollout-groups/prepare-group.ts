@@ -1,10 +1,11 @@
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
-import type { CreateRolloutGroupRequest } from '@hoodcloud/contracts/http/rollout-groups';
 import { type CreateRolloutBody, createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
 import { checkGroupRules } from '@hoodcloud/domain/rollout/validation/group-rules';
 import type { Db } from '../db/database.ts';
 import { type PreparedRollout, prepareRollout, type RolloutSources } from '../rollouts/create/prepare-rollout.ts';
+import { resolveAliases } from '../rollouts/create/request-aliases.ts';
 import { type ChainOwner, ownerOf } from '../rollouts/store/chain-owner.ts';
+import type { CompleteGroupRequest } from './complete-request.ts';
 
 export interface PreparedComponent {
   readonly componentIndex: number;
@@ -20,7 +21,7 @@ export interface PreparedGroup {
   readonly violations: readonly FieldError[];
 }
 
-type ComponentRequest = CreateRolloutGroupRequest['component_order'][number];
+type ComponentRequest = CompleteGroupRequest['component_order'][number];
 
 /**
  * Resolves and validates a requested group without changing anything.
@@ -30,7 +31,7 @@ type ComponentRequest = CreateRolloutGroupRequest['component_order'][number];
 export async function prepareGroup(
   db: Db,
   sources: RolloutSources,
-  request: CreateRolloutGroupRequest,
+  request: CompleteGroupRequest,
   id: string,
 ): Promise<PreparedGroup> {
   const violations = brokenGroupRules(request);
@@ -49,7 +50,7 @@ export async function prepareGroup(
   return { components, activeOwner, violations };
 }
 
-function brokenGroupRules(request: CreateRolloutGroupRequest): FieldError[] {
+function brokenGroupRules(request: CompleteGroupRequest): FieldError[] {
   return checkGroupRules({
     componentOrder: request.component_order.map((component, position) => ({
       binaryName: component.binary_name,
@@ -66,13 +67,13 @@ function chainTaken({ type, id }: ChainOwner): FieldError {
 }
 
 /** The component as a rollout: its own settings, then the group's, then the defaults of `POST /rollouts`. */
-function componentRequest(group: CreateRolloutGroupRequest, component: ComponentRequest): CreateRolloutBody {
+function componentRequest(group: CompleteGroupRequest, component: ComponentRequest): CreateRolloutBody {
   const { failure_policy: _, desired_versions: desired, component_order: __, gate_timeout_ms: ___, ...shared } = group;
   const { component_index: ____, ...own } = component;
   const version = desired[component.binary_name];
   // In auto mode the manifest says the version, and `versionMismatch` compares.
   const target = component.upgrade_id === undefined && version !== undefined ? { target_version: version } : {};
-  return createRolloutSchema.parse({ ...shared, ...given(own), ...target });
+  return createRolloutSchema.parse({ ...resolveAliases(shared), ...given(resolveAliases(own)), ...target });
 }
 
 function given<Fields extends object>(fields: Fields): Partial<Fields> {
@@ -81,7 +82,7 @@ function given<Fields extends object>(fields: Fields): Partial<Fields> {
 
 /** Rule 9: a manifest's target version must equal the desired version. */
 function versionMismatch(
-  group: CreateRolloutGroupRequest,
+  group: CompleteGroupRequest,
   component: ComponentRequest,
   { draft }: PreparedRollout,
   field: string,

@@ -359,3 +359,85 @@ it('an id in upper case names the same node', async () => {
   expect(violations).toEqual([]);
   expect(batches).toMatchObject([{ nodes: [{ node_id: id }] }]);
 });
+
+describe("the specification's forms", () => {
+  const { manifest_content_hash: _, ...GUIDE } = MANUAL;
+  const problems = async (body) => (await refused(body)).body.errors?.map(({ field, code }) => `${field} ${code}`);
+  const hashOf = async (body) => {
+    const created = await create(body);
+    await api.database.pool.query('truncate active_chains');
+    return created.body.manifest_content_hash;
+  };
+
+  it('needs no manifest hash in manual mode, and derives one from what is installed', async () => {
+    const hash = await hashOf(GUIDE);
+    expect(hash).toMatch(/^sha256:[0-9a-f]{64}$/);
+    await api.database.pool.query('delete from rollouts');
+    expect(await hashOf({ ...GUIDE, batch_size: 2 })).toBe(hash);
+    await api.database.pool.query('delete from rollouts');
+    expect(await hashOf({ ...GUIDE, target_binary_checksum: checksumOf('d') })).not.toBe(hash);
+  });
+
+  it('takes health_wait_duration, state_compatibility and a start time with an offset', async () => {
+    const state_compatibility = { migration_type: 'compatible', notes: 'reindexes' };
+    const start_at = '2036-01-20T00:00:00+01:00';
+    const { body } = await create({ ...GUIDE, health_wait_duration: '1m30s', state_compatibility, start_at });
+    expect(body).toMatchObject({ health_wait_ms: 90_000, migration_type: 'compatible' });
+    expect(body.start_at).toBe('2036-01-19T23:00:00.000Z');
+  });
+
+  it('refuses two names for one field that differ', async () => {
+    const waits = { health_wait_duration: '90s', health_wait_ms: 1000 };
+    const types = { migration_type: 'none', state_compatibility: { migration_type: 'breaking' } };
+    expect(await problems({ ...GUIDE, ...waits, ...types })).toEqual([
+      'health_wait_duration contradiction',
+      'state_compatibility contradiction',
+    ]);
+  });
+
+  it('shows the config changes, without secrets', async () => {
+    await api.writeConfig('testchain/templates/app.tmpl', '{{ .max_peers }} {{ .rpc_password }}');
+    const change = { path: '/srv/app.toml', template: 'app.tmpl' };
+    const variable_overrides = { max_peers: '50', rpc_password: 'hunter2' };
+    const { body } = await create({ ...GUIDE, config_changes: [{ ...change, variable_overrides }] });
+    expect(body.config_changes).toEqual([
+      { ...change, overrides: { max_peers: '50', rpc_password: '<secret rpc_password>' } },
+    ]);
+  });
+
+  it('refuses what every host would refuse', async () => {
+    await api.writeConfig('testchain/templates/app.tmpl', 'text');
+    const change = { path: '/srv/app.toml', template: 'app.tmpl' };
+    expect(await problems({ ...GUIDE, target_binary_url: 'example.org/v2', config_changes: [change, change] })).toEqual(
+      ['target_binary_url url_not_http', 'config_changes.1.path config_path_repeated'],
+    );
+  });
+});
+
+it('with manual rollouts denied, only a manifest can define an upgrade', async () => {
+  const strict = await ApiFixture.create({ manualRollouts: 'deny' });
+  try {
+    await strict.writeConfig('testchain/profile.yaml', TEST_PROFILE);
+    await strict.writeConfig('upgrades/testchain/v2.yaml', MANIFEST);
+    await insertNode(strict.database.db);
+    const { binary_name, source_version, target_version, target_binary_url, target_binary_checksum } = MANUAL;
+    const group = {
+      chain_profile_id: 'testchain',
+      node_type: 'validator',
+      strategy: 'rolling',
+      failure_policy: 'manual',
+      desired_versions: { cometbft: target_version },
+      component_order: [{ binary_name, source_version, target_binary_url, target_binary_checksum }],
+    };
+    for (const [path, request] of [
+      ['/rollouts', MANUAL],
+      ['/rollout-groups', group],
+    ]) {
+      const { status, body } = await strict.call('POST', path, request);
+      expect([status, body.errors.map(({ code }) => code)]).toEqual([422, ['manual_rollouts_denied']]);
+    }
+    expect((await strict.call('POST', '/rollouts', AUTO)).status).toBe(201);
+  } finally {
+    await strict.dispose();
+  }
+});

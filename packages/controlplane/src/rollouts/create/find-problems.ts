@@ -4,6 +4,8 @@ import { hasHalted } from '@hoodcloud/domain/fork/fork-position';
 import { covers } from '@hoodcloud/domain/policy/policy-scope';
 import { messageOf } from '@hoodcloud/domain/reasons/reasons';
 import { selectorText } from '@hoodcloud/domain/rollout/batching/batch-order';
+import { certainRefusals } from '@hoodcloud/domain/rollout/validation/host-refusals';
+import type { RuledArtifact } from '@hoodcloud/domain/rollout/validation/rollout-rule-input';
 import { checkRolloutRules } from '@hoodcloud/domain/rollout/validation/rollout-rules';
 import type { Db } from '../../db/database.ts';
 import { countHostEdits } from '../release/release-spec.ts';
@@ -33,6 +35,10 @@ export async function findProblems(
     ...canaryProblems(draft.request, nodes),
     ...fleet.sizeProblems,
     ...brokenRules(draft, nodes, fleet.activeOwner),
+    ...certainRefusals(
+      { artifacts: ruledArtifacts(draft), artifactKind: draft.artifactKind },
+      draft.configChanges.map(({ path }) => path),
+    ),
     ...haltHeightProblems(draft, fleet.configs),
     ...(power === null ? [] : await quorumProblems(db, power, draft, eligible, id)),
   ];
@@ -112,7 +118,7 @@ function brokenRules(draft: RolloutDraft, nodes: readonly PlannedNode[], activeO
     artifactKind: draft.artifactKind,
     sourceVersion: request.source_version ?? commonVersion(nodes),
     targetVersion: upgrade.target_version ?? '',
-    artifacts: fieldsOf(targetArtifacts(upgrade)).map(({ field, artifact }) => ({ field, ...artifact })),
+    artifacts: ruledArtifacts(draft),
     configChangeCount: draft.configChanges.length + countHostEdits(upgrade),
     manifestContentHash: upgrade.manifest_content_hash,
     migrationType: upgrade.migration_type,
@@ -135,4 +141,8 @@ function brokenRules(draft: RolloutDraft, nodes: readonly PlannedNode[], activeO
   return broken
     .filter(({ field }) => !given.has(field))
     .map(({ rule, code, field, message }) => ({ rule, code, field, message }));
+}
+
+function ruledArtifacts({ upgrade }: RolloutDraft): RuledArtifact[] {
+  return fieldsOf(targetArtifacts(upgrade)).map(({ field, artifact }) => ({ field, ...artifact }));
 }

@@ -11,6 +11,7 @@ import { originProblems } from '../release/release-trust.ts';
 import { dutyQuestions, hookProblems } from '../release/rollout-hooks.ts';
 import { missingSignatures, targetArtifacts } from '../release/target-artifacts.ts';
 import { withFork } from './fork-request.ts';
+import { aliasProblems, resolveAliases } from './request-aliases.ts';
 import { isKnownFork } from './stage-problems.ts';
 import { defineUpgrade, type RolloutFiles, type UpgradeFacts, type WantedChange } from './upgrade-definition.ts';
 
@@ -34,7 +35,8 @@ export interface RolloutDraft {
  * Fills a request from its manifest, the chain's profile and the templates (spec "Manifest Loader").
  * @throws ConfigFileNotFoundError for a missing manifest or profile, FileFormatError for one that is wrong
  */
-export async function draftRollout(files: RolloutFiles, body: CreateRolloutBody): Promise<RolloutDraft> {
+export async function draftRollout(files: RolloutFiles, given: CreateRolloutBody): Promise<RolloutDraft> {
+  const body = resolveAliases(given);
   const { profile } = await files.chains.profile(body.chain_profile_id);
   const { upgrade: wanted, changes, problems } = await defineUpgrade(files, body);
   const request = withFork(body, wanted.fork);
@@ -58,6 +60,7 @@ export async function draftRollout(files: RolloutFiles, body: CreateRolloutBody)
     trust,
     problems: [
       ...problems,
+      ...aliasProblems(body),
       ...profileProblems(request, upgrade, profile),
       ...signatureProblems(trust, upgrade, artifactKind),
       ...originProblems(trust, artifactKind, upgrade),

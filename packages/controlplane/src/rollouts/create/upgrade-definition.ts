@@ -6,7 +6,7 @@ import type { Fork } from '@hoodcloud/domain/fork/fork';
 import type { MigrationType } from '@hoodcloud/domain/state/rollout-strategy-name';
 import type { VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import type { ChainFiles } from '../../manifests/chain-files.ts';
-import type { ManifestReader } from '../../manifests/manifest-reader.ts';
+import { contentHashOf, type ManifestReader } from '../../manifests/manifest-reader.ts';
 import { releaseSpecOfManifest } from '../release/release-spec.ts';
 import { hooksOf } from '../release/rollout-hooks.ts';
 import { firstOf, type NamedArtifacts } from '../release/target-artifacts.ts';
@@ -16,6 +16,8 @@ import { forkProblems } from './fork-request.ts';
 export interface RolloutFiles {
   readonly chains: Pick<ChainFiles, 'profile' | 'runtime' | 'template'>;
   readonly manifests: Pick<ManifestReader, 'get'>;
+  /** With `deny`, only a manifest can define an upgrade. */
+  readonly manualRollouts: 'allow' | 'deny';
 }
 
 /** The definition of an upgrade, from a manifest (auto mode) or from the request (manual mode). */
@@ -62,7 +64,10 @@ interface UpgradeDefinition {
 /** The upgrade that a request asks for: its manifest's (auto mode), or its own (manual mode). */
 export async function defineUpgrade(files: RolloutFiles, body: CreateRolloutBody): Promise<UpgradeDefinition> {
   if (body.upgrade_id !== undefined) return upgradeOfManifest(files, body, body.upgrade_id);
-  return manualUpgrade(body, await files.chains.runtime(body.chain_profile_id));
+  const manual = manualUpgrade(body, await files.chains.runtime(body.chain_profile_id));
+  if (files.manualRollouts === 'allow') return manual;
+  const message = 'This control plane installs only from manifests (HOODCLOUD_MANUAL_ROLLOUTS=deny). Set upgrade_id.';
+  return { ...manual, problems: [{ field: 'upgrade_id', code: 'manual_rollouts_denied', message }] };
 }
 
 function manualUpgrade(request: CreateRolloutBody, runtime: ChainRuntime | null): UpgradeDefinition {
@@ -84,7 +89,7 @@ function manualUpgrade(request: CreateRolloutBody, runtime: ChainRuntime | null)
             target_artifact_signature: request.target_artifact_signature ?? null,
             artifacts: null,
           }),
-      manifest_content_hash: request.manifest_content_hash ?? null,
+      manifest_content_hash: request.manifest_content_hash ?? hashOfUpgrade(request),
       migration_type: request.migration_type ?? 'none',
       recovery_plan: request.recovery_plan ?? null,
       drift_policy: request.drift_policy ?? 'fail',
@@ -102,6 +107,12 @@ function manualUpgrade(request: CreateRolloutBody, runtime: ChainRuntime | null)
       message: `Set ${field}, or set upgrade_id to take it from a manifest.`,
     })),
   };
+}
+
+/** Stands in for a manifest's hash: it changes with what is installed, but not with how it is rolled out. */
+function hashOfUpgrade(request: CreateRolloutBody): string {
+  const fields = [...GIVEN_BY_MANIFEST, 'artifacts', 'target_artifact_signature', 'config_changes'] as const;
+  return contentHashOf(Buffer.from(JSON.stringify(fields.map((field) => request[field] ?? null))));
 }
 
 async function upgradeOfManifest(

@@ -9,6 +9,7 @@ import { effectiveControls } from '@hoodcloud/domain/state/effective-controls';
 import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
 import type { RolloutStatus } from '@hoodcloud/domain/state/rollout-status';
 import { type Selectable, sql } from 'kysely';
+import { configChangeView, parseConfigChanges } from '../../config-rendering/stored-config-change.ts';
 import type { Db } from '../../db/database.ts';
 import type { RolloutsTable } from '../../db/generated/tables.ts';
 import { isAfterCursor, toPage } from '../../http/page-cursor.ts';
@@ -114,6 +115,7 @@ export function rolloutView(row: Selectable<RolloutsTable>): RolloutView {
     windows: row.windows as RolloutView['windows'],
     stage: row.stage,
     activation: row.activation,
+    config_changes: parseConfigChanges(row.config_changes).map(configChangeView),
     drift_policy: row.drift_policy,
     migration_type: row.migration_type,
     recovery_plan: row.recovery_plan,

@@ -46,6 +46,7 @@ export interface ApiFixtureOptions {
   readonly dashboardFolder?: string;
   readonly signIn?: SignInSource;
   /** The keys that may sign manifests. */
+  readonly manualRollouts?: 'allow' | 'deny';
   readonly manifestKeys?: readonly MinisignKey[];
   /** A database that the caller owns. By default the fixture creates one. */
   readonly database?: MigratedDatabase;
@@ -143,14 +144,14 @@ interface FixtureParts extends Pick<ApiFixture, 'database' | 'configDir'> {
 
 function featuresOf(
   { database: { db }, configDir, notifications, log, manifestKeys }: FixtureParts,
-  { hostWaitMs }: ApiFixtureOptions,
+  { hostWaitMs, manualRollouts = 'allow' }: ApiFixtureOptions,
 ): Feature[] {
   const chains = new ChainFiles(() => configDir, manifestKeys);
   const manifests = new FileReader(() => configDir, manifestKeys);
   const renderer = new GoTemplateRenderer();
   const targets = { chains, renderConfigs: renderForNodes(renderer) };
   const plans = { renderer, probeArtifact: probeHere, ...(hostWaitMs && { hostWaitMs }) };
-  const sources = { files: { chains, manifests }, targets, plans };
+  const sources = { files: { chains, manifests, manualRollouts }, targets, plans };
   return [
     { name: 'auth', routes: accessRoutes(db) },
     { name: 'policies', routes: policyRoutes(db) },

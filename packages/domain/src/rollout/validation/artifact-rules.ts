@@ -32,7 +32,10 @@ export function imageChecksumPrefixed({ artifacts, artifactKind }: RolloutRuleIn
 }
 
 /** Rule 3: an image is pinned by a digest that matches the checksum, because a tag can move. */
-export function imagePinned({ artifacts, artifactKind }: RolloutRuleInput): Violation[] {
+export function imagePinned({
+  artifacts,
+  artifactKind,
+}: Pick<RolloutRuleInput, 'artifacts' | 'artifactKind'>): Violation[] {
   if (artifactKind !== 'image') return [];
   return artifacts.flatMap((artifact) => {
     const { url, checksum } = artifact;
