@@ -9,6 +9,9 @@ type Expr = NonNullable<ReturnType<typeof parse>['expr']>;
  */
 const VARIABLES: readonly string[] = ['metrics', 'series'];
 
+/** The assumed length of a list whose length only a reading shows, such as the series of a metric. */
+const ASSUMED_LENGTH = 10;
+
 /** What a CEL syntax tree says about the metrics that it reads. */
 export interface ExpressionSyntax {
   /** Free names other than the variables. */
@@ -19,6 +22,8 @@ export interface ExpressionSyntax {
   readonly required: readonly string[];
   /** Those that it uses as a boolean or a string, although every metric is a number. */
   readonly nonNumeric: readonly string[];
+  /** An estimate of the operations in one evaluation. */
+  readonly steps: number;
 }
 
 /** @param isCondition its result must be a boolean */
@@ -27,7 +32,12 @@ export function readSyntax(root: Expr, isCondition: boolean): ExpressionSyntax {
   const selectorsOf = (some: readonly Expr[]) => [...new Set(some.flatMap((one) => selectorOf(one) ?? []))].sort();
   const tested = selectorsOf(all.filter(isPresenceTest));
   const testsMembership = all.some((one) => functionOf(one) === '@in' && childrenOf(one).some(isVariable));
+  const listLengths = all.map(({ exprKind }) => (exprKind.case === 'listExpr' ? exprKind.value.elements.length : 0));
   return {
+    steps: stepsOf(
+      root,
+      listLengths.reduce((a, b) => Math.max(a, b), ASSUMED_LENGTH),
+    ),
     unknownNames: freeNames(root).filter((name) => !VARIABLES.includes(name)),
     selectors: selectorsOf(all),
     required: testsMembership ? [] : [...new Set(required(root, true))].filter((one) => !tested.includes(one)).sort(),
@@ -87,6 +97,23 @@ function required(expr: Expr, mustBeTrue: boolean): string[] {
   if (name === '_?_:_') return [...first, ...second.filter((one) => third.includes(one))];
   if (name === '_||_' || (name === '_&&_' && !mustBeTrue)) return first.filter((one) => second.includes(one));
   return parts.flat();
+}
+
+/** @param unknownLength the length to assume for a list that is not written out */
+function stepsOf(expr: Expr, unknownLength: number): number {
+  const children = childrenOf(expr);
+  const [first = 0, ...others] = children.map((child) => stepsOf(child, unknownLength));
+  const rounds = expr.exprKind.case === 'comprehensionExpr' ? lengthOf(children[0], unknownLength) : 1;
+  return 1 + first + rounds * others.reduce((sum, steps) => sum + steps, 0);
+}
+
+function lengthOf(list: Expr | undefined, unknownLength: number): number {
+  if (list === undefined) return unknownLength;
+  const children = childrenOf(list);
+  if (list.exprKind.case === 'listExpr') return children.length;
+  if (list.exprKind.case === 'comprehensionExpr') return lengthOf(children[0], unknownLength);
+  if (functionOf(list) !== '_+_') return unknownLength;
+  return lengthOf(children[0], unknownLength) + lengthOf(children[1], unknownLength);
 }
 
 function nonNumericOperands(expr: Expr): Expr[] {

@@ -43,3 +43,20 @@ describe('compileHealthExpression', () => {
     expect(() => compileHealthExpression(text)).toThrow(message);
   });
 });
+
+const DIGITS = '[0, 1, 2, 3, 4, 5, 6, 7, 8, 9]';
+const nested = (list: string, depth: number) => `${`${list}.all(x, `.repeat(depth)}metrics.up > 0${')'.repeat(depth)}`;
+
+it.each([
+  ['written lists', nested(DIGITS, 7)],
+  ['series', nested('series.up', 6)],
+  ['joined lists', nested(`(${Array(10).fill(DIGITS).join(' + ')})`, 3)],
+  ['mapped lists', nested(`${DIGITS}.map(y, y)`, 6)],
+  ['a list in a variable', `[[${Array(200).fill(0)}]].all(list, ${nested('list', 3)})`],
+])('refuses deeply nested loops over %s, and states the limit', (_, text) => {
+  expect(() => compileHealthExpression(text)).toThrow(/too costly: .* the limit is 100000$/);
+});
+
+it('allows loops over series that are three deep', () => {
+  expect(compileHealthExpression(nested('series.up', 3)).evaluate({ up: [{ labels: {}, value: 1 }] })).toBe(true);
+});

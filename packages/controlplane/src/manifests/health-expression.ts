@@ -27,6 +27,8 @@ export class HealthExpressionError extends Error {
 }
 
 const ENVIRONMENT = celEnv();
+/** Expressions run for every heartbeat and cannot be interrupted. A usual one takes fewer than 100 steps. */
+const MAX_STEPS = 100_000;
 
 /**
  * Parses an expression and refuses names that no metric can have.
@@ -73,10 +75,15 @@ interface Compiled extends Omit<HealthExpression, 'evaluate'> {
 function compileExpression(text: string, isCondition: boolean): Compiled {
   const ast = parseExpression(text);
   const evaluatePlanned = plan(ENVIRONMENT, ast);
-  const { unknownNames: unknown, selectors, required, nonNumeric } = readSyntax(ast.expr, isCondition);
+  const { unknownNames: unknown, selectors, required, nonNumeric, steps } = readSyntax(ast.expr, isCondition);
   if (unknown.length > 0) {
     throw new HealthExpressionError(
       `unknown name "${unknown[0]}": an expression reads metrics.NAME or series.NAME, e.g. metrics.up == 1`,
+    );
+  }
+  if (steps > MAX_STEPS) {
+    throw new HealthExpressionError(
+      `is too costly: its nested loops take about ${steps} steps for each heartbeat, and the limit is ${MAX_STEPS}`,
     );
   }
   const invalid = selectors.find((selector) => parseSeriesSelector(selector) === null);
