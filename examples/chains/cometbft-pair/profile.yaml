@@ -19,7 +19,11 @@ binaries:
 # The node is healthy when both binaries run and the validator's metrics pass. The light client has no metrics.
 health:
   healthy_expression: metrics.cometbft_p2p_peers >= 1.0
-  synced_expression: metrics.cometbft_blocksync_syncing == 0.0
+  # The metric has another name in v0.34, in v0.37, and from v0.38 on.
+  synced_expression: >-
+    has(metrics.cometbft_consensus_fast_syncing) ? metrics.cometbft_consensus_fast_syncing == 0.0
+    : has(metrics.cometbft_consensus_block_syncing) ? metrics.cometbft_consensus_block_syncing == 0.0
+    : metrics.cometbft_blocksync_syncing == 0.0
   height_metric: cometbft_consensus_latest_block_height
   max_block_interval_seconds: 60
   health_wait_seconds: 60

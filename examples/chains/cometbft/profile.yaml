@@ -22,7 +22,11 @@ health:
   # A node without peers cannot follow the chain.
   healthy_expression: metrics.cometbft_p2p_peers >= 1.0
   # This turns 0 a few blocks before the tip, so heights are also compared across the fleet.
-  synced_expression: metrics.cometbft_blocksync_syncing == 0.0
+  # The metric has another name in v0.34, in v0.37, and from v0.38 on.
+  synced_expression: >-
+    has(metrics.cometbft_consensus_fast_syncing) ? metrics.cometbft_consensus_fast_syncing == 0.0
+    : has(metrics.cometbft_consensus_block_syncing) ? metrics.cometbft_consensus_block_syncing == 0.0
+    : metrics.cometbft_blocksync_syncing == 0.0
   # The node has signed one of the last 5 blocks. The series appears after the process's first signature.
   ready_expression: metrics.cometbft_consensus_latest_block_height - metrics.cometbft_consensus_validator_last_signed_height <= 5.0
   height_metric: cometbft_consensus_latest_block_height

@@ -48,3 +48,14 @@ it('the example template renders with the variables of a node', { timeout: 30_00
   expect(text).toContain('seeds = ""\npersistent_peers = "id@host:26656"');
   await expect(renderConfigs(renderer, rollout, { ...node, variables: {} })).rejects.toThrow('persistent_peers');
 });
+
+it.each([
+  ['v0.34', 'cometbft_consensus_fast_syncing'],
+  ['v0.37', 'cometbft_consensus_block_syncing'],
+  ['v0.38', 'cometbft_blocksync_syncing'],
+])('the CometBFT examples know whether %s is synced', async (_, metric) => {
+  for (const chain of ['cometbft', 'cometbft-pair']) {
+    const { synced } = await chains.profile(chain);
+    expect([0, 1].map((value) => synced.evaluate({ [metric]: [{ labels: {}, value }] }))).toEqual([true, false]);
+  }
+});
