@@ -217,6 +217,14 @@ export const MUTANTS = [
     test: `${CONTROL_PLANE}/api/api-server.db.test.ts`,
   },
   {
+    name: 'probe-calls-any-method',
+    guarantee: 'A profile cannot make the agent call a method that agent.yaml and the built-in list do not allow.',
+    file: `${AGENT}/probes/allowed-reads.ts`,
+    find: 'BUILT_IN.has(name) || allow.includes(name)',
+    replace: 'true',
+    test: `${AGENT}/probes/component-probes.test.ts`,
+  },
+  {
     name: 'creator-approves',
     guarantee: "With two-person approval, a rollout's creator cannot approve it through a key that they created.",
     file: `${CONTROL_PLANE}/auth/same-person.ts`,

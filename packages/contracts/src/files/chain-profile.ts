@@ -69,7 +69,7 @@ export const chainHealthSchema = componentHealthSchema.extend({
     .boolean()
     .optional()
     .describe(
-      'By default, a running node that has never reported a value that its health check needs is not ' +
+      'By default, a running node that has never given a probe value that its health check needs is not ' +
         'stopped. Set false if only the new version reports the value.',
     ),
   startup_timeout_seconds: seconds

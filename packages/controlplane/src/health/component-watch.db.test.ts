@@ -64,6 +64,15 @@ it('a node that is down in one heartbeat and silent in the next is not healthy',
   expect((await report({ metrics: [], metricsError: 'refused' })).state).not.toBe('healthy');
 });
 
+it('a lone node is syncing while it is behind its reference, and stalled once it stays there', async () => {
+  const { report, nodeId } = await watchedNode();
+  expect((await report({ referenceHeight: 6n })).sync_status).toBe('synced');
+  expect((await report({ referenceHeight: 100n })).sync_status).toBe('syncing');
+  await fixture.db.updateTable('nodes').set({ height_grew_at: fixture.zero }).where('id', '=', nodeId).execute();
+  expect((await report({ referenceHeight: 6n })).sync_status).toBe('synced');
+  expect((await report({ referenceHeight: 7n })).sync_status).toBe('stalled');
+});
+
 it('shows why a reading is unknown', async () => {
   const { report } = await watchedNode();
   const { components } = await report({ metrics: [], metricsError: 'http://u:p@h/metrics timed out after 10 s' });

@@ -53,7 +53,7 @@ export function probeTimeoutMs({ probe_timeout_seconds = 0 }: ChainProfile['heal
   return Math.ceil(probe_timeout_seconds * 1000);
 }
 
-/** A Prometheus height is not required, because many nodes export it only after their first block. */
+/** A Prometheus height is left out, because many nodes export it only after their first block. */
 function requiredSeries(rules: ComponentHealthRules): string[] {
   const { healthy_expression, synced_expression, ready_expression = 'true', height_metric = '' } = rules;
   const ofExpressions = [healthy_expression, synced_expression, ready_expression].flatMap(

@@ -100,6 +100,8 @@ function Health({ chain: { health } }: { readonly chain: ChainView }) {
         ['Synced', cel(health.synced_expression)],
         ['Ready', cel(health.ready_expression)],
         ['Height metric', cel(health.height_metric)],
+        ['Probes', cel(health.probes?.map(({ rpc, get }) => rpc ?? get).join(', '))],
+        ['Reference', cel(health.reference?.rpc ?? health.reference?.get)],
         ['Halted after', halt === undefined ? 'not checked' : `${renderDuration(halt * 1000)} without a block`],
         ['Observed for', `${renderDuration(health.health_wait_seconds * 1000)} after an upgrade`],
         ['Crash loop', `more than ${health.max_restarts} restarts`],

@@ -3,7 +3,9 @@ import { HealthProbesSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { type JsonAnswer, JsonServer } from '@hoodcloud/testkit/json-server';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { ComponentProbes } from '../../probes/component-probes.ts';
-import { checkProbes, type ProbeCheck } from './probe-check.ts';
+import type { ActionParams } from '../executor/action.ts';
+import { backupState } from './backup-state.ts';
+import { checkProbes, type ProbeCheck, withProbeCheck } from './probe-check.ts';
 
 const RUNNING = {
   wantedRunning: true,
@@ -12,7 +14,6 @@ const RUNNING = {
   installedChecksum: null,
   runningChecksum: null,
 };
-const CONFIG = { path: '/etc/node.toml', content: new Uint8Array(), checksum: '', lastWrittenChecksum: null };
 
 let server: JsonServer;
 let rpc: JsonAnswer;
@@ -32,15 +33,13 @@ function height(path: string, request: { method?: string; endpoint?: string } = 
 
 function check(wanted: MessageInitShape<typeof HealthProbesSchema>, changes: Partial<ProbeCheck> = {}) {
   const healthProbes = create(HealthProbesSchema, wanted);
-  return checkProbes({ probes, healthProbes, before: RUNNING, configFiles: [], atFork: false, ...changes });
+  return checkProbes({ probes, healthProbes, before: RUNNING, atFork: false, ...changes });
 }
 
 it.each([
   ['a wrong path', height('result.block'), 'gave no height: there is no result.block'],
   ['a method that is not allowed', height('result', { method: 'stop' }), 'stop on endpoint rpc is not allowed'],
   ['an unknown endpoint', height('result', { endpoint: 'rest' }), 'has no endpoints.rest in agent.yaml'],
-  ['a wrong metric', { requiredSeries: ['peer'] }, 'the node has no series peer'],
-  ['a wrong label', { requiredSeries: ['peers{state="on"}'] }, 'the node has no series peers{state="on"}'],
 ])('refuses %s by name', async (_, wanted, cause) => {
   await expect(check(wanted)).rejects.toMatchObject({
     code: 'probe_unmatched',
@@ -61,9 +60,21 @@ it.each([{ mainPid: null }, { crashed: true }])('only notes the problem for a no
   expect(notes).toEqual([expect.stringContaining('answered 503')]);
 });
 
-it('only notes a missing Prometheus metric if the upgrade changes configs, which may turn it on', async () => {
-  expect(await check({ requiredSeries: ['peer'] }, { configFiles: [CONFIG] })).toHaveLength(1);
-  await expect(check(height('result.block'), { configFiles: [CONFIG] })).rejects.toThrow('result.block');
+it.each(['peer', 'peers{state="on"}'])('only notes the missing Prometheus series %s', async (selector) => {
+  expect(await check({ requiredSeries: [selector] })).toEqual([expect.stringContaining(`has no series ${selector}`)]);
+});
+
+it('gives a node that is just starting a moment to answer before the first action runs', async () => {
+  const [answer, executed] = [rpc, [] as number[]];
+  rpc = [503, ''];
+  const action = withProbeCheck({ ...backupState, execute: async () => void executed.push(server.requests.length) });
+  const healthProbes = create(HealthProbesSchema, height('result.blocks'));
+  const params: ProbeCheck = { probes, healthProbes, before: RUNNING };
+  const running = action.execute(params as ActionParams);
+  await expect.poll(() => server.requests.length).toBeGreaterThan(0);
+  rpc = answer;
+  await running;
+  expect(executed[0]).toBeGreaterThan(1);
 });
 
 it('never holds up the swap at a fork', async () => {

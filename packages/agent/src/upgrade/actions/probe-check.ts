@@ -1,8 +1,13 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { AgentError } from '../../errors/agent-error.ts';
 import { metricNameOf, probeOf, selectSamples } from '../../probes/component-probes.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 
-export type ProbeCheck = Pick<ActionParams, 'probes' | 'healthProbes' | 'before' | 'configFiles' | 'atFork'>;
+/** After a reboot the command may arrive a moment before the node answers. */
+const PATIENCE_MS = 6_000;
+const RETRY_MS = 500;
+
+export type ProbeCheck = Pick<ActionParams, 'probes' | 'healthProbes' | 'before' | 'atFork'>;
 
 /** Makes the probe check part of the first action, so that a refusal comes before any download or backup. */
 export function withProbeCheck(action: UpgradeAction): UpgradeAction {
@@ -14,42 +19,64 @@ export function withProbeCheck(action: UpgradeAction): UpgradeAction {
     },
     execute: async (params) => {
       // After a power loss the node is starting again, and the agent has forgotten what it reported before.
-      if (!params.inDoubt) await checkProbes(params);
+      if (!params.inDoubt) await requirePatiently(params);
       await action.execute(params);
     },
   };
 }
 
 /**
- * Refuses to stop a node whose health check could only fail, because it needs a value that the node has never given. A
- * node that gave it earlier, is not running or is at a fork may be upgraded: the release may be its fix.
+ * Finds the values that the health check needs and the node has never reported. A missing Prometheus series is only
+ * noted, because existing profiles may be written for the series of the new version.
  * @returns notes for the plan
  * @throws AgentError `probe_unmatched`
  */
-export async function checkProbes({
-  probes,
-  healthProbes,
-  before,
-  configFiles,
-  atFork,
-}: ProbeCheck): Promise<string[]> {
-  if (probes === undefined || healthProbes === undefined || atFork) return [];
-  const { probes: wanted, requiredSeries, timeoutMs } = healthProbes;
-  const unproven = requiredSeries.filter((selector) => !probes.hasMatched(selector, wanted));
-  if (unproven.length === 0) return [];
-  const metricNames = unproven.map(metricNameOf);
-  const { samples, error, valueErrors } = await probes.read({ metricNames, probes: wanted, probeTimeoutMs: timeoutMs });
-  const missing = unproven.filter((selector) => selectSamples(samples, selector).length === 0);
-  if (missing.length === 0) return [];
+export async function checkProbes(check: ProbeCheck): Promise<string[]> {
+  const problems = await Promise.all([requireProbeValues(check), neverReported(check, 'prometheus')]);
+  return problems.filter((problem) => problem !== null);
+}
 
-  const byName = new Map(Object.entries(valueErrors));
-  const causes = missing.map((one) => byName.get(metricNameOf(one)) ?? (error || `the node has no series ${one}`));
-  const problem = `the health check needs ${missing.join(', ')}, which the node has never reported: ${[...new Set(causes)].join('; ')}`;
-  // Most nodes serve no metrics until their config says so, which this upgrade may do.
-  const mayAppear = configFiles.length > 0 && missing.every((one) => probeOf(metricNameOf(one), wanted) === undefined);
-  if (before.mainPid === null || before.crashed || mayAppear) return [problem];
-  throw new AgentError(
-    'probe_unmatched',
-    `${problem}. Correct profile.yaml or agent.yaml; if only the new version reports it, set health.check_before_stop: false`,
+async function requirePatiently(params: ActionParams): Promise<unknown> {
+  const until = performance.now() + PATIENCE_MS;
+  for (;;) {
+    try {
+      return await requireProbeValues(params);
+    } catch (error) {
+      if (performance.now() >= until) throw error;
+      await sleep(RETRY_MS, undefined, { signal: params.signal });
+    }
+  }
+}
+
+/** A node that is not running cannot answer, and the release may be its fix, so its problem is only returned. */
+async function requireProbeValues(check: ProbeCheck): Promise<string | null> {
+  const problem = await neverReported(check, 'probes');
+  if (problem === null || check.before.mainPid === null || check.before.crashed) return problem;
+  const advice =
+    'Correct profile.yaml or agent.yaml; if only the new version reports it, set health.check_before_stop: false';
+  throw new AgentError('probe_unmatched', `${problem}. ${advice}`);
+}
+
+/** Null if nothing from this source is missing, or if the node is at a fork and must be swapped whatever it answers. */
+async function neverReported(
+  { probes, healthProbes, atFork }: ProbeCheck,
+  source: 'probes' | 'prometheus',
+): Promise<string | null> {
+  if (probes === undefined || healthProbes === undefined || atFork) return null;
+  const wanted = healthProbes.probes;
+  const sourceOf = (selector: string) => (probeOf(metricNameOf(selector), wanted) ? 'probes' : 'prometheus');
+  const unseen = healthProbes.requiredSeries.filter(
+    (one) => sourceOf(one) === source && !probes.hasMatched(one, wanted),
   );
+  if (unseen.length === 0) return null;
+  const { samples, error, valueErrors } = await probes.read({
+    metricNames: unseen.map(metricNameOf),
+    probes: source === 'probes' ? wanted : [],
+    probeTimeoutMs: healthProbes.timeoutMs,
+  });
+  const missing = unseen.filter((selector) => selectSamples(samples, selector).length === 0);
+  if (missing.length === 0) return null;
+  const byName = new Map(Object.entries(valueErrors));
+  const causes = new Set(missing.map((one) => byName.get(one) ?? (error || `the metrics page has no series ${one}`)));
+  return `the health check needs ${missing.join(', ')}, which the node has never reported: ${[...causes].join('; ')}`;
 }
