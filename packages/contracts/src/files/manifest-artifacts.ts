@@ -1,11 +1,13 @@
+import { bareSha256 } from '@hoodcloud/domain/release/checksum';
 import { MAX_RELEASE_FILES } from '@hoodcloud/domain/release/target-artifact';
 import { z } from 'zod';
 import { artifactSignatureSchema } from './signatures.ts';
 
-/** `sha256:<64 hex>`. */
+/** A SHA-256 as release pages print it, in either case and with or without the prefix. It reads as `sha256:<hex>`. */
 export const checksumSchema = z
   .string()
-  .regex(/^sha256:[0-9a-f]{64}$/, 'must be "sha256:" and 64 lower-case hex digits; get it with sha256sum');
+  .regex(/^(sha256:)?[0-9a-fA-F]{64}$/, 'must be "sha256:" and 64 hex digits; get it with sha256sum')
+  .overwrite((checksum) => `sha256:${bareSha256(checksum)}`);
 
 /** The path of a file inside an archive. It is relative and cannot lead outside the archive. */
 export const archiveMemberSchema = z

@@ -92,6 +92,17 @@ describe('a manifest', () => {
     expect(others).toEqual([]);
   });
 
+  it.each(['A'.repeat(64), `sha256:${'A'.repeat(64)}`, 'a'.repeat(64)])(
+    'reads the checksum %s in one form',
+    (checksum) => {
+      const written = { ...HEAD, ...TARGET, target_checksum: checksum, target_files: [{ ...WORKER, checksum }] };
+      expect(upgradeManifestSchema.parse(written)).toMatchObject({
+        target_checksum: SUM,
+        target_files: [{ checksum: SUM }],
+      });
+    },
+  );
+
   it('reports any value in a release field as a problem of the file, and never crashes', () => {
     const fields = [
       'layout',
