@@ -14,6 +14,7 @@ import { isKnownFork } from '../rollouts/create/stage-problems.ts';
 import type { PlannedNode } from '../rollouts/create/survey-fleet.ts';
 import { loadTrust } from '../rollouts/release/release-trust.ts';
 import { refusalWarnings } from './hosts/host-findings.ts';
+import { templateWarnings } from './template-warnings.ts';
 
 /**
  * What a plan points out although it breaks no rule.
@@ -39,6 +40,7 @@ export async function planWarnings(
     ...warnings(prepared, eligible, random),
     ...(view.host_checks ? refusalWarnings(view.host_checks) : []),
     ...forkWarnings(draft),
+    ...templateWarnings(draft.configChanges),
     ...lateWarnings(prepared),
     ...(await cooldownWarnings(db, prepared)),
     ...approvalWarnings(prepared),

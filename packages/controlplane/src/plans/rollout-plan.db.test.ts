@@ -106,6 +106,11 @@ async function earlierRollout(overrides = '{}'): Promise<void> {
   await api.database.pool.query('truncate active_chains');
 }
 
+it('a plan warns about an override that the template does not read', async () => {
+  await writeManifest('{ max_peer: "100" }');
+  expect((await plan()).warnings).toContainEqual(expect.stringContaining('"max_peer" for /etc/node/config.toml'));
+});
+
 describe('the config diff of a plan', () => {
   it('shows the lines that change, from what an earlier rollout wrote, once for all nodes that are alike', async () => {
     await earlierRollout();
