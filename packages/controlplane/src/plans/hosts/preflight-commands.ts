@@ -28,6 +28,7 @@ export async function preflightCommands(
     ...targetSpecOf(draft, preflightId),
     upgrade_id: request.upgrade_id ?? null,
     artifact_kind: artifactKind,
+    skip_validation: request.skip_validation,
   };
   const settings = await loadCommandSettings(chains, rollout);
   const targets = targetArtifacts(rollout);

@@ -88,7 +88,14 @@ export function commandBudgetMs(
 export type CommandRollout = NamedArtifacts &
   Pick<
     RolloutRow,
-    'upgrade_id' | 'binary_name' | 'target_version' | 'artifact_kind' | 'link_policy' | 'release_name' | 'drift_policy'
+    | 'upgrade_id'
+    | 'binary_name'
+    | 'target_version'
+    | 'artifact_kind'
+    | 'link_policy'
+    | 'release_name'
+    | 'drift_policy'
+    | 'skip_validation'
   > & { readonly hooks: unknown };
 
 /** The fields of a node's row from which a command is built. */
@@ -255,7 +262,7 @@ type NewVersionFields = Pick<
 
 /** A rollback gets none of these, because they were not written for the version that it installs. */
 function forNewVersion(
-  rollout: Pick<CommandRollout, 'hooks' | 'release_spec'>,
+  rollout: Pick<CommandRollout, 'hooks' | 'release_spec'> & { readonly skip_validation?: boolean },
   { healthProbes }: CommandSettings,
   lastWritten: CommandInput['lastWritten'],
 ): NewVersionFields {
@@ -269,7 +276,10 @@ function forNewVersion(
     configEdits: config_edits.map(wireEdit),
     ...(halt_config && { haltConfig: wireEdit(halt_config) }),
     ...(container_args && { containerArgs: container_args }),
-    ...(healthProbes && { healthProbes }),
+    // Without a health check no series is required, but an activation may still read its height from a probe.
+    ...(healthProbes && {
+      healthProbes: rollout.skip_validation ? { ...healthProbes, requiredSeries: [] } : healthProbes,
+    }),
   };
 }
 

@@ -475,7 +475,8 @@ export declare type HealthProbes = Message<"hoodcloud.agent.v1.HealthProbes"> & 
   probes: Probe[];
 
   /**
-   * Series selectors without which the health check cannot pass. The agent refuses to stop a node that never had them.
+   * Series selectors without which the health check cannot pass. The agent refuses to stop a node that never gave such a
+   * probe value, and notes a missing Prometheus series.
    *
    * @generated from field: repeated string required_series = 2;
    */
