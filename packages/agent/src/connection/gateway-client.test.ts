@@ -30,6 +30,7 @@ it('retries, without crashing, when the gateway refuses while the hello is being
       },
       onWelcome: () => undefined,
       onCommand: () => undefined,
+      onPreflight: async () => null,
       onResultAck: () => undefined,
       onLost: () => undefined,
       onAway: () => undefined,
@@ -66,6 +67,7 @@ it("uses the gateway's reconnect window after a lost session, and its own backof
         gateway.say({ case: 'goAway', value: goAway });
       },
       onCommand: () => undefined,
+      onPreflight: async () => null,
       onResultAck: () => undefined,
       onLost: () => undefined,
       onAway: () => gateway.server.forceShutdown(),

@@ -28,7 +28,7 @@ export interface GatewayListener {
   readonly onWelcome: (welcome: Welcome) => void;
   readonly onCommand: (command: Command) => void;
   /** Answers a plan's question; null if the plan has stopped waiting. Never rejects. */
-  readonly onPreflight?: (preflight: Preflight) => Promise<PreflightResult | null>;
+  readonly onPreflight: (preflight: Preflight) => Promise<PreflightResult | null>;
   readonly onResultAck: (commandId: string) => void;
   /** The stream has ended; nothing can be sent until the next welcome. */
   readonly onLost: () => void;
@@ -90,8 +90,7 @@ export class GatewayClient {
     this.#windowMs = 0;
     try {
       channel = await openChannel();
-      const capabilities = AGENT_CAPABILITIES.filter((name) => name !== 'preflight' || listener.onPreflight);
-      const hello = { ...(await listener.hello()), capabilities };
+      const hello = { ...(await listener.hello()), capabilities: [...AGENT_CAPABILITIES] };
       // Opened last, because a refused connection is a stream event that needs a listener right away.
       const stream = openStream(channel, credential);
       const reason = await new Promise<string>((resolve) => {
@@ -142,7 +141,7 @@ export class GatewayClient {
         break;
       case 'preflight':
         void listener
-          .onPreflight?.(message.value)
+          .onPreflight(message.value)
           .then((value) => value && this.send({ case: 'preflightResult', value }));
         break;
       case 'resultAck':
