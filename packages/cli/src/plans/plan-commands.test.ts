@@ -69,6 +69,31 @@ it('a plan shows diffs, what the artifact is, how long it takes and how much is 
   }
 });
 
+it('a plan names every node whose host would refuse, and keeps its exit status', async () => {
+  const nodes = [1, 2, 3, 4, 5, 6].map((index) => ({ node_id: `id-${index}`, node_name: `val-${index}` }));
+  const host_checks = {
+    passed: 0,
+    refusals: [{ code: 'no_link', message: 'there is no link', nodes }],
+    notes: [{ message: 'signer.service runs it too', nodes: nodes.slice(0, 1) }],
+    unchecked: [
+      { reason: 'offline' as const, message: 'It is offline.', nodes: [{ node_id: 'x', node_name: 'val-7' }] },
+    ],
+  };
+  const { out, code } = await runWith(
+    () => ({ body: planView({ host_checks }) }),
+    ...'rollout plan --chain=demo --type=validator --strategy=canary'.split(' '),
+  );
+  expect(code).toBe(4);
+  expect(out.split('\n')).toEqual(
+    expect.arrayContaining([
+      'Host checks    0 passed, 6 would refuse, 1 not checked',
+      '✗ Would refuse: val-1, val-2, val-3, val-4, val-5, val-6: there is no link (no_link)',
+      'Not checked: val-7: It is offline.',
+      'Host note: val-1: signer.service runs it too',
+    ]),
+  );
+});
+
 it('a plan without past rollouts says that its duration is not known', async () => {
   const { out } = await runWith(
     () => ({ body: planView() }),
