@@ -10,6 +10,8 @@ export interface BackupManifest {
   readonly format: 1;
   /** Null if the artifact is an image, which Docker stores. */
   readonly artifact: BackedUpFile | null;
+  /** The identity of the release, if it is not the binary's checksum because the release has further files. */
+  readonly releaseChecksum?: string;
   readonly configs: readonly BackedUpFile[];
 }
 

@@ -17,6 +17,7 @@ import { type FileHashes, hashFile, hashFileIfThere } from '../../host/file-hash
 import { type RoomNeeded, requireRoom } from '../../host/free-space.ts';
 import { explainingHostErrors, HostError } from '../../host/host-error.ts';
 import { requireReplaceable } from '../../host/replaceable.ts';
+import { identifyRelease } from '../tree/inventory.ts';
 import {
   BACKUP_FILE_MODE,
   type BackedUpContent,
@@ -38,14 +39,25 @@ interface FilesToBackUp {
 
 const FOLDERS = ['binaries', 'configs', 'attributes/binaries', 'attributes/configs'];
 
-/** Copies the artifact and configs to `backupDir`, verifies each copy, and writes the manifest last. Idempotent. */
-export async function backUpFiles(wanted: FilesToBackUp): Promise<void> {
-  const { backupDir, artifactPath } = wanted;
-  const paths = artifactPath === null ? wanted.configPaths : [artifactPath, ...wanted.configPaths];
+/** Checks that the files can be replaced, and that there is room for their copies. Changes nothing. @throws HostError */
+export async function requireBackupPossible({
+  backupDir,
+  artifactPath,
+  configPaths,
+}: Omit<FilesToBackUp, 'hashes' | 'signal'>): Promise<void> {
+  const paths = artifactPath === null ? configPaths : [artifactPath, ...configPaths];
   for (const path of paths) await requireReplaceable(await followLinks(path));
   await explainingHostErrors(`back up to ${backupDir}`, async () => {
     const backup = { folder: backupDir, bytes: await totalSize(paths), files: 8 + 2 * paths.length };
     await requireRoom([backup, ...(artifactPath === null ? [] : [await roomForNext(artifactPath)])]);
+  });
+}
+
+/** Copies the artifact and configs to `backupDir`, verifies each copy, and writes the manifest last. Idempotent. */
+export async function backUpFiles(wanted: FilesToBackUp): Promise<void> {
+  const { backupDir, artifactPath } = wanted;
+  await requireBackupPossible(wanted);
+  await explainingHostErrors(`back up to ${backupDir}`, async () => {
     for (const folder of FOLDERS) {
       await mkdir(join(backupDir, folder), { recursive: true, mode: 0o700 });
     }
@@ -56,7 +68,9 @@ export async function backUpFiles(wanted: FilesToBackUp): Promise<void> {
       configs.push(await backUp(wanted, path, join('configs', distinctName(wanted.configPaths, index))));
     }
     for (const folder of [...FOLDERS, 'attributes', '.', '..', '../..']) await syncFolder(join(backupDir, folder));
-    await writeBackupManifest(backupDir, { format: 1, artifact, configs });
+    const release = artifactPath === null ? null : await identifyRelease(artifactPath, wanted.hashes);
+    const identity = release?.inventory && { releaseChecksum: release.checksum };
+    await writeBackupManifest(backupDir, { format: 1, artifact, ...identity, configs });
   });
 }
 

@@ -104,6 +104,8 @@ export interface RuntimeAdapter {
    */
   installArtifact(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void>;
 
+  /** The checks of `backupState`, such as for free space. Changes nothing. @throws RuntimeError with the reason */
+  checkBackup?(backupDir: string, configPaths: readonly string[]): Promise<void>;
   /** Copies what an undo needs to `backupDir`, and fsyncs `manifest.json` last (spec "Backup Directory"). */
   backupState(backupDir: string, configPaths: readonly string[], signal: AbortSignal): Promise<void>;
   /** Whether the backup is complete: it has a manifest and every checksum matches. */

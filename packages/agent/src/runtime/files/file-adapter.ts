@@ -5,7 +5,7 @@ import { namesInFolder } from '../../host/read-if-there.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
 import { packageOf } from '../artifacts/package-owner.ts';
 import { backupRoot } from '../backup/backup-root.ts';
-import { backUpFiles } from '../backup/file-backup.ts';
+import { backUpFiles, requireBackupPossible } from '../backup/file-backup.ts';
 import { knownChecksum } from '../contract/known-checksum.ts';
 import {
   type AcquireOptions,
@@ -74,7 +74,6 @@ export abstract class FileAdapter extends ConfigFileAdapter {
   }
 
   async acquireArtifact(artifact: WantedArtifact, options: AcquireOptions): Promise<ArtifactHandle> {
-    await this.checkArtifact(artifact, options);
     await this.#removeStaging(artifact);
     const target = await this.#single.downloadPath(artifact);
     try {
@@ -120,6 +119,11 @@ export abstract class FileAdapter extends ConfigFileAdapter {
 
   installArtifact(handle: ArtifactHandle, backupDir: string, signal = NEVER): Promise<void> {
     return this.#kind(handle).install(handle, backupDir, signal);
+  }
+
+  async checkBackup(backupDir: string, configPaths: readonly string[]): Promise<void> {
+    for (const path of configPaths) await this.confine(path);
+    await requireBackupPossible({ backupDir, artifactPath: this.#settings.installPath, configPaths });
   }
 
   async backupState(backupDir: string, configPaths: readonly string[], signal: AbortSignal): Promise<void> {

@@ -113,13 +113,15 @@ export class Cosmovisor {
    * Moves a verified release to where Cosmovisor looks for it.
    * @param acquired the binary, or the staging directory of several files
    */
-  async place({ place, found }: CosmovisorMove, acquired: string): Promise<void> {
+  async place(move: CosmovisorMove, acquired: string): Promise<void> {
+    const { place, found } = move;
     await explainingHostErrors(`stage ${place.binary}`, async () => {
+      const staged = readStaged(acquired);
+      const isThere = acquired === place.binary || (await this.holds(move, staged?.checksum ?? null));
       // It may be the operator's, so it is kept.
-      if (acquired !== place.binary && (await attributesOf(place.binary)) !== null) {
+      if (!isThere && (await attributesOf(place.binary)) !== null) {
         await renameDurably(place.binary, join(place.folder, `.failed-${basename(place.newRoot)}-${Date.now()}`));
       }
-      const staged = readStaged(acquired);
       if (staged?.kind === 'tree') await placeStagedTree(acquired, staged);
       else await installRelease(place, found, acquired);
     });

@@ -1,6 +1,7 @@
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { errnoOf } from '../../errors/agent-error.ts';
+import { programType } from '../../host/file-type.ts';
 import { executableOf, type ProcessIdentity, readProcess } from '../../host/process-table.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
@@ -27,8 +28,9 @@ export interface NodeFiles {
 export async function instancesOutside(files: NodeFiles, own: readonly ProcessIdentity[]): Promise<ProcessIdentity[]> {
   const names = [basename(files.installPath), basename(resolveLinks(files.installPath))];
   const folder = `${resolveLinks(files.dataDir)}/`;
+  const isScript = (await programType(files.installPath).catch(() => null)) === 'script';
   const isInstance = async (pid: number) =>
-    (await runsNode(pid, names, files.installPath)) && (await writesIn(pid, folder));
+    (await runsNode(pid, names, isScript ? files.installPath : null)) && (await writesIn(pid, folder));
   const known = new Set([process.pid, ...own.map(({ pid }) => pid)]);
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name)).map(Number);
   const found = await Promise.all(
@@ -52,12 +54,12 @@ export async function requireNoInstanceOutside(
   );
 }
 
-async function runsNode(pid: number, programs: readonly string[], installPath: string): Promise<boolean> {
+async function runsNode(pid: number, programs: readonly string[], script: string | null): Promise<boolean> {
   const executable = await executableOf(pid).catch(unlessForeign);
   if (executable === null) return false;
   return (
     programs.some((program) => isNamedAfter(basename(executable), program)) ||
-    interpretsRelease(pid, executable, installPath)
+    (script !== null && interpretsRelease(pid, executable, script))
   );
 }
 

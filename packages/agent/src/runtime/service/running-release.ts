@@ -8,6 +8,7 @@ import { isSharedDirectory, prefixOf } from '../tree/shared-directory.ts';
 import { isLibrary, lstatIfThere } from '../tree/tree-entry.ts';
 
 const INTERPRETER = /^(java|dotnet|node(js)?|bun|deno|beam\.smp|(python|ruby|perl|php)[\d.]*)$/;
+const INTERPRETED = /\.(jar|dll|[cm]?js|py|rb)( \(deleted\))?$/;
 const DELETED = ' (deleted)';
 /** The kernel gives start times in hundredths of a second. */
 const CLOCK_SLACK_MS = 50;
@@ -45,7 +46,8 @@ export async function releaseOfScript(
   hashes: FileHashes,
 ): Promise<string | null> {
   if (runs === 'foreign') return hashes.of(`/proc/${process.pid}/exe`);
-  const startedAtMs = Date.now() - (await ageMs(process));
+  const age = await ageMs(process);
+  const startedAtMs = Date.now() - age; // in this order, a delay cannot make the process look older
   const links = [installPath, ...ancestorsOf(installPath)].map(lstatIfThere).filter((stats) => stats?.isSymbolicLink());
   const births = [lstatIfThere(installed.binary), ...links].map((stats) => stats?.birthtimeMs ?? 0);
   // A file from the future means that the clock was set back, which proves nothing.
@@ -85,7 +87,7 @@ export async function findScriptProcess(
 export function interpretsRelease(pid: number, executable: string, installPath: string): boolean {
   if (!INTERPRETER.test(basename(executable))) return false;
   const root = prefixOf(resolveLinks(installPath));
-  const code = [...namedFiles(pid), ...openFiles(pid)].filter((path) => isLibrary(path.replace(DELETED, '')));
+  const code = [...namedFiles(pid), ...openFiles(pid)].filter((path) => INTERPRETED.test(path));
   return !isSharedDirectory(root) && code.some((path) => isWithin(root, path));
 }
 
@@ -100,7 +102,6 @@ async function usesOtherFiles(
   const byName = new Map(libraries.map((entry) => [basename(entry.path), entry]));
   for (const seen of paths) {
     const path = seen.replace(DELETED, '');
-    if (!isLibrary(path)) continue;
     if (/\/\.download-[^/]+\/old\//.test(path)) return true;
     const entry = byName.get(basename(path));
     if (entry?.type !== 'file') continue;

@@ -85,7 +85,7 @@ export async function firstDamaged(
 }
 
 /** The root, the listed directories and those above any entry, outermost first. */
-function directoriesOf(entries: readonly Pick<TreeEntry, 'path' | 'type'>[]): string[] {
+export function directoriesOf(entries: readonly Pick<TreeEntry, 'path' | 'type'>[]): string[] {
   const paths = entries.flatMap(({ path, type }) => [...ancestorsOf(path), ...(type === 'directory' ? [path] : [])]);
   return ['', ...new Set(paths)].sort((a, b) => a.length - b.length);
 }

@@ -1,10 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { chmod, mkdir, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { removeDurably, replaceFile, syncFolder } from '../../host/atomic-file.ts';
+import { removeDurably, removeFolderIfEmpty, replaceFile, syncFolder } from '../../host/atomic-file.ts';
 import { checksumOf } from '../../host/file-hash.ts';
 import { namesInFolder } from '../../host/read-if-there.ts';
 import { ancestorsOf, resolveLinks } from '../../host/resolve-links.ts';
+import { directoriesOf } from './copy-tree.ts';
 import { type Inventory, inventoryPath } from './inventory.ts';
 import { moveOwnFiles } from './own-files.ts';
 import { switchTree } from './switch-tree.ts';
@@ -111,7 +112,7 @@ export async function placeStagedTree(staging: string, staged: StagedTree): Prom
   await switchTree({ from, to, binary, trash, outgoing, incoming: new Set(entries.map(({ path }) => join(to, path))) });
 }
 
-/** Takes a placed release back into its staging directory. @returns whether there is one */
+/** Takes a placed release back into its staging directory, the binary first. @returns whether there is one */
 export async function withdrawStagedTree(releasesDir: string, binary: string): Promise<boolean> {
   for (const name of await namesInFolder(releasesDir)) {
     const staging = join(releasesDir, name);
@@ -119,12 +120,13 @@ export async function withdrawStagedTree(releasesDir: string, binary: string): P
     if (staged?.kind !== 'tree' || join(staged.root, staged.binary) !== binary) continue;
     const { tree, trash } = stagingPaths(staging);
     await mkdir(tree, { recursive: true, mode: 0o755 });
-    const top = new Set(staged.entries.map(({ path }) => ancestorsOf(path).at(-1) ?? path));
-    await moveOwnFiles(
-      staged.root,
-      tree,
-      [...top].filter((path) => lstatIfThere(join(staged.root, path)) !== null),
-    );
+    const files = staged.entries.filter(({ type }) => type !== 'directory').map(({ path }) => path);
+    const placed = [...new Set([staged.binary, ...files])].filter((path) => lstatIfThere(join(staged.root, path)));
+    await moveOwnFiles(staged.root, tree, placed);
+    for (const directory of directoriesOf(staged.entries).slice(1).toReversed()) {
+      await mkdir(join(tree, directory), { recursive: true });
+      await removeFolderIfEmpty(join(staged.root, directory));
+    }
     await rm(trash, { recursive: true, force: true });
     return true;
   }

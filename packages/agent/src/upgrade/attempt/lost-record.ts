@@ -32,7 +32,7 @@ export async function rebuildLostRecord(
       wantedRunning: shouldRun(status) || status.held, // held: the attempt stopped it
       mainPid: null,
       mainPidStartedAt: null,
-      installedChecksum: manifest.artifact?.content?.originalChecksum ?? null,
+      installedChecksum: manifest.releaseChecksum ?? manifest.artifact?.content?.originalChecksum ?? null,
       runningChecksum: null,
     },
     progress: {

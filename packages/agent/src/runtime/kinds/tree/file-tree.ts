@@ -10,6 +10,7 @@ import { pointLink, removeIfEmpty } from '../../release/release-switch.ts';
 import { moveOwnFiles, ownFiles } from '../../tree/own-files.ts';
 import { prefixOf } from '../../tree/shared-directory.ts';
 import {
+  isSwitchStarted,
   placeStagedTree,
   removeStaging,
   type StagedTree,
@@ -35,7 +36,8 @@ export class FileTree implements ReleaseKind {
 
   async verify(handle: ArtifactHandle, signal: AbortSignal): Promise<Trial> {
     const staged = requireStaged(handle, 'tree');
-    const { tree } = stagingPaths(handle.location);
+    // When a staging is renewed, the files may already be where Cosmovisor looks for them.
+    const tree = isSwitchStarted(handle.location) ? staged.root : stagingPaths(handle.location).tree;
     await verifyStaged(tree, staged, this.#settings.hashes, signal);
     // At staging, this is what refuses an upgrade that would lose an edit.
     await planSwitch(handle.location, staged, this.#settings, handle.artifact.overwritesEdits ?? false);

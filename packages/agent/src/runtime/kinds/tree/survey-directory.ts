@@ -1,5 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
+import { isKeyOrState } from '../../../host/confined-path.ts';
 import type { FileHashes } from '../../../host/file-hash.ts';
 import { ancestorsOf, isWithin } from '../../../host/resolve-links.ts';
 import { type InstalledRelease, inventoryPath, rootOf } from '../../tree/inventory.ts';
@@ -34,6 +35,7 @@ export function fateOf({ onDisk, shipped, incoming, isUnknown, isProtected }: Pa
   if (known !== undefined && isCode(known)) return content === contentOf(shipped) ? 'replace' : 'preserve';
   if (isProtected) return 'keep';
   if (content === contentOf(shipped)) return 'replace';
+  if (isKeyOrState(onDisk.path)) return 'keep';
   if (isUnknown) return onDisk.type === 'link' && incoming?.type === 'file' ? 'keep' : 'preserve';
   return incoming === undefined || contentOf(incoming) === contentOf(shipped) ? 'keep' : 'conflict';
 }
