@@ -9,17 +9,19 @@ const PROGRAM = '/opt/hoodcloud/upgrade.mjs';
 /** How long the service must stay up for the upgrade to succeed. The port is open by then, so this adds no downtime. */
 export const STABLE_MS = 500;
 
+type Upgradable = Pick<LiveNode, 'host' | 'agentConfig' | 'artifactOf'>;
+
 /** The agent's handler, executor and adapter on a live node's host, driven without a control plane. */
 export class AgentOnNode {
-  readonly #node: LiveNode;
+  readonly #node: Upgradable;
   #attempts = 0;
   #latest: Release | undefined;
 
-  private constructor(node: LiveNode) {
+  private constructor(node: Upgradable) {
     this.#node = node;
   }
 
-  static async install(node: LiveNode): Promise<AgentOnNode> {
+  static async install(node: Upgradable): Promise<AgentOnNode> {
     await bundleForHost(node.host, DRIVER, PROGRAM);
     await node.host.writeFile(AGENT_ON_HOST.config, JSON.stringify(node.agentConfig));
     await node.host.must('mkdir', '-p', AGENT_ON_HOST.stateDir);
@@ -46,7 +48,7 @@ export class AgentOnNode {
       command: {
         commandId: `${attemptId}-${operation}`,
         type: 'COMMAND_TYPE_UPGRADE',
-        expiresInMs: 120_000,
+        expiresInMs: 600_000,
         upgrade: {
           attemptId,
           operation: `OPERATION_${operation}`,
@@ -54,7 +56,7 @@ export class AgentOnNode {
           binaryName: 'cometbft',
           targetVersion: to,
           artifact: this.#node.artifactOf(to),
-          budgets: { stableMs: STABLE_MS },
+          budgets: { stableMs: STABLE_MS, verifyMs: 300_000, backupMs: 300_000 },
         },
       },
     };
