@@ -104,7 +104,8 @@ it.each([
   ['no content', '# later\n', 'f.yaml:1:1: the file is empty'],
   ['an alias of itself', 'any: &a [*a]', 'f.yaml:1:10: is nested more than 64 levels'],
   ['an alias bomb', `any:\n  - &a0 x\n${bomb}`, 'aliases expand to more than 100000 values'],
-  ['deep nesting', `any: ${'['.repeat(1e6)}`, 'is nested more than 64 levels'],
+  ['deep nesting', `any: ${'['.repeat(1e5)}`, 'is nested more than 64 levels'],
+  ['too many tokens', `any: [${'1,'.repeat(400_000)}]`, 'f.yaml:1:1: the file has more than 1000000 tokens'],
   ['too many bytes', 'x'.repeat(9 * 2 ** 20), 'f.yaml:1:1: the file is larger than the limit of 8 MiB'],
 ])('refuses %s', (_, content, message) => {
   expect(() => read(content)).toThrow(message);

@@ -26,6 +26,7 @@ export class YamlSource {
       throw new YamlProblem(0, `the file is larger than the limit of ${YAML_LIMITS.bytes / 2 ** 20} MiB`);
     }
     const text = typeof this.#input === 'string' ? this.#input : decodeText(this.#input);
+    checkTokenCount(text);
     // Duplicate keys are found later, in linear time; the library compares every pair.
     const parsed = new Composer({ uniqueKeys: false }).compose(this.#tokens(text), true, text.length);
     return [...parsed].filter((document) => !isEmpty(document)).map((document) => new YamlDocument(document));
@@ -57,6 +58,14 @@ export class YamlSource {
       }
     }
     yield* parser.end();
+  }
+}
+
+/** Counted first, because the parser needs some hundred bytes for each. */
+function checkTokenCount(text: string): void {
+  let count = 0;
+  for (const _ of new Lexer().lex(text)) {
+    if (++count > YAML_LIMITS.tokens) throw new YamlProblem(0, `the file has more than ${YAML_LIMITS.tokens} tokens`);
   }
 }
 
