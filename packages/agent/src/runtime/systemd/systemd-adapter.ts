@@ -1,13 +1,20 @@
 import type { DownloadPolicy } from '../artifacts/download/download-policy.ts';
 import type { HookRunner } from '../contract/hook-contract.ts';
 import { noHooks } from '../contract/hook-runner.ts';
-import type { RuntimeAdapter, RuntimeStatus, StartOptions } from '../contract/runtime-adapter.ts';
+import {
+  type RuntimeAdapter,
+  RuntimeError,
+  type RuntimeStatus,
+  type StartOptions,
+} from '../contract/runtime-adapter.ts';
 import { FileAdapter } from '../files/file-adapter.ts';
 import type { Systemctl } from './systemctl.ts';
 import { type SystemdParts, SystemdService } from './systemd-service.ts';
 import { UnitGroup } from './unit-group.ts';
 import { UnitHooks } from './unit-hooks.ts';
 import { unitsRunning } from './units-running.ts';
+
+const LIST_IT = 'add it to runtime.additional_units in agent.yaml';
 
 /** A component that runs under systemd, from the agent's configuration. */
 export interface SystemdComponent extends DownloadPolicy {
@@ -80,23 +87,32 @@ export class SystemdAdapter extends FileAdapter implements RuntimeAdapter {
     return this.#service.waitUntilGone(signal);
   }
 
-  override requireReady(): Promise<void> {
-    return this.#service.requireReady();
+  override async requireReady(): Promise<void> {
+    try {
+      await this.#service.requireReady();
+    } catch (error) {
+      if (!(error instanceof RuntimeError) || error.code !== 'fence_violated') throw error;
+      // A validator client that writes below the beacon node's data directory looks like a second beacon node.
+      const others = (await this.#unlistedUnits()).join(', ');
+      if (others === '') throw error;
+      const hint = `if that is ${others} and it has another role, such as a validator client, ${LIST_IT} instead`;
+      throw new RuntimeError(error.code, `${error.message}; ${hint}`, { cause: error });
+    }
   }
 
   override async warnings(): Promise<string[]> {
-    return [...(await super.warnings()), ...(await this.#service.warnings()), ...(await this.#unlistedUnits())];
+    const unlisted = (await this.#unlistedUnits()).map(
+      (other) =>
+        `${other} also runs ${this.#component.installPath}, and would keep running the old version after an upgrade: ${LIST_IT}`,
+    );
+    return [...(await super.warnings()), ...(await this.#service.warnings()), ...unlisted];
   }
 
-  /** Warns about units that run the same file but are not restarted with it. */
+  /** Units that run the same file but are not restarted with it. */
   async #unlistedUnits(): Promise<string[]> {
     const { unit, installPath, releaseUnits = [], childrenStay } = this.#component;
     const listed = [unit, ...releaseUnits.map((one) => one.unit)];
-    const others = childrenStay ? [] : (await unitsRunning(installPath)).filter((name) => !listed.includes(name));
-    return others.map(
-      (other) =>
-        `${other} also runs ${installPath}, and would keep running the old version after an upgrade: add it to runtime.additional_units in agent.yaml`,
-    );
+    return childrenStay ? [] : (await unitsRunning(installPath)).filter((name) => !listed.includes(name));
   }
 
   hold(): Promise<void> {
