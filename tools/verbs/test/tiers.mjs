@@ -65,7 +65,7 @@ const DEBIAN_PACKAGES = {
 const FULL_RUN_PACKAGES = { litecoind: 'litecoind', gcc: 'gcc', 'libc6-dev': '/usr/include/stdio.h', maven: 'mvn' };
 
 /** The same for the servers that tests start. */
-const SERVER_PACKAGES = { 'nats-server': 'nats-server' };
+const SERVER_PACKAGES = { 'nats-server': 'nats-server', pgbouncer: '/usr/sbin/pgbouncer', openssl: 'openssl' };
 
 /**
  * Installs what a tier needs with apt, if we are allowed to.

@@ -157,9 +157,13 @@ interface Stores {
 function devConfig(dev: DevConfig, dataDir: string, stores: Stores): Config {
   const configDir = resolve(dev.configDir ?? join(dataDir, 'chains'));
   mkdirSync(configDir, { recursive: true });
+  // Temporal's own CLI reads these variables too, so a shell may have them set for another cluster.
+  const forOtherServer = (name: string): boolean =>
+    dev.temporalAddress === null && /^TEMPORAL_(TLS|API_KEY)/.test(name);
   return readConfig({
-    ...process.env,
+    ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !forOtherServer(name))),
     DATABASE_URL: stores.postgres,
+    HOODCLOUD_DATABASE_DIRECT_URL: '',
     TEMPORAL_ADDRESS: stores.temporal,
     ...(stores.nats !== null && { HOODCLOUD_NATS_URL: stores.nats }),
     HOODCLOUD_CONFIG_DIR: configDir,

@@ -2,8 +2,6 @@ import { sql } from 'kysely';
 import type { Config } from '../config/config.ts';
 import { GoTemplateRenderer } from '../config-rendering/go-template-renderer.ts';
 import { renderForNodes } from '../config-rendering/render-for-nodes.ts';
-import { openDatabase, openPool } from '../db/database.ts';
-import { Notifications } from '../db/notifications.ts';
 import { payloadCipher } from '../db/payload-cipher.ts';
 import { NatsPublisher } from '../events/nats-publisher.ts';
 import type { Logger } from '../feature/feature.ts';
@@ -15,6 +13,7 @@ import { FileReader } from '../manifests/file-reader.ts';
 import { probeArtifactByHead } from '../plans/probe-artifact.ts';
 import { openTemporalClient } from '../temporal/temporal-connection.ts';
 import type { Parts } from './compose.ts';
+import { openDatabaseConnections } from './database-connections.ts';
 
 /** What the roles of one process share. */
 export interface ProcessParts extends Parts {
@@ -27,18 +26,12 @@ export interface ProcessParts extends Parts {
 /** Opens what every role needs. Connections are lazy, so a role can start while Postgres or Temporal is down. */
 export async function openProcessParts(config: Config, log: Logger): Promise<ProcessParts> {
   const downloadCredentials = await openDownloadCredentials(config.downloadCredentialsFile, process.env);
-  const pool = openPool(config.databaseUrl, {
-    max: config.databaseConnections,
-    onIdleError: (error) => log.warn({ err: error }, 'idle database connection lost; the next query reconnects'),
-  });
-  const db = openDatabase(pool);
   const chains = new ChainFiles(() => config.configDir, config.manifestKeys);
   const renderer = new GoTemplateRenderer();
   const engine = openTemporalClient(config.engine);
   const eventPublisher = config.nats && new NatsPublisher(config.nats);
-  const notifications = await Notifications.open(config.databaseUrl, (error) =>
-    log.warn({ err: error }, 'Postgres LISTEN connection lost; reconnecting'),
-  );
+  const connections = await openDatabaseConnections(config, log);
+  const { db, notifications } = connections;
   return {
     config,
     log,
@@ -56,11 +49,10 @@ export async function openProcessParts(config: Config, log: Logger): Promise<Pro
       await sql`select 1`.execute(db);
     },
     close: async () => {
-      await notifications.close();
       await eventPublisher?.close();
       await engine.close();
       await renderer.close();
-      await db.destroy();
+      await connections.close();
     },
   };
 }

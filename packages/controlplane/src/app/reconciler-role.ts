@@ -16,7 +16,12 @@ export async function startReconcilerRole(parts: ProcessParts): Promise<RunningR
   const { notificationsFile } = config;
   const channels = notificationsFile === null ? [] : await openChannels(notificationsFile, process.env);
   const reconcilers = composeFeatures({ ...parts, channels }).flatMap((feature) => feature.reconcilers ?? []);
-  const runner = new ReconcilerRunner({ databaseUrl: config.databaseUrl, log, reconcilers });
+  const runner = new ReconcilerRunner({
+    databaseUrl: config.databaseUrl,
+    directUrl: config.databaseDirectUrl,
+    log,
+    reconcilers,
+  });
   await runner.start();
   log.info({ reconcilers: reconcilers.map(({ name }) => name) }, 'reconcilers started');
   return { name: 'reconciler', address: '', failed: NEVER_FAILS, stop: () => runner.stop() };

@@ -1,22 +1,25 @@
-import { createHash } from 'node:crypto';
 import { backoffMs } from '@hoodcloud/domain/network/backoff';
-import pg from 'pg';
+import { behindFence } from '../db/fence.ts';
 import { Notifications } from '../db/notifications.ts';
 import type { Logger, Reconciler } from '../feature/feature.ts';
+import { Leadership } from '../leadership/leadership.ts';
+import type { LeaseTimes } from '../leadership/lease-store.ts';
 import { countReconcilerRun } from '../telemetry/reconciler-metrics.ts';
 
 const ERROR_BACKOFF = { firstMs: 500, capMs: 30_000 };
 
 export interface ReconcilerRunnerOptions {
   readonly databaseUrl: string;
+  /** For LISTEN, if `databaseUrl` is a pooler. */
+  readonly directUrl?: string | null;
+  readonly leaseTimes?: LeaseTimes;
   readonly log: Logger;
   readonly reconcilers: readonly Reconciler[];
 }
 
 /**
- * Runs reconciler loops until stopped. A `leader` loop runs on one instance at a time, elected by an advisory lock on a
- * dedicated connection; losing the connection loses the leadership. Errors are logged, counted and retried with
- * backoff, and never stop a loop.
+ * Runs reconciler loops until stopped. A `leader` loop runs on one instance at a time, the holder of its lease, and its
+ * writes fail once another instance holds it. Errors are logged, counted and retried with backoff, and never stop a loop.
  */
 export class ReconcilerRunner {
   readonly #options: ReconcilerRunnerOptions;
@@ -27,18 +30,27 @@ export class ReconcilerRunner {
 
   constructor(options: ReconcilerRunnerOptions) {
     this.#options = options;
-    this.#leadership = new Leadership(options.databaseUrl, options.log);
+    this.#leadership = new Leadership({
+      databaseUrl: options.databaseUrl,
+      log: options.log,
+      names: [...new Set(options.reconcilers.filter(({ runs }) => runs === 'leader').map(({ name }) => name))],
+      times: options.leaseTimes,
+      onElected: (name) => {
+        for (const loop of this.#loops) if (loop.name === name) loop.wake();
+      },
+    });
     this.#loops = options.reconcilers.map((reconciler) => new Loop(reconciler, options.log, this.#leadership));
   }
 
   async start(): Promise<void> {
-    const { databaseUrl, log } = this.#options;
-    this.#notifications = await Notifications.open(databaseUrl, (error) =>
+    const { databaseUrl, directUrl, log } = this.#options;
+    this.#notifications = await Notifications.open(directUrl ?? databaseUrl, (error) =>
       log.warn({ err: error }, 'Postgres LISTEN connection lost; reconnecting'),
     );
     for (const loop of this.#loops) {
       if (loop.wokenBy !== null) await this.#notifications.listen(loop.wokenBy, () => loop.wake());
     }
+    this.#leadership.start();
     this.#running = Promise.all(this.#loops.map((loop) => loop.run()));
   }
 
@@ -47,7 +59,7 @@ export class ReconcilerRunner {
     for (const loop of this.#loops) loop.stop();
     await this.#running;
     await this.#notifications?.close();
-    await this.#leadership.close();
+    await this.#leadership.stop();
   }
 }
 
@@ -64,6 +76,10 @@ class Loop {
     this.#reconciler = reconciler;
     this.#log = log;
     this.#leadership = leadership;
+  }
+
+  get name(): string {
+    return this.#reconciler.name;
   }
 
   get wokenBy(): string | null {
@@ -94,15 +110,18 @@ class Loop {
   async #runOnce(): Promise<number> {
     const { name, runs } = this.#reconciler;
     const started = Date.now();
+    const fence = this.#leadership.fenceOf(name);
+    if (runs === 'leader' && !fence) return this.#reconciler.intervalMs;
+    const run = (): Promise<number> => this.#reconciler.run(new Date());
     try {
-      if (runs === 'leader' && !(await this.#leadership.holds(name))) return this.#reconciler.intervalMs;
-      const did = await this.#reconciler.run(new Date());
+      const did = await (fence ? behindFence(fence, run) : run());
       this.#failures = 0;
       countReconcilerRun(name, 'ok', did, Date.now() - started);
       if (did === 0) return this.#reconciler.intervalMs;
       this.#log.info({ reconciler: name, did, ms: Date.now() - started }, `${name} processed ${did}`);
       return 0;
     } catch (error) {
+      if (fence?.signal.aborted) return 0; // The run was interrupted, and the next leader repeats it.
       this.#failures += 1;
       countReconcilerRun(name, 'error', 0, Date.now() - started);
       const pauseMs = backoffMs(ERROR_BACKOFF, this.#failures - 1);
@@ -124,87 +143,4 @@ class Loop {
     });
     this.#wakeUp = undefined;
   }
-}
-
-/** Leader election with one advisory lock per loop, all on one dedicated connection. */
-class Leadership {
-  readonly #databaseUrl: string;
-  readonly #log: Logger;
-  readonly #held = new Set<string>();
-  #client: Promise<pg.Client> | null = null;
-  /** The current connection. An earlier one may still emit `end` after this one was opened. */
-  #current: pg.Client | null = null;
-  /** Serializes queries on the connection. */
-  #asked: Promise<unknown> = Promise.resolve();
-
-  constructor(databaseUrl: string, log: Logger) {
-    this.#databaseUrl = databaseUrl;
-    this.#log = log;
-  }
-
-  /** Whether this instance is the leader for the loop. Acquires the lock if it is free. */
-  async holds(name: string): Promise<boolean> {
-    if (this.#held.has(name)) return true;
-    const asking = this.#asked.then(
-      () => this.#tryToLead(name),
-      () => this.#tryToLead(name),
-    );
-    this.#asked = asking;
-    return asking;
-  }
-
-  async #tryToLead(name: string): Promise<boolean> {
-    const client = await this.#connected();
-    const { rows } = await client.query<{ locked: boolean }>('select pg_try_advisory_lock($1) as locked', [
-      lockKey(name),
-    ]);
-    if (rows[0]?.locked !== true) return false;
-    this.#held.add(name);
-    this.#log.info({ reconciler: name }, `this instance is now the leader for ${name}`);
-    return true;
-  }
-
-  async close(): Promise<void> {
-    const client = this.#client;
-    this.#client = null;
-    this.#current = null;
-    this.#held.clear();
-    await (await client)?.end();
-  }
-
-  async #connected(): Promise<pg.Client> {
-    this.#client ??= this.#connect();
-    try {
-      return await this.#client;
-    } catch (error) {
-      this.#client = null;
-      throw error;
-    }
-  }
-
-  async #connect(): Promise<pg.Client> {
-    const client = new pg.Client({
-      connectionString: this.#databaseUrl,
-      application_name: 'hoodcloud leader',
-      keepAlive: true,
-    });
-    this.#current = client;
-    const lost = (error: Error) => {
-      if (this.#current !== client) return;
-      this.#current = null;
-      this.#client = null;
-      this.#held.clear();
-      client.end().catch(() => undefined); // A half-open connection would keep the locks. Closing a dead one may fail.
-      this.#log.warn({ err: error }, 'Postgres connection for leader election lost');
-    };
-    client.on('error', lost);
-    client.on('end', () => lost(new Error('the connection was closed')));
-    await client.connect();
-    return client;
-  }
-}
-
-/** A number for the advisory lock that only this loop uses. */
-function lockKey(name: string): string {
-  return createHash('sha256').update(`hoodcloud reconciler ${name}`).digest().readBigInt64BE(0).toString();
 }

@@ -2,6 +2,7 @@ import { DEFAULT_RUNBOOKS } from '@hoodcloud/contracts/http/incidents';
 import { minisignKey } from '@hoodcloud/contracts/signature/minisign';
 import { z } from 'zod';
 import { JWT_VARIABLES } from '../auth/jwt-settings.ts';
+import { databaseUrlProblem } from './database-url.ts';
 
 const port = z.coerce.number({ error: 'must be a port number' }).int().min(0).max(65_535);
 const listen = z.string().regex(/^.+:\d+$/, 'must be host:port, such as 0.0.0.0:8080');
@@ -10,6 +11,10 @@ const text = z.string().min(1);
 const days = (usual: number) =>
   z.coerce.number({ error: 'must be a number of days' }).min(1, 'must be 1 or more').default(usual);
 
+const databaseUrl = z.string().superRefine((url, context) => {
+  const message = databaseUrlProblem(url);
+  if (message !== null) context.addIssue({ code: 'custom', message });
+});
 const payloadKeys = z
   .string()
   .transform((keys) => keys.split(',').map((key) => Buffer.from(key.trim(), 'base64')))
@@ -31,13 +36,23 @@ const manifestKeys = z
 
 /** The settings of all roles. The descriptions generate `docs/reference/configuration.md`. */
 export const SETTINGS = z.object({
-  DATABASE_URL: z
-    .string()
-    .regex(/^postgres(ql)?:\/\//, 'must begin with postgres://')
-    .describe('Postgres connection URL, such as `postgres://user:secret@host:5432/name`.'),
+  DATABASE_URL: databaseUrl.describe('Postgres connection URL, such as `postgres://user:secret@host:5432/name`.'),
+  HOODCLOUD_DATABASE_DIRECT_URL: databaseUrl
+    .optional()
+    .describe(
+      'URL of Postgres itself, for LISTEN. Set it if `DATABASE_URL` is a [pooler](../operations/install.md#postgres) in transaction mode.',
+    ),
   HOODCLOUD_DATABASE_PASSWORD: text
     .optional()
-    .describe('Password for `DATABASE_URL`. Replaces any password in the URL.'),
+    .describe('Password for both database URLs. Replaces any password in them.'),
+  HOODCLOUD_DATABASE_QUERY_SECONDS: z.coerce
+    .number({ error: 'must be a number of seconds' })
+    .min(0, 'must be 0 or more')
+    .max(86_400, 'must be at most 86400')
+    .default(60)
+    .describe(
+      'How long a role waits for a query before it closes the connection; 0 for no limit. Migrations have no limit.',
+    ),
   HOODCLOUD_DATABASE_CONNECTIONS: z.coerce
     .number()
     .int()
@@ -48,6 +63,26 @@ export const SETTINGS = z.object({
   TEMPORAL_NAMESPACE: text
     .default('default')
     .describe('Temporal namespace. It must have the required [search attributes](../operations/install.md).'),
+  TEMPORAL_TLS: z
+    .stringbool({ error: 'must be true or false' })
+    .optional()
+    .describe(
+      'Whether to connect to Temporal with TLS. Defaults to true if an API key or any TLS setting below is set.',
+    ),
+  TEMPORAL_TLS_SERVER_CA_CERT_PATH: text
+    .optional()
+    .describe('PEM file with the CA certificate of Temporal. Defaults to the public CAs.'),
+  TEMPORAL_TLS_CLIENT_CERT_PATH: text.optional().describe('PEM file with the client certificate for Temporal.'),
+  TEMPORAL_TLS_CLIENT_KEY_PATH: text.optional().describe('PEM file with the private key of that certificate.'),
+  TEMPORAL_TLS_SERVER_NAME: text
+    .optional()
+    .describe('Name in Temporal’s certificate, if it is not the host of `TEMPORAL_ADDRESS`.'),
+  TEMPORAL_API_KEY: z
+    .string()
+    .trim()
+    .regex(/^[!-~]+$/, 'must be the key alone, without spaces or line breaks')
+    .optional()
+    .describe('API key for Temporal, sent as a bearer token.'),
   HOODCLOUD_TASK_QUEUE: text
     .default('hoodcloud')
     .describe('Temporal task queue. Must be the same for the worker and reconciler roles.'),
@@ -138,7 +173,9 @@ export const SETTINGS = z.object({
     .describe('Base URL or path of the runbooks. Each incident links to the page of its category under it.'),
   HOODCLOUD_NATS_URL: natsUrls
     .optional()
-    .describe('Comma-separated URLs of the NATS servers that events are published to. JetStream must be enabled.'),
+    .describe(
+      'Comma-separated URLs of the NATS servers that events are published to. JetStream must be enabled. With any `tls://` URL, CA or certificate, a server without TLS is refused.',
+    ),
   HOODCLOUD_NATS_STREAM: z
     .string()
     .regex(/^[A-Za-z0-9_-]{1,100}$/, 'must be a stream name')
@@ -146,6 +183,8 @@ export const SETTINGS = z.object({
     .describe('Name of the JetStream stream for events.'),
   HOODCLOUD_NATS_CREDENTIALS: text.optional().describe('NATS user credentials file.'),
   HOODCLOUD_NATS_CA: text.optional().describe('PEM file with the CA certificate of the NATS servers.'),
+  HOODCLOUD_NATS_CERT: text.optional().describe('PEM file with the client certificate for NATS.'),
+  HOODCLOUD_NATS_KEY: text.optional().describe('PEM file with the private key of that certificate.'),
   HOODCLOUD_NOTIFICATIONS_FILE: text
     .optional()
     .describe('YAML file that defines the notification channels. Only the reconciler role reads it.'),
@@ -178,7 +217,9 @@ export const SETTINGS = z.object({
 /** Settings that can also be read from the file named by `NAME_FILE`. A trailing newline is ignored. */
 export const SECRETS = [
   'DATABASE_URL',
+  'HOODCLOUD_DATABASE_DIRECT_URL',
   'HOODCLOUD_DATABASE_PASSWORD',
+  'TEMPORAL_API_KEY',
   'HOODCLOUD_PAYLOAD_KEYS',
   'HOODCLOUD_NATS_URL',
 ] as const;

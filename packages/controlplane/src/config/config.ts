@@ -6,7 +6,10 @@ import type { JwtSettings } from '../auth/jwt.ts';
 import { jwtSettings } from '../auth/jwt-settings.ts';
 import type { OidcSettings } from '../auth/oidc-discovery.ts';
 import type { NatsSettings } from '../events/nats-settings.ts';
+import type { TemporalAddress } from '../temporal/temporal-connection.ts';
 import { DEV_SETTINGS, SETTINGS } from './config-schema.ts';
+import { driverUrl } from './database-url.ts';
+import { temporalSettings } from './temporal-settings.ts';
 
 /** A setting is missing or invalid. The message names the variable and the expected value. */
 export class ConfigError extends Error {
@@ -27,8 +30,12 @@ const HINTS: Readonly<Record<string, string>> = {
 /** The validated settings of a role. */
 export interface Config {
   readonly databaseUrl: string;
+  /** For LISTEN; null: `databaseUrl` serves that too. */
+  readonly databaseDirectUrl: string | null;
   readonly databaseConnections: number;
-  readonly engine: { readonly address: string; readonly namespace: string; readonly taskQueue: string };
+  /** 0: no limit. */
+  readonly databaseQueryTimeoutMs: number;
+  readonly engine: TemporalAddress;
   /** Names this release of the worker in Temporal; null: the worker is unversioned. */
   readonly workerBuildId: string | null;
   readonly configDir: string;
@@ -83,10 +90,13 @@ export function readConfig(env: NodeJS.ProcessEnv): Config {
   const parsed = SETTINGS.safeParse(given);
   if (!parsed.success) throw new ConfigError(parsed.error.issues.map((issue) => problem(issue, given)));
   const it = parsed.data;
+  const { HOODCLOUD_DATABASE_DIRECT_URL: directUrl, HOODCLOUD_DATABASE_PASSWORD: password } = it;
   return {
-    databaseUrl: withPassword(it.DATABASE_URL, it.HOODCLOUD_DATABASE_PASSWORD),
+    databaseUrl: driverUrl(it.DATABASE_URL, password),
+    databaseDirectUrl: directUrl === undefined ? null : driverUrl(directUrl, password),
+    databaseQueryTimeoutMs: it.HOODCLOUD_DATABASE_QUERY_SECONDS * 1000,
     databaseConnections: it.HOODCLOUD_DATABASE_CONNECTIONS,
-    engine: { address: it.TEMPORAL_ADDRESS, namespace: it.TEMPORAL_NAMESPACE, taskQueue: it.HOODCLOUD_TASK_QUEUE },
+    engine: readTemporal(it),
     workerBuildId: it.HOODCLOUD_WORKER_BUILD_ID ?? null,
     configDir: it.HOODCLOUD_CONFIG_DIR,
     apiListen: it.HOODCLOUD_API_LISTEN,
@@ -121,12 +131,11 @@ function problem(issue: z.core.$ZodIssue, given: NodeJS.ProcessEnv): string {
   return `${name} ${what}${hint ? ` (${hint})` : ''}`;
 }
 
-/** Lets the password be a separate secret that is shared with the database server. */
-function withPassword(databaseUrl: string, password: string | undefined): string {
-  if (password === undefined) return databaseUrl;
-  const url = new URL(databaseUrl);
-  url.password = encodeURIComponent(password);
-  return url.href;
+/** @throws ConfigError when the TLS settings contradict each other or their files are unusable */
+function readTemporal(it: Settings): TemporalAddress {
+  const { temporal, problems } = temporalSettings(it);
+  if (problems.length > 0) throw new ConfigError(problems);
+  return temporal;
 }
 
 /** @throws ConfigError when audit events would be deleted before system events */
@@ -148,11 +157,18 @@ function readKeep(it: Settings): Keep {
 
 function natsSettings(it: Settings): NatsSettings | null {
   if (it.HOODCLOUD_NATS_URL === undefined) return null;
+  const { HOODCLOUD_NATS_CERT: certFile, HOODCLOUD_NATS_KEY: keyFile } = it;
+  if ((certFile === undefined) !== (keyFile === undefined)) {
+    throw new ConfigError([
+      'HOODCLOUD_NATS_CERT and HOODCLOUD_NATS_KEY belong together: set both to PEM files, or neither',
+    ]);
+  }
   return {
     servers: it.HOODCLOUD_NATS_URL,
     stream: it.HOODCLOUD_NATS_STREAM,
     credentialsFile: it.HOODCLOUD_NATS_CREDENTIALS ?? null,
     authorityFile: it.HOODCLOUD_NATS_CA ?? null,
+    ...(certFile && keyFile && { clientCertificate: { certFile, keyFile } }),
   };
 }
 

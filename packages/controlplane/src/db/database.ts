@@ -1,5 +1,7 @@
-import { Kysely, PostgresDialect, type Transaction } from 'kysely';
+import { Kysely, PostgresAdapter, PostgresDialect, type PostgresPoolClient, type Transaction } from 'kysely';
 import pg from 'pg';
+import { Connection, SERVER_KEEPALIVE } from './connection.ts';
+import { currentFence, FencedQueries } from './fence.ts';
 import type { Tables } from './generated/tables.ts';
 
 export type Database = Kysely<Tables>;
@@ -9,6 +11,8 @@ export type Db = Kysely<Tables> | Transaction<Tables>;
 // Ids and heights stay far below 2^53, so 64-bit integers come as numbers.
 pg.types.setTypeParser(pg.types.builtins.INT8, Number);
 
+const SETUP_TIMEOUT_MS = 10_000;
+
 /**
  * Opens a pool. The next query replaces a broken connection, so its error is only reported. Every client needs an error
  * listener: an unhandled error between two queries of a transaction would crash the process.
@@ -17,13 +21,55 @@ export function openPool(
   connectionString: string,
   options: { max: number; onIdleError: (error: Error) => void },
 ): pg.Pool {
-  const pool = new pg.Pool({ connectionString, max: options.max, application_name: 'hoodcloud' });
-  pool.on('connect', (client) => client.on('error', options.onIdleError));
+  const pool = new pg.Pool({
+    connectionString,
+    max: options.max,
+    application_name: 'hoodcloud',
+    Client: Connection,
+    onConnect: async (client) => {
+      client.on('error', options.onIdleError);
+      await (client as Connection).queryWithin(SETUP_TIMEOUT_MS, SERVER_KEEPALIVE);
+    },
+  });
   pool.on('error', () => undefined); // already reported by the client's listener above
   return pool;
 }
 
-/** Destroying the returned instance closes the pool. */
-export function openDatabase(pool: pg.Pool): Database {
-  return new Kysely<Tables>({ dialect: new PostgresDialect({ pool }) });
+/**
+ * Destroying the returned instance closes the pool.
+ * @param pool from `openPool`
+ * @param queryTimeoutMs how long a query may take before its connection is closed; 0 for no limit
+ */
+export function openDatabase(pool: pg.Pool, queryTimeoutMs = 0): Database {
+  const connect = (): Promise<PostgresPoolClient> => checkOut(pool, queryTimeoutMs);
+  return new Kysely<Tables>({ dialect: new Dialect({ pool: { connect, end: () => pool.end() } }) });
+}
+
+async function checkOut(pool: pg.Pool, timeoutMs: number): Promise<PostgresPoolClient> {
+  const fence = currentFence();
+  const client = (await pool.connect()) as pg.PoolClient & Connection;
+  const query = (text: string, values?: unknown[]): Promise<unknown> => client.queryWithin(timeoutMs, text, values);
+  const queries = fence ? new FencedQueries(fence, query) : { query };
+  // Whatever closed the fence may have cut this connection too, and the work must not wait for its timeout.
+  const interrupt = (): void => client.destroy(fence?.signal.reason);
+  fence?.signal.addEventListener('abort', interrupt);
+  return {
+    query: (text: string, values: unknown[]) => queries.query(text, values),
+    release: (broken?: boolean) => {
+      fence?.signal.removeEventListener('abort', interrupt);
+      client.release(broken || client.connection.stream.destroyed);
+    },
+  } as PostgresPoolClient;
+}
+
+/** Kysely locks migrations for the session, which a transaction pooler does not keep. `migrate` has its own lock. */
+class AdapterWithoutMigrationLock extends PostgresAdapter {
+  override acquireMigrationLock = (): Promise<void> => Promise.resolve();
+  override releaseMigrationLock = (): Promise<void> => Promise.resolve();
+}
+
+class Dialect extends PostgresDialect {
+  override createAdapter(): PostgresAdapter {
+    return new AdapterWithoutMigrationLock();
+  }
 }

@@ -4,6 +4,8 @@ import { type Kysely, type Migration, type MigrationProvider, Migrator, sql } fr
 import type { Database } from './database.ts';
 
 const FOLDER = fileURLToPath(new URL('./migrations/', import.meta.url));
+/** The key of Kysely's own lock, which release 0.1.0 takes. */
+const MIGRATION_LOCK = '3853314791062309107';
 
 /** Plain `.sql` files, in order of their names, forward only. */
 class SqlFileMigrations implements MigrationProvider {
@@ -29,12 +31,30 @@ class SqlFileMigrations implements MigrationProvider {
 }
 
 /**
- * Brings the database to the newest schema; safe to run from many processes at once (kysely takes a lock).
+ * Brings the database to the newest schema; safe to run from many processes at once and through a transaction pooler.
  * @returns names of the migrations that ran
  * @throws the database's error, naming the migration that failed; nothing of it is kept
  */
 export async function migrate(db: Database): Promise<string[]> {
-  const { error, results } = await new Migrator({ db, provider: new SqlFileMigrations() }).migrateToLatest();
+  return db.connection().execute(async (connection) => {
+    // Not `db.transaction()`: the migrator refuses to run in one.
+    await sql`begin`.execute(connection);
+    try {
+      await sql`select pg_advisory_xact_lock(${MIGRATION_LOCK})`.execute(connection);
+      const ran = await runMigrations(connection);
+      await sql`commit`.execute(connection);
+      return ran;
+    } catch (error) {
+      // A rollback fails only on a broken connection, where the first error says more.
+      await sql`rollback`.execute(connection).catch(() => undefined);
+      throw error;
+    }
+  });
+}
+
+async function runMigrations(db: Database): Promise<string[]> {
+  const migrator = new Migrator({ db, provider: new SqlFileMigrations(), disableTransactions: true });
+  const { error, results } = await migrator.migrateToLatest();
   const failed = results?.find((result) => result.status === 'Error');
   if (error) {
     const cause = error instanceof Error ? error.message : String(error);

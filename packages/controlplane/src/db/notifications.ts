@@ -1,9 +1,12 @@
 import pg from 'pg';
+import { Connection, SERVER_KEEPALIVE } from './connection.ts';
 
 /** Called with the payload, or with null when anything may have been missed (after a reconnect). */
 export type NotificationListener = (payload: string | null) => void;
 
 const RECONNECT_MS = 500;
+/** A connection that only listens would never notice that the server has gone silent. */
+const TIMES = { pingMs: 5000, timeoutMs: 10_000 };
 
 /**
  * Listens for NOTIFY on a dedicated connection. After a reconnect every listener is woken, because notifications sent
@@ -13,18 +16,21 @@ export class Notifications {
   readonly #connectionString: string;
   readonly #onError: (error: Error) => void;
   readonly #listeners = new Map<string, Set<NotificationListener>>();
-  #client: pg.Client | null = null;
-  #retry: NodeJS.Timeout | null = null;
+  readonly #times: typeof TIMES;
+  #client: Connection | null = null;
+  /** The next ping, or the next attempt to connect. */
+  #timer: NodeJS.Timeout | undefined;
   #closed = false;
 
-  private constructor(connectionString: string, onError: (error: Error) => void) {
+  private constructor(connectionString: string, onError: (error: Error) => void, times: typeof TIMES) {
+    this.#times = times;
     this.#connectionString = connectionString;
     this.#onError = onError;
   }
 
   /** Connects. If the database is down, retries in the background as it does after a lost connection. */
-  static async open(connectionString: string, onError: (error: Error) => void): Promise<Notifications> {
-    const notifications = new Notifications(connectionString, onError);
+  static async open(connectionString: string, onError: (error: Error) => void, times = TIMES): Promise<Notifications> {
+    const notifications = new Notifications(connectionString, onError, times);
     await notifications.#connect();
     return notifications;
   }
@@ -41,52 +47,69 @@ export class Notifications {
 
   async close(): Promise<void> {
     this.#closed = true;
-    if (this.#retry) clearTimeout(this.#retry);
+    clearTimeout(this.#timer);
     const client = this.#client;
     this.#client = null;
-    await client?.end();
+    const ended = client?.end();
+    client?.destroy();
+    await ended;
   }
 
   async #connect(): Promise<void> {
-    const client = new pg.Client({
-      connectionString: this.#connectionString,
-      application_name: 'hoodcloud listen',
-      keepAlive: true,
-    });
+    const client = new Connection({ connectionString: this.#connectionString, application_name: 'hoodcloud listen' });
     client.on('error', (error) => this.#lost(client, error));
     client.on('end', () => this.#lost(client, new Error('the LISTEN connection was closed')));
     client.on('notification', ({ channel, payload }) => this.#wake(channel, payload ?? ''));
     this.#client = client;
     try {
       await client.connect();
-      for (const channel of this.#listeners.keys()) await client.query(`listen ${pg.escapeIdentifier(channel)}`);
+      await client.queryWithin(
+        this.#times.timeoutMs,
+        [SERVER_KEEPALIVE, ...[...this.#listeners.keys()].map(listenTo)].join('; '),
+      );
     } catch (error) {
       this.#lost(client, error instanceof Error ? error : new Error(String(error)));
       return;
     }
     for (const channel of this.#listeners.keys()) this.#wake(channel, null);
+    this.#schedulePing(client);
+  }
+
+  #schedulePing(client: Connection): void {
+    if (this.#client !== client) return;
+    this.#timer = setTimeout(() => {
+      client.queryWithin(this.#times.timeoutMs, '').then(
+        () => this.#schedulePing(client),
+        (error: Error) => this.#lost(client, error),
+      );
+    }, this.#times.pingMs);
   }
 
   async #subscribe(channel: string): Promise<void> {
     const client = this.#client;
     if (!client) return; // the next connection subscribes to every channel
     try {
-      await client.query(`listen ${pg.escapeIdentifier(channel)}`);
+      await client.queryWithin(this.#times.timeoutMs, listenTo(channel));
     } catch (error) {
       this.#lost(client, error instanceof Error ? error : new Error(String(error)));
     }
   }
 
-  #lost(client: pg.Client, error: Error): void {
+  #lost(client: Connection, error: Error): void {
     if (this.#closed || this.#client !== client) return;
     this.#client = null;
     this.#onError(error);
     // The broken client may still hold a socket.
-    client.end().catch((endError: Error) => this.#onError(endError));
-    this.#retry = setTimeout(() => this.#connect(), RECONNECT_MS);
+    client.destroy();
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.#connect(), RECONNECT_MS);
   }
 
   #wake(channel: string, payload: string | null): void {
     for (const listener of this.#listeners.get(channel) ?? []) listener(payload);
   }
+}
+
+function listenTo(channel: string): string {
+  return `listen ${pg.escapeIdentifier(channel)}`;
 }

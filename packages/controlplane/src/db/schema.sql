@@ -252,6 +252,15 @@ create table join_tokens (
   constraint join_tokens_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id) ON DELETE CASCADE
 );
 
+create table leader_leases (
+  name text not null,
+  holder uuid not null,
+  token bigint default 1 not null,
+  backend_pid integer,
+  expires_at timestamp with time zone not null,
+  constraint leader_leases_pkey PRIMARY KEY (name)
+);
+
 create table node_components (
   node_id uuid not null,
   binary_name character varying(100) not null,

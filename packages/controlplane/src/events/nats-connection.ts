@@ -38,7 +38,7 @@ export interface NatsLink {
  * @throws when no server responds, the credentials are rejected or the stream cannot be created
  */
 export async function linkToNats(settings: NatsSettings): Promise<NatsLink> {
-  const connection = await connect(await connectionOptions(settings));
+  const connection = await connect(await connectionOptions(settings)).catch(explainMissingTls);
   try {
     await ensureStream(connection, settings.stream);
   } catch (error) {
@@ -52,10 +52,18 @@ export async function linkToNats(settings: NatsSettings): Promise<NatsLink> {
   };
 }
 
+function explainMissingTls(cause: Error): never {
+  if (!cause.message.includes("does not support 'tls'")) throw cause;
+  const advice = 'enable it on the server, or use nats:// in HOODCLOUD_NATS_URL without a CA or client certificate';
+  throw new Error(`the NATS server does not offer TLS, so no credentials were sent: ${advice}`, { cause });
+}
+
 async function connectionOptions(settings: NatsSettings): Promise<ConnectionOptions> {
   const urls = settings.servers.map((server) => new URL(server));
   const [user, pass] = [urls[0]?.username, urls[0]?.password].map((part) => decodeURIComponent(part ?? ''));
-  const { credentialsFile, authorityFile } = settings;
+  const { credentialsFile, authorityFile, clientCertificate } = settings;
+  // The client ignores the scheme, and would send the password in clear to a server that offers no TLS.
+  const needsTls = urls.some((url) => url.protocol === 'tls:') || authorityFile || clientCertificate;
   return {
     servers: urls.map((url) => `${url.protocol}//${url.host}`),
     name: 'hoodcloud',
@@ -66,7 +74,7 @@ async function connectionOptions(settings: NatsSettings): Promise<ConnectionOpti
     ...(user && pass && { user, pass }),
     ...(user && !pass && { token: user }),
     ...(credentialsFile && { authenticator: credsAuthenticator(await readFile(credentialsFile)) }),
-    ...(authorityFile && { tls: { caFile: authorityFile } }),
+    ...(needsTls && { tls: { ...(authorityFile && { caFile: authorityFile }), ...clientCertificate } }),
   };
 }
 

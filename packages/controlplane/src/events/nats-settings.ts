@@ -6,4 +6,6 @@ export interface NatsSettings {
   readonly credentialsFile: string | null;
   /** PEM file with the CA certificate of the servers. If null, the system's trust store is used. */
   readonly authorityFile: string | null;
+  /** PEM files, read at each connection. */
+  readonly clientCertificate?: { readonly certFile: string; readonly keyFile: string };
 }

@@ -22,7 +22,7 @@ export interface Reconciler {
    * arrived.
    */
   readonly restMs?: number;
-  /** `leader`: one instance at a time, by an advisory lock; `shared`: any number, by SKIP LOCKED. */
+  /** `leader`: one instance at a time, by a lease that also fences its writes; `shared`: any number, by SKIP LOCKED. */
   readonly runs: 'leader' | 'shared';
   /** @returns the number of items processed; if it is above 0, the loop runs again immediately */
   readonly run: (now: Date) => Promise<number>;

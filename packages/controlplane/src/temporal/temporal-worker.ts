@@ -1,5 +1,5 @@
 import { NativeConnection, Worker } from '@temporalio/worker';
-import type { TemporalAddress } from './temporal-connection.ts';
+import { connectionOptions, type TemporalAddress } from './temporal-connection.ts';
 import type { WorkflowBundle } from './workflow-bundle.ts';
 
 export interface TemporalWorkerOptions extends TemporalAddress {
@@ -43,7 +43,7 @@ function versioned(buildId: string | null) {
  * @throws when Temporal is unreachable
  */
 export async function startTemporalWorker(options: TemporalWorkerOptions): Promise<TemporalWorker> {
-  const connection = await NativeConnection.connect({ address: options.address });
+  const connection = await NativeConnection.connect(connectionOptions(options));
   try {
     const worker = await Worker.create({
       connection,

@@ -180,6 +180,14 @@ export interface JoinTokensTable {
   used_at: Date | null;
 }
 
+export interface LeaderLeasesTable {
+  name: string;
+  holder: string;
+  token: Generated<number>;
+  backend_pid: number | null;
+  expires_at: Date;
+}
+
 export interface NodeComponentsTable {
   node_id: string;
   binary_name: string;
@@ -539,6 +547,7 @@ export interface Tables {
   idempotency_keys: IdempotencyKeysTable;
   incidents: IncidentsTable;
   join_tokens: JoinTokensTable;
+  leader_leases: LeaderLeasesTable;
   node_components: NodeComponentsTable;
   node_config_state: NodeConfigStateTable;
   node_heartbeats: NodeHeartbeatsTable;

@@ -19,12 +19,17 @@ export class TestAuthority {
     this.certificate = this.#read('ca.pem');
   }
 
-  issue(name: string): Identity {
+  issue(name: string, altName = 'IP:127.0.0.1'): Identity {
     this.#openssl('req', '-subj', `/CN=${name}`, '-keyout', `${name}.key`, '-out', `${name}.csr`, ...NEW_KEY);
-    writeFileSync(join(this.#folder, 'names'), 'subjectAltName=IP:127.0.0.1');
+    writeFileSync(join(this.#folder, 'names'), `subjectAltName=${altName}`);
     const signer = ['-CA', 'ca.pem', '-CAkey', 'ca.key', '-CAcreateserial', '-days', '1', '-extfile', 'names'];
     this.#openssl('x509', '-req', '-in', `${name}.csr`, '-out', `${name}.pem`, ...signer);
     return { key: this.#read(`${name}.key`), certificate: this.#read(`${name}.pem`) };
+  }
+
+  /** The file of a certificate or key: `ca.pem`, or `NAME.pem` and `NAME.key` once they are issued. */
+  path(file: string): string {
+    return join(this.#folder, file);
   }
 
   dispose(): void {
