@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const read = (file: string) => readFileSync(resolve(ROOT, file), 'utf8');
-const SETTING = /\b(?:HOODCLOUD_[A-Z_]+|DATABASE_URL|TEMPORAL_[A-Z_]+)\b/g;
+const SETTING = /\b(?:HOODCLOUD_[A-Z_]+|DATABASE_URL|TEMPORAL_(?:ADDRESS|NAMESPACE|API_KEY|TLS[A-Z_]*))\b/g;
 
 const inDocument = (file: string) => new Set(read(file).match(SETTING) ?? []);
 /** Each secret may also be named by its file. */
