@@ -12,7 +12,7 @@ const MAY_USE: Record<string, readonly string[]> = {
   domain: [],
   contracts: ['domain'],
   controlplane: ['domain', 'contracts'],
-  agent: ['domain', 'contracts/wire', 'contracts/signature', 'contracts/network'],
+  agent: ['domain', 'contracts/yaml', 'contracts/wire', 'contracts/signature', 'contracts/network'],
   // `manifest lint` checks the files of a chain, and `apply` its documents, without a control plane
   cli: [
     'domain',

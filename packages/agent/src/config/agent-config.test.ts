@@ -132,13 +132,13 @@ it.each<[what: string, from: string, to: string, message: RegExp]>([
   ],
   ['a signal that kills', 'type: process', 'type: process\n      stop_signal: SIGKILL', /close its databases/],
   [
-    'a number for a string',
+    'a number for a path',
     'state_dir: /var/lib/hoodcloud',
     'state_dir: 7',
-    /^agent\.yaml:4: state_dir: expected a string/,
+    /^agent\.yaml:4: state_dir: expected an absolute path/,
   ],
   ['a key twice', 'state_dir: /var', 'state_dir: /x\nstate_dir: /var', /^agent\.yaml:5: Map keys must be unique/],
-  ['an alias without an anchor', 'tls: {}', 'tls: *other', /^agent\.yaml:\d+: Unresolved alias/],
+  ['an alias without an anchor', 'tls: {}', 'tls: *other', /^agent\.yaml:\d+: \*other has no anchor/],
   ['an empty value', 'tls: {}', 'tls:', /^agent\.yaml:3: control_plane\.tls: expected a map with ca_file/],
   ['a list in env', 'LEVEL: 3', 'LEVEL: [3]', /^agent\.yaml:18: components\[1\]\.runtime\.env\.LEVEL: expected only/],
   ['no components', GOOD.slice(GOOD.indexOf('components:')), '', /^agent\.yaml:1: the field components is missing/],
@@ -181,4 +181,38 @@ it('either reads a damaged file or names a line of it', () => {
     }
   });
   fc.assert(property, { seed: 20, numRuns: 100 });
+});
+
+it('keeps values as they were typed, and takes aliases, durations and a trailing slash', () => {
+  const text = `control_plane: { address: "127.0.0.1:9090" }
+state_dir: /srv/agent
+components:
+  - binary_name: noded
+    install_path: &binary /srv/node/noded
+    data_dir: /srv/node/data/
+    runtime:
+      type: process
+      command: [*binary, --port, 26656]
+      user: 1000
+      restart_delay_ms: 2s
+      env:
+        FEE_RECIPIENT: 0x1111111111111111111111111111111111111abc
+        UMASK: 0027
+        TAG: 1.10
+        EXTRA:
+`;
+  expect(parseAgentConfig('agent.yaml', text).components[0]).toMatchObject({
+    data_dir: '/srv/node/data',
+    runtime: {
+      command: ['/srv/node/noded', '--port', '26656'],
+      user: '1000',
+      restart_delay_ms: 2000,
+      env: {
+        FEE_RECIPIENT: '0x1111111111111111111111111111111111111abc',
+        UMASK: '0027',
+        TAG: '1.10',
+        EXTRA: '',
+      },
+    },
+  });
 });

@@ -71,14 +71,14 @@ export type AgentConfig = Readonly<z.output<typeof agentFile>> & {
 export type ControlPlaneConfig = z.output<typeof controlPlane>;
 
 /** @throws AgentError `invalid_config` naming file, line and field */
-export function parseAgentConfig(file: string, content: string): AgentConfig {
+export function parseAgentConfig(file: string, content: string | Uint8Array): AgentConfig {
   return readYaml(file, content, agentFile);
 }
 
 /** @throws AgentError `invalid_config` when the file is missing or wrong */
 export async function loadAgentConfig(file: string): Promise<AgentConfig> {
   try {
-    return parseAgentConfig(file, await readFile(file, 'utf8'));
+    return parseAgentConfig(file, await readFile(file));
   } catch (error) {
     if (errnoOf(error) !== 'ENOENT') throw error;
     const hint = 'create it (see hoodcloud-agent --help), or pass another path with --config';

@@ -23,7 +23,8 @@ export function matching(pattern: RegExp, what: string): z.ZodMiniString<string>
   return text.check(z.regex(pattern, { error: ({ input }) => `expected ${what}, not "${input}"` }));
 }
 
-export const absolutePath = matching(/^\/(?!.*\/\.\.?(\/|$)).*[^/]$/, 'an absolute path without "." and ".."').check(
+export const absolutePath = matching(/^\/(?!.*\/\.\.?(\/|$)).*[^/]\/*$/, 'an absolute path without "." and ".."').check(
+  z.overwrite((path) => path.replace(/\/+$/, '')),
   z.meta({ format: 'path' }),
 );
 

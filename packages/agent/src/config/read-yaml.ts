@@ -1,4 +1,5 @@
-import { type Document, isMap, isNode, isScalar, LineCounter, parseDocument } from 'yaml';
+import { YamlProblem } from '@hoodcloud/contracts/yaml/yaml-problem';
+import { type YamlDocument, YamlSource } from '@hoodcloud/contracts/yaml/yaml-source';
 import * as z from 'zod/mini';
 import { AgentError } from '../errors/agent-error.ts';
 
@@ -17,33 +18,36 @@ const EXPECTED: Readonly<Record<string, string>> = {
  * Parses a YAML text and checks it against a schema.
  * @throws AgentError `invalid_config` for the first problem, as `file:line: field: problem`
  */
-export function readYaml<Schema extends z.ZodMiniType>(file: string, text: string, schema: Schema): z.output<Schema> {
-  const lines = new LineCounter();
-  const document = parseDocument(text, { lineCounter: lines, uniqueKeys: true });
-  const invalid = (offset: number, problem: string): AgentError =>
-    new AgentError('invalid_config', `${file}:${lines.linePos(offset).line || 1}: ${problem}`);
-  const [error] = document.errors;
-  if (error !== undefined) throw invalid(error.pos[0], error.message.split('\n')[0] ?? '');
-  let content: unknown;
+export function readYaml<Schema extends z.ZodMiniType>(
+  file: string,
+  content: string | Uint8Array,
+  schema: Schema,
+): z.output<Schema> {
+  const source = new YamlSource(content);
   try {
-    content = document.toJS();
-  } catch (cause) {
-    throw invalid(0, (cause as Error).message); // an alias without an anchor, or too many aliases
+    return validated(source.onlyDocument(), schema);
+  } catch (error) {
+    if (!(error instanceof YamlProblem)) throw error;
+    throw new AgentError('invalid_config', `${file}:${source.position(error.offset).line}: ${error.message}`);
   }
-  const parsed = z.safeParse(schema, content, { error: defaultMessage, reportInput: true });
+}
+
+function validated<Schema extends z.ZodMiniType>(document: YamlDocument | null, schema: Schema): z.output<Schema> {
+  const offsetOf = (path: Path): number => document?.offsetOf(path) ?? 0;
+  const parsed = z.safeParse(schema, document?.valueFor(schema) ?? null, { error: defaultMessage, reportInput: true });
   if (parsed.success) return parsed.data;
   const { issues } = parsed.error;
   // A misspelled field is also a missing one, and the spelling is what has to be fixed.
   const issue = issues.find(({ code }) => code === 'unrecognized_keys') ?? (issues[0] as z.core.$ZodIssue);
   if (issue.code === 'unrecognized_keys') {
     const path = [...issue.path, issue.keys[0] ?? ''];
-    throw invalid(keyOffset(document, path), at(path, issue.message));
+    throw new YamlProblem(document?.keyOffsetOf(path) ?? 0, at(path, issue.message));
   }
   const { path } = issue;
   const isMissing = issue.code === 'invalid_type' && issue.input === undefined;
-  if (isMissing) throw invalid(offsetOf(document, path), at(path.slice(0, -1), `the field ${named(path)} is missing`));
+  if (isMissing) throw new YamlProblem(offsetOf(path), at(path.slice(0, -1), `the field ${named(path)} is missing`));
   const hasOptions = issue.code === 'invalid_union' && issue.discriminator !== undefined;
-  throw invalid(offsetOf(document, path), hasOptions ? `${named(path)} ${issue.message}` : at(path, issue.message));
+  throw new YamlProblem(offsetOf(path), hasOptions ? `${named(path)} ${issue.message}` : at(path, issue.message));
 }
 
 /** The message of an issue whose schema gives none. `zod/mini` has no messages of its own. */
@@ -82,18 +86,4 @@ function named(path: Path): string {
 
 function at(path: Path, problem: string): string {
   return path.length === 0 ? problem : `${named(path)}: ${problem}`;
-}
-
-/** The position of the deepest part of the path that the file has. */
-function offsetOf(document: Document, path: Path): number {
-  const node = document.getIn(path, true);
-  if (isNode(node) && node.range) return node.range[0];
-  return path.length === 0 ? 0 : offsetOf(document, path.slice(0, -1));
-}
-
-/** The position of a field's name, which may be on an earlier line than its value. */
-function keyOffset(document: Document, path: Path): number {
-  const parent = document.getIn(path.slice(0, -1), true);
-  const keys = isMap(parent) ? parent.items.map(({ key }) => key).filter((key) => isScalar(key)) : [];
-  return keys.find(({ value }) => String(value) === path.at(-1))?.range?.[0] ?? offsetOf(document, path);
 }

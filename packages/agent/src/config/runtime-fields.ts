@@ -2,13 +2,12 @@ import * as z from 'zod/mini';
 import { DEFAULT_SOCKET } from '../runtime/docker/api/docker-api.ts';
 import { absolutePath, described, integer, matching, orDefault, text } from './fields.ts';
 
-/** YAML reads an unquoted UID as a number. */
-const nameOrUid = z.pipe(z.union([text, z.number()], { error: 'expected a user name or UID' }), z.transform(String));
-
-const scalar = z.custom((value) => !Array.isArray(value) && String(value) !== '[object Object]', {
-  error: 'expected only strings and numbers as values',
-});
-const textMap = z.record(z.string(), z.pipe(scalar, z.transform(String)).check(z.meta({ type: 'string' })));
+/** 0.1.0 accepted an explicit `null` as a value, so it stays valid, as that word. */
+const textOrNull = z.pipe(
+  z.nullable(z.string({ error: 'expected only strings and numbers as values' })),
+  z.transform(String),
+);
+const textMap = z.record(z.string(), textOrNull.check(z.meta({ type: 'string' })));
 
 const unitName = matching(/^[\w:.@\\-]+\.service$/, 'the full name of a unit such as cometbft.service');
 
@@ -21,7 +20,7 @@ export const systemdRuntime = z.strictObject({
   type: described(z.literal('systemd'), 'The node is a systemd service.'),
   unit: described(unitName, 'The full unit name, such as `cometbft.service`.'),
   user: described(
-    orDefault(nameOrUid, null),
+    orDefault(text, null),
     'The user whose service manager runs the unit (`systemctl --user`). If unset, it is a system unit.',
   ),
   additional_units: described(
@@ -71,7 +70,7 @@ export const processRuntime = z.strictObject({
   ),
   cwd: described(orDefault(absolutePath, null), 'The working directory.'),
   env: described(orDefault(textMap, {}), 'Environment variables.'),
-  user: described(orDefault(nameOrUid, null), "The user that runs the node. If unset, it is the agent's user."),
+  user: described(orDefault(text, null), "The user that runs the node. If unset, it is the agent's user."),
   stop_signal: described(
     orDefault(
       z.enum(['SIGTERM', 'SIGINT'], {
