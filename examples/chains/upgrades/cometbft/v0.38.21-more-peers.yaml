@@ -11,5 +11,5 @@ config_changes:
     template: config.toml.tmpl
     overrides:
       max_num_inbound_peers: "100"
-# If the file was edited on the host, the upgrade fails before it changes anything.
+# If the file has content that no upgrade wrote, the upgrade fails before it changes anything.
 drift: fail

@@ -9,7 +9,6 @@ const MAX_LINE_CHARACTERS = 2000;
 /** What an upgrade would do to one file, for the plan. */
 export interface ConfigPreview {
   readonly path: string;
-  readonly kind: 'edit' | 'first_write' | 'compose' | 'arguments';
   readonly changed: boolean;
   /** Lines of a unified diff, without file headers and with secrets masked. Empty if there is none to show. */
   readonly diff: readonly string[];
@@ -24,13 +23,13 @@ interface Comparison {
 }
 
 /** Shows only the changed lines, because the lines around them may hold secrets that no rule recognizes. */
-export function previewOf(kind: ConfigPreview['kind'], { path, before, after }: Comparison): ConfigPreview {
+export function previewOf({ path, before, after }: Comparison): ConfigPreview {
   const [old, next] = [Buffer.from(before ?? []), Buffer.from(after ?? [])];
-  if (old.equals(next)) return { path, kind, changed: false, diff: [] };
+  if (old.equals(next)) return { path, changed: false, diff: [] };
   const isComparable = [old, next].every((content) => content.length <= MAX_COMPARED_BYTES && !content.includes(0));
   const diff = isComparable ? maskedDiff(displayText(old), displayText(next)) : [];
-  if (diff.length > 0) return { path, kind, changed: true, diff: shortened(diff) };
-  return { path, kind, changed: true, diff, note: `${path} changes, but its diff cannot be shown` };
+  if (diff.length > 0) return { path, changed: true, diff: shortened(diff) };
+  return { path, changed: true, diff, note: `${path} changes, but its diff cannot be shown` };
 }
 
 function maskedDiff(before: string, after: string): string[] {

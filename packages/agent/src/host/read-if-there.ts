@@ -3,8 +3,13 @@ import { errnoOf } from '../errors/agent-error.ts';
 
 /** A file's text; null if it doesn't exist. @throws the system error if it exists but can't be read */
 export async function readTextIfThere(path: string): Promise<string | null> {
+  return (await readBytesIfThere(path))?.toString('utf8') ?? null;
+}
+
+/** Like `readTextIfThere`, without decoding. */
+export async function readBytesIfThere(path: string): Promise<Buffer | null> {
   try {
-    return await readFile(path, 'utf8');
+    return await readFile(path);
   } catch (error) {
     if (isNothingThere(error)) return null;
     throw error;

@@ -81,6 +81,11 @@ export class UpgradeHandler {
   async resume(isOurs: (record: AttemptRecord) => boolean = () => true): Promise<void> {
     const records = await this.#environment.store.list();
     for (const record of records) this.#remember(record.binaryName, recordedRequest(record));
+    for (const component of this.#components.values()) {
+      this.#inTurn(component, async () => this.#staging?.resume(component)).catch((error: unknown) =>
+        this.#environment.log.error({ err: error, component: component.binaryName }, 'a restart could not be resumed'),
+      );
+    }
     for (const record of records.toReversed()) {
       if (openOperations(record).length > 0 && isOurs(record)) this.#resumeOne(record);
     }

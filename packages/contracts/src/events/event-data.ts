@@ -192,6 +192,10 @@ export const EVENT_DATA = {
     path: z.string().describe('Absolute path of the config file on the host.'),
     places: z.string().describe('The edited lines, such as `3-4, 10`. Empty if unknown.'),
     attempt_id: z.string().describe('The attempt whose backup contains the edited file.'),
+    first_write: z
+      .boolean()
+      .optional()
+      .describe('Whether no upgrade had written the file before. `places` then compares it with the new content.'),
   }),
   incident_opened: z.object({
     category: z.enum(INCIDENT_CATEGORIES).describe('The kind of problem. Each category has a runbook.'),

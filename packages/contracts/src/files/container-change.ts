@@ -29,6 +29,10 @@ const argsSchema = argsFields.superRefine(({ set = {}, remove = [], replace }, c
   if (replace === undefined && !changesFlags) refuse([], 'must have "set", "remove" or "replace"');
   for (const flag of flags) {
     if (!FLAG.test(flag)) refuse(['set', flag], NOT_A_FLAG);
+    const value = set[flag];
+    if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER) {
+      refuse(['set', flag], 'is a number that would lose digits: quote it');
+    }
     if (remove.includes(flag)) refuse(['set', flag], 'is also listed in "remove"');
   }
 });

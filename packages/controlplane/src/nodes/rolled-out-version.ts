@@ -10,12 +10,16 @@ interface ComponentKey {
 
 type Version = Updateable<NodeConfigStateTable>;
 
-/** Records the version that a rollout installed. Checksums of config files that it did not write are kept. */
+/**
+ * Records the version that a rollout installed. Checksums of config files that it did not write are kept.
+ * @param unmanagedConfigs paths whose checksums are dropped, because they have the operator's own content again
+ */
 export async function writeRolledOutVersion(
   tx: Db,
   component: ComponentKey,
   version: Version,
   configChecksums: Readonly<Record<string, string>>,
+  unmanagedConfigs: readonly string[],
 ): Promise<void> {
   const state = { ...version, version_source: 'rollout' as const, updated_at: new Date() };
   await tx
@@ -24,7 +28,7 @@ export async function writeRolledOutVersion(
     .onConflict((conflict) =>
       conflict.columns(['node_id', 'binary_name']).doUpdateSet({
         ...state,
-        config_hashes: sql`node_config_state.config_hashes || ${JSON.stringify(configChecksums)}::jsonb`,
+        config_hashes: sql`(node_config_state.config_hashes - ${unmanagedConfigs}::text[]) || ${JSON.stringify(configChecksums)}::jsonb`,
       }),
     )
     .execute();

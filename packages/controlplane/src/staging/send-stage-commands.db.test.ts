@@ -11,7 +11,9 @@ beforeAll(async () => {
   await api.writeConfig('testchain/runtime.yaml', 'runtime: { type: process }\n');
   await api.writeConfig('testchain/profile.yaml', TEST_PROFILE);
 });
-beforeEach(() => api.database.pool.query('truncate rollouts, rollout_nodes, agent_commands, active_chains cascade'));
+beforeEach(() =>
+  api.database.pool.query('truncate rollouts, rollout_nodes, agent_commands, active_chains, policies cascade'),
+);
 afterAll(() => api.dispose());
 
 const ignored = () => undefined;
@@ -85,4 +87,27 @@ it('a freeze disarms every node that it covers', async () => {
   await insertPolicy(api.database.db, 'freeze', 'payout', { from, to, reason: 'payouts' });
   await look();
   expect((await reported(nodeId)).activation).toBeUndefined();
+});
+
+it('a rollout that sets the halt height stages every node at once, and arms one at a time', async () => {
+  const { db } = api.database;
+  const [first, second] = [await activated(), await insertNode(db, { last_heartbeat_at: new Date() })];
+  const halt_config = { path: '/etc/app.toml', format: 'toml', keys: [{ key: 'halt-height', valueJson: '500' }] };
+  const { id } = await db
+    .updateTable('rollouts')
+    .set({ release_spec: JSON.stringify({ halt_config }) })
+    .returning('id')
+    .executeTakeFirstOrThrow();
+  await insertRolloutNode(db, id, second, { previous_version: 'v1.0.0' });
+  const armed = async () =>
+    (await Promise.all([first, second].map(reported))).filter(({ activation }) => activation).length;
+  const answer = () =>
+    api.database.pool.query(
+      'update agent_commands set result_taken_at = now(); update rollout_nodes set stage_state = stage_goal',
+    );
+  expect([await look(), await look(), await armed()]).toEqual([2, 0, 0]);
+  await answer();
+  expect([await look(), await look(), await armed()]).toEqual([1, 0, 1]);
+  await answer();
+  expect([await look(), await armed()]).toEqual([1, 2]);
 });

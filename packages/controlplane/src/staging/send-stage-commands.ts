@@ -1,4 +1,5 @@
 import { permanentStageError } from '@hoodcloud/domain/attempt/permanent-error';
+import { isRestarting, pacedGoal } from '@hoodcloud/domain/fork/restart-pace';
 import { ARMED_FOR_MS, goalToSend, type StagedRollout, type StageGoal } from '@hoodcloud/domain/fork/staging';
 import { artifactFor } from '@hoodcloud/domain/release/target-artifact';
 import { mayArm } from '@hoodcloud/domain/rollout/gates/start-gates';
@@ -13,6 +14,7 @@ import type { Logger } from '../feature/feature.ts';
 import { isOnline } from '../nodes/liveness.ts';
 import { lastWrittenChecksums, type NodeStepSources } from '../rollouts/attempt/node-upgrade-steps.ts';
 import { planNameOf } from '../rollouts/release/plan-name.ts';
+import { releaseSpecOf } from '../rollouts/release/release-spec.ts';
 import { storedHooks } from '../rollouts/release/rollout-hooks.ts';
 import { targetArtifacts } from '../rollouts/release/target-artifacts.ts';
 import { commandBudgetMs, loadCommandSettings, upgradePayload } from '../rollouts/release/upgrade-command.ts';
@@ -78,9 +80,13 @@ async function sendForRollout(
   const armable =
     activatesOnHost && facts.status === 'running' ? await armableNodes(tx, sources, rolloutId, now) : NONE;
   let downloading = nodes.filter((node) => node.has_open_command && node.stage_goal !== 'unstaged').length;
+  const setsHaltHeight = releaseSpecOf(rollout).halt_config !== undefined;
+  let isBusy = nodes.some((node) => isRestarting(factsOf(node, now, armable)));
   let reported = 0;
   for (const node of nodes) {
-    const goal = goalToSend(facts, factsOf(node, now, armable), now.getTime());
+    const row = factsOf(node, now, armable);
+    const due = goalToSend(facts, row, now.getTime());
+    const goal = due !== null && setsHaltHeight ? pacedGoal(due, row, isBusy) : due;
     if (goal === null) continue;
     const downloads = goal !== 'unstaged' && node.stage_state !== 'staged' && node.stage_state !== 'armed';
     if (downloads && downloading >= STAGED_AT_ONCE) continue;
@@ -88,6 +94,7 @@ async function sendForRollout(
       refuse(tx, log, node, goal, error),
     );
     downloading += downloads ? 1 : 0;
+    isBusy ||= isRestarting({ ...row, stageGoal: goal, hasOpenCommand: true });
     reported += 1;
   }
   return reported;

@@ -21,6 +21,7 @@ const SETUP_ERRORS: ReadonlySet<string> = new Set<AgentErrorCode>([
   'no_link',
   'no_releases_dir',
   'other_file_system',
+  'package_refused',
   'path_refused',
   'permission_denied',
   'probe_unmatched',

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
-import { type ConfigFormat, type KeyPath, keyText } from '@hoodcloud/domain/config/config-key';
+import { type ConfigFormat, isKeyWithin, type KeyPath, keyText } from '@hoodcloud/domain/config/config-key';
 import { AgentError } from '../../errors/agent-error.ts';
 import {
   type ConfigSyntax,
@@ -71,8 +71,21 @@ export class ConfigDocument {
   edit(edits: readonly KeyEdit[]): ConfigDocument {
     return edits.reduce<ConfigDocument>((document, edit) => {
       const verb = edit.value === undefined ? 'removed from' : 'set in';
-      return refusing(`${keyText(edit.path)} cannot be ${verb} ${this.#source.file}`, () => document.#apply(edit));
+      return refusing(`${keyText(edit.path)} cannot be ${verb} ${this.#source.file}`, () => {
+        document.#refuseOtherCase(edit, edits);
+        return document.#apply(edit);
+      });
     }, this);
+  }
+
+  /** Many clients ignore the case of keys, and would find the key twice, or still find a removed one. */
+  #refuseOtherCase(edit: KeyEdit, all: readonly KeyEdit[]): void {
+    const { syntax } = this.#source;
+    if (syntax.isCaseSensitive) return;
+    const pathOf = ({ path }: KeyEdit) => syntax.normalize?.({ path, value: undefined }).path ?? path;
+    const twin = otherCaseOf(this.data, pathOf(edit));
+    if (twin === null || all.some((other) => isKeyWithin(pathOf(other), twin))) return;
+    throw new ConfigSyntaxError(`the file spells it ${twin.join('.')}`);
   }
 
   #apply(edit: KeyEdit): ConfigDocument {
@@ -114,6 +127,15 @@ function refusing<T>(what: string, work: () => T): T {
     if (!(error instanceof ConfigSyntaxError)) throw error;
     throw new AgentError('config_edit_refused', `${what}: ${error.message}`, { cause: error });
   }
+}
+
+/** The key that differs only in case from the first part of the path that the data lacks; null if there is none. */
+function otherCaseOf(data: ConfigValue, path: KeyPath): KeyPath | null {
+  const depth = path.findIndex((_, index) => valueAt(data, path.slice(0, index + 1)) === undefined);
+  const parent = depth === -1 ? undefined : valueAt(data, path.slice(0, depth));
+  const wanted = String(path[depth]).toLowerCase();
+  const twin = isMap(parent) ? Object.keys(parent).find((name) => name.toLowerCase() === wanted) : undefined;
+  return twin === undefined ? null : [...path.slice(0, depth), twin];
 }
 
 /** A manifest's `2.0` arrives as `2`, which a strict client would refuse where it expects a float. */

@@ -24,6 +24,8 @@ export interface KeyEdit {
 export interface FileEdit {
   readonly format: ConfigFormat;
   readonly keys: readonly KeyEdit[];
+  /** The halt height that staging sets, and that `keys` clear again. */
+  readonly haltHeight?: readonly KeyEdit[];
 }
 
 /** The text cannot be read, or cannot be edited as asked. The message names no file and quotes no value. */
@@ -34,6 +36,8 @@ export class ConfigSyntaxError extends Error {}
  * checked that an edit fits the data and changes it, and verifies the result.
  */
 export interface ConfigSyntax {
+  /** Every program that reads the format tells `a` from `A`. */
+  readonly isCaseSensitive?: boolean;
   read(text: string): ConfigValue;
   set(text: string, path: KeyPath, value: ConfigValue): string;
   remove(text: string, path: KeyPath): string;

@@ -19,6 +19,8 @@ const BARE = /^[\w@%+=:,./-]*$/;
  * written so that nothing in them is expanded.
  */
 export const envSyntax: ConfigSyntax = {
+  isCaseSensitive: true,
+
   normalize({ path, value }) {
     const name = path.join('.');
     if (!new RegExp(`^${NAME}$`).test(name)) throw new ConfigSyntaxError('it is not a valid variable name');

@@ -173,7 +173,7 @@ function entriesOf(text: string, map: YAMLMap.Parsed): Bracketed {
 /** The end of a node's last character. The parser's range also covers the line breaks and comments after a block. */
 function endOf(text: string, node: ParsedNode): number {
   const last = isCollection(node) && !node.flow ? node.items.at(-1) : undefined;
-  if (last === undefined) return text.slice(0, node.range[1]).trimEnd().length;
+  if (last === undefined) return text.slice(0, node.range[1]).replace(/[ \t\r\n]+$/, '').length;
   return endOf(text, 'key' in last ? (last.value ?? last.key) : last);
 }
 

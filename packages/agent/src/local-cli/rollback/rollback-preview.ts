@@ -2,6 +2,7 @@ import { backupDirOf } from '../../upgrade/attempt/attempt-run.ts';
 import { shouldRun } from '../../upgrade/attempt/begin-attempt.ts';
 import type { Component } from '../../upgrade/executor/component.ts';
 import type { AttemptRecord } from '../../upgrade/record/attempt-record.ts';
+import { recordedRequest } from '../../upgrade/record/upgrade-request.ts';
 import type { RollbackPlan } from './rollback-plan.ts';
 import { payloadOf } from './rollback-request.ts';
 import { versionNames } from './version-names.ts';
@@ -64,5 +65,5 @@ export async function describeRollback(
 
 function configPaths(plan: RollbackPlan): string[] {
   if (plan.kind === 'go_back') return plan.configs.map(({ path }) => path);
-  return payloadOf(plan.record).configFiles.map(({ path }) => path);
+  return recordedRequest(plan.record).configFiles.map(({ path }) => path);
 }

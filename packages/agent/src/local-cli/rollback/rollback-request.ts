@@ -34,6 +34,7 @@ export function rollbackOrder(
       checksum: undone.before.installedChecksum ?? '',
     },
     configFiles: configs.map(({ path, attemptId }) => ({ path, restoreAttemptId: attemptId })),
+    undoesAttemptId: undone.attemptId,
     ...(budgets && { budgets }),
   });
   return {

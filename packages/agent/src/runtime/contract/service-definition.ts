@@ -36,5 +36,6 @@ export interface ServiceDefinition {
   isWritten(artifact: DefinedArtifact, backupDir: string): Promise<boolean>;
   /** Records in the backup what it changes, before it changes it. */
   write(artifact: DefinedArtifact, backupDir: string, signal: AbortSignal): Promise<void>;
-  restore(artifact: DefinedArtifact, backupDir: string, signal: AbortSignal): Promise<void>;
+  /** @returns what the operator has to revert */
+  restore(artifact: DefinedArtifact, backupDir: string, signal: AbortSignal): Promise<readonly string[]>;
 }

@@ -1,5 +1,6 @@
 import { AgentError } from '../../errors/agent-error.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
+import { checkConfigs, checkEdits } from './check-configs.ts';
 import { reportDrift } from './config-drift.ts';
 
 /** Backs up the binary and configs, after checking that no local edits would be lost. */
@@ -7,6 +8,14 @@ export const backupState: UpgradeAction = {
   name: 'backup_state',
   timeoutMs: ({ budgets }) => budgets.backupMs,
   isAlreadyDone: ({ runtime, backupDir }) => runtime.isBackedUp(backupDir),
+  check: async (params) => {
+    const findings = await checkConfigs(params);
+    await params.runtime.checkBackup?.(
+      params.backupDir,
+      params.configFiles.map(({ path }) => path),
+    );
+    return findings;
+  },
   execute: async (params) => {
     await checkBeforeBackup(params);
     const { runtime, backupDir, configFiles, signal } = params;
@@ -20,9 +29,10 @@ export const backupState: UpgradeAction = {
   compensate: async () => undefined,
 };
 
-/** Runs the checks that precede a backup. @throws AgentError `config_drift`, `backup_gone` */
+/** Runs the checks that precede a backup. @throws AgentError such as `config_drift` or `backup_gone` */
 export async function checkBeforeBackup(params: ActionParams): Promise<void> {
   await reportDrift(params);
+  await checkEdits(params);
   await refuseLostBackup(params);
 }
 

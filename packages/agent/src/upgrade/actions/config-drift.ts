@@ -1,62 +1,96 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { MAX_COMPARED_BYTES } from '../../config-edits/config-preview.ts';
+import { changedLines, shortened, unifiedDiff } from '../../config-edits/line-diff.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { replaceFile } from '../../host/atomic-file.ts';
-import { diffLines } from '../../host/line-diff.ts';
 import { BACKUP_FILE_MODE } from '../../runtime/backup/backup-manifest.ts';
 import type { ActionParams, ConfigFileToWrite } from '../executor/action.ts';
+import { editsToRevert } from './edited-configs.ts';
 
-/** Larger files and longer diffs are too much to read in a terminal. */
-const MAX_COMPARED_BYTES = 512 * 1024;
-const MAX_DIFF_LINES = 200;
-const MAX_LINE_CHARACTERS = 500;
-
-interface Compared {
+/** Content on the host that no upgrade wrote, and that writing the whole file would lose. */
+export interface Drift {
+  readonly path: string;
+  /** Position among the upgrade's configs. */
+  readonly index: number;
+  /** No upgrade has written the file, so it is compared with the new content instead of the last written one. */
+  readonly firstWrite: boolean;
+  readonly refused: boolean;
   readonly places: string;
   readonly unified: readonly string[];
+  readonly message: string;
 }
 
 /**
- * Detects local edits before anything is stopped. With the policy `overwrite` they are reported, and preserved in the
+ * Detects local edits before anything is stopped. If they may be overwritten they are reported, and preserved in the
  * backup that follows. A diff of each is stored with the backup, readable only by root.
  * @throws AgentError `config_drift` that says which lines of which files were edited
  */
 export async function reportDrift(params: ActionParams): Promise<void> {
-  const sentences: string[] = [];
-  const overwritten = params.driftPolicy === 'overwrite';
-  for (const [index, file] of params.configFiles.entries()) {
-    const { path, checksum, lastWrittenChecksum } = file;
-    if (lastWrittenChecksum === null) continue;
-    const now = await params.runtime.configChecksum(path);
-    if (now === lastWrittenChecksum || now === checksum) continue;
-    const { places, unified } = await compare(params, file);
-    const kept = unified.length === 0 ? null : await keepDiff(params, file, index, unified);
+  const drifts: Drift[] = [];
+  for (const drift of await findDrifts(params)) {
+    const { path, places, unified, firstWrite, refused } = drift;
     const diff = params.driftReporting.showDiff ? shortened(unified) : [];
-    params.driftReporting.report({ path, places, diff, overwritten });
-    const where = places === '' ? '' : `, lines ${places}`;
-    const look = kept === null ? '' : `; the diff is in ${kept} on the host`;
-    sentences.push(
-      `${path} was changed on the host since it was last written (${now ?? 'it is missing'}, expected ${lastWrittenChecksum})${where}${look}`,
-    );
+    params.driftReporting.report({ path, places, diff, overwritten: !refused, ...(firstWrite && { firstWrite }) });
+    const kept = unified.length === 0 ? '' : `; the diff is in ${await keepDiff(params, drift)} on the host`;
+    drifts.push({ ...drift, message: drift.message + kept });
   }
-  if (sentences.length === 0) return;
-  if (overwritten) return params.onProgress(0, `overwritten, kept in the backup: ${sentences.join('; ')}`);
-  const help = 'add the change to the template, or upgrade with drift policy "overwrite"';
-  throw new AgentError('config_drift', `${sentences.join('; ')}: ${help}`);
+  refuseDrifts(drifts);
+  if (drifts.length > 0) params.onProgress(0, `overwritten, kept in the backup: ${messagesOf(drifts)}`);
 }
 
-async function compare(params: ActionParams, file: ConfigFileToWrite): Promise<Compared> {
-  const nothing: Compared = { places: '', unified: [] };
-  const { lastWrittenChecksum } = file;
-  const old = lastWrittenChecksum && (await params.driftReporting.lastWritten(file.path, lastWrittenChecksum));
-  const now = await params.runtime.readConfig(file.path, MAX_COMPARED_BYTES);
-  if (!old || now === null || old.length > MAX_COMPARED_BYTES) return nothing;
-  const [oldText, nowText] = [textOf(old), textOf(now)];
-  return oldText === null || nowText === null ? nothing : diffLines(oldText, nowText);
+/** Changes nothing. An edit by key keeps local edits, so it never has drift. */
+export async function findDrifts(params: ActionParams): Promise<Drift[]> {
+  const drifts: Drift[] = [];
+  for (const [index, file] of params.configFiles.entries()) {
+    const { path, checksum, lastWrittenChecksum: last, edit, restoreFrom } = file;
+    const firstWrite = last === null;
+    if (edit !== undefined || (firstWrite && restoreFrom !== undefined)) continue;
+    const now = await params.runtime.configChecksum(path);
+    if (now === last || now === checksum || (await editsToRevert(params, file)).length > 0) continue;
+    const { places, unified } = await compare(params, file);
+    const what = firstWrite
+      ? 'was not written by an upgrade and differs from the template'
+      : `was changed on the host since it was last written (${now ?? 'it is missing'}, expected ${last})`;
+    const refused = firstWrite ? file.refusesFirstWrite === true : params.driftPolicy === 'fail';
+    drifts.push({
+      path,
+      index,
+      firstWrite,
+      refused,
+      places,
+      unified,
+      message: `${path} ${what}${places && `, lines ${places}`}`,
+    });
+  }
+  return drifts;
 }
 
-/** Null if the content is not text. */
-function textOf(content: Uint8Array): string | null {
+/** @throws AgentError `config_drift` */
+export function refuseDrifts(drifts: readonly Drift[]): void {
+  const refused = drifts.filter((drift) => drift.refused);
+  if (refused.length === 0) return;
+  const help = refused.some(({ firstWrite }) => firstWrite)
+    ? 'change single keys with config_edits, or upgrade with drift policy "overwrite"'
+    : 'add the change to the template, or upgrade with drift policy "overwrite"';
+  throw new AgentError('config_drift', `${messagesOf(refused)}: ${help}`);
+}
+
+function messagesOf(drifts: readonly Drift[]): string {
+  return drifts.map(({ message }) => message).join('; ');
+}
+
+async function compare(params: ActionParams, file: ConfigFileToWrite): Promise<Pick<Drift, 'places' | 'unified'>> {
+  const { path, content, lastWrittenChecksum: last } = file;
+  const old = textOf(last === null ? content : await params.driftReporting.lastWritten(path, last));
+  const now = textOf(await params.runtime.readConfig(path, MAX_COMPARED_BYTES));
+  if (old === null || now === null) return { places: '', unified: [] };
+  return { places: changedLines(old, now), unified: unifiedDiff(old, now) ?? [] };
+}
+
+/** Null if the content is unknown, too large or not text. */
+function textOf(content: Uint8Array | null): string | null {
+  if (content === null || content.length > MAX_COMPARED_BYTES) return null;
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(content);
   } catch {
@@ -64,22 +98,12 @@ function textOf(content: Uint8Array): string | null {
   }
 }
 
-async function keepDiff(
-  { backupDir }: ActionParams,
-  { path }: ConfigFileToWrite,
-  index: number,
-  unified: readonly string[],
-): Promise<string> {
+async function keepDiff({ backupDir }: ActionParams, { path, index, unified, firstWrite }: Drift): Promise<string> {
   const folder = join(backupDir, 'drift');
   await mkdir(folder, { recursive: true, mode: 0o700 });
   const kept = join(folder, `${index + 1}.diff`);
   const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
-  const text = [`--- ${path} as last written`, `+++ ${path} on the host`, ...unified, ''].join('\n');
-  await replaceFile(kept, text, { mode: BACKUP_FILE_MODE, ...owner });
+  const header = [`--- ${path} as ${firstWrite ? 'rendered' : 'last written'}`, `+++ ${path} on the host`];
+  await replaceFile(kept, [...header, ...unified, ''].join('\n'), { mode: BACKUP_FILE_MODE, ...owner });
   return kept;
-}
-
-function shortened(unified: readonly string[]): string[] {
-  const lines = unified.slice(0, MAX_DIFF_LINES).map((line) => line.slice(0, MAX_LINE_CHARACTERS));
-  return unified.length > MAX_DIFF_LINES ? [...lines, `… ${unified.length - MAX_DIFF_LINES} more lines`] : lines;
 }

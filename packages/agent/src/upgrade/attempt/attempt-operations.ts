@@ -5,6 +5,7 @@ import { confirmationRunsSteps } from '@hoodcloud/domain/state/vendor-hook';
 import { AgentError } from '../../errors/agent-error.ts';
 import { backupRoot } from '../../runtime/backup/backup-root.ts';
 import { actionsWith } from '../actions/action-list.ts';
+import { isConfigInPlace } from '../actions/edited-configs.ts';
 import { withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.ts';
 import { wentAllTheWay } from '../executor/attempt-progress.ts';
 import type { Component } from '../executor/component.ts';
@@ -24,6 +25,7 @@ import { recordedRequest, type UpgradeRequest } from '../record/upgrade-request.
 import { backupDirOf, type RunEnvironment, runAttempt } from './attempt-run.ts';
 import { beginAttempt } from './begin-attempt.ts';
 import { rebuildLostRecord } from './lost-record.ts';
+import { writtenConfigs } from './written-configs.ts';
 
 /** The code for an undo that an operator requested on the host. */
 const ROLLED_BACK_LOCALLY = 'rolled_back_by_hand';
@@ -76,7 +78,7 @@ export class AttemptOperations {
     if (record.before.wantedRunning && runningChecksum !== wanted) return false;
     const written = request.configFiles
       .filter(({ restoreAttemptId }) => restoreAttemptId === null)
-      .map(({ path, checksum }) => component.runtime.isConfigWritten(path, checksum));
+      .map((file) => isConfigInPlace(component.runtime, file));
     return (await Promise.all(written)).every(Boolean);
   }
 
@@ -243,6 +245,10 @@ export class AttemptOperations {
     const paths = request.configFiles.map(({ path }) => path);
     const reported = { commandId, operation: request.operation, outcome };
     const result = await resultOf(reported, record, component.runtime, paths, now());
+    if (outcome === 'completed') {
+      const attempt = { configFiles: request.configFiles, backupDir: backupDirOf(component, record.attemptId) };
+      Object.assign(result, await writtenConfigs(store, attempt, result.configChecksums));
+    }
     const stored = toJson(CommandResultSchema, result);
     record.operations[request.operation] = { commandId, deadlineAtMs, result: stored, acknowledged: false };
     try {

@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
 import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
 import { cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
+import { isConfigInPlace } from '../actions/edited-configs.ts';
 import type { ActionParams } from '../executor/action.ts';
 import type { AttemptCommand } from '../record/attempt-command.ts';
 import type { AttemptRecord } from '../record/attempt-record.ts';
@@ -50,6 +51,6 @@ export async function needsStoppedNode(
   { runtime, configFiles }: Pick<ActionParams, 'runtime' | 'configFiles'>,
 ): Promise<boolean> {
   if (hooks.some(({ at }) => at === 'before_stop' || at === 'after_install')) return true;
-  const written = await Promise.all(configFiles.map(({ path, checksum }) => runtime.isConfigWritten(path, checksum)));
+  const written = await Promise.all(configFiles.map((file) => isConfigInPlace(runtime, file)));
   return written.includes(false);
 }

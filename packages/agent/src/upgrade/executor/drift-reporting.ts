@@ -1,4 +1,4 @@
-/** A config that was edited on the host since the agent last wrote it. */
+/** A config that was edited on the host since the agent last wrote it, or that the agent never wrote. */
 export interface ConfigDrift {
   readonly path: string;
   /** The lines of the host's file that differ, e.g. `3-4, 10`; empty if unknown. */
@@ -7,6 +7,8 @@ export interface ConfigDrift {
   readonly diff: readonly string[];
   /** The upgrade overwrote the edit. */
   readonly overwritten: boolean;
+  /** No upgrade had written the file, so `places` and `diff` compare it with the new content. */
+  readonly firstWrite?: boolean;
 }
 
 /** How config drift is reported. */

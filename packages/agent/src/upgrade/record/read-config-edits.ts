@@ -2,9 +2,9 @@ import type { ConfigEdit, UpgradePayload } from '@hoodcloud/contracts/wire/agent
 import { MAX_CONFIG_FILES } from '@hoodcloud/contracts/wire/message-limits';
 import { CONFIG_FORMATS, isKeyWithin, parseKey } from '@hoodcloud/domain/config/config-key';
 import type { FileEdit, KeyEdit } from '../../config-edits/formats/config-syntax.ts';
-import { AgentError } from '../../errors/agent-error.ts';
 import { checksumOf } from '../../host/file-hash.ts';
 import type { DefinitionChange } from '../../runtime/contract/service-definition.ts';
+import { invalidPayload } from './invalid-payload.ts';
 
 /** A config file that a command edits by key. It has no content of its own. */
 interface EditedConfig {
@@ -25,9 +25,9 @@ export function readConfigEdits({ configEdits, configFiles, haltConfig }: Upgrad
   const all = haltConfig === undefined ? files : withHaltCleared(files, readConfigEdit(haltConfig, 'halt_config'));
   const paths = [...configFiles, ...all].map(({ path }) => path);
   const twice = all.find(({ path }) => paths.indexOf(path) !== paths.lastIndexOf(path));
-  if (twice !== undefined) throw invalid('config_edits', `${twice.path} is listed twice`);
+  if (twice !== undefined) throw invalidPayload('config_edits', `${twice.path} is listed twice`);
   if (paths.length > MAX_CONFIG_FILES)
-    throw invalid('config_edits', `${paths.length} files exceed the limit of ${MAX_CONFIG_FILES}`);
+    throw invalidPayload('config_edits', `${paths.length} files exceed the limit of ${MAX_CONFIG_FILES}`);
   return all;
 }
 
@@ -37,14 +37,15 @@ export function readConfigEdit(
   field: string,
 ): EditedConfig {
   const format = CONFIG_FORMATS.find((known) => known === given);
-  if (format === undefined) throw invalid(`${field}.format`, `"${given.slice(0, 80)}" is not supported by this agent`);
+  if (format === undefined)
+    throw invalidPayload(`${field}.format`, `"${given.slice(0, 80)}" is not supported by this agent`);
   const edits = keys.map(({ key, valueJson }, index): KeyEdit => {
     const keyPath = parseKey(key);
-    if (keyPath === null) throw invalid(`${field}.keys[${index}].key`, `"${key.slice(0, 80)}" is not a key`);
+    if (keyPath === null) throw invalidPayload(`${field}.keys[${index}].key`, `"${key.slice(0, 80)}" is not a key`);
     try {
       return { path: keyPath, value: valueJson === '' ? undefined : JSON.parse(valueJson) };
     } catch {
-      throw invalid(`${field}.keys[${index}].value_json`, 'it is not JSON');
+      throw invalidPayload(`${field}.keys[${index}].value_json`, 'it is not JSON');
     }
   });
   return {
@@ -63,7 +64,7 @@ export function readDefinitionChange({
   targetVersion,
   undoesAttemptId,
 }: UpgradePayload): DefinitionChange {
-  if (/^\.|[/\0]/.test(undoesAttemptId)) throw invalid('undoes_attempt_id', "it isn't a safe directory name");
+  if (/^\.|[/\0]/.test(undoesAttemptId)) throw invalidPayload('undoes_attempt_id', "it isn't a safe directory name");
   const change = { version: targetVersion, undoesAttemptId: undoesAttemptId || null };
   if (containerArgs === undefined) return { ...change, args: null };
   const { replace, args, set, remove } = containerArgs;
@@ -75,9 +76,8 @@ function withHaltCleared(files: readonly EditedConfig[], halt: EditedConfig): Ed
   const cleared = halt.edit.keys.map(({ path }) => ({ path, value: 0 }));
   const others = files.find(({ path }) => path === halt.path)?.edit.keys ?? [];
   const keys = [...others.filter((key) => !cleared.some(({ path }) => isKeyWithin(key.path, path))), ...cleared];
-  return [...files.filter(({ path }) => path !== halt.path), { ...halt, edit: { ...halt.edit, keys } }];
-}
-
-function invalid(field: string, why: string): AgentError {
-  return new AgentError('invalid_payload', `the command is refused, ${field}: ${why}`);
+  return [
+    ...files.filter(({ path }) => path !== halt.path),
+    { ...halt, edit: { ...halt.edit, keys, haltHeight: halt.edit.keys } },
+  ];
 }

@@ -25,6 +25,7 @@ import type { AttemptRecord } from '../record/attempt-record.ts';
 import { refusal, resultOf } from '../record/attempt-result.ts';
 import { readPayload, type UpgradeRequest } from '../record/upgrade-request.ts';
 import { offerToCosmovisor, withdrawFromCosmovisor } from './cosmovisor-staging.ts';
+import { clearHaltHeight, resumeHaltHeight, setHaltHeight } from './halt-height.ts';
 import type { StagedCommand, StagedCommands } from './staged-commands.ts';
 
 /** A STAGE or UNSTAGE that passed its checks. */
@@ -34,7 +35,7 @@ type OnProgress = (commandId: string, attemptId: string, progress: ExecutionProg
 
 /**
  * Runs the part of an upgrade that needs no stop, and keeps the result on disk so that the UPGRADE downloads nothing.
- * It does not touch the node. The caller must serialize the calls for a component.
+ * It restarts the node only for a halt height. The caller must serialize the calls for a component.
  */
 export class Staging {
   readonly #environment: RunEnvironment;
@@ -98,6 +99,7 @@ export class Staging {
     };
     await this.#orders.keep(staged);
     try {
+      await setHaltHeight(this.#environment, order);
       await offerToCosmovisor(staged, activationOf(staged) !== null, request.hooks, params);
     } catch (error) {
       await this.#discard(staged, component);
@@ -109,13 +111,20 @@ export class Staging {
   }
 
   /** Removes a staged upgrade so that it cannot activate. Also succeeds if nothing is staged for the attempt. */
-  async unstage({ commandId, request, component }: StageCommand): Promise<CommandResult> {
+  async unstage(order: StageCommand): Promise<CommandResult> {
+    const { commandId, request, component } = order;
     const { attemptId } = request;
     await this.#refuseBegun(attemptId);
     const found = await this.#orders.of(request.binaryName);
     if (found?.attemptId === attemptId) await this.#discard(found, component);
+    await clearHaltHeight(this.#environment, order);
     const reported = { commandId, attemptId, operation: Operation.UNSTAGE, outcome: Outcome.COMPLETED };
     return create(CommandResultSchema, reported);
+  }
+
+  /** Call when the agent starts. */
+  resume(component: Component): Promise<void> {
+    return resumeHaltHeight(this.#environment, component);
   }
 
   /** Adds the installed checksum from staging to an UPGRADE payload, so that an archive member is found again. */

@@ -1,4 +1,4 @@
-import type { ConfigDrift } from '@hoodcloud/contracts/wire/agent-v1';
+import type { CommandResult, ConfigDrift } from '@hoodcloud/contracts/wire/agent-v1';
 import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import type { AgentOperation } from '@hoodcloud/domain/state/agent-operation';
 import { DomainError } from '@hoodcloud/domain/state/errors';
@@ -20,7 +20,7 @@ import { heartbeatTimeoutMs } from '../../temporal/heartbeat-timeout.ts';
 import { wakeRolloutWithOthers } from '../../temporal/temporal-outbox.ts';
 import type { AttemptRef, NextHealthCheck, SentCommand } from '../../workflows/activity-types.ts';
 import { nodeWorkflowId } from '../../workflows/workflow-ids.ts';
-import { type CommandConfig, configsToRestore } from '../release/rollback-configs.ts';
+import { type AttemptChanges, changesToRevert } from '../release/rollback-configs.ts';
 import { storedHooks } from '../release/rollout-hooks.ts';
 import { commandBudgetMs, loadCommandSettings, upgradePayload, wantedVersion } from '../release/upgrade-command.ts';
 import type { ChainFiles, RenderConfigs } from '../snapshot/chain-facts.ts';
@@ -174,7 +174,7 @@ async function writeCommand(
     rollout,
     row,
     ...settings,
-    configs: operation === 'UPGRADE' ? await configsFor(tx, sources, ref, { rollout, row }) : [],
+    ...(operation === 'UPGRADE' ? await changesFor(tx, sources, ref, { rollout, row }) : { configs: [] }),
     lastWritten: await lastWrittenChecksums(tx, ref.nodeId, rollout.binary_name),
     fork: await loadForkOfNode(tx, rollout, ref.nodeId),
   });
@@ -196,15 +196,15 @@ async function writeCommand(
 }
 
 /** The configs that an upgrade writes or a rollback restores. Undo and confirmation use the host's own record. */
-async function configsFor(
+async function changesFor(
   tx: Db,
   sources: NodeStepSources,
   ref: AttemptRef,
   { rollout, row }: Attempt,
-): Promise<CommandConfig[]> {
-  if (row.attempt_direction === 'rollback') return configsToRestore(tx, sources.payloads ?? PLAIN_PAYLOADS, row);
+): Promise<AttemptChanges> {
+  if (row.attempt_direction === 'rollback') return changesToRevert(tx, sources.payloads ?? PLAIN_PAYLOADS, row);
   const rendered = (await sources.renderConfigs(tx, rollout, [ref.nodeId])).get(ref.nodeId) ?? [];
-  return rendered.map(({ path, content }) => ({ path, content }));
+  return { configs: rendered.map(({ path, content }) => ({ path, content })), undoesAttemptId: null };
 }
 
 /** By path: the `sha256:<hex>` of the file that a rollout last wrote. */
@@ -247,7 +247,7 @@ export async function updateNodeBinaryVersion(db: Database, ref: AttemptRef): Pr
     if (!command?.ended_at || !result) throw new AttemptNotUnderWayError(ref);
     await takeResults(tx, ref);
     if (row.status === 'in_progress') {
-      await recordVersion(tx, ref, { rollout, row }, result.installedChecksum, result.configChecksums);
+      await recordVersion(tx, ref, { rollout, row }, result);
       await reportOverwritten(tx, ref, result.configDrifts);
       await transitionRolloutNode(tx, {
         ...ref,
@@ -270,9 +270,9 @@ export async function updateNodeBinaryVersion(db: Database, ref: AttemptRef): Pr
   });
 }
 
-/** Appends an event for each local edit that the drift policy overwrote, so that none is lost silently. */
+/** Appends an event for each file of the operator's that was overwritten, so that none is lost silently. */
 async function reportOverwritten(tx: Db, ref: AttemptRef, drifts: readonly ConfigDrift[]): Promise<void> {
-  for (const { path, places } of drifts.filter(({ overwritten }) => overwritten)) {
+  for (const { path, places, firstWrite } of drifts.filter(({ overwritten }) => overwritten)) {
     await appendEvent(tx, {
       kind: 'config_drift_overwritten',
       subjectType: 'node',
@@ -280,7 +280,7 @@ async function reportOverwritten(tx: Db, ref: AttemptRef, drifts: readonly Confi
       rolloutId: ref.rolloutId,
       nodeId: ref.nodeId,
       actor: 'system:agent',
-      data: { path, places, attempt_id: attemptIdOf(ref) },
+      data: { path, places, attempt_id: attemptIdOf(ref), first_write: firstWrite },
     });
   }
 }
@@ -289,8 +289,7 @@ async function recordVersion(
   tx: Db,
   ref: AttemptRef,
   { rollout, row }: Attempt,
-  installedChecksum: string,
-  configChecksums: Readonly<Record<string, string>>,
+  { installedChecksum, configChecksums, unmanagedConfigs }: CommandResult,
 ): Promise<void> {
   const wanted = wantedVersion(rollout, row);
   const state = {
@@ -302,7 +301,8 @@ async function recordVersion(
     installed_checksum: installedChecksum || null,
     rolled_out_checksum: installedChecksum || null,
   };
-  await writeRolledOutVersion(tx, { node_id: ref.nodeId, binary_name: rollout.binary_name }, state, configChecksums);
+  const component = { node_id: ref.nodeId, binary_name: rollout.binary_name };
+  await writeRolledOutVersion(tx, component, state, configChecksums, unmanagedConfigs);
 }
 
 /** Heartbeats count only after the moment the command's result was written. */

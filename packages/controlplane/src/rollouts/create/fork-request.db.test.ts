@@ -132,6 +132,13 @@ describe('a manifest with a fork', () => {
     expect(fixed.violations).toEqual([]);
     expect(fixed.warnings.join()).not.toContain('removes the halt height');
   });
+
+  it('with a halt config says that the nodes are restarted for it', async () => {
+    await manifest('fork: { halt_height: 500, halt_config: { path: /etc/app.toml } }\n');
+    const warnings = (await plan()).warnings.join();
+    expect(warnings).toContain('sets halt height 500 in /etc/app.toml and restarts each node');
+    expect(warnings).not.toContain('removes the halt height');
+  });
 });
 
 it('a request without a fork still needs a strategy', async () => {

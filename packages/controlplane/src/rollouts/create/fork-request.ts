@@ -3,6 +3,7 @@ import type { CreateRolloutBody, CreateRolloutRequest } from '@hoodcloud/contrac
 import { type Fork, forkText, setsHaltHeight } from '@hoodcloud/domain/fork/fork';
 import type { ActivationMode } from '@hoodcloud/domain/fork/staging';
 import { DomainError } from '@hoodcloud/domain/state/errors';
+import { releaseSpecOf } from '../release/release-spec.ts';
 import type { RenderedConfig } from '../snapshot/chain-facts.ts';
 import type { RolloutDraft } from './rollout-draft.ts';
 
@@ -77,17 +78,24 @@ export function haltHeightProblems(
 }
 
 /** What a plan should point out about a fork. */
-export function forkWarnings({ request, upgrade: { fork, hooks }, configChanges }: RolloutDraft): string[] {
+export function forkWarnings({ request, upgrade, configChanges }: RolloutDraft): string[] {
+  const { fork, hooks } = upgrade;
   if (request.start_at_height !== undefined && request.strategy !== 'all_at_once') {
     return [
       `If the chain halts at height ${request.start_at_height}, the first batch waits for blocks that need the other nodes. Declare a fork in the manifest, or use all_at_once.`,
     ];
   }
   if (fork?.plan !== null) return [];
+  const { halt_config, config_edits = [] } = releaseSpecOf(upgrade);
+  if (halt_config !== undefined) {
+    return [
+      `The rollout sets halt height ${fork.height} in ${halt_config.path} and restarts each node for it, one at a time. A node that is not armed by then does not halt.`,
+    ];
+  }
   const set = `The rollout does not set the halt height: every node must be running with halt height ${fork.height} before then.`;
-  if (configChanges.length > 0 || hooks.some(({ at }) => at === 'after_install')) return [set];
+  if (configChanges.length + config_edits.length > 0 || hooks.some(({ at }) => at === 'after_install')) return [set];
   return [
     set,
-    'Nothing in the manifest removes the halt height, so the new binary may halt again. Add a config change or an after_install hook that does.',
+    'Nothing in the manifest removes the halt height, so the new binary may halt again. Add fork.halt_config, or a config change or an after_install hook that does.',
   ];
 }

@@ -8,15 +8,22 @@ export type CommandConfig =
   | { readonly path: string; readonly content: Uint8Array }
   | { readonly path: string; readonly restoreAttemptId: string };
 
+/** What an attempt changes besides the binary. */
+export interface AttemptChanges {
+  readonly configs: CommandConfig[];
+  /** For a rollback: the attempt whose backup has the earlier container arguments and Compose files. */
+  readonly undoesAttemptId: string | null;
+}
+
 /**
- * The configs that a rollback restores: every file that the node's last completed upgrade attempt wrote. They come from
- * the host's backup, which includes manual edits; the database knows only what was rendered.
+ * A rollback restores every file that the node's last completed upgrade attempt wrote or edited. They come from the
+ * host's backup, which includes manual edits; the database knows only what was rendered.
  */
-export async function configsToRestore(
+export async function changesToRevert(
   db: Db,
   payloads: PayloadCipher,
   row: Pick<RolloutNodeRow, 'id'>,
-): Promise<CommandConfig[]> {
+): Promise<AttemptChanges> {
   const commands = await db
     .selectFrom('agent_commands')
     .select(['attempt_id', 'payload'])
@@ -26,10 +33,13 @@ export async function configsToRestore(
     .orderBy('created_at', 'desc')
     .execute();
   for (const { attempt_id, payload } of commands) {
-    const written = decodeUpgradePayload(payloads.open(payload)).configFiles.filter(
-      (file) => file.restoreAttemptId === '',
+    const { configFiles, configEdits, haltConfig, undoesAttemptId } = decodeUpgradePayload(payloads.open(payload));
+    const isRollback = undoesAttemptId !== '' || configFiles.some((file) => file.restoreAttemptId !== '');
+    if (isRollback) continue;
+    const paths = new Set(
+      [...configFiles, ...configEdits, ...(haltConfig ? [haltConfig] : [])].map(({ path }) => path),
     );
-    if (written.length > 0) return written.map(({ path }) => ({ path, restoreAttemptId: attempt_id }));
+    return { configs: [...paths].map((path) => ({ path, restoreAttemptId: attempt_id })), undoesAttemptId: attempt_id };
   }
-  return [];
+  return { configs: [], undoesAttemptId: null };
 }

@@ -1,0 +1,72 @@
+import { mkdir } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { removeDurably, replaceFile } from '../host/atomic-file.ts';
+import { HostError } from '../host/host-error.ts';
+import { namesInFolder, readTextIfThere } from '../host/read-if-there.ts';
+import type { FileChange } from './file-change.ts';
+
+/** The files that one attempt changed. It is on disk before the first of them is written. */
+export interface Journal {
+  /** Components may share a data directory, and with it their backup directory. */
+  readonly service: string;
+  readonly writtenAtMs: number;
+  readonly changes: readonly FileChange[];
+}
+
+/** One kind of journal, kept under the same name in the backup of every attempt that has one. */
+export class JournalFile<Content extends Journal> {
+  readonly #name: string;
+
+  constructor(name: string) {
+    this.#name = name;
+  }
+
+  /** @throws HostError `backup_corrupt` */
+  async read(backupDir: string): Promise<Content | null> {
+    const path = join(backupDir, this.#name);
+    const text = await readTextIfThere(path);
+    try {
+      return text === null
+        ? null
+        : JSON.parse(text, (_, value) => (value?.base64 === undefined ? value : Buffer.from(value.base64, 'base64')));
+    } catch (error) {
+      throw new HostError('backup_corrupt', `the backup ${path} is corrupt, so nothing is restored from it`, {
+        cause: error,
+      });
+    }
+  }
+
+  /** Only the agent can read it, because configs hold secrets. */
+  async write(backupDir: string, journal: Content): Promise<void> {
+    const encoded = (content: Buffer | null) => content && { base64: content.toString('base64') };
+    const changes = journal.changes.map((one) => ({ ...one, before: encoded(one.before), after: encoded(one.after) }));
+    const attributes = { mode: 0o600, uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
+    await mkdir(backupDir, { recursive: true, mode: 0o700 });
+    await replaceFile(join(backupDir, this.#name), `${JSON.stringify({ ...journal, changes })}\n`, attributes);
+  }
+
+  /** Called when its changes have been undone. */
+  async remove(backupDir: string): Promise<void> {
+    const path = join(backupDir, this.#name);
+    if ((await readTextIfThere(path)) !== null) await removeDurably(path);
+  }
+
+  /**
+   * The journal of an attempt and those of the service's later attempts, newest first. Empty if it has none.
+   * @param ownDir the backup of the attempt that asks, which is skipped
+   */
+  async since(backupDir: string, ownDir: string | null): Promise<Content[]> {
+    const first = await this.read(backupDir);
+    if (first === null) return [];
+    const root = dirname(backupDir);
+    const names = (await namesInFolder(root)).filter(
+      (name) => name !== basename(backupDir) && join(root, name) !== ownDir,
+    );
+    // A damaged journal of another attempt must not prevent this rollback.
+    const others = await Promise.all(names.map((name) => this.read(join(root, name)).catch(() => null)));
+    const later = others.flatMap((one) =>
+      one?.service === first.service && one.writtenAtMs > first.writtenAtMs ? [one] : [],
+    );
+    return [...later.sort((a, b) => b.writtenAtMs - a.writtenAtMs), first];
+  }
+}

@@ -1,0 +1,88 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { create, type MessageInitShape } from '@bufbuild/protobuf';
+import {
+  ArtifactKind,
+  type CommandResult,
+  CommandSchema,
+  CommandType,
+  type Operation,
+  type UpgradePayloadSchema,
+} from '@hoodcloud/contracts/wire/agent-v1';
+import { pino } from 'pino';
+import type { FaultPoint } from '../../host/fault-point.ts';
+import { checksumOf } from '../../host/file-hash.ts';
+import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
+import { StagedCommands } from '../../upgrade/staging/staged-commands.ts';
+import { Staging } from '../../upgrade/staging/staging.ts';
+import { UpgradeHandler } from '../../upgrade/upgrade-handler.ts';
+import { FakeHost } from '../fake/fake-host.ts';
+import { FakeRuntime } from '../fake/fake-runtime.ts';
+
+export type Fields = Omit<Exclude<MessageInitShape<typeof UpgradePayloadSchema>, { $typeName: string }>, '$typeName'>;
+
+const URL = 'https://releases/new';
+
+/** A running node on a fake host, and an agent that is started again for every command. */
+export class ConfigAgent {
+  readonly host = new FakeHost(checksumOf('old binary'));
+  readonly target = this.host.publish(URL, 'new binary');
+  readonly #folder: string;
+  #commands = 0;
+
+  private constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  /** @param configs by path, below `/etc` */
+  static async create(configs: Readonly<Record<string, string>>): Promise<ConfigAgent> {
+    const agent = new ConfigAgent(await mkdtemp(join(tmpdir(), 'hoodcloud-configs-')));
+    for (const [path, content] of Object.entries(configs)) agent.host.configs.set(path, content);
+    agent.host.wanted = true;
+    agent.host.spawn();
+    agent.host.journal.length = 0;
+    return agent;
+  }
+
+  async send(operation: Operation, fields: Fields, faultPoint?: FaultPoint): Promise<CommandResult | undefined> {
+    const { handler, results } = await this.#start(faultPoint);
+    const artifact = { kind: ArtifactKind.FILE, url: URL, checksum: this.target };
+    const upgrade = { attemptId: 'first', operation, binaryName: 'node', artifact, ...fields };
+    const commandId = `command-${this.#commands++}`;
+    await handler.handle(create(CommandSchema, { commandId, type: CommandType.UPGRADE, expiresInMs: 60_000, upgrade }));
+    return results.at(-1);
+  }
+
+  /** Abandons the command at a fault point, as a killed agent does, and then starts the agent again. */
+  async crashAt(point: string, operation: Operation, fields: Fields): Promise<CommandResult | undefined> {
+    await new Promise<void>((died, failed) => {
+      const die: FaultPoint = (reached) => (reached === point ? new Promise(() => died()) : Promise.resolve());
+      this.send(operation, fields, die).then(() => failed(new Error(`${point} was never reached`)), failed);
+    });
+    const { handler, results } = await this.#start();
+    await handler.resume();
+    await handler.idle();
+    return results.at(-1);
+  }
+
+  starts(): number {
+    return this.host.journal.filter((line) => line.startsWith('start')).length;
+  }
+
+  dispose(): Promise<void> {
+    return rm(this.#folder, { recursive: true, force: true });
+  }
+
+  async #start(
+    faultPoint: FaultPoint = async () => undefined,
+  ): Promise<{ handler: UpgradeHandler; results: CommandResult[] }> {
+    const store = await AttemptStore.open(this.#folder, () => undefined);
+    const environment = { store, log: pino({ level: 'silent' }), faultPoint, now: Date.now };
+    const component = { binaryName: 'node', dataDir: join(this.#folder, 'data'), runtime: new FakeRuntime(this.host) };
+    const results: CommandResult[] = [];
+    const reports = { onProgress: () => undefined, onResult: (result: CommandResult) => results.push(result) };
+    const staging = new Staging(environment, await StagedCommands.open(this.#folder), reports.onProgress);
+    return { handler: new UpgradeHandler(environment, [component], reports, staging), results };
+  }
+}
