@@ -1,4 +1,6 @@
+import { describeError } from '../../errors/agent-error.ts';
 import { DockerApi } from '../../runtime/docker/api/docker-api.ts';
+import { ComposeProject } from '../../runtime/docker/sources/compose/compose-project.ts';
 import { type Check, type ExaminedComponent, type Finding, ok, warning } from './finding.ts';
 import { unitsThatDrive } from './units-that-drive.ts';
 
@@ -24,11 +26,16 @@ async function rivalsOf(component: ExaminedComponent): Promise<Finding[]> {
 async function compose({ config, adapter }: ExaminedComponent, check: string): Promise<Finding[]> {
   if (config.runtime.type !== 'docker') return [];
   const container = await new DockerApi(config.runtime.socket).container(config.runtime.container);
-  const project = container?.Config.Labels?.['com.docker.compose.project'];
-  if (project === undefined) return [];
-  const files = container?.Config.Labels?.['com.docker.compose.project.config_files'] ?? 'its file';
-  const found = `${adapter.serviceName()} belongs to the Compose project ${project}: the next "up" recreates it from ${files}`;
-  return [warning(check, found, `after each upgrade, also update the image in ${files}`)];
+  const name = container?.Config.Labels?.['com.docker.compose.project'];
+  if (container === null || name === undefined) return [];
+  const { compose: mode = 'edit' } = config.runtime;
+  const project =
+    mode === 'ignore'
+      ? 'agent.yaml has "compose: ignore"'
+      : await ComposeProject.of(container, mode).catch((error: unknown) => describeError(error).message);
+  if (typeof project !== 'string') return [];
+  const found = `${adapter.serviceName()} belongs to the Compose project ${name}, whose files an upgrade cannot update: ${project}`;
+  return [warning(check, found, 'after each upgrade, update the image there, or the next "up" reverts it')];
 }
 
 async function units({ config }: ExaminedComponent, check: string): Promise<Finding[]> {

@@ -2,7 +2,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FileHashes } from '../../host/file-hash.ts';
 import { backupRoot } from '../backup/backup-root.ts';
-import { backUpFiles } from '../backup/file-backup.ts';
+import { backUpFiles, requireBackupPossible } from '../backup/file-backup.ts';
 import type { HookRunner } from '../contract/hook-contract.ts';
 import {
   type AcquireOptions,
@@ -21,6 +21,7 @@ import {
   keptBackups,
   readableBackup,
   requireContainerBackup,
+  withArgs,
   writeContainerBackup,
 } from './backup/container-backup.ts';
 import { LegacyBackups } from './backup/legacy-backups.ts';
@@ -28,6 +29,7 @@ import { removeStagedImage, stageImage } from './backup/saved-image.ts';
 import { ImageHistory } from './images/image-history.ts';
 import type { PullBackoff } from './images/image-pull.ts';
 import { ImageStore } from './images/image-store.ts';
+import { NodeImages } from './images/node-images.ts';
 import { defaultDockerConfig } from './images/registry-credentials.ts';
 import { Preflight } from './preflight/preflight.ts';
 import { ExitRecord } from './service/container-exit.ts';
@@ -36,6 +38,9 @@ import { ContainerHooks } from './service/container-hooks.ts';
 import { ContainerService } from './service/container-service.ts';
 import { Instances } from './service/instances.ts';
 import { ServiceRecordFile } from './service/service-record.ts';
+import type { SourceSettings } from './sources/container-sources.ts';
+import { WrapperBuilds } from './sources/wrapper/wrapper-builds.ts';
+import { ContainerDefinition } from './swap/container-definition.ts';
 import { ContainerInstaller } from './swap/container-installer.ts';
 import { ContainerSwap, isComplete } from './swap/container-swap.ts';
 
@@ -43,9 +48,11 @@ import { ContainerSwap, isComplete } from './swap/container-swap.ts';
  * How long startup waits for the backups of release 0.1.0 to be converted. Longer conversions run in the background.
  */
 const CONVERSION_WAIT_MS = 10_000;
+/** Timeout for a check that takes no signal. */
+const CHECK_MS = 60_000;
 
 /** A component that runs in a container, from the agent's configuration. */
-export interface DockerComponent {
+export interface DockerComponent extends SourceSettings {
   readonly binaryName: string;
   /** Name of the container, without Docker's leading slash. */
   readonly container: string;
@@ -62,9 +69,11 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
   readonly runtimeType = 'docker';
   readonly artifactKind = 'image';
   readonly hooks: HookRunner;
+  readonly definition: ContainerDefinition;
   readonly #engine: DockerApi;
   readonly #service: ContainerService;
-  readonly #images: ImageStore;
+  readonly #store: ImageStore;
+  readonly #images: NodeImages;
   readonly #swap: ContainerSwap;
   readonly #hashes: FileHashes;
   readonly #hold: ContainerHold;
@@ -107,13 +116,18 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
     this.#legacy = new LegacyBackups(engine, instances);
     this.#backupRoot = dataDir === null ? null : backupRoot(dataDir);
     this.#preflight = new Preflight({ name, engine, swap: this.#swap, history, backupRoot: this.#backupRoot });
-    this.#images = new ImageStore({
+    const dockerConfig = parts.dockerConfig ?? defaultDockerConfig();
+    this.#store = new ImageStore({
       engine: this.#engine,
       recordFile: join(folder, 'images.json'),
       history,
-      dockerConfig: parts.dockerConfig ?? defaultDockerConfig(),
+      dockerConfig,
       ...(parts.backoff === undefined ? {} : { backoff: parts.backoff }),
     });
+    const builds = new WrapperBuilds({ name, engine, folder, dockerConfig });
+    this.#images = new NodeImages({ name, engine, store: this.#store, builds, settings: component });
+    const shared = { name, engine, settings: component, backupRoot: this.#backupRoot };
+    this.definition = new ContainerDefinition({ ...shared, installer: this.#installer });
   }
 
   serviceName(): string {
@@ -135,7 +149,9 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
 
   override async requireReady(): Promise<void> {
     const { otherInstances = [] } = await this.status();
-    if (otherInstances.length === 0) return;
+    if (otherInstances.length === 0) {
+      return this.#preflight.requireReplaceable(await this.#container(), AbortSignal.timeout(CHECK_MS));
+    }
     throw new RuntimeError(
       'fence_violated',
       `a second instance of ${this.#service.name} is running: ${otherInstances.join(', ')}; stop and remove it, then try again`,
@@ -173,6 +189,11 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
     await this.#service.release();
   }
 
+  async checkArtifact(artifact: WantedArtifact): Promise<readonly string[]> {
+    await this.#store.check(artifact);
+    return [];
+  }
+
   async acquireArtifact(artifact: WantedArtifact, options: AcquireOptions): Promise<ArtifactHandle> {
     const handle = await this.#images.acquire(artifact, options);
     if (this.#backupRoot === null) return handle;
@@ -192,8 +213,10 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
   }
 
   async verifyArtifact(handle: ArtifactHandle, signal: AbortSignal): Promise<void> {
-    const image = await this.#images.verify(handle, signal);
-    await this.#preflight.requireImage(await this.#backupOf(await this.#container()), handle, image, signal);
+    const image = await this.#store.verify(handle, signal);
+    const container = await this.#container();
+    const args = await this.definition.argsFor(container, handle.artifact, null);
+    await this.#preflight.requireImage(withArgs(await this.#backupOf(container), args), handle, image, signal);
   }
 
   async isArtifactInstalled(installedChecksum: string): Promise<boolean> {
@@ -204,7 +227,15 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
 
   async installArtifact(handle: ArtifactHandle, dir: string, signal: AbortSignal): Promise<void> {
     await this.#legacy.idle();
-    await this.#installer.install({ dir, backup: await requireContainerBackup(dir) }, handle.location, signal);
+    const kept = { dir, backup: await requireContainerBackup(dir) };
+    const args = await this.definition.argsFor(kept.backup.container, handle.artifact, dir);
+    await this.#installer.install(kept, await this.#images.nameForInstall(kept, handle), args, signal);
+  }
+
+  async checkBackup(backupDir: string, configPaths: readonly string[]): Promise<void> {
+    for (const path of configPaths) await this.confine(path);
+    await this.#swap.requireNames(await keptBackups(dirname(backupDir)));
+    await requireBackupPossible({ backupDir, artifactPath: null, configPaths });
   }
 
   async backupState(backupDir: string, configPaths: readonly string[], signal: AbortSignal): Promise<void> {
@@ -245,7 +276,9 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
 
   async restoreArtifact(dir: string, signal: AbortSignal): Promise<void> {
     await this.#legacy.idle();
-    await this.#installer.restore({ dir, backup: await requireContainerBackup(dir) }, signal);
+    const kept = { dir, backup: await requireContainerBackup(dir) };
+    await this.#images.restoreName(kept, signal);
+    await this.#installer.restore(kept, signal);
   }
 
   /** Nothing to reload: Docker stores the container's definition. */
@@ -268,7 +301,7 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
 
   async #backupOf(container: ContainerView): Promise<ContainerBackup> {
     const [image, imageChecksum] = await Promise.all([
-      this.#images.imageOf(container),
+      this.#store.imageOf(container),
       this.#images.checksumOf(container),
     ]);
     const RestartPolicy = await this.#hold.operatorsPolicy(container);

@@ -116,9 +116,12 @@ describe('a node of a Compose project', () => {
     await expectOnly(v1, 'v1 old');
   });
 
-  it('shows the old image when Compose goes back to its tag, and a rollback keeps that container', async () => {
+  it('keeps the new image until its file names the old one, and a rollback keeps that container', async () => {
     await node.agent.upgrade(v2);
     await compose('up -d --force-recreate');
+    await expectOnly(v2, 'v2 old');
+    await writeComposeFile('v1');
+    await compose('up -d');
     await expectOnly(v1, 'v1 old');
     const { Id } = await docker.getContainer(NODE).inspect();
     expect(await node.agent.compensate(v2)).toMatchObject(ROLLED_BACK);

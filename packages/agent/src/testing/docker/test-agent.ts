@@ -16,12 +16,16 @@ import { LocalRollback } from '../../local-cli/rollback/local-rollback.ts';
 import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
 import { DockerApi } from '../../runtime/docker/api/docker-api.ts';
 import { DockerAdapter } from '../../runtime/docker/docker-adapter.ts';
+import type { SourceSettings } from '../../runtime/docker/sources/container-sources.ts';
 import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
 import { UpgradeHandler } from '../../upgrade/upgrade-handler.ts';
 import { SOCKET } from './test-container.ts';
 
 export interface CommandOptions {
-  readonly payload?: Pick<MessageInitShape<typeof UpgradePayloadSchema>, 'configFiles' | 'dryStart' | 'budgets'>;
+  readonly payload?: Pick<
+    MessageInitShape<typeof UpgradePayloadSchema>,
+    'configFiles' | 'dryStart' | 'budgets' | 'containerArgs' | 'targetVersion' | 'undoesAttemptId'
+  >;
   /** Fault point of the executor → what happens there. */
   readonly at?: Readonly<Record<string, () => Promise<unknown>>>;
 }
@@ -34,6 +38,8 @@ export async function sh(script: string): Promise<string> {
 
 /** The agent of one container, without a control plane. It is restarted for each call. */
 export class TestAgent {
+  /** As in agent.yaml. */
+  settings: SourceSettings = {};
   readonly #name: string;
   readonly #folder: string;
   #attempts = 0;
@@ -49,13 +55,32 @@ export class TestAgent {
       join(this.#folder, name),
     );
     const component = { binaryName: this.#name, container: this.#name, configRoots: [configRoot], stateDir, dataDir };
-    return new DockerAdapter(component, { engine: new DockerApi(SOCKET), hashes: new FileHashes() });
+    return new DockerAdapter(
+      { ...component, ...this.settings },
+      { engine: new DockerApi(SOCKET), hashes: new FileHashes() },
+    );
   }
 
   /** A new attempt. */
   upgrade(artifact: WantedArtifact, options: CommandOptions = {}): Promise<CommandResult> {
     this.#attempts++;
     return this.#command(Operation.UPGRADE, artifact, options);
+  }
+
+  /** A new attempt, which the agent abandons at a fault point, as if killed, and resumes at its next start. */
+  async upgradeWithCrash(
+    artifact: WantedArtifact,
+    point: string,
+    options: CommandOptions = {},
+  ): Promise<CommandResult | undefined> {
+    await new Promise<void>((died, failed) => {
+      const at = { [point]: () => new Promise(() => died()) };
+      this.upgrade(artifact, { ...options, at }).then(() => failed(new Error(`${point} was never reached`)), failed);
+    });
+    const { handler, results } = await this.#start({});
+    await handler.resume();
+    await handler.idle();
+    return results.at(-1);
   }
 
   /** Of the latest attempt, as after a passed health check. */

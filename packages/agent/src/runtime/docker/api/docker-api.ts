@@ -22,6 +22,8 @@ export interface ImageView extends ImageInspect {
   readonly RepoDigests: readonly string[] | null;
   readonly Os: string;
   readonly Architecture: string;
+  readonly Created?: string;
+  readonly RootFS?: { readonly Layers?: readonly string[] };
 }
 
 /** Lets a call be aborted. */

@@ -42,3 +42,9 @@ export function registryOf(repository: string): string {
   const isHost = rest.length > 0 && (first.includes('.') || first.includes(':') || first === 'localhost');
   return isHost ? first : DOCKER_HUB;
 }
+
+/** Whether two names, without tags, mean one repository. Docker Hub's host and `library/` may be omitted. */
+export function isSameRepository(one: string, other: string): boolean {
+  const short = (name: string) => name.replace(/^(index\.)?docker\.io\//, '').replace(/^library\//, '');
+  return short(one) === short(other);
+}

@@ -98,6 +98,12 @@ export async function readableBackup(backupDir: string): Promise<ContainerBackup
   }
 }
 
+/** The backup from which a clone with these arguments is created. @param args null keeps them */
+export function withArgs(backup: ContainerBackup, args: readonly string[] | null | undefined): ContainerBackup {
+  if (!args) return backup;
+  return { ...backup, container: { ...backup.container, Config: { ...backup.container.Config, Cmd: [...args] } } };
+}
+
 function sealOf(backup: ContainerBackup): string {
   return checksumOf(JSON.stringify(backup));
 }

@@ -37,8 +37,7 @@ export class ImageStore {
 
   /** Pulls the image unless it is already on this host, under any name, or in a backup. */
   async acquire(artifact: WantedArtifact, options: AcquireOptions): Promise<ArtifactHandle> {
-    if (artifact.url !== '') requireSameDigest(artifact);
-    if (artifact.signedBy !== undefined && artifact.signedBy.length > 0) throw unsigned(artifact);
+    requireAcceptable(artifact);
     const here = (await this.find(artifact)) ?? (await this.#fromBackups(artifact, options));
     if (here !== null) return here;
     if (artifact.url === '') {
@@ -59,6 +58,13 @@ export class ImageStore {
       'artifact_missing',
       `${reference} was pulled but is not on this host: check the Docker daemon's log`,
     );
+  }
+
+  /** The refusals of `acquire` that need no registry. */
+  async check(artifact: WantedArtifact): Promise<void> {
+    requireAcceptable(artifact);
+    if (artifact.url === '' || (await this.find(artifact)) !== null) return;
+    await credentialsFor(registryOf(requirePinned(artifact.url).repository), this.#settings.dockerConfig);
   }
 
   async find(artifact: WantedArtifact): Promise<ArtifactHandle | null> {
@@ -188,6 +194,12 @@ export class ImageStore {
 
 function handleOf(artifact: WantedArtifact, location: string): ArtifactHandle {
   return { artifact, location, installedChecksum: artifact.checksum };
+}
+
+/** The refusals that need neither Docker nor a registry. */
+function requireAcceptable(artifact: WantedArtifact): void {
+  if (artifact.url !== '') requireSameDigest(artifact);
+  if (artifact.signedBy !== undefined && artifact.signedBy.length > 0) throw unsigned(artifact);
 }
 
 /** A reference pinned to a digest other than the checksum would pull the wrong image. */

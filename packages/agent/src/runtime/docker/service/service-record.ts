@@ -22,9 +22,13 @@ export interface ServiceRecord {
   readonly startedAtMs: number | null;
   /**
    * What the container is created from again when it is removed while it is held: a backup, and the image that was
-   * installed over it, null for the backup's own.
+   * installed over it, null for the backup's own. `args` are set if they differ from the backup's.
    */
-  readonly source?: { readonly backupDir: string; readonly image: string | null };
+  readonly source?: {
+    readonly backupDir: string;
+    readonly image: string | null;
+    readonly args?: readonly string[] | null;
+  };
 }
 
 const EMPTY: ServiceRecord = {

@@ -1,5 +1,5 @@
 import type { DockerApi } from '../api/docker-api.ts';
-import { type KeptBackup, readableBackup } from '../backup/container-backup.ts';
+import { type KeptBackup, readableBackup, withArgs } from '../backup/container-backup.ts';
 import { hasLostNetwork } from '../backup/saved-networks.ts';
 import type { ImageHistory } from '../images/image-history.ts';
 import type { ContainerService } from '../service/container-service.ts';
@@ -32,16 +32,19 @@ export class ContainerInstaller {
     await this.#parts.record.change({ source: { backupDir: dir, image: null } });
   }
 
-  /** The new container is created without a restart policy. The record holds the one to apply later. */
-  async install(kept: KeptBackup, image: string, signal: AbortSignal): Promise<void> {
+  /**
+   * The new container is created without a restart policy. The record holds the one to apply later.
+   * @param args null keeps the arguments
+   */
+  async install(kept: KeptBackup, image: string, args: readonly string[] | null, signal: AbortSignal): Promise<void> {
     const { record, service, swap } = this.#parts;
     await service.stopIfStarted(signal);
     const { heldPolicy } = await record.read();
     await record.change({
       heldPolicy: heldPolicy ?? policyOf(kept.backup.container),
-      source: { backupDir: kept.dir, image },
+      source: { backupDir: kept.dir, image, args },
     });
-    await swap.install(kept, image, signal);
+    await swap.install({ ...kept, backup: withArgs(kept.backup, args) }, image, signal);
   }
 
   async restore(kept: KeptBackup, signal: AbortSignal): Promise<void> {
@@ -72,6 +75,7 @@ export class ContainerInstaller {
     if (view !== null) await swap.discard(view, kept);
     // A hold taken after the container was removed could not record its policy.
     if (isNo(heldPolicy)) await record.change({ heldPolicy: policyOf(backup.container) });
-    await (source.image === null ? this.restore(kept, signal) : swap.install(kept, source.image, signal));
+    if (source.image === null) await this.restore(kept, signal);
+    else await swap.install({ ...kept, backup: withArgs(backup, source.args) }, source.image, signal);
   }
 }

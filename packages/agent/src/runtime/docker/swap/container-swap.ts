@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
 import { hasStatus } from '../api/docker-error.ts';
@@ -244,6 +245,9 @@ function undoOf(backupDir: string): string {
 function isRestored(here: ContainerView, { dir, backup }: KeptBackup): boolean {
   if (here.Id === backup.container.Id) return true;
   if (attemptOf(here) === undoOf(dir)) return !neverRan(here);
+  const { Cmd, Labels } = backup.container.Config;
+  // Compose may have created it from a file that had the attempt's arguments.
+  if (isSameComposeService(here.Config.Labels, Labels) && !isDeepStrictEqual(here.Config.Cmd, Cmd)) return false;
   return here.Image === backup.container.Image && attemptOf(here) !== basename(dir);
 }
 

@@ -1,0 +1,45 @@
+export type Variables = Readonly<Record<string, string>>;
+
+/** `$$`, `$NAME`, or `${NAME}` with an optional operator and its word, which may hold one more level of braces. */
+const VARIABLE = /\$(?:\$|([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(?:(:?[-+?])((?:[^{}]|\{[^{}]*\})*))?\})/g;
+
+/** Substitutes variables as Compose does in its files, and Docker in a `FROM`. */
+export function expand(text: string, variables: Variables): string {
+  return text.replaceAll(VARIABLE, (_, bare?: string, braced?: string, operator = '', word = '') => {
+    const name = bare ?? braced;
+    if (name === undefined) return '$';
+    const value = Object.hasOwn(variables, name) ? variables[name] : undefined;
+    const isSet = operator.startsWith(':') ? Boolean(value) : value !== undefined;
+    if (operator.endsWith('+')) return isSet ? expand(word, variables) : '';
+    return isSet || !operator.endsWith('-') ? (value ?? '') : expand(word, variables);
+  });
+}
+
+/** Text that Compose takes literally. */
+export function escapeDollars(text: string): string {
+  return text.split('$').join('$$');
+}
+
+export function timesUsed(name: string, text: string): number {
+  const uses = [...text.matchAll(VARIABLE)].map(
+    ([, bare, braced, , word = '']) => Number((bare ?? braced) === name) + timesUsed(name, word),
+  );
+  return uses.reduce((sum, count) => sum + count, 0);
+}
+
+/**
+ * The value that the variable at the end of a text needs for the text to become one of `wanted`. Null if the text does
+ * not end in a variable, or starts differently.
+ */
+export function solveLastVariable(
+  text: string,
+  variables: Variables,
+  wanted: readonly string[],
+): { readonly name: string; readonly value: string } | null {
+  const last = [...text.matchAll(VARIABLE)].at(-1);
+  const name = last?.[1] ?? last?.[2];
+  if (last === undefined || name === undefined) return null;
+  const prefix = expand(text.slice(0, last.index), variables);
+  const value = wanted.find((one) => one.startsWith(prefix))?.slice(prefix.length);
+  return value !== undefined && wanted.includes(expand(text, { ...variables, [name]: value })) ? { name, value } : null;
+}
