@@ -1,5 +1,7 @@
 # Prometheus alert rules. The control plane exports every metric used here (checked by test/monitoring).
 # `runbook_url` is a path in the repository: prefix it with the URL of your copy.
+# A counter has no series until its first count, which `increase` misses. So the rules also count a series that is new
+# (`unless last_over_time`) or that is back after a restart (`unless ... offset 1m`, but not after a failed scrape).
 groups:
   - name: hoodcloud-rollout
     rules:
@@ -11,7 +13,12 @@ groups:
           action: "Run hoodctl incident list to see them and the next steps."
           runbook_url: "docs/runbooks/alerts.md#rolloutnodescannotbeundone"
       - alert: RolloutFailed
-        expr: sum by (chain) (increase(hoodcloud_rollout_total{status="failed"}[15m])) > 0
+        expr: >-
+          sum by (chain) (increase(hoodcloud_rollout_total{status="failed"}[15m])) > 0
+            or sum by (chain) (hoodcloud_rollout_total{status="failed"} unless last_over_time(hoodcloud_rollout_total{status="failed"}[1d] offset 15m)) > 0
+            or sum by (chain) (max_over_time((
+              hoodcloud_rollout_total{status="failed"} unless hoodcloud_rollout_total{status="failed"} offset 1m
+                unless on (job, instance) (up offset 1m == 0))[15m:1m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "A rollout on {{ $labels.chain }} failed."
@@ -19,8 +26,12 @@ groups:
           runbook_url: "docs/runbooks/alerts.md#rolloutfailed"
       - alert: RolloutNodesFail
         expr: >-
-          sum by (chain) (increase(hoodcloud_rollout_node_upgrades_total{status="failed"}[30m]))
-            / sum by (chain) (increase(hoodcloud_rollout_node_upgrades_total[30m])) > 0.25
+          sum by (chain) ((hoodcloud_rollout_node_upgrades_total{status="failed"}
+              unless last_over_time(hoodcloud_rollout_node_upgrades_total{status="failed"}[1d] offset 30m))
+              or increase(hoodcloud_rollout_node_upgrades_total{status="failed"}[30m]))
+            / sum by (chain) ((hoodcloud_rollout_node_upgrades_total
+              unless last_over_time(hoodcloud_rollout_node_upgrades_total[1d] offset 30m))
+              or increase(hoodcloud_rollout_node_upgrades_total[30m])) > 0.25
         labels: { severity: warning }
         annotations:
           summary: "More than a quarter of the nodes upgraded on {{ $labels.chain }} in half an hour failed."
@@ -61,7 +72,10 @@ groups:
           action: "hoodctl node list shows which agents are offline."
           runbook_url: "docs/runbooks/alerts.md#commandsarenotdelivered"
       - alert: ReconcilerFails
-        expr: sum by (reconciler) (increase(hoodcloud_reconciler_runs_total{result="error"}[15m])) > 5
+        expr: >-
+          sum by (reconciler) ((hoodcloud_reconciler_runs_total{result="error"}
+              unless last_over_time(hoodcloud_reconciler_runs_total{result="error"}[1d] offset 15m))
+              or increase(hoodcloud_reconciler_runs_total{result="error"}[15m])) > 5
         labels: { severity: warning }
         annotations:
           summary: "The reconciler {{ $labels.reconciler }} is failing repeatedly."
@@ -101,7 +115,12 @@ groups:
           action: "Check that NATS is running and that its stream accepts messages."
           runbook_url: "docs/runbooks/alerts.md#eventsdonotreachnats"
       - alert: NotificationsAreGivenUp
-        expr: sum by (channel) (increase(hoodcloud_notifications_total{result="dead"}[1h])) > 0
+        expr: >-
+          sum by (channel) (increase(hoodcloud_notifications_total{result="dead"}[1h])) > 0
+            or sum by (channel) (hoodcloud_notifications_total{result="dead"} unless last_over_time(hoodcloud_notifications_total{result="dead"}[1d] offset 1h)) > 0
+            or sum by (channel) (max_over_time((
+              hoodcloud_notifications_total{result="dead"} unless hoodcloud_notifications_total{result="dead"} offset 1m
+                unless on (job, instance) (up offset 1m == 0))[1h:1m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "Notifications to {{ $labels.channel }} could not be delivered and are no longer retried."

@@ -18,6 +18,12 @@ it('promtool check metrics finds no problem in the control plane’s metrics', a
   expect(status).toBe(0);
 });
 
+it('alerts see the first failure of a process, and no old one', () => {
+  const { status, output } = promtool(['test', 'rules', resolve(import.meta.dirname, 'first-failure.yaml')]);
+  expect(output).toMatch(/SUCCESS/);
+  expect(status).toBe(0);
+});
+
 it('promtool check rules finds nothing in the alert rules', () => {
   const { status, output } = promtool(['check', 'rules', ALERTS]);
   expect(output).toMatch(/SUCCESS: \d+ rules found/);
