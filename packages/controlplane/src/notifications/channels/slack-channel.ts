@@ -4,23 +4,35 @@ import { notificationText } from '../message/notification-text.ts';
 import { guardedPost } from './guarded-post.ts';
 
 const MARKS = { info: ':information_source:', warning: ':warning:', critical: ':rotating_light:' } as const;
-/** Slack cuts longer texts itself, in the middle of a word. */
-const MAX_TEXT = 3000;
+/** Discord drops a longer message. Slack and the others accept at least this much without splitting it. */
+const MAX_TEXT = { discord: 2000, other: 3000 } as const;
+const CUT = '…\n(Shortened; use hoodctl for the rest.)';
 
 /** An incoming webhook in the `{ "text": … }` format of Slack, Mattermost, Rocket.Chat and Discord (`/slack`). */
 export function slackChannel(config: SlackConfig, url: string): NotificationChannel {
   const { allow_http, allow_private_addresses } = config;
+  // By its path and not its host, which may be a relay.
+  const limit = /\/webhooks\/[^/]+\/[^/]+\/slack\/?(\?|$)/.test(url) ? MAX_TEXT.discord : MAX_TEXT.other;
   return {
     send: (message) =>
-      guardedPost({ url, allow_http, allow_private_addresses }, JSON.stringify({ text: slackText(message) }), {}),
+      guardedPost(
+        { url, allow_http, allow_private_addresses },
+        JSON.stringify({ text: shortened(slackText(message), limit) }),
+        {},
+      ),
   };
 }
 
 function slackText(message: NotificationMessage): string {
   const { subject, body } = notificationText(message);
   const mark = message.kind === 'event' ? `${MARKS[message.event.severity]} ` : '';
-  const text = `${mark}*${escaped(subject)}*\n${escaped(body)}`;
-  return text.length <= MAX_TEXT ? text : `${text.slice(0, MAX_TEXT)}…`;
+  return `${mark}*${escaped(subject)}*\n${escaped(body)}`;
+}
+
+/** Never cuts inside an escape or a surrogate pair. A summary lists its most severe events first, so those remain. */
+function shortened(text: string, limit: number): string {
+  if (text.length <= limit) return text;
+  return text.slice(0, limit - CUT.length).replace(/(&[a-z]*|[\uD800-\uDBFF])$/, '') + CUT;
 }
 
 /** Slack's three control characters; without it a node's name could mention a whole channel. */
