@@ -42,7 +42,8 @@ spec:
   egress:
     - to: [{ namespaceSelector: {}, podSelector: { matchLabels: { k8s-app: kube-dns } } }]
       ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
-    - ports: [{ port: 5432 }, { port: 7233 }, { port: 4222 }] # Postgres, Temporal, NATS
+    # Postgres, PgBouncer, Temporal, NATS. For other ports, edit egress-ports.yaml in your overlay.
+    - ports: [{ port: 5432 }, { port: 6432 }, { port: 7233 }, { port: 4222 }]
 ---
 # Notifications and traces use HTTPS, SMTP and OTLP. The JWT issuer's keys are fetched over HTTPS.
 apiVersion: networking.k8s.io/v1
@@ -53,4 +54,4 @@ spec:
     matchExpressions:
       - { key: app.kubernetes.io/name, operator: In, values: [hoodcloud-api, hoodcloud-reconciler, hoodcloud-worker] }
   policyTypes: [Egress]
-  egress: [{ ports: [{ port: 443 }, { port: 587 }, { port: 4318 }] }]
+  egress: [{ ports: [{ port: 443 }, { port: 465 }, { port: 587 }, { port: 4318 }] }]

@@ -8,6 +8,7 @@ resources:
   - ../../base
   - namespace.yaml
   - chains.yaml
+  - egress-ports.yaml
 images:
   - { name: hoodcloud-controlplane, newName: registry.example.org/hoodcloud-controlplane, newTag: 0.1.0 }
 configMapGenerator:
