@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { agentCommand, LayoutLab } from '../layout-lab.ts';
 import { nodeWithLibrary, partsNode } from './parts-node.ts';
 import { PORT, ReleaseNode } from './release-node.ts';
-import { tomcatArchive } from './tomcat.ts';
+import { javaSettings, tomcatArchive } from './tomcat.ts';
 
 const SUCCEEDED = /^succeeded/;
 const ROLLED_BACK = /^rolled_back: /;
@@ -122,7 +122,7 @@ describe.skipIf(!hostsAvailable()).concurrent('a release of several files', () =
   });
 
   it('Tomcat is upgraded as a directory behind a symlink, with its configuration and application', async () => {
-    const host = await lab.hosts.up('tomcat');
+    const host = await lab.hosts.up('tomcat', { binds: javaSettings() });
     const [old, next] = [await tomcatArchive('10.1.33'), await tomcatArchive('10.1.34')];
     await host.writeFile('/tmp/old.tar.gz', old);
     await host.writeFile('/tmp/next.tar.gz', next);
