@@ -13,7 +13,7 @@ export interface Side {
 }
 
 const WRAPPER_ADVICE =
-  'For the agent to rebuild your image, give its Compose service a "build" section, or set runtime.build in agent.yaml; a FROM must name the manifest\'s repository. Otherwise build your image on top of the new release, push it to a registry and name it in the manifest; or mount the wrapper into the container and set it as the entrypoint there.';
+  'Build your image on top of the new release, push it to a registry and name it in the manifest; or mount the wrapper into the container and set it as the entrypoint there. The agent rebuilds the image itself if its Compose service has a "build" section, or agent.yaml has runtime.build, and a FROM names the repository of the release.';
 
 /**
  * Checks that the node keeps its user and its wrapper under the new image.
