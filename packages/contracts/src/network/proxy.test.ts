@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import { ForwardProxy } from '@hoodcloud/testkit/forward-proxy';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { proxiedFetch } from './proxied-fetch.ts';
 import { startRequest } from './proxied-request.ts';
 import { proxyFor } from './proxy-settings.ts';
@@ -52,14 +52,12 @@ describe('a request through a proxy', () => {
     server = createServer({ key: pem, cert: pem }, (_, response) => response.end('release'));
     await once(server.listen(0, '127.0.0.1'), 'listening');
     port = (server.address() as AddressInfo).port;
+  });
+  beforeEach(async () => {
     proxy = await ForwardProxy.listen();
   });
-  beforeEach(() => {
-    proxy.answer = 200;
-    proxy.requests.length = 0;
-  });
-  afterAll(async () => {
-    await proxy.close();
+  afterEach(() => proxy.close());
+  afterAll(() => {
     server.close();
   });
 
