@@ -195,7 +195,7 @@ export const EVENT_DATA = {
     first_write: z
       .boolean()
       .optional()
-      .describe('Whether no upgrade had written the file before. `places` then compares it with the new content.'),
+      .describe('True if no upgrade had written the file before. `places` then compares it with the new content.'),
   }),
   incident_opened: z.object({
     category: z.enum(INCIDENT_CATEGORIES).describe('The kind of problem. Each category has a runbook.'),

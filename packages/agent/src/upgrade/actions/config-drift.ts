@@ -23,7 +23,7 @@ export interface Drift {
 
 /**
  * Detects local edits before anything is stopped. If they may be overwritten they are reported, and preserved in the
- * backup that follows. A diff of each is stored with the backup, readable only by root.
+ * backup that follows. Their diff is stored with the backup, readable only by root.
  * @throws AgentError `config_drift` that says which lines of which files were edited
  */
 export async function reportDrift(params: ActionParams): Promise<void> {
@@ -32,7 +32,9 @@ export async function reportDrift(params: ActionParams): Promise<void> {
     const { path, places, unified, firstWrite, refused } = drift;
     const diff = params.driftReporting.showDiff ? shortened(unified) : [];
     params.driftReporting.report({ path, places, diff, overwritten: !refused, ...(firstWrite && { firstWrite }) });
-    const kept = unified.length === 0 ? '' : `; the diff is in ${await keepDiff(params, drift)} on the host`;
+    // The plan has shown a first write, and the backup keeps the file.
+    const isKept = unified.length > 0 && (refused || !firstWrite);
+    const kept = isKept ? `; the diff is in ${await keepDiff(params, drift)} on the host` : '';
     drifts.push({ ...drift, message: drift.message + kept });
   }
   refuseDrifts(drifts);

@@ -280,7 +280,7 @@ async function reportOverwritten(tx: Db, ref: AttemptRef, drifts: readonly Confi
       rolloutId: ref.rolloutId,
       nodeId: ref.nodeId,
       actor: 'system:agent',
-      data: { path, places, attempt_id: attemptIdOf(ref), first_write: firstWrite },
+      data: { path, places, attempt_id: attemptIdOf(ref), ...(firstWrite && { first_write: true }) },
     });
   }
 }
