@@ -46,6 +46,7 @@ func functions() template.FuncMap {
 		delete(funcs, name)
 	}
 	funcs["StringsJoin"] = stringsJoin
+	funcs["repeat"] = limitedRepeat
 	// sprig gives these in the random order of Go's maps
 	funcs["keys"] = sortedKeys
 	funcs["values"] = sortedValues
@@ -84,16 +85,40 @@ func stringsJoin(list any, separator string) (string, error) {
 	}
 }
 
+// maxOutput is twice what a command can carry, so that a config that is only somewhat too large is reported with its size.
+const maxOutput = 8 << 20
+
+// limitedOutput stops a template that would otherwise fill the memory.
+type limitedOutput struct {
+	name string
+	text strings.Builder
+}
+
+func (o *limitedOutput) Write(p []byte) (int, error) {
+	if o.text.Len()+len(p) > maxOutput {
+		return 0, fmt.Errorf("%s: the output is larger than the limit of %d MiB", o.name, maxOutput>>20)
+	}
+	return o.text.Write(p)
+}
+
+// limitedRepeat is sprig's repeat, which would allocate its whole result before any of it is written.
+func limitedRepeat(count int, text string) (string, error) {
+	if len(text) > 0 && count > maxOutput/len(text) {
+		return "", fmt.Errorf("the result is larger than the limit of %d MiB", maxOutput>>20)
+	}
+	return strings.Repeat(text, count), nil
+}
+
 func render(r request) response {
 	parsed, err := template.New(r.Name).Funcs(funcs).Option("missingkey=error").Parse(r.Text)
 	if err != nil {
 		return response{Error: err.Error()}
 	}
-	var out strings.Builder
+	out := limitedOutput{name: r.Name}
 	if err := parsed.Execute(&out, r.Vars); err != nil {
 		return response{Error: err.Error()}
 	}
-	return response{Content: out.String()}
+	return response{Content: out.text.String()}
 }
 
 func main() {

@@ -67,6 +67,11 @@ describe('GoTemplateRenderer', () => {
     }
   });
 
+  it.each(['{{ range 100000 }}{{ repeat 100000 "x" }}{{ end }}', '{{ repeat 2000000000 "x" }}'])(
+    'stops at the size limit: %s',
+    (text) => expect(render(text, {})).rejects.toThrow('larger than the limit of 8 MiB'),
+  );
+
   it('times out an endless template and renders the rest of its batch', async () => {
     const impatient = new GoTemplateRenderer(5000);
     const endless = impatient.render({
