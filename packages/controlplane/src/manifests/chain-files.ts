@@ -1,6 +1,7 @@
+import { isUtf8 } from 'node:buffer';
 import { type ChainProfile, chainProfileSchema } from '@hoodcloud/contracts/files/chain-profile';
 import { type ChainRuntime, chainRuntimeSchema } from '@hoodcloud/contracts/files/chain-runtime';
-import { parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
+import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
 import type { MinisignKey } from '@hoodcloud/contracts/signature/minisign';
 import type { HealthProbes } from '@hoodcloud/contracts/wire/agent-v1';
 import { parseShare, type QuorumRule } from '@hoodcloud/domain/policy/quorum-facts';
@@ -51,7 +52,7 @@ export class ChainFiles {
   async profile(chainProfileId: string): Promise<LoadedProfile> {
     assertSafeName('chain_profile_id', chainProfileId);
     const file = `${chainProfileId}/profile.yaml`;
-    return this.#parsed(file, (text) => parseProfile(file, text, chainProfileId));
+    return this.#parsed(file, (bytes) => parseProfile(file, bytes, chainProfileId));
   }
 
   /**
@@ -62,10 +63,13 @@ export class ChainFiles {
     assertSafeName('chain_profile_id', chainProfileId);
     const file = `${chainProfileId}/runtime.yaml`;
     if ((await fileStamp(this.#configDir(), file)) === null) return null;
-    return this.#parsed(file, (text) => parseYamlFile(file, text, chainRuntimeSchema));
+    return this.#parsed(file, (bytes) => parseYamlFile(file, bytes, chainRuntimeSchema));
   }
 
-  /** Text of a template; its name is one plain file name. @throws ConfigFileNotFoundError, UnsafeNameError */
+  /**
+   * Text of a template; its name is one plain file name.
+   * @throws ConfigFileNotFoundError, UnsafeNameError, FileFormatError
+   */
   async template(chainProfileId: string, name: string): Promise<string> {
     assertSafeName('chain_profile_id', chainProfileId);
     assertSafeName('template', name);
@@ -73,6 +77,7 @@ export class ChainFiles {
     const bytes = await readConfigFile(this.#configDir(), file);
     if (!bytes)
       throw new ConfigFileNotFoundError(file, 'write the template there or correct its name in config_changes');
+    if (!isUtf8(bytes)) throw new FileFormatError([`${file}: is not UTF-8: save it as UTF-8`]);
     return bytes.toString('utf8');
   }
 
@@ -146,7 +151,7 @@ export class ChainFiles {
     }
   }
 
-  async #parsed<Value>(file: string, parse: (text: string) => Value): Promise<Value> {
+  async #parsed<Value>(file: string, parse: (bytes: Uint8Array) => Value): Promise<Value> {
     const stamp = await fileStamp(this.#configDir(), file);
     if (stamp === null)
       throw new ConfigFileNotFoundError(
@@ -157,14 +162,14 @@ export class ChainFiles {
     if (cached?.stamp === stamp) return cached.value as Value;
     const bytes = await readConfigFile(this.#configDir(), file);
     if (!bytes) throw new ConfigFileNotFoundError(file, 'it was removed while it was being read');
-    const value = parse(bytes.toString('utf8'));
+    const value = parse(bytes);
     this.#cache.set(file, { stamp, value });
     return value;
   }
 }
 
 /** Parses a profile and compiles its expressions. @throws FileFormatError naming line and column of what is wrong */
-export function parseProfile(file: string, text: string, chainProfileId: string): LoadedProfile {
+export function parseProfile(file: string, content: string | Uint8Array, chainProfileId: string): LoadedProfile {
   const schema = chainProfileSchema.superRefine((profile, context) => {
     if (profile.chain_profile_id !== chainProfileId) {
       const message = `is "${profile.chain_profile_id}" but the directory is named ${chainProfileId}`;
@@ -172,7 +177,7 @@ export function parseProfile(file: string, text: string, chainProfileId: string)
     }
     for (const { path, message } of profileProblems(profile)) context.addIssue({ code: 'custom', path, message });
   });
-  const profile = parseYamlFile(file, text, schema);
+  const profile = parseYamlFile(file, content, schema);
   const { healthy_expression, synced_expression, ready_expression } = profile.health;
   return {
     profile,
