@@ -101,7 +101,7 @@ describe('PgBouncer in transaction mode', () => {
       stop.abort();
     };
     const check = { db: open(bouncer.url), notifications, hasDirectUrl, report, signal: stop.signal };
-    await checkListen(check, { waitMs, retryMs: 0 });
+    await checkListen(check, waitMs);
     expect(reports).toHaveLength(1);
     return reports[0] ?? null;
   }
@@ -111,11 +111,11 @@ describe('PgBouncer in transaction mode', () => {
   });
 
   it('fails the self-test without one, and names the setting', async () => {
-    expect(await firstReport(bouncer.url, false, 300)).toMatch(/PgBouncer, set HOODCLOUD_DATABASE_DIRECT_URL/);
+    expect(await firstReport(bouncer.url, false, 100)).toMatch(/PgBouncer, set HOODCLOUD_DATABASE_DIRECT_URL/);
   });
 
   it('fails the self-test when the direct URL names another database', async () => {
-    expect(await firstReport(new URL('/postgres', database.url).href, true, 300)).toMatch(/the same database/);
+    expect(await firstReport(new URL('/postgres', database.url).href, true, 100)).toMatch(/the same database/);
   });
 });
 

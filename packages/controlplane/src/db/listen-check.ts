@@ -5,7 +5,9 @@ import type { Database } from './database.ts';
 import type { Notifications } from './notifications.ts';
 
 const CHANNEL = 'listen_check';
-const TIMES = { waitMs: 5000, retryMs: 5000 };
+const WAIT_MS = 2000;
+/** A process that is busy starting can miss one deadline although the notification has arrived. */
+const MISSES = 3;
 
 const WITHOUT_DIRECT_URL =
   'NOTIFY does not reach this process, so it reacts only at its polling intervals. If DATABASE_URL points to a pooler ' +
@@ -24,23 +26,20 @@ export interface ListenCheck {
 }
 
 /** Sends notifications through the pool until one arrives on the LISTEN connection, or the signal aborts. */
-export async function checkListen(check: ListenCheck, times = TIMES): Promise<void> {
+export async function checkListen(check: ListenCheck, waitMs = WAIT_MS): Promise<void> {
   const { db, notifications, signal } = check;
   const id = randomUUID();
   const arrived = new AbortController();
   const done = AbortSignal.any([signal, arrived.signal]);
-  const wait = (ms: number): Promise<void> => sleep(ms, undefined, { signal: done }).catch(() => undefined);
   const unlisten = await notifications.listen(CHANNEL, (payload) => payload === id && arrived.abort());
-  let reported = false;
+  let misses = 0;
   while (!done.aborted) {
     // A database that is down is reported elsewhere, and says nothing about NOTIFY.
     const sent = await sql`select pg_notify(${CHANNEL}, ${id})`.execute(db).catch(() => null);
-    await wait(times.waitMs);
-    if (sent && !done.aborted && !reported) {
-      check.report(check.hasDirectUrl ? WITH_DIRECT_URL : WITHOUT_DIRECT_URL);
-      reported = true;
-    }
-    await wait(times.retryMs);
+    await sleep(waitMs, undefined, { signal: done }).catch(() => undefined);
+    if (!sent || done.aborted) continue;
+    misses += 1;
+    if (misses === MISSES) check.report(check.hasDirectUrl ? WITH_DIRECT_URL : WITHOUT_DIRECT_URL);
   }
   unlisten();
   if (arrived.signal.aborted) check.report(null);
