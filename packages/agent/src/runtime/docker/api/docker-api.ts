@@ -1,4 +1,5 @@
 import type Docker from 'dockerode';
+import { ApiVersion } from './api-version.ts';
 import type { ContainerInspect, ImageInspect } from './container-inspect.ts';
 import { type DockerError, dockerError, hasStatus } from './docker-error.ts';
 
@@ -37,10 +38,11 @@ export interface CallOptions {
  */
 export class DockerApi {
   readonly socketPath: string;
-  #client: Promise<Docker> | undefined;
+  readonly #version: ApiVersion;
 
   constructor(socketPath: string = DEFAULT_SOCKET) {
     this.socketPath = socketPath;
+    this.#version = new ApiVersion(socketPath);
   }
 
   /**
@@ -60,7 +62,8 @@ export class DockerApi {
     const signals = [signal, limit].filter((given) => given !== null);
     try {
       signal?.throwIfAborted();
-      return await work(await this.#docker(), { abortSignal: AbortSignal.any(signals) });
+      const abortSignal = AbortSignal.any(signals);
+      return await work(await this.#docker(abortSignal), { abortSignal });
     } catch (error) {
       if (signal?.aborted) throw signal.reason;
       if (limit?.aborted) throw this.#silent(what, error);
@@ -96,12 +99,11 @@ export class DockerApi {
   }
 
   /** dockerode is loaded on first use, so that agents without Docker do not pay for it. */
-  #docker(): Promise<Docker> {
+  async #docker(signal: AbortSignal): Promise<Docker> {
+    const { default: Client } = await import('dockerode');
+    const version = await this.#version.negotiate(signal);
     // An empty host overrides DOCKER_HOST in the agent's environment.
-    this.#client ??= import('dockerode').then(
-      (module) => new module.default({ socketPath: this.socketPath, host: '' }),
-    );
-    return this.#client;
+    return new Client({ socketPath: this.socketPath, host: '', ...(version && { version }) });
   }
 
   #silent(what: string, cause: unknown): DockerError {

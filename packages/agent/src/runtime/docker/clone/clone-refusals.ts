@@ -20,7 +20,7 @@ export interface RefusalInput {
   readonly oldImage: ImageInspect | null;
   /** All other containers on the host, including stopped ones. */
   readonly others: readonly ContainerInspect[];
-  /** Whether the runtime can change a container's restart policy. Podman 4.3 cannot. */
+  /** Whether the runtime can change a container's restart policy. Podman before 5.1 cannot. */
   readonly changesRestartPolicy?: boolean;
   /** What the container wrote outside its mounts. */
   readonly written: readonly WrittenFile[];
@@ -62,7 +62,7 @@ export function cloneRefusals(input: RefusalInput): CloneRefusal[] {
   if (input.changesRestartPolicy === false && policy !== '' && policy !== 'no') {
     refuse(
       'restart_policy_fixed',
-      `Container ${name} has the restart policy ${policy}, which Podman cannot disable, so the old version could restart alongside the new one. Recreate it with --restart=no and let a systemd unit restart it.`,
+      `Container ${name} has the restart policy ${policy}, which Podman cannot disable before version 5.1, so the old version could restart alongside the new one. Upgrade Podman, or recreate it with --restart=no and let a systemd unit restart it.`,
     );
   }
   const state = (container.State as { Status?: string } | undefined)?.Status;

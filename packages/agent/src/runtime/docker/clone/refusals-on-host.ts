@@ -1,4 +1,5 @@
 import type Docker from 'dockerode';
+import { isAtLeast } from '../api/api-version.ts';
 import { CHANGE, IS_FOLDER, pathStat } from '../api/container-files.ts';
 import type { ContainerInspect, ImageInspect } from '../api/container-inspect.ts';
 import {
@@ -24,12 +25,14 @@ export async function refusalsOnHost(engine: Docker, question: RefusalQuestion):
   const { container, writableLayerLimit = WRITABLE_LAYER_LIMIT } = question;
   const others = await otherContainers(engine, container.Id);
   const written = writableLayerLimit === null ? [] : await writtenFiles(engine, container.Id, writableLayerLimit);
-  return cloneRefusals({ ...question, others, written, changesRestartPolicy: !(await isPodman(engine)) });
+  return cloneRefusals({ ...question, others, written, changesRestartPolicy: await changesRestartPolicy(engine) });
 }
 
-async function isPodman(engine: Docker): Promise<boolean> {
-  const { Components } = (await engine.version()) as { Components?: { Name: string }[] };
-  return (Components ?? []).some(({ Name }) => Name === 'Podman Engine');
+/** Docker always can; Podman can since 5.1. */
+async function changesRestartPolicy(engine: Docker): Promise<boolean> {
+  const { Components } = (await engine.version()) as { Components?: { Name: string; Version: string }[] };
+  const podman = Components?.find(({ Name }) => Name === 'Podman Engine');
+  return podman === undefined || isAtLeast(podman.Version, '5.1');
 }
 
 async function otherContainers(engine: Docker, id: string): Promise<ContainerInspect[]> {

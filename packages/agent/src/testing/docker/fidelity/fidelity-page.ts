@@ -72,7 +72,7 @@ ${MAY_DIFFER.map(({ paths, why }) => `- ${paths.map((path) => `\`${path}\``).joi
 
 With Debian's Podman (4.3), the clone also matches in both the Docker-compatible and the native inspect output
 (\`podman.host.test.ts\`). The exceptions are settings that Docker's API lacks: the umask (\`--umask\`), the notify mode
-(\`--sdnotify\`) and the command line that \`podman generate\` repeats. Podman cannot change a restart policy, so a
+(\`--sdnotify\`) and the command line that \`podman generate\` repeats. Podman before 5.1 cannot change a restart policy, so a
 container that has one is refused before the stop. Use \`--restart=no\` and a systemd unit.
 
 ## Options that are not in the table

@@ -1,0 +1,81 @@
+import { once } from 'node:events';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { containerInspect } from '../../testing/docker/test-inspect.ts';
+import { DockerApi } from './api/docker-api.ts';
+import { cloneNetworks } from './clone/clone-networks.ts';
+import { refusalsOnHost } from './clone/refusals-on-host.ts';
+
+const MAC = '02:42:ac:11:00:99';
+
+interface Release {
+  api: string;
+  oldestApi: string;
+  podman?: string;
+}
+
+/** Answers as the Engine API's version history says, for releases that Debian does not ship. */
+async function engineOf(release: Release): Promise<{ engine: DockerApi; asked: string[] }> {
+  const folder = await mkdtemp(join(tmpdir(), 'hoodcloud-engine-'));
+  const asked: string[] = [];
+  const minor = (version: string): number => Number(version.split('.')[1]);
+  const server = createServer((request, response) => {
+    const [, version = release.api, path = ''] = /^(?:\/v([\d.]+))?(\/[^?]*)/.exec(request.url ?? '') ?? [];
+    const accepted = minor(version) >= minor(release.oldestApi) && minor(version) <= minor(release.api);
+    const Components = [{ Name: release.podman ? 'Podman Engine' : 'Engine', Version: release.podman }];
+    const answers: Record<string, unknown> = {
+      '/version': { ApiVersion: release.api, MinAPIVersion: release.oldestApi, Components },
+      '/containers/json': [],
+      '/containers/node/json': containerInspect({ Config: minor(version) < 52 ? { MacAddress: MAC } : {} }),
+    };
+    if (path === '/containers/node/json') asked.push(version);
+    response.writeHead(accepted ? 200 : 400, { 'content-type': 'application/json', 'api-version': release.api });
+    response.end(JSON.stringify(answers[path] ?? {}));
+  });
+  await once(server.listen(join(folder, 'docker.sock')), 'listening');
+  onTestFinished(async () => {
+    server.closeAllConnections();
+    server.close();
+    await rm(folder, { recursive: true });
+  });
+  return { engine: new DockerApi(join(folder, 'docker.sock')), asked };
+}
+
+it('keeps a chosen MAC address while Docker is upgraded under the agent', async () => {
+  const release = { api: '', oldestApi: '' };
+  const { engine, asked } = await engineOf(release);
+  for (const [api, oldestApi] of [
+    ['1.41', '1.12'],
+    ['1.51', '1.24'],
+    ['1.52', '1.44'],
+    ['1.100', '1.44'],
+  ]) {
+    Object.assign(release, { api, oldestApi });
+    const container = await engine.container('node');
+    expect(container && cloneNetworks(container).create.MacAddress).toBe(MAC);
+  }
+  expect(asked).toEqual(['1.41', '1.51', '1.51', '1.51']);
+});
+
+it('uses the oldest API of an engine that has dropped ours', async () => {
+  const { engine, asked } = await engineOf({ api: '1.70', oldestApi: '1.55' });
+  await engine.container('node');
+  expect(asked).toEqual(['1.55']);
+});
+
+it.each([
+  ['4.9.3', ['restart_policy_fixed']],
+  ['5.0.3', ['restart_policy_fixed']],
+  ['5.1.0-dev', []],
+  ['5.10.1', []],
+  ['6.0.0', []],
+])('under Podman %s, a container with a restart policy is refused for %j', async (podman, codes) => {
+  const { engine } = await engineOf({ api: '1.41', oldestApi: '1.24', podman });
+  const container = containerInspect({ HostConfig: { RestartPolicy: { Name: 'always' } } });
+  const question = { container, oldImage: { Config: null }, writableLayerLimit: null };
+  const refusals = await engine.call('check', null, (docker) => refusalsOnHost(docker, question));
+  expect(refusals.map(({ code }) => code)).toEqual(codes);
+});
