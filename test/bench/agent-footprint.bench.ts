@@ -1,11 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { JoinTokenView, NodeView } from '@hoodcloud/contracts/http/nodes';
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { createLab } from '@hoodcloud/testkit/host-lab/host-lab';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
-import { AGENT, builtFile, installPackage, installTinyNode, writePackagedChain } from '../e2e/packaged-chain.ts';
+import { PageServer } from '../e2e/layouts/page-server.ts';
+import { startTinyService } from '../e2e/layouts/tiny-service.ts';
+import { AGENT, builtFile, CHAIN, installPackage, installTinyNode, writePackagedChain } from '../e2e/packaged-chain.ts';
 import { ControlPlane } from '../e2e/stack/control-plane.ts';
 import { bundlePrograms } from '../e2e/stack/programs.ts';
 import { OwnStores } from '../e2e/stack/stores.ts';
+import { BINARY, NODE_TYPE } from '../e2e/stack/tiny-host.ts';
 import { releaseOf, tinyRelease } from '../e2e/stack/tiny-release.ts';
 import { median, printFigures } from './figures.ts';
 
@@ -13,19 +17,21 @@ import { median, printFigures } from './figures.ts';
  * Resource use of an idle agent: installed from its package, joined to a real gateway, with two systemd components (a
  * node with a metrics endpoint, and the agent itself) and heartbeats at the gateway's interval.
  * `npm run bench -- agent-footprint [SECONDS] [STARTS]`: how long each agent is observed (default 120), and on how many
- * fresh hosts (default 7). The memory goal applies to the worst start.
+ * fresh hosts (default 7). The memory goal applies to the worst start. One more host runs ten nodes under one agent.
  */
 const WATCHED_S = Number(process.argv[2] ?? 120);
 const STARTS = Number(process.argv[3] ?? 7);
 /** Time for the agent to join, send its first heartbeats and hash its binaries. */
 const SETTLED_S = 20;
 const SAMPLE_S = 5;
+const MANY_NODES = 10;
 /** Clock ticks a second in /proc/PID/stat; 100 on every Linux that Node runs on. */
 const TICKS = 100;
 
 const lab = await createLab();
 const firstHost = await lab.up('bench1', { ownUsr: true }); // the lab's network comes with its first host
 const artifacts = await ArtifactServer.listen(lab.controlAddress);
+const pages = await PageServer.listen(lab.controlAddress);
 const programs = await bundlePrograms();
 const stores = await OwnStores.start();
 const plane = await ControlPlane.start({
@@ -45,9 +51,14 @@ try {
     await installTinyNode(host, node);
     await installPackage(host, plane, artifacts);
   }
-  console.log(`watching ${STARTS} idle agents for ${WATCHED_S} s`);
+  const shared = await lab.up('shared', { ownUsr: true });
+  await installTinyNode(shared, node);
+  await installPackage(shared, plane, artifacts);
+  await addNodes(shared, MANY_NODES - 1);
+  console.log(`watching ${STARTS + 1} idle agents for ${WATCHED_S} s`);
   await sleep(SETTLED_S * 1000);
-  const starts = await Promise.all(hosts.map(startOf));
+  const [starts, many] = await Promise.all([Promise.all(hosts.map(startOf)), watch(shared)]);
+  await requireAllHealthy();
   for (const start of starts) console.log(startText(start));
   const debBytes = (await builtFile('debian-package')).length;
   const seen = { watched_s: WATCHED_S, components: 2, starts: STARTS };
@@ -63,6 +74,14 @@ try {
       ...seen,
     },
     { name: 'agent_rss_median', value: median(of('rssMb')), unit: 'MB', better: 'lower', ...seen },
+    { name: 'agent_rss_ten_nodes', value: many.rssMb, unit: 'MB', goal: 100, better: 'lower', watched_s: WATCHED_S },
+    {
+      name: 'agent_idle_cpu_ten_nodes',
+      value: many.cpuPct,
+      unit: '% of a core',
+      better: 'lower',
+      watched_s: WATCHED_S,
+    },
     { name: 'agent_idle_cpu', value: median(of('cpuPct')), unit: '% of a core', goal: 0.5, better: 'lower', ...seen },
     { name: 'agent_idle_cpu_worst', value: Math.max(...of('cpuPct')), unit: '% of a core', better: 'lower', ...seen },
     {
@@ -88,6 +107,7 @@ try {
   await stores.dispose();
   programs.dispose();
   await artifacts.close();
+  await pages.close();
   await lab.clean();
 }
 
@@ -104,6 +124,31 @@ interface Sample {
   readonly ownTicks: number;
   /** CPU of the child processes that have exited, such as `systemctl show`. */
   readonly childTicks: number;
+}
+
+/** Adds nodes to the host's agent, each with its own user, unit, binary and metrics page. */
+async function addNodes(host: Host, count: number): Promise<void> {
+  const path = '/etc/hoodcloud/agent.yaml';
+  const nodes = [];
+  for (let nth = 1; nth <= count; nth++) {
+    const name = `node${nth}`;
+    const { component } = await startTinyService({ pages }, host, { name });
+    nodes.push({ name, components: [{ ...component, binary_name: BINARY }] });
+  }
+  await host.writeFile(path, JSON.stringify({ ...JSON.parse(await host.readFile(path)), nodes }));
+  for (const { name } of nodes) {
+    await plane.hoodctl.does('node', 'add', name, '--chain', CHAIN, '--type', NODE_TYPE);
+    const { join_token } = await plane.hoodctl.asks<JoinTokenView>('node', 'join-token', name);
+    await host.must(AGENT, 'join', '--node', name, '--token', join_token);
+  }
+  await host.must('systemctl', 'restart', AGENT);
+}
+
+/** An agent that serves fewer nodes than it should would look too small. */
+async function requireAllHealthy(): Promise<void> {
+  const { items } = await plane.hoodctl.get<{ items: NodeView[] }>('/nodes');
+  const healthy = items.filter(({ online, application_health }) => online && application_health === 'ok').length;
+  if (healthy !== STARTS + MANY_NODES) throw new Error(`only ${healthy} of ${items.length} nodes are healthy`);
 }
 
 async function startOf(host: Host): Promise<Start> {
@@ -144,7 +189,8 @@ async function watch(host: Host): Promise<Omit<Start, 'firstReportMs'>> {
 async function firstReportMs(host: Host): Promise<number> {
   const started = await host.must('systemctl', 'show', AGENT, '-p', 'ExecMainStartTimestampMonotonic', '--value');
   const log = await host.must('journalctl', '-u', AGENT, '-o', 'json', '--no-pager');
-  const connected = log.split('\n').find((line) => line.includes('connected to the gateway'));
+  // Not the warning "not connected to the gateway".
+  const connected = log.split('\n').find((line) => line.includes('"connected to the gateway'));
   if (connected === undefined) throw new Error('the agent has never reached its gateway');
   return (Number(JSON.parse(connected).__MONOTONIC_TIMESTAMP) - Number(started)) / 1000;
 }
