@@ -209,6 +209,11 @@ describe('a revert after the operator has changed the files', () => {
   });
 });
 
+it('says that it changes a Compose project', async () => {
+  const { notes } = await upgrade({ 'compose.yaml': service('image: org/noded:v1') });
+  expect(notes).toEqual([expect.stringContaining('The Compose files are updated')]);
+});
+
 it('warns about a project whose files are not on this host', async () => {
   expect(await upgrade({})).toEqual({
     changes: [],

@@ -67,7 +67,10 @@ async function plan(
       after: containerArgs(container, change),
     });
   }
-  return { changes: [...(project?.changes() ?? []), ...dockerfile], notes };
+  const changes = project?.changes() ?? [];
+  if (changes.length > 0)
+    notes.push('The Compose files are updated too, and the next "up" recreates the container once');
+  return { changes: [...changes, ...dockerfile], notes };
 }
 
 function wrapperNotes({ recipe: { dockerfile, unsupported, project } }: Wrapper, { Config }: ContainerView): string[] {
