@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { GatewayFixture } from '@hoodcloud/controlplane/testing/gateway/gateway-fixture';
 import { ApiFixture, TEST_PROFILE } from '@hoodcloud/controlplane/testing/http/api-fixture';
 import { checksumOf, insertNode } from '@hoodcloud/testkit/rows';
 import type { Browser, Page } from 'playwright-core';
@@ -166,4 +167,31 @@ it.each([
   await screenshot(page, `new-plan-${scheme}-${device}`);
   expect(complaints).toEqual([]);
   await close();
+});
+
+it('a plan shows which hosts would refuse, their notes, and which were not checked', async () => {
+  const fleet = GatewayFixture.over(api.database);
+  const { page, complaints, close } = await enter();
+  const { nodeId, credential } = await fleet.joinedNode({ name: 'val-8', variables: '{"rpc_password":"x"}' });
+  try {
+    await describeRollout(page);
+    const agent = await fleet.agent((await fleet.gateway()).address, credential, { capabilities: ['preflight'] });
+    await api.database.pool.query(`update nodes set last_heartbeat_at = now() + interval '1 hour' where id = $1`, [
+      nodeId,
+    ]);
+    await button(page, 'Show the plan').click();
+    const { preflightId } = await agent.preflight();
+    const refusals = [{ code: 'no_link', message: '/usr/bin/<node> is not a link' }];
+    agent.send({ case: 'preflightResult', value: { preflightId, refusals, notes: ['signer.service runs it too'] } });
+    await page.getByText('val-8: /usr/bin/<node> is not a link (no_link)').waitFor();
+    await page.getByText('val-8: signer.service runs it too').waitFor();
+    await page.getByText('val-1, val-2, val-3, val-4, val-5 and 1 more: The agent is offline.').waitFor();
+    await page.getByText('0 passed, 1 would refuse, 6 not checked').waitFor();
+    expect(await accessibilityViolations(page)).toEqual([]);
+    expect(complaints).toEqual([]);
+  } finally {
+    await close();
+    await fleet.dispose();
+    await api.database.db.updateTable('nodes').set({ state: 'terminated' }).where('id', '=', nodeId).execute();
+  }
 });
