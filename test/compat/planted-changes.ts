@@ -39,12 +39,12 @@ const fileSchema = (name: string, path: string, value: unknown) =>
   set(`contracts/schemas/${name}.schema.json`, path, value);
 
 const PROTO = 'contracts/proto/hoodcloud/agent/v1/agent.proto';
-const AGENT_CONFIG = 'agent/src/config/runtime-fields.ts';
+const AGENT_CONFIG = 'agent/src/agent-config.ts';
 const AGENT_CLI = 'agent/src/bin/hoodcloud-agent.ts';
 const CREATE_FLAGS = 'cli/src/rollouts/rollout-request.ts';
-const SETTINGS = 'controlplane/src/config/config-schema.ts';
-const METRICS = 'controlplane/src/gateway/messages/gateway-metrics.ts';
-const REASONS = 'domain/src/reasons/reasons.ts';
+const SETTINGS = 'controlplane/src/config-schema.ts';
+const METRICS = 'controlplane/src/gateway/gateway-metrics.ts';
+const REASONS = 'domain/src/reasons.ts';
 const MIGRATIONS = 'controlplane/src/db/migrations';
 const SCHEMA_DUMP = 'controlplane/src/db/schema.sql';
 const PAUSE = 'paths /api/v1/rollouts/{id}/pause post';
@@ -77,18 +77,18 @@ export const BREAKS: readonly (readonly [string, Edit])[] = [
     'files: chain-runtime.schema.json.budgets was removed',
     fileSchema('chain-runtime', 'properties budgets', undefined),
   ],
-  ['agent.yaml: sample "complete" is rejected', replace(AGENT_CONFIG, 'cwd: described', 'workdir: described')],
+  ['agent.yaml: sample "complete" is rejected', replace(AGENT_CONFIG, 'cwd: optional', 'workdir: optional')],
   ['agent.yaml: restart_delay_ms changed from 1000 to 5000', replace(AGENT_CONFIG, '600_000), 1000', '600_000), 5000')],
   ['cli: hoodctl rollout create --retry-failed was removed', replace(CREATE_FLAGS, /\.option\('--retry-failed.*/, '')],
-  ['cli: hoodctl whoami was removed', replace('cli/src/app/program.ts', 'addWhoamiCommand(program, act);', '')],
-  ['cli: hoodctl --output: default changed', replace('cli/src/app/program.ts', "default('table')", "default('json')")],
+  ['cli: hoodctl whoami was removed', replace('cli/src/program.ts', 'addWhoamiCommand(program, act);', '')],
+  ['cli: hoodctl --output: default changed', replace('cli/src/program.ts', "default('table')", "default('json')")],
   [
     'cli: hoodcloud dev --data-dir is now required',
     replace('controlplane/src/bin/hoodcloud.ts', "option('--data-dir", "requiredOption('--data-dir"),
   ],
   ['cli: hoodcloud-agent join -t was removed', replace(AGENT_CLI, '-t, --token', '--token')],
   ['cli: hoodcloud-agent leave --force: value changed', replace(AGENT_CLI, "'--force'", "'--force <why>'")],
-  ['cli: exit code.timedOut changed from 5 to 6', replace('cli/src/core/exit-code.ts', 'timedOut: 5', 'timedOut: 6')],
+  ['cli: exit code.timedOut changed from 5 to 6', replace('cli/src/exit-code.ts', 'timedOut: 5', 'timedOut: 6')],
   ['settings: roles.HOODCLOUD_TASK_QUEUE was removed', replace(SETTINGS, 'HOODCLOUD_TASK_QUEUE:', 'HOODCLOUD_QUEUE:')],
   ['settings: roles.HOODCLOUD_HEARTBEAT_SECONDS: maximum was tightened', replace(SETTINGS, '.max(10)', '.max(8)')],
   ['settings: dev.HOODCLOUD_API_PORT: default changed', replace(SETTINGS, 'port.default(8080)', 'port.default(80)')],
@@ -114,7 +114,7 @@ export const ADDITIONS: readonly Edit[] = [
   events('components schemas RolloutCreated properties note', { type: 'string' }),
   replace(PROTO, 'message Heartbeat {', 'message Heartbeat {\n  string note = 99;'),
   fileSchema('upgrade-manifest', 'properties note', { type: 'string' }),
-  replace(AGENT_CONFIG, 'cwd: described', 'note: orDefault(text, null), cwd: described'),
+  replace(AGENT_CONFIG, 'cwd: optional', 'note: optional(text, null), cwd: optional'),
   replace(CREATE_FLAGS, ".option('--retry-failed", ".option('--note <text>').option('--retry-failed"),
   replace(SETTINGS, 'HOODCLOUD_TASK_QUEUE:', 'HOODCLOUD_NOTE: text.optional(), HOODCLOUD_TASK_QUEUE:'),
   replace(METRICS, "['status']", "['status', 'note']"),
