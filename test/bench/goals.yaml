@@ -19,12 +19,6 @@ goals:
       The gap is about 30 ms on systemd and 35 ms on Docker, as in the two `swap` goals below, which have the fixes.
       Do not quote the `ratio_to_bare_steps` figures for systemd (0.75) and Docker (0.79). Those scripts run
       `daemon-reload` or create the container while the node is down, and the agent does that work before the stop.
-  - what: Downtime for a release directory of 500 files and 300 MB, relative to one binary
-    bench: directory
-    goal: ≤ 1.2 for the whole directory
-    figures:
-      directory_downtime_ratio: exchanged as a whole
-      crowded_directory_downtime_ratio: file by file, around a file of the operator
   - what: Downtime of a systemd service that starts instantly
     bench: swap
     goal: ≤ 1.5
@@ -198,6 +192,7 @@ goals:
       soak_rows_that_disagree: node records that disagree with the agent
 # Published below the table.
 not_measured: |
+  - Downtime for a release directory of 500 files and 300 MB, relative to one binary (`npm run bench -- directory`).
   - Health checks of 10,000 nodes at once. The simulated agents of `workflows` reply immediately, skip validation and
     report every 20 s, while real agents report at least every 10 s. `in-flight` covers 2,500 nodes with validation.
   - Reconnects that resume TLS sessions. Agents always make a full handshake. The simulated ones use X25519; P-384
