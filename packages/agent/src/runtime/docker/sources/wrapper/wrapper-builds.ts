@@ -18,6 +18,8 @@ interface Build {
   readonly checksum: string;
   readonly id: string;
   readonly created: string;
+  /** The same image without the agent's label. The operator's next build gets it from the legacy builder's cache. */
+  readonly parent?: string;
   /** The layers that any build on this release starts with. */
   readonly layers: readonly string[];
   /** Built for an upgrade that has not finished. Other builds are reused only by a rollback. */
@@ -76,7 +78,16 @@ export class WrapperBuilds {
       throw new RuntimeError('build_failed', `${dockerfile} could not be built on ${reference}${lastWords(output)}`);
     const baseLayers = layersOf(await engine.image(reference));
     const layers = startsWith(layersOf(built), baseLayers) ? baseLayers : layersOf(built);
-    const build = { checksum: base.digest, id: built.Id, created: built.Created ?? '', layers, pending: true };
+    const isRunning = built.Parent === (await engine.container(this.#settings.name))?.Image;
+    const parent = built.Parent && !isRunning ? { parent: String(built.Parent) } : {};
+    const build = {
+      ...parent,
+      checksum: base.digest,
+      id: built.Id,
+      created: built.Created ?? '',
+      layers,
+      pending: true,
+    };
     await this.#write([...(await this.#read()).filter(({ id }) => id !== built.Id), build]);
     return built.Id;
   }
@@ -94,7 +105,7 @@ export class WrapperBuilds {
    */
   async checksumOf(id: string): Promise<string | null> {
     const builds = await this.#read();
-    const own = builds.find((build) => build.id === id);
+    const own = builds.find((build) => build.id === id || build.parent === id);
     const image = own === undefined && builds.length > 0 ? await this.#settings.engine.image(id) : null;
     const isRebuildOf = ({ created, layers }: Build) =>
       Date.parse(image?.Created ?? '') >= Date.parse(created) && startsWith(layersOf(image), layers);
