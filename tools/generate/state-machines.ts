@@ -31,7 +31,7 @@ function reasons(): string {
   return ['# Reasons', '', NOTE, '', '| Code | Severity | Message |', '|---|---|---|', ...rows, ''].join('\n');
 }
 
-const source = (name: string) => `packages/domain/src/${name}.ts`;
+const source = (name: string) => `packages/domain/src/state/${name}.ts`;
 const PAGES: Readonly<Record<string, string>> = {
   'rollout.md': page('Rollout', source('rollout-status'), ROLLOUT_TRANSITIONS),
   'rollout-group.md': page('Rollout group', source('rollout-group-status'), ROLLOUT_GROUP_TRANSITIONS),

@@ -34,7 +34,7 @@ export const configChangeSchema = z.strictObject({
 });
 
 /** The fields that `artifacts` replaces with one value per platform. */
-const TARGET_FIELDS = ['target_url', 'target_checksum', 'target_member', 'target_signature', 'target_files'] as const;
+const TARGET_FIELDS = ['target_url', 'target_checksum', 'target_member', 'target_signature'] as const;
 
 const manifestFields = z.strictObject({
   upgrade_id: z
@@ -185,7 +185,7 @@ function either(field: 'target_url' | 'target_checksum'): Rule {
   return [holds, { path: [field], message: 'is missing', when: isObject }];
 }
 
-function onlyWithout(field: (typeof TARGET_FIELDS)[number]): Rule {
+function onlyWithout(field: (typeof TARGET_FIELDS)[number] | 'target_files'): Rule {
   const holds = (manifest: Fields) => manifest.artifacts === undefined || manifest[field] === undefined;
   return [
     holds,

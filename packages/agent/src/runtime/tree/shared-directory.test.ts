@@ -9,12 +9,15 @@ it.each([
   '/usr/local',
   '/usr/local/bin',
   '/usr/lib/x86_64-linux-gnu',
-  '/home/sol',
-  '/root/go/bin',
+  '/home/hoodcloud',
+  '/home/hoodcloud/go/bin',
   '/var/lib',
 ])('%s is shared', (path) => expect(isSharedDirectory(path)).toBe(true));
 
-it.each(['/opt/besu', '/usr/local/bin/nethermind', '/usr/share/teku', '/home/sol/active_release/bin', '/var/lib/node'])(
-  '%s can belong to one release',
-  (path) => expect(isSharedDirectory(path)).toBe(false),
-);
+it.each([
+  '/opt/besu',
+  '/usr/local/bin/nethermind',
+  '/usr/share/teku',
+  '/home/hoodcloud/active_release/bin',
+  '/var/lib/node',
+])('%s can belong to one release', (path) => expect(isSharedDirectory(path)).toBe(false));
