@@ -23,18 +23,10 @@ import { hostAndPort } from '../telemetry/status-server.ts';
 import { serveConnect } from './connect-handler.ts';
 import type { GatewayParts } from './gateway-parts.ts';
 import { checkJoin } from './messages/message-checks.ts';
-import { ServerCertificates } from './server-certificates.ts';
+import { type GatewayTls, ServerCertificates } from './server-certificates.ts';
 import { joinAgent } from './sessions/agent-join.ts';
 import { GatewayError } from './sessions/gateway-error.ts';
 import { TokenBucket } from './token-bucket.ts';
-
-/** Keys as PEM text. */
-export interface GatewayTls {
-  readonly key: string;
-  readonly certificate: string;
-  /** If set, agents must present a certificate signed by this CA (mTLS). */
-  readonly clientAuthority: string | null;
-}
 
 /** The grace period for open streams at shutdown. */
 const SHUTDOWN_MS = 5_000;

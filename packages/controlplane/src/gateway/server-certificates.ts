@@ -1,6 +1,5 @@
 import { createSecureContext } from 'node:tls';
 import { experimental, type ServerCredentials } from '@grpc/grpc-js';
-import type { GatewayTls } from './gateway-server.ts';
 
 type IdentityListener = Parameters<experimental.CertificateProvider['addIdentityCertificateListener']>[0];
 type AuthorityListener = Parameters<experimental.CertificateProvider['addCaCertificateListener']>[0];
@@ -61,4 +60,12 @@ export class ServerCertificates implements experimental.CertificateProvider {
     const { clientAuthority } = this.#tls;
     listener(clientAuthority === null ? null : { caCertificate: Buffer.from(clientAuthority) });
   }
+}
+
+/** Keys as PEM text. */
+export interface GatewayTls {
+  readonly key: string;
+  readonly certificate: string;
+  /** If set, agents must present a certificate signed by this CA (mTLS). */
+  readonly clientAuthority: string | null;
 }

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
 import type { Logger } from '../feature/feature.ts';
-import type { GatewayTls } from './gateway-server.ts';
+import type { GatewayTls } from './server-certificates.ts';
 
 /** Where PEM files are. */
 export interface TlsFiles {

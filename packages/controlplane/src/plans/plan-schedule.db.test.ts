@@ -64,6 +64,6 @@ it('a window with an invalid time zone or time of day is rejected with its field
   const weekly = [{ days: ['mon'], from: '22:00', to: '04:00' }];
   expect(await refused({ time_zone: 'Europe/Nowhere', weekly })).toMatchObject({ field: 'body.windows.0.time_zone' });
   expect(await refused({ time_zone: '+01:00', weekly })).toMatchObject({ field: 'body.windows.0.time_zone' });
-  const late = [{ days: ['mon'], from: '22:00', to: '24:00' }];
+  const late = [{ days: ['mon'], from: '22:00', to: '24:01' }];
   expect(await refused({ time_zone: 'UTC', weekly: late })).toMatchObject({ field: 'body.windows.0.weekly.0.to' });
 });

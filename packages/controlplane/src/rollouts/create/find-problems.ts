@@ -14,10 +14,11 @@ import { loadForkPositions } from '../snapshot/load-fork-positions.ts';
 import { batchOrderOf } from '../store/batch-order-of.ts';
 import type { ChainOwner } from '../store/chain-owner.ts';
 import type { TargetSources } from '../targets/evaluate-targets.ts';
-import { haltHeightProblems } from './fork-request.ts';
+import { haltHeightProblems } from './fork-checks.ts';
 import { type ChainPower, unacknowledgedShare } from './power-shares.ts';
 import type { RolloutDraft } from './rollout-draft.ts';
-import { isKnownFork, stageProblems } from './stage-problems.ts';
+import { isKnownFork } from './rollout-draft.ts';
+import { stageProblems } from './stage-problems.ts';
 import type { FleetSurvey, PlannedNode } from './survey-fleet.ts';
 
 /** Every reason why the draft cannot become a rollout on this fleet. */

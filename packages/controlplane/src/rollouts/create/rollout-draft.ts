@@ -12,7 +12,6 @@ import { dutyQuestions, hookProblems } from '../release/rollout-hooks.ts';
 import { missingSignatures, targetArtifacts } from '../release/target-artifacts.ts';
 import { withFork } from './fork-request.ts';
 import { aliasProblems, resolveAliases } from './request-aliases.ts';
-import { isKnownFork } from './stage-problems.ts';
 import { defineUpgrade, type RolloutFiles, type UpgradeFacts, type WantedChange } from './upgrade-definition.ts';
 
 /** A requested rollout with the manifest and defaults applied, and the errors found so far. */
@@ -125,4 +124,9 @@ async function readTemplates(
     }
   }
   return { changes, problems };
+}
+
+/** Whether the chain is certain to halt for this rollout. A height alone does not imply a halt. */
+export function isKnownFork({ request, upgrade }: Pick<RolloutDraft, 'request' | 'upgrade'>): boolean {
+  return upgrade.fork !== undefined || request.activation === 'plan';
 }

@@ -3,11 +3,6 @@ import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import type { ChainFiles } from '../snapshot/chain-facts.ts';
 import type { RolloutDraft } from './rollout-draft.ts';
 
-/** Whether the chain is certain to halt for this rollout. A height alone does not imply a halt. */
-export function isKnownFork({ request, upgrade }: Pick<RolloutDraft, 'request' | 'upgrade'>): boolean {
-  return upgrade.fork !== undefined || request.activation === 'plan';
-}
-
 /** Validates the staging and activation options, and returns all errors at once. */
 export async function stageProblems(chains: ChainFiles, { request, upgrade }: RolloutDraft): Promise<FieldError[]> {
   const problems: FieldError[] = [];

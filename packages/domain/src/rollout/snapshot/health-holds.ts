@@ -3,21 +3,6 @@ import type { DecisionContext } from './decision-context.ts';
 import type { RolloutDecision } from './rollout-decision.ts';
 import type { RolloutSnapshot } from './rollout-snapshot.ts';
 
-/** A node whose health check can neither pass nor fail it, and waits for a person. */
-export interface StalledCheck {
-  readonly nodeId: string;
-  /** What the check is waiting for, as a message. */
-  readonly why: string;
-}
-
-/** A node that was synced before its upgrade, passed its health check and is still syncing. */
-export interface CatchingUp {
-  readonly nodeId: string;
-  readonly batchIndex: number;
-  /** Epoch milliseconds at which the rollout stops waiting and pauses. */
-  readonly deadline: number;
-}
-
 /** Why the rollout waits for a person; null when no health check has stalled. */
 export function stalledReason({ stalledChecks = [] }: Pick<RolloutSnapshot, 'stalledChecks'>): Reason | null {
   const [first] = stalledChecks;

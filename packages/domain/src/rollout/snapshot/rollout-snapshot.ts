@@ -17,7 +17,7 @@ import type { RolloutDirection, RolloutStatus } from '../../state/rollout-status
 import type { MigrationType, RolloutStrategyName } from '../../state/rollout-strategy-name.ts';
 import type { UpgradePhase } from '../../state/upgrade-phase.ts';
 import type { WeeklyWindow } from '../../time/weekly-window.ts';
-import type { CatchingUp, StalledCheck } from './health-holds.ts';
+import type { CatchingUp, StalledCheck } from './health-hold-facts.ts';
 import type { LateNodePolicy } from './late-node-policy.ts';
 
 /** Everything `decideNext` may know. Times are epoch milliseconds, durations milliseconds. */

@@ -1,0 +1,44 @@
+import type { FieldError } from '@hoodcloud/contracts/http/problem';
+import { setsHaltHeight } from '@hoodcloud/domain/fork/fork';
+import { releaseSpecOf } from '../release/release-spec.ts';
+import type { RenderedConfig } from '../snapshot/chain-facts.ts';
+import type { RolloutDraft } from './rollout-draft.ts';
+
+/** A config that is installed with the new binary and still has the halt height would halt the node again. */
+export function haltHeightProblems(
+  { upgrade: { fork } }: RolloutDraft,
+  configs: ReadonlyMap<string, readonly RenderedConfig[]>,
+): FieldError[] {
+  if (fork?.plan !== null) return [];
+  const halting = [...configs.values()]
+    .flat()
+    .filter(({ content }) => setsHaltHeight(Buffer.from(content).toString(), fork.height));
+  return [...new Set(halting.map(({ path }) => path))].map((path) => ({
+    field: 'config_changes',
+    code: 'halt_height_kept',
+    message: `${path} is written at the swap and would still set the halt height ${fork.height}, so the new binary would halt too. Set it to 0 in the template.`,
+  }));
+}
+
+/** What a plan should point out about a fork. */
+export function forkWarnings({ request, upgrade, configChanges }: RolloutDraft): string[] {
+  const { fork, hooks } = upgrade;
+  if (request.start_at_height !== undefined && request.strategy !== 'all_at_once') {
+    return [
+      `If the chain halts at height ${request.start_at_height}, the first batch waits for blocks that need the other nodes. Declare a fork in the manifest, or use all_at_once.`,
+    ];
+  }
+  if (fork?.plan !== null) return [];
+  const { halt_config, config_edits = [] } = releaseSpecOf(upgrade);
+  if (halt_config !== undefined) {
+    return [
+      `The rollout sets halt height ${fork.height} in ${halt_config.path} and restarts each node for it, one at a time. A node that is not armed by then does not halt.`,
+    ];
+  }
+  const set = `The rollout does not set the halt height: every node must be running with halt height ${fork.height} before then.`;
+  if (configChanges.length + config_edits.length > 0 || hooks.some(({ at }) => at === 'after_install')) return [set];
+  return [
+    set,
+    'Nothing in the manifest removes the halt height, so the new binary may halt again. Add fork.halt_config, or a config change or an after_install hook that does.',
+  ];
+}
