@@ -28,6 +28,12 @@ goals:
       Between stop and start the agent runs `systemctl` in two more steps (unit state; `reset-failed` with another state
       query), at 5-10 ms each, and fsyncs its record and the binary's directory. Crash recovery and the restart count need
       those queries. Fix: keep a D-Bus connection to systemd open instead of spawning `systemctl`.
+  - what: Downtime for a release directory of 500 files and 300 MB, relative to one binary
+    bench: directory
+    goal: ≤ 1.2
+    figures:
+      directory_downtime_ratio: only the release's files
+      crowded_directory_downtime_ratio: with a file of the operator among them
   - what: Container downtime relative to `docker compose up -d`
     bench: swap
     goal: ≤ 1.10 with host networking, ≤ 0.5 with a published port
@@ -152,13 +158,17 @@ goals:
       pause_taken: time to accept a pause
   - what: Agent
     bench: agent-footprint
-    goal: RSS ≤ 80 MB, CPU ≤ 0.5% of a core, first heartbeat ≤ 1 s
+    goal: RSS ≤ 80 MB (100 with ten nodes), CPU ≤ 0.5% of a core, first heartbeat ≤ 1 s
     figures:
       agent_rss: RSS
+      agent_rss_ten_nodes: RSS with ten nodes
       agent_idle_cpu: idle CPU
       agent_first_report: time to the first heartbeat
       agent_program_size: binary size
       agent_deb_size: Debian package size
+    missed: |
+      More than half of the idle CPU is `systemctl`, which a D-Bus connection would replace. The time to the first heartbeat
+      has not been profiled.
   - what: Peak RSS with 1,000 idle agents for an hour
     bench: idle
     figures:
@@ -192,7 +202,6 @@ goals:
       soak_rows_that_disagree: node records that disagree with the agent
 # Published below the table.
 not_measured: |
-  - Downtime for a release directory of 500 files and 300 MB, relative to one binary (`npm run bench -- directory`).
   - Health checks of 10,000 nodes at once. The simulated agents of `workflows` reply immediately, skip validation and
     report every 20 s, while real agents report at least every 10 s. `in-flight` covers 2,500 nodes with validation.
   - Reconnects that resume TLS sessions. Agents always make a full handshake. The simulated ones use X25519; P-384
