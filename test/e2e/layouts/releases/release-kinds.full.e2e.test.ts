@@ -121,7 +121,9 @@ describe.skipIf(!hostsAvailable()).concurrent('a release of several files', () =
     expect(await host.must('cat', '/opt/runner/jwt.hex')).toMatch(/^mine/);
   });
 
-  it('Tomcat is upgraded as a directory behind a symlink, with its configuration and application', async () => {
+  it('Tomcat is upgraded as a directory behind a symlink, with its configuration and application', async ({
+    expect,
+  }) => {
     const host = await lab.hosts.up('tomcat', { binds: javaSettings() });
     const [old, next] = [await tomcatArchive('10.1.33'), await tomcatArchive('10.1.34')];
     await host.writeFile('/tmp/old.tar.gz', old);
