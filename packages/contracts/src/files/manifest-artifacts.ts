@@ -1,4 +1,5 @@
 import { bareSha256 } from '@hoodcloud/domain/release/checksum';
+import { plainPath } from '@hoodcloud/domain/release/plain-path';
 import { MAX_RELEASE_FILES } from '@hoodcloud/domain/release/target-artifact';
 import { z } from 'zod';
 import { artifactSignatureSchema } from './signatures.ts';
@@ -78,14 +79,6 @@ export const releaseFilesSchema = z
         context.addIssue({ code: 'custom', path: [index, 'path'], message: 'is listed twice' });
     }
   });
-
-/** A path without `.` and repeated slashes, for comparing. `..` stays, because it may follow a symlink. */
-export function plainPath(path: string): string {
-  return path
-    .split('/')
-    .filter((part, index) => part !== '.' && (part !== '' || index === 0))
-    .join('/');
-}
 
 export const NO_ARCHIVE = 'is missing: the binary is not a member of an archive that could contain this file';
 

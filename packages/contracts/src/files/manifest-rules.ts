@@ -1,6 +1,7 @@
+import { plainPath } from '@hoodcloud/domain/release/plain-path';
 import type { ReleaseLayout } from '@hoodcloud/domain/release/target-artifact';
 import type { z } from 'zod';
-import { filesWithoutArchive, NO_ARCHIVE, plainPath, type releaseFilesSchema } from './manifest-artifacts.ts';
+import { filesWithoutArchive, NO_ARCHIVE, type releaseFilesSchema } from './manifest-artifacts.ts';
 
 type Files = z.infer<typeof releaseFilesSchema>;
 

@@ -1,3 +1,4 @@
+import { plainPath } from '../../release/plain-path.ts';
 import type { RolloutRuleInput } from './rollout-rule-input.ts';
 
 /** A mistake that every host would refuse. */
@@ -13,7 +14,7 @@ export function certainRefusals(
   configPaths: readonly string[],
 ): HostRefusal[] {
   const badUrls = artifacts.filter(({ url }) => artifactKind === 'file' && url !== '' && !/^https?:\/\/\S/i.test(url));
-  const paths = configPaths.map((path) => path.replace(/\/(\.?\/)+/g, '/'));
+  const paths = configPaths.map(plainPath);
   return [
     ...badUrls.map(({ field, url }): HostRefusal => {
       const message = `"${url}" cannot be downloaded: give a URL that starts with https://.`;
