@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { parseProfile } from '../manifests/chain-files.ts';
 import { compileHealthExpression } from '../manifests/health-expression.ts';
+import { parseProfile } from '../manifests/parse-profile.ts';
 import { healthProbesOf } from '../manifests/wire-probes.ts';
 import { compileChainEvaluator, type EvaluatedComponent } from './chain-evaluator.ts';
 import { metricsWanted } from './metrics-wanted.ts';

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { type ChainProfile, chainProfileSchema } from '@hoodcloud/contracts/files/chain-profile';
+import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
 import { type ChainRuntime, chainRuntimeSchema } from '@hoodcloud/contracts/files/chain-runtime';
 import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
 import type { MinisignKey } from '@hoodcloud/contracts/signature/minisign';
@@ -15,17 +15,8 @@ import {
   listConfigFolder,
   readConfigFile,
 } from './config-dir.ts';
-import { compileHealthExpression, type HealthExpression } from './health-expression.ts';
-import { profileProblems } from './profile-problems.ts';
+import { type LoadedProfile, parseProfile } from './parse-profile.ts';
 import { healthProbesOf } from './wire-probes.ts';
-
-/** A chain's profile with its expressions ready to be evaluated. */
-export interface LoadedProfile {
-  readonly profile: ChainProfile;
-  readonly healthy: HealthExpression;
-  readonly synced: HealthExpression;
-  readonly ready: HealthExpression | null;
-}
 
 interface Cached {
   readonly stamp: string;
@@ -166,23 +157,4 @@ export class ChainFiles {
     this.#cache.set(file, { stamp, value });
     return value;
   }
-}
-
-/** Parses a profile and compiles its expressions. @throws FileFormatError naming line and column of what is wrong */
-export function parseProfile(file: string, content: string | Uint8Array, chainProfileId: string): LoadedProfile {
-  const schema = chainProfileSchema.superRefine((profile, context) => {
-    if (profile.chain_profile_id !== chainProfileId) {
-      const message = `is "${profile.chain_profile_id}" but the directory is named ${chainProfileId}`;
-      context.addIssue({ code: 'custom', path: ['chain_profile_id'], message });
-    }
-    for (const { path, message } of profileProblems(profile)) context.addIssue({ code: 'custom', path, message });
-  });
-  const profile = parseYamlFile(file, content, schema);
-  const { healthy_expression, synced_expression, ready_expression } = profile.health;
-  return {
-    profile,
-    healthy: compileHealthExpression(healthy_expression),
-    synced: compileHealthExpression(synced_expression),
-    ready: ready_expression === undefined ? null : compileHealthExpression(ready_expression),
-  };
 }

@@ -1,8 +1,8 @@
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
 import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { parseProfile } from '../manifests/chain-files.ts';
 import { parseManifest } from '../manifests/file-reader.ts';
+import { parseProfile } from '../manifests/parse-profile.ts';
 import { nameByOperator, nameRunningComponent, type VersionSources } from './naming.ts';
 
 const OLD = checksumOf('a');

@@ -3,7 +3,7 @@ import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-vie
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { json } from '../db/json.ts';
-import { parseProfile } from '../manifests/chain-files.ts';
+import { parseProfile } from '../manifests/parse-profile.ts';
 import { ApiFixture, TEST_PROFILE } from '../testing/http/api-fixture.ts';
 
 const DUTIES = `${TEST_PROFILE}duties:
