@@ -47,21 +47,18 @@ const hook = {
   allow_private_addresses: z.boolean().default(false).describe('Allows a URL whose host is in a private network.'),
 };
 
+const httpUrl = z.url({ protocol: /^https?$/, error: 'must be an http or https URL' });
+const delayedBeyond = z.number().int().min(1).max(60_000);
+
 const webhookSchema = z.strictObject({
   type: z.literal('webhook').describe('Posts each event as signed JSON.'),
   ...filter,
   ...hook,
-  url: z
-    .url({ protocol: /^https?$/, error: 'must be an http or https URL' })
-    .describe('The URL that events are posted to.'),
+  url: httpUrl.describe('The URL that events are posted to.'),
   secret: secretSource(
     'Where to read the signing key, which is `whsec_` and 24 to 64 bytes in base64 (Standard Webhooks).',
   ),
-  max_per_minute: z
-    .number()
-    .int()
-    .min(1)
-    .max(60_000)
+  max_per_minute: delayedBeyond
     .optional()
     .describe('The maximum number of messages per minute. The rest are delayed, not dropped. Default: no limit.'),
 });
@@ -71,6 +68,42 @@ const slackSchema = z.strictObject({
   ...toPeople,
   ...hook,
   url: secretSource('Where to read the URL of the incoming webhook. The whole URL is a secret.'),
+});
+
+const discordSchema = z.strictObject({
+  type: z.literal('discord').describe('Posts messages to a Discord webhook.'),
+  ...toPeople,
+  ...hook,
+  url: secretSource('Where to read the URL of the webhook. The whole URL is a secret.'),
+});
+
+const telegramSchema = z.strictObject({
+  type: z.literal('telegram').describe('Sends messages to a chat through a Telegram bot.'),
+  ...toPeople,
+  ...hook,
+  token: secretSource('Where to read the bot token that BotFather issued.'),
+  chat_id: z
+    .string()
+    .regex(/^(-?\d+|@\w+)$/, 'must be the number of a chat, such as -1001234567890, or "@name" of a channel')
+    .describe('The number of the chat, or `"@name"` of a public channel. The bot must be a member.'),
+  thread_id: z.number().int().positive().optional().describe('The topic to post in, for a group that has topics.'),
+  api_url: httpUrl.default('https://api.telegram.org').describe('The address of the Bot API, if you run your own.'),
+});
+
+const pagerDutySchema = z.strictObject({
+  type: z.literal('pagerduty').describe('Opens, acknowledges and resolves a PagerDuty alert along with each incident.'),
+  name: filter.name,
+  chains: filter.chains,
+  min_severity: severitySchema
+    .default('critical')
+    .describe('Open alerts only for incidents of at least this severity.'),
+  max_attempts: filter.max_attempts,
+  max_per_minute: delayedBeyond.default(100).describe('The maximum number of events per minute. The rest are delayed.'),
+  ...hook,
+  routing_key: secretSource('Where to read the integration key of an Events API v2 integration.'),
+  url: httpUrl
+    .default('https://events.pagerduty.com/v2/enqueue')
+    .describe('The address of the Events API. Accounts in the EU use `https://events.eu.pagerduty.com/v2/enqueue`.'),
 });
 
 const emailSchema = z.strictObject({
@@ -95,10 +128,20 @@ const emailSchema = z.strictObject({
     .describe('The mail server that messages are sent through.'),
 });
 
-const channelSchema = z.discriminatedUnion('type', [webhookSchema, slackSchema, emailSchema]);
+const channelSchema = z.discriminatedUnion('type', [
+  webhookSchema,
+  slackSchema,
+  discordSchema,
+  telegramSchema,
+  pagerDutySchema,
+  emailSchema,
+]);
 export type ChannelConfig = z.infer<typeof channelSchema>;
 export type WebhookConfig = z.infer<typeof webhookSchema>;
 export type SlackConfig = z.infer<typeof slackSchema>;
+export type DiscordConfig = z.infer<typeof discordSchema>;
+export type TelegramConfig = z.infer<typeof telegramSchema>;
+export type PagerDutyConfig = z.infer<typeof pagerDutySchema>;
 export type EmailConfig = z.infer<typeof emailSchema>;
 
 /** The file that `HOODCLOUD_NOTIFICATIONS_FILE` names: which events are sent where. */

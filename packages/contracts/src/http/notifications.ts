@@ -6,7 +6,9 @@ import { pageQuerySchema, pageSchema, severitySchema, timestampSchema, uuidSchem
 export const notificationChannelSchema = z
   .object({
     name: z.string().describe("The channel's name in the notifications file."),
-    type: z.enum(['webhook', 'slack', 'email']).describe('How the channel delivers messages.'),
+    type: z
+      .enum(['webhook', 'slack', 'email', 'discord', 'telegram', 'pagerduty'])
+      .describe('How the channel delivers messages.'),
     events: z
       .union([z.literal('all'), z.array(z.enum(EVENT_KINDS))])
       .describe('The event kinds that it sends, or `all`.'),

@@ -7,7 +7,7 @@ import { moveCursor, readCursor } from '../events/event-cursor.ts';
 import { listEvents } from '../events/event-read-model.ts';
 import { EVENTS_PUBLISHED } from '../events/event-relay.ts';
 import type { Logger, Reconciler } from '../feature/feature.ts';
-import { wants } from './channel-filter.ts';
+import { filterOf, wants } from './channel-filter.ts';
 import {
   buryEvents,
   type ChannelState,
@@ -22,8 +22,8 @@ import { sendRequested } from './ordered-deliveries.ts';
 
 /** The fallback poll interval. New events wake the loop immediately. */
 const INTERVAL_MS = 2000;
-/** Events per run. Slack and email read more, so that one summary can cover the whole backlog. */
-const PAGE = { webhook: 50, slack: 500, email: 500 } as const;
+/** Events per run. A channel that people read takes more, so that one summary can cover the whole backlog. */
+const PAGE = { single: 50, summarized: 500 } as const;
 const FIRST_PAUSE_MS = 2000;
 const MOST_PAUSE_MS = 300_000;
 
@@ -63,8 +63,8 @@ async function sendNext(
   const left = (config.max_per_minute ?? Number.POSITIVE_INFINITY) - state.sentInMinute;
   if (left <= 0) return 0;
   const after = await readCursor(db, cursorOf(config.name));
-  const { items } = await listEvents(db, { after, limit: PAGE[config.type] });
-  const wanted = items.filter((event) => wants(config, event));
+  const { items } = await listEvents(db, { after, limit: summarizes(config) ? PAGE.summarized : PAGE.single });
+  const wanted = items.filter((event) => wants(filterOf(config), event));
   if (wanted.length === 0) {
     const last = items.at(-1);
     if (last) await moveCursor(db, cursorOf(config.name), last.seq);
@@ -83,10 +83,15 @@ async function sendNext(
   return wanted.length;
 }
 
-/** One event per message. For Slack and email, the last message within the rate limit summarizes the rest. */
+/** Programs need every event by itself. */
+function summarizes({ type }: ChannelConfig): boolean {
+  return type !== 'webhook' && type !== 'pagerduty';
+}
+
+/** One event per message. For people, the last message within the rate limit summarizes the rest. */
 function messagesOf(config: ChannelConfig, wanted: readonly EventView[], left: number): (readonly EventView[])[] {
   if (wanted.length <= left) return wanted.map((event) => [event]);
-  if (config.type === 'webhook') return wanted.slice(0, left).map((event) => [event]);
+  if (!summarizes(config)) return wanted.slice(0, left).map((event) => [event]);
   return [...wanted.slice(0, left - 1).map((event) => [event]), wanted.slice(left - 1)];
 }
 

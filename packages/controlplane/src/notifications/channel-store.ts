@@ -3,6 +3,7 @@ import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
 import { moveCursor } from '../events/event-cursor.ts';
+import { filterOf } from './channel-filter.ts';
 
 /** The name of a channel's event cursor. */
 export function cursorOf(channel: string): string {
@@ -26,8 +27,10 @@ export async function registerChannels(db: Database, configs: readonly ChannelCo
 }
 
 async function registerChannel(tx: Db, config: ChannelConfig): Promise<void> {
-  const { name, type, events = null, chains = null, min_severity, max_per_minute = null } = config;
-  const settings = { type, filter: json({ events, chains, min_severity, max_per_minute }), configured: true };
+  const { name, type, max_per_minute = null } = config;
+  const { events = null, chains = null, min_severity, follows_incidents } = filterOf(config);
+  const filter = json({ events, chains, min_severity, follows_incidents, max_per_minute });
+  const settings = { type, filter, configured: true };
   const known = await tx.selectFrom('notification_channels').select('name').where('name', '=', name).executeTakeFirst();
   if (known) {
     await tx.updateTable('notification_channels').set(settings).where('name', '=', name).execute();

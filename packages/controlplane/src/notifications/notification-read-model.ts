@@ -44,13 +44,14 @@ interface StoredFilter {
   readonly events: 'all' | EventKind[] | null;
   readonly chains: string[] | null;
   readonly min_severity: ChannelFilter['min_severity'];
+  readonly follows_incidents?: boolean;
   readonly max_per_minute: number | null;
 }
 
 async function channelView(db: Db, row: ChannelRow): Promise<NotificationChannelView> {
-  const { events, chains, min_severity, max_per_minute } = row.filter as StoredFilter;
+  const { events, chains, min_severity, follows_incidents = false, max_per_minute } = row.filter as StoredFilter;
   const { items } = await listEvents(db, { after: await readCursor(db, cursorOf(row.name)), limit: LOOK_AHEAD });
-  const filter = { min_severity, ...(events && { events }), ...(chains && { chains }) };
+  const filter = { min_severity, follows_incidents, ...(events && { events }), ...(chains && { chains }) };
   const failing = row.failing_since !== null;
   return {
     name: row.name,

@@ -3,8 +3,11 @@ import { type ChannelConfig, notificationChannelsSchema } from '@hoodcloud/contr
 import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
 import { readSecret, type SecretSource } from '@hoodcloud/contracts/network/secret-source';
 import { ConfigError } from '../config/config.ts';
+import { discordChannel } from './channels/discord-channel.ts';
 import { emailChannel } from './channels/email-channel.ts';
+import { pagerDutyChannel } from './channels/pagerduty-channel.ts';
 import { slackChannel } from './channels/slack-channel.ts';
+import { telegramChannel } from './channels/telegram-channel.ts';
 import { webhookChannel } from './channels/webhook-channel.ts';
 import { webhookKey } from './channels/webhook-signature.ts';
 import type { NotificationChannel } from './message/notification-message.ts';
@@ -38,6 +41,11 @@ async function openChannel(config: ChannelConfig, env: NodeJS.ProcessEnv): Promi
     readSecret(source, env).catch((error: Error) => {
       throw wrong(config.name, error.message);
     });
+  const secretUrl = async (source: SecretSource) => {
+    const url = await secret(source);
+    if (/^https?:\/\//.test(url) && URL.canParse(url)) return url;
+    throw wrong(config.name, 'the secret that url refers to must contain an http or https URL');
+  };
   switch (config.type) {
     case 'webhook': {
       const key = webhookKey(await secret(config.secret));
@@ -47,10 +55,22 @@ async function openChannel(config: ChannelConfig, env: NodeJS.ProcessEnv): Promi
         'its secret must be whsec_ and base64 of 24 to 64 bytes: echo "whsec_$(openssl rand -base64 32)"',
       );
     }
-    case 'slack': {
-      const url = await secret(config.url);
-      if (/^https?:\/\//.test(url) && URL.canParse(url)) return slackChannel(config, url);
-      throw wrong(config.name, 'the secret that url refers to must contain an http or https URL');
+    case 'slack':
+      return slackChannel(config, await secretUrl(config.url));
+    case 'discord': {
+      const url = await secretUrl(config.url);
+      if (!/\/(slack|github)\/?$/.test(new URL(url).pathname)) return discordChannel(config, url);
+      throw wrong(config.name, 'its URL must end with the token, as Discord shows it; remove the suffix');
+    }
+    case 'telegram': {
+      const token = await secret(config.token);
+      if (/^\d+:[\w-]+$/.test(token)) return telegramChannel(config, token);
+      throw wrong(config.name, 'the secret that token refers to must be a bot token: a number, a colon and a key');
+    }
+    case 'pagerduty': {
+      const key = await secret(config.routing_key);
+      if (/^\w{32}$/.test(key)) return pagerDutyChannel(config, key);
+      throw wrong(config.name, 'the secret that routing_key refers to must be an integration key of 32 characters');
     }
     case 'email': {
       const { password } = config.smtp;

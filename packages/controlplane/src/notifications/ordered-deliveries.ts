@@ -68,5 +68,12 @@ async function messageOf(db: Database, row: RequestedRow): Promise<NotificationM
     return { kind: 'test', id: `test_${row.id}`, orderedBy: row.ordered_by ?? 'nobody', orderedAt };
   }
   const [event] = (await listEvents(db, { after: row.event_seq - 1, limit: 1 })).items;
-  return event?.seq === row.event_seq ? { kind: 'event', id: messageIdOf(event), event } : null;
+  if (event?.seq !== row.event_seq) return null;
+  const incidentResolved = event.subject_type === 'incident' && !(await isUnresolved(db, event.subject_id));
+  return { kind: 'event', id: messageIdOf(event), event, incidentResolved };
+}
+
+async function isUnresolved(db: Database, incidentId: string): Promise<boolean> {
+  const incident = await db.selectFrom('incidents').select('status').where('id', '=', incidentId).executeTakeFirst();
+  return incident !== undefined && incident.status !== 'resolved';
 }

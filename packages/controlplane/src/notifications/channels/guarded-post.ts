@@ -132,8 +132,9 @@ const TRIED_AGAIN = [401, 403, 404, 408, 409, 425, 429];
 function refused({ status, retryAfter, text }: HookAnswer): DeliveryError {
   const permanent = status >= 400 && status < 500 && !TRIED_AGAIN.includes(status);
   const what = status >= 300 && status < 400 ? `${status} (a redirect, which is not followed)` : String(status);
-  const seconds = Number(retryAfter);
-  const retryAfterMs = retryAfter !== undefined && Number.isFinite(seconds) ? Math.min(seconds, 3600) * 1000 : null;
+  // Telegram and Discord also give the delay in the body, Discord with a fraction.
+  const seconds = Number(retryAfter ?? /"retry_after":\s*([\d.]+)/.exec(text)?.[1]);
+  const retryAfterMs = Number.isFinite(seconds) ? Math.ceil(Math.min(seconds, 3600) * 1000) : null;
   return new DeliveryError(`the webhook answered ${what}${text ? `: ${text.replace(/\s+/g, ' ')}` : ''}`, {
     permanent,
     retryAfterMs,

@@ -2,11 +2,11 @@ import type { SlackConfig } from '@hoodcloud/contracts/files/notification-channe
 import type { NotificationChannel, NotificationMessage } from '../message/notification-message.ts';
 import { notificationText } from '../message/notification-text.ts';
 import { guardedPost } from './guarded-post.ts';
+import { shortened } from './shortened.ts';
 
 const MARKS = { info: ':information_source:', warning: ':warning:', critical: ':rotating_light:' } as const;
 /** Discord drops a longer message. Slack and the others accept at least this much without splitting it. */
 const MAX_TEXT = { discord: 2000, other: 3000 } as const;
-const CUT = '…\n(Shortened; use hoodctl for the rest.)';
 
 /** An incoming webhook in the `{ "text": … }` format of Slack, Mattermost, Rocket.Chat and Discord (`/slack`). */
 export function slackChannel(config: SlackConfig, url: string): NotificationChannel {
@@ -17,7 +17,7 @@ export function slackChannel(config: SlackConfig, url: string): NotificationChan
     send: (message) =>
       guardedPost(
         { url, allow_http, allow_private_addresses },
-        JSON.stringify({ text: shortened(slackText(message), limit) }),
+        JSON.stringify({ text: shortened(slackText(message), limit, /&[a-z]*$/) }),
         {},
       ),
   };
@@ -29,13 +29,11 @@ function slackText(message: NotificationMessage): string {
   return `${mark}*${escaped(subject)}*\n${escaped(body)}`;
 }
 
-/** Never cuts inside an escape or a surrogate pair. A summary lists its most severe events first, so those remain. */
-function shortened(text: string, limit: number): string {
-  if (text.length <= limit) return text;
-  return text.slice(0, limit - CUT.length).replace(/(&[a-z]*|[\uD800-\uDBFF])$/, '') + CUT;
-}
-
-/** Slack's three control characters; without it a node's name could mention a whole channel. */
+/**
+ * Escapes Slack's three control characters; without it a node's name could mention a whole channel. The other receivers
+ * also read a plain `@here` as a mention, which a space without width prevents.
+ */
 function escaped(text: string): string {
-  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
+  const plain = text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
+  return plain.replace(/@(?=all|channel|everyone|here)/gi, '@\u200b');
 }

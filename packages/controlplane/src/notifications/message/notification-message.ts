@@ -2,8 +2,9 @@ import type { EventView } from '@hoodcloud/contracts/http/events';
 
 /** A message for a channel. `id` is the same on every attempt, so that receivers can deduplicate. */
 export type NotificationMessage =
-  | { readonly kind: 'event'; readonly id: string; readonly event: EventView }
-  /** Several events, in order, combined to stay within the rate limit of a Slack or email channel. */
+  /** `incidentResolved`: a dead letter is retried, and the incident that it is about has been resolved since. */
+  | { readonly kind: 'event'; readonly id: string; readonly event: EventView; readonly incidentResolved?: boolean }
+  /** Several events, in order, combined to stay within the rate limit of a channel that people read. */
   | { readonly kind: 'summary'; readonly id: string; readonly events: readonly EventView[] }
   | { readonly kind: 'test'; readonly id: string; readonly orderedBy: string; readonly orderedAt: string };
 

@@ -1,10 +1,11 @@
 import type { EventView } from '@hoodcloud/contracts/http/events';
-import { oneLineIn } from '@hoodcloud/domain/text/printable';
+import { oneLine, oneLineIn } from '@hoodcloud/domain/text/printable';
 import type { NotificationMessage } from './notification-message.ts';
 
 /** A summary lists this many events and counts the rest. */
 const SUMMARY_LINES = 20;
 const WEIGHT = { info: 0, warning: 1, critical: 2 } as const;
+const MARKS = { info: 'ℹ️', warning: '⚠️', critical: '🚨' } as const;
 
 export interface NotificationText {
   /** One line. */
@@ -13,7 +14,7 @@ export interface NotificationText {
   readonly body: string;
 }
 
-/** Formats a message for Slack and email. */
+/** Formats a message for people. */
 export function notificationText(given: NotificationMessage): NotificationText {
   // Reasons, versions and names come from people and hosts, and must not pass for lines of the message.
   const message = oneLineIn(given);
@@ -28,6 +29,16 @@ export function notificationText(given: NotificationMessage): NotificationText {
         body: `This is a test, requested by ${message.orderedBy} at ${readableTime(message.orderedAt)}. Notifications for this channel arrive here.`,
       };
   }
+}
+
+/** An emoji and a space to put before the subject of a single event. */
+export function severityMark(message: NotificationMessage): string {
+  return message.kind === 'event' ? `${MARKS[message.event.severity]} ` : '';
+}
+
+/** One line that says where an incident is and what happened, for a pager that shows nothing else. */
+export function incidentHeadline({ chain_profile_id, node_name, data }: EventView): string {
+  return oneLine([chain_profile_id, node_name, data.summary].filter((part) => part).join(': '));
 }
 
 function eventText(event: EventView): NotificationText {

@@ -2,6 +2,7 @@ import { createServer, type IncomingHttpHeaders } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
 export interface ReceivedHook {
+  readonly path: string;
   readonly headers: IncomingHttpHeaders;
   readonly body: string;
 }
@@ -35,7 +36,7 @@ export class HookReceiver {
     server.on('request', async (request, response) => {
       const chunks: Buffer[] = [];
       for await (const chunk of request) chunks.push(chunk as Buffer);
-      const hook = { headers: request.headers, body: Buffer.concat(chunks).toString('utf8') };
+      const hook = { path: request.url ?? '', headers: request.headers, body: Buffer.concat(chunks).toString('utf8') };
       const answer = receiver.answer(hook);
       if (!answer) return;
       if (answer.status < 300) receiver.received.push(hook);
