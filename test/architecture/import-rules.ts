@@ -12,13 +12,21 @@ const MAY_USE: Record<string, readonly string[]> = {
   domain: [],
   contracts: ['domain'],
   controlplane: ['domain', 'contracts'],
-  agent: ['domain', 'contracts/yaml', 'contracts/wire', 'contracts/signature', 'contracts/network'],
+  agent: [
+    'domain',
+    'contracts/yaml',
+    'contracts/wire',
+    'contracts/signature',
+    'contracts/network',
+    'contracts/presets',
+  ],
   // `manifest lint` checks the files of a chain, and `apply` its documents, without a control plane
   cli: [
     'domain',
     'contracts/common',
     'contracts/http',
     'contracts/files',
+    'contracts/presets',
     'contracts/signature',
     'contracts/policies',
     'contracts/network',

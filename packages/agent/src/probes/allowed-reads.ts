@@ -1,3 +1,5 @@
+import { PRESETS } from '@hoodcloud/contracts/presets/presets';
+
 /**
  * The JSON-RPC methods and GET paths that a profile may use on any endpoint. They only read, and return no secrets.
  * Paths are listed too, because some nodes change state on a GET, such as CometBFT's `/unsafe_flush_mempool`.
@@ -29,7 +31,13 @@ const BUILT_IN: ReadonlySet<string> = new Set(
   ].flatMap((names) => names.split(' ')),
 );
 
+const OF_PRESETS: ReadonlySet<string> = new Set(
+  Object.values(PRESETS)
+    .flatMap(({ health: { probes = [], reference } }) => [...probes, ...(reference ? [reference] : [])])
+    .map(({ rpc, get = '' }) => rpc ?? get.replace(/\?.*/, '')),
+);
+
 /** @param name a JSON-RPC method, or a path without its query */
 export function isAllowedRead(name: string, allow: readonly string[] = []): boolean {
-  return BUILT_IN.has(name) || allow.includes(name);
+  return BUILT_IN.has(name) || OF_PRESETS.has(name) || allow.includes(name);
 }

@@ -4,6 +4,7 @@ import { parseShare } from '@hoodcloud/domain/policy/quorum-facts';
 import { parseAllowedOrigin } from '@hoodcloud/domain/release/allowed-origin';
 import { z } from 'zod';
 import { endpointNameSchema, probesSchema, referenceSchema } from './profile-probes.ts';
+import { releaseSourceSchema } from './release-source.ts';
 import { checksumSchema } from './upgrade-manifest.ts';
 import { hookCommandSchema } from './vendor-hook.ts';
 
@@ -16,7 +17,7 @@ const selector = z
   .refine((text) => text === '' || parseSeriesSelector(text) !== null, `must be ${SELECTOR_SYNTAX}`);
 
 /** What a component's own metrics must show. */
-const componentHealthSchema = z.strictObject({
+export const componentHealthSchema = z.strictObject({
   healthy_expression: cel.describe("CEL expression over the node's `metrics` that is true when the node is healthy."),
   synced_expression: cel.describe("CEL expression over the node's `metrics` that is true when the node has caught up."),
   ready_expression: cel
@@ -237,12 +238,16 @@ export const chainQuorumSchema = z.strictObject({
     .describe('The node types that vote. Such a node is not stopped while its voting power is unknown.'),
 });
 
-/** `{ConfigDir}/{chain_profile_id}/profile.yaml`: the definition of a chain. */
+/** `{ConfigDir}/{chain_profile_id}/profile.yaml`: the definition of a chain, once its presets are applied. */
 export const chainProfileSchema = z.strictObject({
   chain_profile_id: z
     .string()
     .regex(/^[a-z0-9][a-z0-9-]{0,99}$/)
     .describe('The ID that nodes, manifests and rollouts use for the chain. Also the name of its directory.'),
+  extends: z
+    .string()
+    .optional()
+    .describe('The preset of the first binary that has no `extends` of its own. It provides the omitted fields.'),
   node_types: z
     .array(z.string().min(1))
     .min(1)
@@ -251,6 +256,10 @@ export const chainProfileSchema = z.strictObject({
     .array(
       z.strictObject({
         name: z.string().min(1).describe('The name that manifests and agents use as `binary_name`.'),
+        extends: z.string().optional().describe("This component's own preset, for a chain with several clients."),
+        releases: releaseSourceSchema
+          .optional()
+          .describe("Where `hoodctl upgrade` finds releases. Each field replaces the preset's."),
         artifact_kind: z
           .enum(['file', 'image'])
           .default('file')

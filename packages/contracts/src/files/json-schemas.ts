@@ -1,13 +1,13 @@
 import { z } from 'zod';
-import { chainProfileSchema } from './chain-profile.ts';
 import { chainRuntimeSchema } from './chain-runtime.ts';
 import { notificationChannelsSchema } from './notification-channels.ts';
 import { upgradeManifestSchema } from './upgrade-manifest.ts';
+import { writtenProfileSchema } from './written-profile.ts';
 
 /** The files that people write, by the name under which their schema is published. */
 const FILES = {
   'upgrade-manifest': { schema: upgradeManifestSchema, title: 'upgrades/CHAIN/UPGRADE.yaml of hoodcloud' },
-  'chain-profile': { schema: chainProfileSchema, title: 'CHAIN/profile.yaml of hoodcloud' },
+  'chain-profile': { schema: writtenProfileSchema, title: 'CHAIN/profile.yaml of hoodcloud' },
   'chain-runtime': { schema: chainRuntimeSchema, title: 'CHAIN/runtime.yaml of hoodcloud' },
   'notification-channels': { schema: notificationChannelsSchema, title: 'notification channels of hoodcloud' },
 } as const;

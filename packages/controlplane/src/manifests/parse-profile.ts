@@ -1,5 +1,6 @@
-import { type ChainProfile, chainProfileSchema } from '@hoodcloud/contracts/files/chain-profile';
+import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
 import { parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
+import { extendedProfileSchema } from '@hoodcloud/contracts/presets/extended-profile';
 import { compileHealthExpression, type HealthExpression } from './health-expression.ts';
 import { profileProblems } from './profile-problems.ts';
 
@@ -13,7 +14,7 @@ export interface LoadedProfile {
 
 /** Parses a profile and compiles its expressions. @throws FileFormatError naming line and column of what is wrong */
 export function parseProfile(file: string, content: string | Uint8Array, chainProfileId: string): LoadedProfile {
-  const schema = chainProfileSchema.superRefine((profile, context) => {
+  const schema = extendedProfileSchema.superRefine((profile, context) => {
     if (profile.chain_profile_id !== chainProfileId) {
       const message = `is "${profile.chain_profile_id}" but the directory is named ${chainProfileId}`;
       context.addIssue({ code: 'custom', path: ['chain_profile_id'], message });

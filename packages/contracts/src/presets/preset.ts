@@ -1,0 +1,51 @@
+import type { ChainProfile, ComponentHealthRules } from '../files/chain-profile.ts';
+import type { ChainRuntime } from '../files/chain-runtime.ts';
+import type { ReleaseSource } from '../files/release-source.ts';
+
+/**
+ * What is known about one client. It is plain data, so that every bundle carries it without a parser; the tests check
+ * each preset against the profile's schema.
+ */
+export interface Preset {
+  readonly title: string;
+  /** The binary's file name, which is also the component's name. Absent if it differs by chain. */
+  readonly binary?: string;
+  /** The real clients that a test runs this preset's probes against. Empty: it rests on documentation and source. */
+  readonly tested_with: readonly string[];
+  readonly node_types: readonly string[];
+  readonly endpoints: readonly PresetEndpoint[];
+  /**
+   * The names of probe values begin with the client's family, because a node's components share one set of names. The
+   * probes' methods and paths are allowed on every agent, so they must only read.
+   */
+  readonly health: ComponentHealthRules;
+  readonly timing: PresetTiming;
+  /** Defaults for the `budgets` of runtime.yaml. */
+  readonly budgets: ChainRuntime['budgets'];
+  readonly releases: ReleaseSource;
+  /** What an operator should know before any upgrade of this client. Plans show it. */
+  readonly hazards: readonly string[];
+}
+
+/** An address that the component needs in agent.yaml. */
+export interface PresetEndpoint {
+  /** A key of `endpoints`, or `metrics` for `metrics_url`. */
+  readonly name: 'rpc' | 'beacon' | 'metrics';
+  /** Without a required endpoint, health is unknown. */
+  readonly required: boolean;
+  readonly how_to_enable: string;
+}
+
+/** The settings of a profile's `health` that apply to the whole chain. */
+export type PresetTiming = Partial<
+  Record<
+    keyof Pick<
+      ChainProfile['health'],
+      'max_block_interval_seconds' | 'health_wait_seconds' | 'startup_timeout_seconds' | 'probe_timeout_seconds'
+    >,
+    number
+  >
+>;
+
+/** Roles are the operator's choice, so every preset allows the usual ones. */
+export const NODE_TYPES: readonly string[] = ['full', 'validator', 'archive', 'rpc', 'sentry'];

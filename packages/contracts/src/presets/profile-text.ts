@@ -1,0 +1,54 @@
+import { Document, isSeq, parseDocument } from 'yaml';
+import { parseYamlFile } from '../files/yaml-file.ts';
+import { extendedProfileSchema } from './extended-profile.ts';
+
+/** A component that a host runs. */
+export interface PresetComponent {
+  /** Its `binary_name`. */
+  readonly name: string;
+  readonly preset: string;
+  readonly artifactKind: 'file' | 'image';
+  readonly knownVersions?: readonly { readonly version: string; readonly checksum: string }[];
+}
+
+/**
+ * The profile.yaml of a chain whose components all follow presets. Such a chain needs no runtime.yaml.
+ * @param components the first one that has a height gives the chain's
+ * @throws FileFormatError for an unknown preset or an invalid name
+ */
+export function profileFromPresets(chainProfileId: string, components: readonly PresetComponent[]): string {
+  const document = new Document({ chain_profile_id: chainProfileId, binaries: components.map(entryOf) });
+  document.commentBefore = ' "hoodctl preset show NAME" prints what a preset provides. Fields set here override it.';
+  return checked(chainProfileId, document.toString());
+}
+
+/**
+ * Adds the components that a profile does not list yet, and keeps everything else, including comments.
+ * @returns the same text if it lists them all
+ * @throws FileFormatError if the profile is invalid, before or after
+ */
+export function withComponents(chainProfileId: string, text: string, components: readonly PresetComponent[]): string {
+  const { binaries } = parseYamlFile(`${chainProfileId}/profile.yaml`, text, extendedProfileSchema);
+  const added = components.filter(({ name }) => !binaries.some((binary) => binary.name === name));
+  if (added.length === 0) return text;
+  const document = parseDocument(text);
+  if (!isSeq(document.get('binaries'))) {
+    document.set('binaries', document.createNode(binaries.map(({ name }) => ({ name }))));
+  }
+  for (const component of added) document.addIn(['binaries'], document.createNode(entryOf(component)));
+  return checked(chainProfileId, document.toString({ lineWidth: 0 }));
+}
+
+function entryOf({ name, preset, artifactKind, knownVersions = [] }: PresetComponent): object {
+  return {
+    name,
+    extends: preset,
+    ...(artifactKind === 'image' && { artifact_kind: artifactKind }),
+    ...(knownVersions.length > 0 && { known_versions: knownVersions }),
+  };
+}
+
+function checked(chainProfileId: string, text: string): string {
+  parseYamlFile(`${chainProfileId}/profile.yaml`, text, extendedProfileSchema);
+  return text;
+}
