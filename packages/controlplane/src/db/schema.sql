@@ -128,6 +128,32 @@ create table engine_messages (
 CREATE INDEX engine_messages_due ON public.engine_messages USING btree (next_attempt_at, id);
 CREATE TRIGGER engine_messages_notify AFTER INSERT ON public.engine_messages FOR EACH STATEMENT EXECUTE FUNCTION notify_engine_message();
 
+create table enrollment_endpoint (
+  only_row boolean default true not null,
+  address text,
+  ca_fingerprint text,
+  problem text,
+  constraint enrollment_endpoint_pkey PRIMARY KEY (only_row),
+  constraint enrollment_endpoint_only_row_check CHECK (only_row)
+);
+
+create table enrollment_tokens (
+  id uuid default gen_random_uuid() not null,
+  token_hash bytea not null,
+  max_uses integer,
+  uses integer default 0 not null,
+  labels jsonb default '{}'::jsonb not null,
+  requires_approval boolean default false not null,
+  created_by text not null,
+  created_at timestamp with time zone default now() not null,
+  expires_at timestamp with time zone not null,
+  revoked_at timestamp with time zone,
+  constraint enrollment_tokens_token_hash_key UNIQUE (token_hash),
+  constraint enrollment_tokens_pkey PRIMARY KEY (id),
+  constraint enrollment_tokens_check CHECK ((uses <= max_uses)),
+  constraint enrollment_tokens_max_uses_check CHECK ((max_uses > 0))
+);
+
 create table event_cursors (
   consumer character varying(100) not null,
   last_seq bigint default 0 not null,
@@ -152,7 +178,7 @@ create table events (
   constraint events_published_seq_key UNIQUE (published_seq),
   constraint events_pkey PRIMARY KEY (id),
   constraint events_severity_check CHECK (((severity)::text = ANY ((ARRAY['info'::character varying, 'warning'::character varying, 'critical'::character varying])::text[]))),
-  constraint events_subject_type_check CHECK (((subject_type)::text = ANY ((ARRAY['rollout'::character varying, 'rollout_group'::character varying, 'rollout_plan'::character varying, 'node'::character varying, 'incident'::character varying, 'api_key'::character varying, 'scope_grant'::character varying, 'policy'::character varying])::text[])))
+  constraint events_subject_type_check CHECK (((subject_type)::text = ANY ((ARRAY['rollout'::character varying, 'rollout_group'::character varying, 'rollout_plan'::character varying, 'node'::character varying, 'incident'::character varying, 'api_key'::character varying, 'scope_grant'::character varying, 'policy'::character varying, 'enrollment_token'::character varying])::text[]))) NOT VALID
 );
 CREATE INDEX events_by_node ON public.events USING btree (node_id, published_seq);
 CREATE INDEX events_by_people ON public.events USING btree (published_seq DESC) WHERE (actor !~~ 'system:%'::text);
@@ -303,8 +329,20 @@ create table node_config_state (
   artifact_contents text,
   constraint node_config_state_pkey PRIMARY KEY (node_id, binary_name),
   constraint node_config_state_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id) ON DELETE CASCADE,
-  constraint node_config_state_version_source_check CHECK (((version_source)::text = ANY ((ARRAY['unknown'::character varying, 'manifest'::character varying, 'profile'::character varying, 'rollout'::character varying, 'operator'::character varying])::text[])))
+  constraint node_config_state_version_source_check CHECK (((version_source)::text = ANY ((ARRAY['unknown'::character varying, 'manifest'::character varying, 'profile'::character varying, 'rollout'::character varying, 'operator'::character varying, 'discovery'::character varying])::text[])))
 );
+
+create table node_enrollments (
+  node_id uuid not null,
+  token_id uuid not null,
+  retry_key_hash bytea not null,
+  local_name text not null,
+  components jsonb not null,
+  constraint node_enrollments_pkey PRIMARY KEY (node_id),
+  constraint node_enrollments_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id) ON DELETE CASCADE,
+  constraint node_enrollments_token_id_fkey FOREIGN KEY (token_id) REFERENCES enrollment_tokens(id)
+);
+CREATE INDEX node_enrollments_by_retry_key ON public.node_enrollments USING btree (retry_key_hash);
 
 create table node_heartbeats (
   id bigint generated always as identity not null,
@@ -362,6 +400,9 @@ create table nodes (
   chain_power bigint,
   voting_power_at timestamp with time zone,
   agent_capabilities text[] default '{}'::text[] not null,
+  pending_approval boolean default false not null,
+  observe_only boolean default false not null,
+  removed_at timestamp with time zone,
   constraint nodes_name_key UNIQUE (name),
   constraint nodes_pkey PRIMARY KEY (id),
   constraint nodes_application_health_check CHECK (((application_health)::text = ANY ((ARRAY['ok'::character varying, 'degraded'::character varying, 'critical'::character varying, 'unknown'::character varying])::text[]))),

@@ -92,6 +92,26 @@ export interface EngineMessagesTable {
   last_error: string | null;
 }
 
+export interface EnrollmentEndpointTable {
+  only_row: Generated<boolean>;
+  address: string | null;
+  ca_fingerprint: string | null;
+  problem: string | null;
+}
+
+export interface EnrollmentTokensTable {
+  id: Generated<string>;
+  token_hash: Buffer;
+  max_uses: number | null;
+  uses: Generated<number>;
+  labels: Generated<unknown>;
+  requires_approval: Generated<boolean>;
+  created_by: string;
+  created_at: Generated<Date>;
+  expires_at: Date;
+  revoked_at: Date | null;
+}
+
 export interface EventCursorsTable {
   consumer: string;
   last_seq: Generated<number>;
@@ -100,7 +120,7 @@ export interface EventCursorsTable {
 
 export interface EventsTable {
   id: GeneratedAlways<number>;
-  subject_type: 'rollout' | 'rollout_group' | 'rollout_plan' | 'node' | 'incident' | 'api_key' | 'scope_grant' | 'policy';
+  subject_type: 'rollout' | 'rollout_group' | 'rollout_plan' | 'node' | 'incident' | 'api_key' | 'scope_grant' | 'policy' | 'enrollment_token';
   subject_id: string;
   rollout_id: string | null;
   node_id: string | null;
@@ -217,12 +237,20 @@ export interface NodeConfigStateTable {
   binary_url: string | null;
   binary_checksum: string | null;
   installed_checksum: string | null;
-  version_source: Generated<'unknown' | 'manifest' | 'profile' | 'rollout' | 'operator'>;
+  version_source: Generated<'unknown' | 'manifest' | 'profile' | 'rollout' | 'operator' | 'discovery'>;
   config_hashes: Generated<unknown>;
   updated_at: Generated<Date>;
   artifact_member: string | null;
   rolled_out_checksum: string | null;
   artifact_contents: string | null;
+}
+
+export interface NodeEnrollmentsTable {
+  node_id: string;
+  token_id: string;
+  retry_key_hash: Buffer;
+  local_name: string;
+  components: unknown;
 }
 
 export interface NodeHeartbeatsTable {
@@ -270,6 +298,9 @@ export interface NodesTable {
   chain_power: number | null;
   voting_power_at: Date | null;
   agent_capabilities: Generated<string[]>;
+  pending_approval: Generated<boolean>;
+  observe_only: Generated<boolean>;
+  removed_at: Date | null;
 }
 
 export interface NotificationChannelsTable {
@@ -540,6 +571,8 @@ export interface Tables {
   api_keys: ApiKeysTable;
   chain_heights: ChainHeightsTable;
   engine_messages: EngineMessagesTable;
+  enrollment_endpoint: EnrollmentEndpointTable;
+  enrollment_tokens: EnrollmentTokensTable;
   event_cursors: EventCursorsTable;
   events: EventsTable;
   gateways: GatewaysTable;
@@ -550,6 +583,7 @@ export interface Tables {
   leader_leases: LeaderLeasesTable;
   node_components: NodeComponentsTable;
   node_config_state: NodeConfigStateTable;
+  node_enrollments: NodeEnrollmentsTable;
   node_heartbeats: NodeHeartbeatsTable;
   node_holds: NodeHoldsTable;
   nodes: NodesTable;
