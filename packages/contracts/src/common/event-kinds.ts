@@ -79,5 +79,6 @@ export const SUBJECT_TYPES = [
   'api_key',
   'scope_grant',
   'policy',
+  'enrollment_token',
 ] as const;
 export type SubjectType = (typeof SUBJECT_TYPES)[number];

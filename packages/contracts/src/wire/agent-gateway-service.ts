@@ -25,8 +25,9 @@ function grpcMethod<M extends DescMethod>(method: M): GrpcMethod<M> {
   };
 }
 
-/** The agent gateway's service for grpc-js, on both sides: `{ join, connect }`. */
+/** The agent gateway's service for grpc-js, on both sides: `{ join, enroll, connect }`. */
 export const agentGatewayService = {
   join: grpcMethod(AgentGatewayService.method.join),
+  enroll: grpcMethod(AgentGatewayService.method.enroll),
   connect: grpcMethod(AgentGatewayService.method.connect),
 };

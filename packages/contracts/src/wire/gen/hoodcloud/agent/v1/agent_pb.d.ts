@@ -71,6 +71,179 @@ export declare type JoinResponse = Message<"hoodcloud.agent.v1.JoinResponse"> & 
 export declare const JoinResponseSchema: GenMessage<JoinResponse>;
 
 /**
+ * @generated from message hoodcloud.agent.v1.EnrollRequest
+ */
+export declare type EnrollRequest = Message<"hoodcloud.agent.v1.EnrollRequest"> & {
+  /**
+   * @generated from field: string token = 1;
+   */
+  token: string;
+
+  /**
+   * A secret that the host chose. With it, a request whose answer was lost can be repeated without registering twice.
+   *
+   * @generated from field: string retry_key = 2;
+   */
+  retryKey: string;
+
+  /**
+   * @generated from field: string hostname = 3;
+   */
+  hostname: string;
+
+  /**
+   * @generated from field: string agent_version = 4;
+   */
+  agentVersion: string;
+
+  /**
+   * @generated from field: hoodcloud.agent.v1.Platform platform = 5;
+   */
+  platform?: Platform | undefined;
+
+  /**
+   * @generated from field: repeated hoodcloud.agent.v1.NodeToEnroll nodes = 6;
+   */
+  nodes: NodeToEnroll[];
+
+  /**
+   * The agent will refuse every command.
+   *
+   * @generated from field: bool observe_only = 7;
+   */
+  observeOnly: boolean;
+
+  /**
+   * For all nodes of the host. The token's labels take precedence.
+   *
+   * @generated from field: map<string, string> labels = 8;
+   */
+  labels: { [key: string]: string };
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.EnrollRequest.
+ * Use `create(EnrollRequestSchema)` to create a new message.
+ */
+export declare const EnrollRequestSchema: GenMessage<EnrollRequest>;
+
+/**
+ * @generated from message hoodcloud.agent.v1.NodeToEnroll
+ */
+export declare type NodeToEnroll = Message<"hoodcloud.agent.v1.NodeToEnroll"> & {
+  /**
+   * The node's name in agent.yaml.
+   *
+   * @generated from field: string local_name = 1;
+   */
+  localName: string;
+
+  /**
+   * The name to register.
+   *
+   * @generated from field: string name = 2;
+   */
+  name: string;
+
+  /**
+   * If the name is taken, refuse instead of adding a number to it.
+   *
+   * @generated from field: bool exact_name = 3;
+   */
+  exactName: boolean;
+
+  /**
+   * @generated from field: string chain_id = 4;
+   */
+  chainId: string;
+
+  /**
+   * @generated from field: string node_type = 5;
+   */
+  nodeType: string;
+
+  /**
+   * @generated from field: repeated hoodcloud.agent.v1.ComponentToEnroll components = 6;
+   */
+  components: ComponentToEnroll[];
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.NodeToEnroll.
+ * Use `create(NodeToEnrollSchema)` to create a new message.
+ */
+export declare const NodeToEnrollSchema: GenMessage<NodeToEnroll>;
+
+/**
+ * @generated from message hoodcloud.agent.v1.ComponentToEnroll
+ */
+export declare type ComponentToEnroll = Message<"hoodcloud.agent.v1.ComponentToEnroll"> & {
+  /**
+   * @generated from field: string binary_name = 1;
+   */
+  binaryName: string;
+
+  /**
+   * The name of one of the control plane's presets; empty for an unknown client.
+   *
+   * @generated from field: string preset = 2;
+   */
+  preset: string;
+
+  /**
+   * Empty if unknown.
+   *
+   * @generated from field: string version = 3;
+   */
+  version: string;
+
+  /**
+   * `sha256:<hex>` of what runs as that version; empty if unknown.
+   *
+   * @generated from field: string checksum = 4;
+   */
+  checksum: string;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.ComponentToEnroll.
+ * Use `create(ComponentToEnrollSchema)` to create a new message.
+ */
+export declare const ComponentToEnrollSchema: GenMessage<ComponentToEnroll>;
+
+/**
+ * @generated from message hoodcloud.agent.v1.EnrollResponse
+ */
+export declare type EnrollResponse = Message<"hoodcloud.agent.v1.EnrollResponse"> & {
+  /**
+   * In the order of the request.
+   *
+   * @generated from field: repeated hoodcloud.agent.v1.JoinResponse nodes = 1;
+   */
+  nodes: JoinResponse[];
+
+  /**
+   * The nodes cannot connect until an operator approves them.
+   *
+   * @generated from field: bool pending_approval = 2;
+   */
+  pendingApproval: boolean;
+
+  /**
+   * For the operator on the host.
+   *
+   * @generated from field: repeated string notes = 3;
+   */
+  notes: string[];
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.EnrollResponse.
+ * Use `create(EnrollResponseSchema)` to create a new message.
+ */
+export declare const EnrollResponseSchema: GenMessage<EnrollResponse>;
+
+/**
  * @generated from message hoodcloud.agent.v1.Platform
  */
 export declare type Platform = Message<"hoodcloud.agent.v1.Platform"> & {
@@ -262,6 +435,13 @@ export declare type Hello = Message<"hoodcloud.agent.v1.Hello"> & {
    * @generated from field: string host = 9;
    */
   host: string;
+
+  /**
+   * The agent only reports, and refuses every command.
+   *
+   * @generated from field: bool observe_only = 10;
+   */
+  observeOnly: boolean;
 };
 
 /**
@@ -2473,6 +2653,16 @@ export declare const AgentGatewayService: GenService<{
     methodKind: "unary";
     input: typeof JoinRequestSchema;
     output: typeof JoinResponseSchema;
+  },
+  /**
+   * Registers the nodes of a host with an enrollment token, all or none. It never changes an existing node.
+   *
+   * @generated from rpc hoodcloud.agent.v1.AgentGatewayService.Enroll
+   */
+  enroll: {
+    methodKind: "unary";
+    input: typeof EnrollRequestSchema;
+    output: typeof EnrollResponseSchema;
   },
   /**
    * One stream per agent; a new one supersedes the old one. Metadata: `authorization: Bearer <credential>`.
