@@ -2,6 +2,8 @@ import { isUtf8 } from 'node:buffer';
 import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
 import { type ChainRuntime, chainRuntimeSchema } from '@hoodcloud/contracts/files/chain-runtime';
 import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
+import { presetOf } from '@hoodcloud/contracts/presets/extended-profile';
+import type { Preset } from '@hoodcloud/contracts/presets/preset';
 import type { MinisignKey } from '@hoodcloud/contracts/signature/minisign';
 import type { HealthProbes } from '@hoodcloud/contracts/wire/agent-v1';
 import { parseShare, type QuorumRule } from '@hoodcloud/domain/policy/quorum-facts';
@@ -106,6 +108,12 @@ export class ChainFiles {
   async healthProbes(chainProfileId: string, binaryName: string): Promise<HealthProbes | null> {
     const loaded = await this.#profile(chainProfileId);
     return loaded && healthProbesOf(loaded.profile, binaryName);
+  }
+
+  /** The preset that a component follows. Null when it has none, or the chain has no profile. */
+  async preset(chainProfileId: string, binaryName: string): Promise<Preset | null> {
+    const loaded = await this.#profile(chainProfileId);
+    return loaded && presetOf(loaded.profile, binaryName);
   }
 
   /** How long a started process must run without restarting. Null when the chain has no profile. */

@@ -1,12 +1,23 @@
 import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
 import type { ChainRuntime } from '@hoodcloud/contracts/files/chain-runtime';
+import type { Preset } from '@hoodcloud/contracts/presets/preset';
 import type { TrustRules } from '@hoodcloud/domain/release/trust-rules';
 
 const HOUR_MS = 3_600_000;
 
+/** runtime.yaml as commands use it. A chain with a preset needs no such file, and then names no runtime. */
+export type UpgradeSteps = Omit<ChainRuntime, 'runtime'> & Partial<Pick<ChainRuntime, 'runtime'>>;
+
+/** A preset's timeouts apply where runtime.yaml sets none, and when there is no such file. */
+export function withPresetBudgets(runtime: UpgradeSteps | null, preset: Preset | null): UpgradeSteps | null {
+  if (preset === null) return runtime;
+  const budgets = { ...preset.budgets, ...runtime?.budgets };
+  return { binaries: {}, hooks: [], show_config_drift: 'lines', ...runtime, budgets };
+}
+
 /** How to test-run a new binary before the node is stopped; null uses the agent's default. */
 export function dryStartOf(
-  runtime: ChainRuntime | null,
+  runtime: UpgradeSteps | null,
   binaryName: string,
 ): { readonly args: readonly string[]; readonly timeoutMs: number } | null {
   const said = runtime?.binaries[binaryName]?.dry_start ?? runtime?.dry_start;
@@ -15,7 +26,7 @@ export function dryStartOf(
 
 /** The chain's signature policy for a binary. */
 export function signaturesOf(
-  runtime: ChainRuntime | null,
+  runtime: UpgradeSteps | null,
   binaryName: string,
 ): { readonly required: boolean; readonly publicKeys: readonly string[]; readonly threshold: number } {
   const said = runtime?.binaries[binaryName]?.signatures ?? runtime?.signatures;

@@ -47,6 +47,7 @@ export async function planWarnings(
     ...(await heldWarnings(db, eligible)),
     ...orderWarnings(request, view.batches),
     ...risks({ ...view, shares }, upgrade.drift_policy),
+    ...draft.hazards,
   ];
 }
 

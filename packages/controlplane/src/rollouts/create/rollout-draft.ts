@@ -1,6 +1,7 @@
 import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import type { CreateRolloutBody, CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
+import { presetOf } from '@hoodcloud/contracts/presets/extended-profile';
 import type { TrustRules } from '@hoodcloud/domain/release/trust-rules';
 import type { ArtifactKind } from '@hoodcloud/domain/rollout/validation/rollout-rules';
 import type { StoredConfigChange } from '../../config-rendering/stored-config-change.ts';
@@ -27,6 +28,8 @@ export interface RolloutDraft {
   readonly configChanges: readonly StoredConfigChange[];
   /** The chain's trust rules for the release. */
   readonly trust: TrustRules;
+  /** What the component's preset warns of. */
+  readonly hazards: readonly string[];
   readonly problems: readonly FieldError[];
 }
 
@@ -57,6 +60,7 @@ export async function draftRollout(files: RolloutFiles, given: CreateRolloutBody
     startApproval: trust.twoPersons || (needsSecondPerson && isKnownFork({ request, upgrade })),
     configChanges: configs.changes,
     trust,
+    hazards: presetOf(profile, upgrade.binary_name ?? '')?.hazards ?? [],
     problems: [
       ...problems,
       ...aliasProblems(body),

@@ -1,5 +1,6 @@
 import { create, type Message, type MessageInitShape } from '@bufbuild/protobuf';
 import type { ChainRuntime } from '@hoodcloud/contracts/files/chain-runtime';
+import type { Preset } from '@hoodcloud/contracts/presets/preset';
 import {
   type Activation,
   BudgetsSchema,
@@ -27,7 +28,7 @@ import {
 import type { AgentOperation, StagingOperation } from '@hoodcloud/domain/state/agent-operation';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { confirmationRunsSteps, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
-import { dryStartOf, signaturesOf } from '../../manifests/chain-start.ts';
+import { dryStartOf, signaturesOf, type UpgradeSteps, withPresetBudgets } from '../../manifests/chain-start.ts';
 import type { RolloutNodeRow, RolloutRow } from '../store/rollout-row.ts';
 import { releaseSpecOf } from './release-spec.ts';
 import type { CommandConfig } from './rollback-configs.ts';
@@ -58,7 +59,7 @@ export class NoPreviousVersionError extends DomainError {
 }
 
 /** The action timeouts that this chain sets, in milliseconds. The others keep the specification's defaults. */
-export function budgetsOf(runtime: ChainRuntime | null): Partial<ActionBudgets> {
+export function budgetsOf(runtime: UpgradeSteps | null): Partial<ActionBudgets> {
   const seconds = runtime?.budgets ?? {};
   const pairs: [keyof ActionBudgets, number | undefined][] = [
     ['backup_state', seconds.backup_seconds],
@@ -76,7 +77,7 @@ export function budgetsOf(runtime: ChainRuntime | null): Partial<ActionBudgets> 
 /** How long a command may take from now. */
 export function commandBudgetMs(
   operation: AgentOperation | StagingOperation,
-  runtime: ChainRuntime | null,
+  runtime: UpgradeSteps | null,
   hooks: readonly VendorHook[],
 ): number {
   const isShort = operation === 'UNSTAGE' || (operation === 'CONFIRM' && !confirmationRunsSteps(hooks));
@@ -159,7 +160,7 @@ function chosenArtifact(rollout: NamedArtifacts, row: CommandNode): TargetArtifa
 
 /** What the chain's files contribute to a command. They are read when it is built, not stored with the rollout. */
 export interface CommandSettings {
-  readonly runtime: ChainRuntime | null;
+  readonly runtime: UpgradeSteps | null;
   readonly stableMs: number | null;
   readonly healthProbes?: HealthProbes | null;
 }
@@ -168,6 +169,7 @@ export interface CommandSettings {
 interface SettingsSource {
   runtime(chainProfileId: string): Promise<ChainRuntime | null>;
   stableMs(chainProfileId: string): Promise<number | null>;
+  preset?(chainProfileId: string, binaryName: string): Promise<Preset | null>;
   healthProbes?(chainProfileId: string, binaryName: string): Promise<HealthProbes | null>;
 }
 
@@ -176,7 +178,7 @@ export async function loadCommandSettings(
   { chain_profile_id: chain, binary_name: binary }: Pick<RolloutRow, 'chain_profile_id' | 'binary_name'>,
 ): Promise<CommandSettings> {
   return {
-    runtime: await chains.runtime(chain),
+    runtime: withPresetBudgets(await chains.runtime(chain), (await chains.preset?.(chain, binary)) ?? null),
     stableMs: await chains.stableMs(chain),
     // Upgrading the agent is how a host gains the probes, so it must not depend on them.
     healthProbes: binary === AGENT_BINARY_NAME ? null : ((await chains.healthProbes?.(chain, binary)) ?? null),
@@ -283,7 +285,7 @@ function forNewVersion(
   };
 }
 
-function wireSignatures(runtime: ChainRuntime | null, binaryName: string) {
+function wireSignatures(runtime: UpgradeSteps | null, binaryName: string) {
   const { required, publicKeys, threshold } = signaturesOf(runtime, binaryName);
   return create(SignaturePolicySchema, { required, publicKeys: [...publicKeys], threshold });
 }
@@ -309,7 +311,7 @@ function wireHooks(hooks: readonly VendorHook[]) {
 }
 
 /** 0 means the action's default. */
-function wireBudgets(runtime: ChainRuntime | null, stableMs: number | null) {
+function wireBudgets(runtime: UpgradeSteps | null, stableMs: number | null) {
   const budgets = budgetsOf(runtime);
   return create(BudgetsSchema, {
     backupMs: budgets.backup_state ?? 0,

@@ -86,7 +86,7 @@ export async function evaluateTargets(
       targetVersion: spec.target_version,
       now,
       // The chain's runtime type applies to its nodes; the agent is always a systemd unit.
-      runtimeType: spec.binary_name === AGENT_BINARY_NAME ? null : (runtime?.runtime.type ?? null),
+      runtimeType: spec.binary_name === AGENT_BINARY_NAME ? null : (runtime?.runtime?.type ?? null),
       targetDigests: digest === null ? [] : [digest],
       editsOnHost: countHostEdits(spec) > 0,
       capabilities: (artifact && needed.get(artifact)) ?? [],
