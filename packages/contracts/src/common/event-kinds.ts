@@ -51,6 +51,8 @@ export const EVENT_KINDS = [
   'policy_changed',
   'policy_deleted',
   'rule_overridden',
+  'chain_file_stored',
+  'chain_removed',
 ] as const;
 export type EventKind = (typeof EVENT_KINDS)[number];
 
@@ -80,5 +82,6 @@ export const SUBJECT_TYPES = [
   'scope_grant',
   'policy',
   'enrollment_token',
+  'chain',
 ] as const;
 export type SubjectType = (typeof SUBJECT_TYPES)[number];

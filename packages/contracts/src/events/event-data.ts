@@ -229,6 +229,17 @@ export const EVENT_DATA = {
     reason: z.string().describe('The reason that the operator gave.'),
     expires_at: z.iso.datetime().describe('When the override expires.'),
   }),
+  chain_file_stored: z.object({
+    chain_profile_id: z.string().describe('The chain that the file belongs to.'),
+    file: z.string().describe('Path of the file, as in the config directory.'),
+    content_hash: z.string().describe("Hash of the file's raw bytes, as `sha256:<hex>`."),
+    reason: why,
+  }),
+  chain_removed: z.object({
+    chain_profile_id: z.string().describe('The chain whose files were removed.'),
+    files: z.array(z.string()).describe('Paths of the removed files.'),
+    reason: why,
+  }),
 } as const satisfies Readonly<Record<EventKind, z.ZodType>>;
 
 export type EventData = { readonly [Kind in EventKind]: z.infer<(typeof EVENT_DATA)[Kind]> };

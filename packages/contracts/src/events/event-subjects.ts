@@ -56,6 +56,8 @@ export const EVENT_SUBJECTS = {
   policy_changed: 'events.policy.{policyID}.changed',
   policy_deleted: 'events.policy.{policyID}.deleted',
   rule_overridden: 'events.rollout.{rolloutID}.rule_overridden',
+  chain_file_stored: 'events.chain.{chainID}.file_stored',
+  chain_removed: 'events.chain.{chainID}.removed',
 } as const satisfies Readonly<Record<EventKind, `events.${string}.{${string}}.${string}`>>;
 
 /** The subjects that a stream needs in order to capture every event. */

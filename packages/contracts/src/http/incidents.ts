@@ -11,6 +11,7 @@ export const INCIDENT_CATEGORIES = [
   'stop_timed_out',
   'duplicate_instance',
   'version_drift',
+  'config_invalid',
 ] as const;
 /** The default location of the runbooks, in the source tree. */
 export const DEFAULT_RUNBOOKS = 'docs/runbooks';

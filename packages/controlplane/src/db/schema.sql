@@ -111,6 +111,27 @@ create table chain_heights (
   constraint chain_heights_pkey PRIMARY KEY (chain_profile_id)
 );
 
+create table chain_snapshot_files (
+  chain_profile_id text not null,
+  path text not null,
+  origin text not null,
+  content bytea not null,
+  constraint chain_snapshot_files_pkey PRIMARY KEY (chain_profile_id, path),
+  constraint chain_snapshot_files_chain_profile_id_fkey FOREIGN KEY (chain_profile_id) REFERENCES chain_snapshots(chain_profile_id) ON DELETE CASCADE,
+  constraint chain_snapshot_files_origin_check CHECK ((origin = ANY (ARRAY['source'::text, 'stored'::text])))
+);
+
+create table chain_snapshots (
+  chain_profile_id text not null,
+  version uuid not null,
+  revision integer not null,
+  hash text not null,
+  loaded_at timestamp with time zone not null,
+  problems jsonb not null,
+  source_error text,
+  constraint chain_snapshots_pkey PRIMARY KEY (chain_profile_id)
+);
+
 create table engine_messages (
   id bigint generated always as identity not null,
   workflow_type character varying(30) not null,
@@ -178,7 +199,7 @@ create table events (
   constraint events_published_seq_key UNIQUE (published_seq),
   constraint events_pkey PRIMARY KEY (id),
   constraint events_severity_check CHECK (((severity)::text = ANY ((ARRAY['info'::character varying, 'warning'::character varying, 'critical'::character varying])::text[]))),
-  constraint events_subject_type_check CHECK (((subject_type)::text = ANY ((ARRAY['rollout'::character varying, 'rollout_group'::character varying, 'rollout_plan'::character varying, 'node'::character varying, 'incident'::character varying, 'api_key'::character varying, 'scope_grant'::character varying, 'policy'::character varying, 'enrollment_token'::character varying])::text[]))) NOT VALID
+  constraint events_subject_type_check CHECK (((subject_type)::text = ANY ((ARRAY['rollout'::character varying, 'rollout_group'::character varying, 'rollout_plan'::character varying, 'node'::character varying, 'incident'::character varying, 'api_key'::character varying, 'scope_grant'::character varying, 'policy'::character varying, 'enrollment_token'::character varying, 'chain'::character varying])::text[]))) NOT VALID
 );
 CREATE INDEX events_by_node ON public.events USING btree (node_id, published_seq);
 CREATE INDEX events_by_people ON public.events USING btree (published_seq DESC) WHERE (actor !~~ 'system:%'::text);
@@ -259,7 +280,7 @@ create table incidents (
   constraint incidents_pkey PRIMARY KEY (id),
   constraint incidents_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id),
   constraint incidents_rollout_id_fkey FOREIGN KEY (rollout_id) REFERENCES rollouts(id),
-  constraint incidents_category_check CHECK (((category)::text = ANY ((ARRAY['upgrade_failed'::character varying, 'upgrade_rollback_failed'::character varying, 'upgrade_stalled'::character varying, 'identity_cloned'::character varying, 'height_passed'::character varying, 'stop_timed_out'::character varying, 'duplicate_instance'::character varying, 'version_drift'::character varying])::text[]))),
+  constraint incidents_category_check CHECK (((category)::text = ANY ((ARRAY['upgrade_failed'::character varying, 'upgrade_rollback_failed'::character varying, 'upgrade_stalled'::character varying, 'identity_cloned'::character varying, 'height_passed'::character varying, 'stop_timed_out'::character varying, 'duplicate_instance'::character varying, 'version_drift'::character varying, 'config_invalid'::character varying])::text[]))),
   constraint incidents_severity_check CHECK (((severity)::text = ANY ((ARRAY['info'::character varying, 'warning'::character varying, 'critical'::character varying])::text[]))),
   constraint incidents_status_check CHECK (((status)::text = ANY ((ARRAY['open'::character varying, 'acknowledged'::character varying, 'resolved'::character varying])::text[])))
 );
@@ -768,6 +789,15 @@ create table seen_artifacts (
   checksum character varying(64) not null,
   first_seen_at timestamp with time zone default now() not null,
   constraint seen_artifacts_pkey PRIMARY KEY (checksum)
+);
+
+create table stored_chain_files (
+  path text not null,
+  chain_profile_id text not null,
+  content bytea not null,
+  created_by text not null,
+  created_at timestamp with time zone default now() not null,
+  constraint stored_chain_files_pkey PRIMARY KEY (path)
 );
 
 CREATE OR REPLACE FUNCTION public.notify_agent_command()

@@ -9,6 +9,10 @@ import { decodeCursor, toPage } from '../http/page-cursor.ts';
 import { storedReason } from '../http/reason-view.ts';
 import { timestamp } from '../http/timestamps.ts';
 
+/** The chain of an event that `selectEvents` returns. */
+const CHAIN = sql<string | null>`coalesce(r.chain_profile_id, g.chain_profile_id, n.chain_profile_id,
+  case when e.subject_type = 'chain' then e.data ->> 'chain_profile_id' end)`;
+
 /** An empty filter matches every event. */
 export interface EventFilter {
   /** Only of this rollout. */
@@ -90,11 +94,7 @@ export async function listAudit(db: Db, query: AuditQuery): Promise<Page<EventVi
   if (query.since) select = select.where('e.occurred_at', '>=', new Date(query.since));
   if (query.until) select = select.where('e.occurred_at', '<', new Date(query.until));
   const { chain_profile_id: chain } = query;
-  if (chain) {
-    select = select.where((eb) =>
-      eb(eb.fn.coalesce('r.chain_profile_id', 'g.chain_profile_id', 'n.chain_profile_id'), '=', chain),
-    );
-  }
+  if (chain) select = select.where(CHAIN, '=', chain);
   return toPage(await select.execute(), query.limit, eventView, (row) => [row.published_seq ?? 0]);
 }
 
@@ -107,10 +107,7 @@ function selectEvents(db: Db) {
       join.onRef('g.id', '=', 'e.subject_id').on('e.subject_type', '=', 'rollout_group'),
     )
     .selectAll('e')
-    .select((eb) => [
-      'n.name as node_name',
-      eb.fn.coalesce('r.chain_profile_id', 'g.chain_profile_id', 'n.chain_profile_id').as('chain_profile_id'),
-    ]);
+    .select(['n.name as node_name', CHAIN.as('chain_profile_id')]);
 }
 
 type EventRow = Awaited<ReturnType<ReturnType<typeof selectEvents>['executeTakeFirstOrThrow']>>;

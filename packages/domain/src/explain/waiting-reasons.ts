@@ -282,6 +282,7 @@ export const HISTORY_ONLY: Readonly<Record<Exclude<ReasonCode, WaitingReasonCode
   component_not_running: 'describes the state of a node',
   crash_looping: 'describes the state of a node',
   version_drift: 'describes an incident',
+  config_invalid: 'describes an incident',
 };
 
 /** The next step for a reason; null when the code comes from a newer server or appears only in the history. */

@@ -80,6 +80,23 @@ export interface ChainHeightsTable {
   block_interval_ms: number | null;
 }
 
+export interface ChainSnapshotFilesTable {
+  chain_profile_id: string;
+  path: string;
+  origin: 'source' | 'stored';
+  content: Buffer;
+}
+
+export interface ChainSnapshotsTable {
+  chain_profile_id: string;
+  version: string;
+  revision: number;
+  hash: string;
+  loaded_at: Date;
+  problems: unknown;
+  source_error: string | null;
+}
+
 export interface EngineMessagesTable {
   id: GeneratedAlways<number>;
   workflow_type: 'RolloutWorkflow' | 'UpgradeNodeWorkflow' | 'RolloutGroupWorkflow';
@@ -120,7 +137,7 @@ export interface EventCursorsTable {
 
 export interface EventsTable {
   id: GeneratedAlways<number>;
-  subject_type: 'rollout' | 'rollout_group' | 'rollout_plan' | 'node' | 'incident' | 'api_key' | 'scope_grant' | 'policy' | 'enrollment_token';
+  subject_type: 'rollout' | 'rollout_group' | 'rollout_plan' | 'node' | 'incident' | 'api_key' | 'scope_grant' | 'policy' | 'enrollment_token' | 'chain';
   subject_id: string;
   rollout_id: string | null;
   node_id: string | null;
@@ -174,7 +191,7 @@ export interface IdempotencyKeysTable {
 
 export interface IncidentsTable {
   id: Generated<string>;
-  category: 'upgrade_failed' | 'upgrade_rollback_failed' | 'upgrade_stalled' | 'identity_cloned' | 'height_passed' | 'stop_timed_out' | 'duplicate_instance' | 'version_drift';
+  category: 'upgrade_failed' | 'upgrade_rollback_failed' | 'upgrade_stalled' | 'identity_cloned' | 'height_passed' | 'stop_timed_out' | 'duplicate_instance' | 'version_drift' | 'config_invalid';
   severity: 'info' | 'warning' | 'critical';
   status: Generated<'open' | 'acknowledged' | 'resolved'>;
   node_id: string | null;
@@ -563,6 +580,14 @@ export interface SeenArtifactsTable {
   first_seen_at: Generated<Date>;
 }
 
+export interface StoredChainFilesTable {
+  path: string;
+  chain_profile_id: string;
+  content: Buffer;
+  created_by: string;
+  created_at: Generated<Date>;
+}
+
 export interface Tables {
   active_chains: ActiveChainsTable;
   agent_commands: AgentCommandsTable;
@@ -570,6 +595,8 @@ export interface Tables {
   agent_sessions: AgentSessionsTable;
   api_keys: ApiKeysTable;
   chain_heights: ChainHeightsTable;
+  chain_snapshot_files: ChainSnapshotFilesTable;
+  chain_snapshots: ChainSnapshotsTable;
   engine_messages: EngineMessagesTable;
   enrollment_endpoint: EnrollmentEndpointTable;
   enrollment_tokens: EnrollmentTokensTable;
@@ -601,4 +628,5 @@ export interface Tables {
   rule_overrides: RuleOverridesTable;
   scope_grants: ScopeGrantsTable;
   seen_artifacts: SeenArtifactsTable;
+  stored_chain_files: StoredChainFilesTable;
 }
