@@ -156,6 +156,11 @@ test('a node that is worse than its baseline never lets the next batch start', (
   );
 });
 
+test('a node whose height has not changed for three slow heartbeats does not pass as growing', () => {
+  const scenario = { blockSeconds: 1, heartbeatSeconds: 10, policy: { waitMs: 60_000 }, after: { stallsAt: 22 } };
+  expect(outcome(check(scenario))).toBe('failed sync_stalled');
+});
+
 test('a good node is never rolled back, and on a live chain it lets the next batch start', () => {
   const good = fc.record({
     startsIn: between(0, 50),

@@ -23,7 +23,7 @@ export function heightProgress(answered: readonly HealthReading[], input: Health
   const last = answered.at(-1)?.receivedAt ?? input.now;
   const missedMs = MISSED_BLOCKS * (baseline?.blockIntervalMs ?? chain.blockIntervalMs ?? 0);
   const grewAt = growthTimes(answered).at(-1);
-  if (grewAt !== undefined && last - grewAt <= Math.max(RECENT_MS, missedMs)) return { kind: 'growing' };
+  if (grewAt !== undefined && last - grewAt < Math.max(RECENT_MS, missedMs)) return { kind: 'growing' };
 
   const stillSince = grewAt ?? answered[0]?.receivedAt ?? last;
   const until = stillSince + Math.max(STALL_TOLERANCE_MS, missedMs, chain.maxBlockIntervalMs ?? 0);
