@@ -4,6 +4,7 @@ import { type Logger, pino } from 'pino';
 import { AGENT_VERSION } from '../connection/agent-version.ts';
 import { AgentError, describeError, errnoOf } from '../errors/agent-error.ts';
 import { SUPERVISE } from '../runtime/process/supervisor-command.ts';
+import { addDiscoverCommand } from './discover-command.ts';
 import { loadConfig, loadNodeConfig, type NodeFlags } from './load-config.ts';
 import { addLocalCommands } from './local-commands.ts';
 
@@ -105,6 +106,7 @@ withNode('leave', 'leave the control plane: remove the credential and the holds 
   });
 
 addLocalCommands(withNode);
+addDiscoverCommand(program);
 
 program
   .command('self-upgrade', { hidden: true })

@@ -1,0 +1,107 @@
+import { basename, join, resolve } from 'node:path';
+import { inlineScript } from '../../runtime/docker/api/command-line.ts';
+import type { Command, HostFacts, Service } from '../facts/host-facts.ts';
+import { fileOf, readFileOf } from '../facts/service-paths.ts';
+import { type Invocation, invocationOf, isShell, plainName } from './invocation.ts';
+import { commandsOfScript } from './shell-script.ts';
+import { UNKNOWN } from './shell-words.ts';
+import { variablesOf } from './unit-command.ts';
+
+const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+const CHANGES_USER = /^(sudo|gosu|su-exec|runuser|setpriv|chpst)$/;
+const LAUNCHER =
+  /^(exec|env|nice|ionice|taskset|numactl|chrt|nohup|setsid|stdbuf|flock|timeout|tini|tini-static|dumb-init|docker-init)$/;
+/** Scripts may call each other, or themselves. */
+const MAX_DEPTH = 6;
+const MAX_STEPS = 2_000;
+
+/** Whether the program only runs another one. */
+export function isLauncher(program: string): boolean {
+  return isShell(program) || LAUNCHER.test(basename(program)) || CHANGES_USER.test(basename(program));
+}
+
+/** The binary that Cosmovisor would run with these variables. */
+export function supervisedBinary({ DAEMON_HOME, DAEMON_NAME }: Command['env']): string | null {
+  return DAEMON_HOME?.startsWith('/') && DAEMON_NAME ? join(DAEMON_HOME, 'cosmovisor/current/bin', DAEMON_NAME) : null;
+}
+
+export function isSupervisor({ program, args, env }: Invocation): boolean {
+  const name = plainName(program);
+  return name === 'cosmovisor' || (supervisedBinary(env) !== null && args[0] === 'run' && name !== env.DAEMON_NAME);
+}
+
+/** The absolute path of a program, as a shell would find it; null if there is none. */
+export async function findProgram(
+  host: HostFacts,
+  service: Service,
+  { program, env, cwd }: Pick<Invocation, 'program' | 'env' | 'cwd'>,
+): Promise<string | null> {
+  const directories = program.includes('/') ? [cwd] : (env.PATH ?? DEFAULT_PATH).split(':');
+  for (const path of directories.map((directory) => resolve(cwd, directory, program))) {
+    if (path.includes(UNKNOWN)) return null;
+    const kind = (await fileOf(host, service, path))?.kind;
+    if (kind === 'elf' || kind === 'script') return path;
+  }
+  return null;
+}
+
+/**
+ * The programs that a service's configured command leads to, outermost first, through launchers, shell scripts and
+ * Cosmovisor. Nothing is run.
+ */
+export async function followCommand(host: HostFacts, service: Service): Promise<Invocation[]> {
+  const found: Invocation[] = [];
+  let steps = 0;
+  const textOf = async (path: string): Promise<string | null> =>
+    (await readFileOf(host, service, path))?.toString('utf8') ?? null;
+
+  async function followScript(script: string, start: Command, depth: number, changesUser: boolean): Promise<void> {
+    for (const inner of await commandsOfScript(script, start, textOf)) await follow(inner, depth + 1, changesUser);
+  }
+
+  /** Launchers differ in their options, so the command starts at the first word that is a program. */
+  async function launched({ argv, env, cwd }: Command): Promise<Command | null> {
+    for (const [index, word] of argv.entries()) {
+      if (index === 0 || /^(-|\d|\w+=)/.test(word) || /^-[ug]$|^--(user|group)$/.test(argv[index - 1] ?? '')) continue;
+      const inner = { argv: argv.slice(index), env: { ...env, ...variablesOf(argv.slice(1, index)) }, cwd };
+      const isOnlyOperand = argv[0] === 'exec' || service.root === null;
+      if (isOnlyOperand || (await findProgram(host, service, { ...inner, program: word })) !== null) return inner;
+    }
+    return null;
+  }
+
+  async function follow(command: Command, depth: number, changesUser: boolean): Promise<void> {
+    const [program = '', ...args] = command.argv;
+    if (depth > MAX_DEPTH || steps++ > MAX_STEPS) return;
+    const inline = inlineScript(command.argv);
+    if (inline !== null) return followScript(inline, { ...command, argv: args.slice(2) }, depth, changesUser);
+    if (isShell(program)) {
+      const [file = UNKNOWN, ...rest] = args.slice(args.findIndex((word) => !word.startsWith('-')));
+      const path = resolve(command.cwd, file);
+      return followScript((await textOf(path)) ?? '', { ...command, argv: [path, ...rest] }, depth, changesUser);
+    }
+    // The entrypoint of a stopped container cannot be read. By convention it runs its arguments.
+    if (isLauncher(program) || (service.root === null && program.endsWith('.sh'))) {
+      const inner = await launched(command);
+      return inner === null ? undefined : follow(inner, depth, changesUser || CHANGES_USER.test(basename(program)));
+    }
+    const written = invocationOf(command);
+    const path = await findProgram(host, service, written);
+    const isScript = path !== null && (await fileOf(host, service, path))?.kind === 'script';
+    found.push({ ...written, changesUser, program: path ?? written.program, kind: isScript ? 'script' : written.kind });
+    const supervised = isSupervisor(written) ? supervisedBinary(command.env) : null;
+    if (supervised !== null) {
+      return follow(
+        { ...command, argv: [supervised, ...args.slice(args[0] === 'run' ? 1 : 0)] },
+        depth + 1,
+        changesUser,
+      );
+    }
+    const text = isScript ? await textOf(path) : null;
+    if (path === null || text === null || !/^#!.*\b(ba|da|z)?sh\b/.test(text)) return;
+    return followScript(text, { ...command, argv: [path, ...args] }, depth, changesUser);
+  }
+
+  if (service.command !== null) await follow(service.command, 0, false);
+  return found;
+}

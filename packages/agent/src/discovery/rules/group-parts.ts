@@ -1,0 +1,79 @@
+import type { Role } from '@hoodcloud/contracts/presets/recognition/recognition';
+import type { HostFacts } from '../facts/host-facts.ts';
+import { leadsTo } from './addresses.ts';
+import type { Interview } from './interview.ts';
+import type { Part } from './part.ts';
+
+const DEPENDS_ON: Partial<Record<Role, Role>> = { consensus: 'execution', validator: 'consensus' };
+
+/** The parts of one node, each after the one that it depends on. */
+export type Group = readonly [Part, ...Part[]];
+
+/** Joins parts that connect to each other into nodes. */
+export function groupParts(host: HostFacts, parts: readonly Part[], interview: Interview): Group[] {
+  const parents = new Map<Part, Part>();
+  const rootOf = (part: Part): Part => {
+    const parent = parents.get(part);
+    return parent === undefined ? part : rootOf(parent);
+  };
+  // Parts with the operator's answer come first, because that may settle the question for the part that it names.
+  const isAnswered = ({ service }: Part): number => Number(interview.given(service, 'part_of') !== undefined);
+  const ordered = parts.toSorted((one, other) => isAnswered(other) - isAnswered(one));
+  const alone = new Set<Part>();
+  for (const part of ordered) {
+    const others = parts.filter((other) => rootOf(other) !== part);
+    const isSettled = [...parents.values()].includes(part);
+    const parent = parentOf(host, part, others, interview, isSettled || others.every((other) => alone.has(other)));
+    if (parent !== null) parents.set(part, parent);
+    else if (isAnswered(part)) alone.add(part);
+  }
+  const withDependants = (part: Part): Group => [
+    part,
+    ...parts.filter((other) => parents.get(other) === part).flatMap(withDependants),
+  ];
+  return parts.filter((part) => !parents.has(part)).map(withDependants);
+}
+
+function parentOf(
+  host: HostFacts,
+  part: Part,
+  others: readonly Part[],
+  interview: Interview,
+  isSettled: boolean,
+): Part | null {
+  const { service } = part;
+  const chainOf = (one: Part): string | null => interview.given(one.service, 'chain') ?? one.chain.id;
+  let { certain, possible } = linksOf(host, part, others);
+  if (part.role === null) {
+    // Nothing is known about its connections, so a shared chain or binary is the only hint.
+    const sharesBinary = (other: Part): boolean =>
+      part.installation !== null && other.installation?.realPath === part.installation.realPath;
+    const isRelated = (other: Part): boolean =>
+      (chainOf(part) !== null && chainOf(other) === chainOf(part)) || sharesBinary(other);
+    possible = isSettled ? [] : others.filter(isRelated);
+  } else if (certain.length === 0) {
+    possible = possible.filter(
+      (other) => chainOf(other) === null || chainOf(part) === null || chainOf(other) === chainOf(part),
+    );
+    if (possible.length === 1 && part.upstream !== null) certain = possible;
+  }
+  const found = certain[0]?.service.name ?? (possible.length === 0 ? 'none' : null);
+  const offered = interview.given(service, 'part_of') === undefined && found === null ? possible : others;
+  const answer = interview.settle(service, 'part_of', found, {
+    text: `Does ${service.name} depend on another service, as part of the same node?`,
+    choices: ['none', ...offered.map((other) => other.service.name)],
+  });
+  return others.find((other) => other.service.name === answer) ?? null;
+}
+
+/** The parts that this one connects to, by the order of its addresses, of which the later ones are fallbacks. */
+function linksOf(host: HostFacts, part: Part, others: readonly Part[]): { certain: Part[]; possible: Part[] } {
+  const role = part.role && DEPENDS_ON[part.role];
+  const candidates = role ? others.filter((other) => other.role === role || other.role === null) : [];
+  if (part.upstream === null) return { certain: [], possible: candidates };
+  const reached = (verdict: string): Part[] =>
+    (part.upstream ?? []).flatMap((address) =>
+      candidates.filter((other) => leadsTo(host, part.service, address, other.service) === verdict),
+    );
+  return { certain: reached('yes'), possible: [...new Set(reached('maybe'))] };
+}

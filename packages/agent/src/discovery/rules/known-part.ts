@@ -1,0 +1,103 @@
+import { dirname } from 'node:path';
+import { presetNamed } from '@hoodcloud/contracts/presets/presets';
+import type { Setting } from '@hoodcloud/contracts/presets/recognition/recognition';
+import { isWithin } from '../../host/resolve-links.ts';
+import { type Invocation, plainName } from '../commands/invocation.ts';
+import type { ServiceRuntime } from '../facts/host-facts.ts';
+import { fileOf, readablePath, storedPath } from '../facts/service-paths.ts';
+import { addressOf } from './addresses.ts';
+import { chainOf } from './chain.ts';
+import { type ClientSettings, isOn } from './client-settings.ts';
+import { type Endpoints, endpointsOf } from './endpoints.ts';
+import { installationOf } from './install-path.ts';
+import type { Interview } from './interview.ts';
+import { componentName, type Part } from './part.ts';
+import type { Match } from './recognize.ts';
+import { versionOf } from './version.ts';
+
+/** Describes a service that runs a client with a preset. */
+export async function knownPart(
+  match: Match,
+  runtime: ServiceRuntime,
+  configured: readonly Invocation[],
+  interview: Interview,
+): Promise<Part> {
+  const { settings } = match;
+  const { host, service, client, invocation } = settings;
+  const dataDir = await dataDirOf(match, interview);
+  for (const [path, reason] of settings.unreadable)
+    interview.note(service, `has the config file ${path}, but ${reason}.`);
+  const installation = service.container
+    ? null
+    : await installationOf({ host, service, invocation, configured }, interview);
+  const endpoints = await endpointsOf(settings, interview);
+  const chainName = (await endpoints.ask(client.chain.name.query)) ?? settings.value(client.chain.name);
+  const upstream = client.upstream && settings.value(client.upstream);
+  const addresses = upstream ? upstream.split(',').flatMap((text) => addressOf(text) ?? []) : [];
+  return {
+    service,
+    runtime,
+    name:
+      presetNamed(client.preset)?.binary ?? componentName(plainName(installation?.installPath ?? invocation.program)),
+    preset: client.preset,
+    role: client.role,
+    version: await versionOf(settings, endpoints, installation),
+    isRunning: invocation.process !== null,
+    chain: chainOf(client.chain, chainName),
+    isValidator: await isValidator(settings, endpoints),
+    installation,
+    dataDir,
+    configRoots: configRootsOf(settings),
+    endpoints: endpoints.configs,
+    upstream: addresses.length === 0 ? null : addresses,
+  };
+}
+
+async function dataDirOf({ settings, dataDir }: Match, interview: Interview): Promise<string | null> {
+  const { service, client } = settings;
+  const written = settings.value(client.data_dir);
+  const expected = dataDir?.path ?? (written && settings.absolute(written));
+  const stored = expected ? storedPath(service, expected) : null;
+  const problem =
+    expected && stored === null
+      ? `keeps its data in ${expected}, which is not on a volume`
+      : 'has no data directory that discovery could confirm';
+  const path = interview.settle(service, 'data_dir', dataDir && stored, {
+    text: `${service.name} ${problem}. Which directory of this host holds its data?`,
+    suggestion: stored,
+  });
+  if (path !== null && dataDir === null && service.root === '/') {
+    settings.variables.data_dir = path;
+    await settings.readFiles();
+  }
+  return path;
+}
+
+/** The directory of the main config file, unless other software may have files there. */
+function configRootsOf({ service, paths, variables }: ClientSettings): string[] {
+  const file = paths.get('config');
+  if (file === undefined) return [];
+  const directory = dirname(file);
+  const isOwn = isWithin(variables.data_dir ?? '/etc/', directory) || /^\/etc\/(?!default$)[^/]+$/.test(directory);
+  const stored = isOwn ? storedPath(service, directory) : null;
+  return stored === null ? [] : [stored];
+}
+
+async function isValidator(settings: ClientSettings, endpoints: Endpoints): Promise<boolean | null> {
+  const { host, service, client } = settings;
+  const exists = async ({ path, entry }: NonNullable<Setting['exists']>): Promise<boolean> => {
+    const filled = settings.fill(path);
+    if (filled === null || (await fileOf(host, service, filled)) === null) return false;
+    if (entry === undefined) return true;
+    return (await host.namesIn(readablePath(service, filled) ?? filled)).some((name) => new RegExp(entry).test(name));
+  };
+  const holds = async (setting: Setting | undefined): Promise<boolean> => {
+    if (setting?.exists !== undefined) return exists(setting.exists);
+    return setting !== undefined && isOn((await endpoints.ask(setting.query)) ?? settings.value(setting));
+  };
+  if (client.validator === undefined) return client.role === 'validator';
+  const { if: signs = [], unless, maybe } = client.validator;
+  if (await holds(unless)) return false;
+  for (const sign of signs) if (await holds(sign)) return true;
+  return settings.isIncomplete || (await holds(maybe)) ? null : false;
+}

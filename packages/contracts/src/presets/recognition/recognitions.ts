@@ -1,0 +1,26 @@
+import { BITCOIN_CLIENTS } from './bitcoin.ts';
+import { COSMOS_CLIENTS } from './cosmos.ts';
+import { CONSENSUS_CLIENTS } from './ethereum-consensus.ts';
+import { EXECUTION_CLIENTS } from './ethereum-execution.ts';
+import { OTHER_CLIENTS } from './other-clients.ts';
+import type { Recognition } from './recognition.ts';
+
+/** The first that matches a program wins, so the one that accepts any name is last. */
+export const RECOGNITIONS: readonly Recognition[] = [
+  ...EXECUTION_CLIENTS,
+  ...CONSENSUS_CLIENTS,
+  ...BITCOIN_CLIENTS,
+  ...OTHER_CLIENTS,
+  ...COSMOS_CLIENTS,
+];
+
+/** Programs that often run beside a node and look like one. Discovery does not ask about them. */
+export const NOT_NODES: readonly RegExp[] = [
+  /exporter|relayer|feeder|monitor|watcher|proxy|hoodcloud|^(cosmovisor|hermes|rly|horcrux|tmkms|tenderduty)$/,
+  /^(mev-boost|commit-boost|web3signer|slinky|electrs|prometheus|alertmanager|grafana.*|loki|promtail|alloy)$/,
+  /^(nginx|caddy|traefik|apache2|httpd|sshd|postgres|mysqld|mariadbd|redis-server|influxd|etcd|consul|vault|nomad)$/,
+  /^(docker|docker-compose|dockerd|containerd|podman|conmon|registry|docker-registry|kubelet|k3s|tailscaled|temporal|nats-server|tor)$/,
+];
+
+/** Options by which most clients take their data directory. They are a hint for a client that has no preset. */
+export const DATA_DIR_OPTIONS: readonly string[] = ['home', 'datadir', 'data-dir', 'data-path', 'base-path', 'ledger'];
