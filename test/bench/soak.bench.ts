@@ -4,22 +4,26 @@ import { type Figure, printFigures } from './figures.ts';
 
 /**
  * Runs rollouts continuously on a simulated fleet while every role, Postgres, Temporal and NATS are killed at random.
- * Reports duplicate commands, lost events, rows that disagree with agents, table growth, and each role's peak memory
- * and growth. `npm run bench -- soak [MINUTES] [SEED] [quiet]`: defaults to 10 minutes and seed 1. `quiet` kills
- * nothing, which is useful because growth is reported only for processes that ran for five minutes.
+ * Reports duplicate commands, lost events, skipped nodes, rows that disagree with agents, table growth, and each role's
+ * peak memory and growth. `npm run bench -- soak [MINUTES] [SEED] [quiet]`: defaults to 10 minutes and seed 1. `quiet`
+ * kills nothing, which is useful because growth is reported only for processes that ran for five minutes.
  */
 const minutes = Number(process.argv[2] ?? 10);
 const seed = process.argv[3] ?? '1';
 const kills = process.argv[4] !== 'quiet';
 
 const seen = await soak({ minutes, seed, kills });
+const killed = Object.values(seen.kills).reduce((sum, count) => sum + count);
 const of = { better: 'lower', minutes, seed, kills } as const;
 const zero = (name: string, value: number): Figure => ({ ...of, name, value, unit: '', goal: 0 });
 printFigures([
   zero('soak_double_commands', seen.doubleCommands),
   zero('soak_lost_events', seen.lostEvents),
+  zero('soak_skipped_nodes', seen.skippedNodes),
+  zero('soak_unfinished_rollouts', seen.unfinishedRollouts),
   zero('soak_rows_that_disagree', seen.disagreeing),
-  { ...of, name: 'soak_kills', value: seen.kills, unit: 'kills' },
+  { ...of, name: 'soak_kills', value: killed, unit: 'kills', of_each: seen.kills },
+  { ...of, name: 'soak_minutes', value: minutes, unit: 'min' },
   { ...of, name: 'soak_rollouts', value: seen.rollouts, unit: 'rollouts' },
   { ...of, name: 'soak_upgrades', value: seen.upgrades, unit: 'upgrades' },
   { ...of, name: 'soak_events', value: seen.events, unit: 'events' },

@@ -71,12 +71,17 @@ export class Fleet {
 
   /** Creates and starts a rollout of the round's release on every chain, or on these. @returns their ids */
   async startRollouts(
-    options: { readonly batchSize?: number; readonly round?: number; readonly chains?: readonly string[] } = {},
+    options: {
+      readonly batchSize?: number;
+      readonly round?: number;
+      readonly chains?: readonly string[];
+      readonly offlinePolicy?: 'wait' | 'skip';
+    } = {},
   ): Promise<string[]> {
-    const { batchSize, round = 1, chains = this.chains } = options;
+    const { batchSize, round = 1, chains = this.chains, offlinePolicy = 'wait' } = options;
     return Promise.all(
       chains.map(async (chain) => {
-        const upgrade = { upgrade_id: releaseOf(round).version, strategy: 'rolling', offline_policy: 'wait' };
+        const upgrade = { upgrade_id: releaseOf(round).version, strategy: 'rolling', offline_policy: offlinePolicy };
         const size = batchSize === undefined ? {} : { batch_size: batchSize };
         const wanted = { chain_profile_id: chain, node_type: NODE_TYPE, ...upgrade, ...size };
         const { id } = await this.#api.post<RolloutDetail>('/rollouts', wanted);
@@ -88,6 +93,10 @@ export class Fleet {
 
   async start(rolloutId: string): Promise<void> {
     await this.#api.post(`/rollouts/${rolloutId}/start`, {});
+  }
+
+  async cancel(rolloutId: string, reason: string): Promise<void> {
+    await this.#api.post(`/rollouts/${rolloutId}/cancel`, { reason });
   }
 
   stop(): void {

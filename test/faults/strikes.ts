@@ -46,25 +46,25 @@ export class Strikes {
   }
 
   /** Kills one of them and brings it back. */
-  async strike(name: (typeof STRUCK_AT_RANDOM)[number]): Promise<void> {
-    console.log(`${name} is killed`);
+  async strike(name: (typeof STRUCK_AT_RANDOM)[number], awayMs = AWAY_MS): Promise<void> {
+    console.log(`${new Date().toISOString()} ${name} is killed for ${awayMs / 1000} s`);
     this.#counts.set(name, (this.#counts.get(name) ?? 0) + 1);
     switch (name) {
       case 'postgres':
         await this.#stores.postgres.kill();
-        await sleep(AWAY_MS);
+        await sleep(awayMs);
         return this.#stores.postgres.start();
       case 'temporal':
         await this.#stores.killTemporal();
-        await sleep(AWAY_MS);
+        await sleep(awayMs);
         return this.#stores.startTemporal();
       case 'nats':
         await this.#nats.kill();
-        await sleep(AWAY_MS);
+        await sleep(awayMs);
         return this.#nats.start();
       default:
         await this.#plane.killRoles(name);
-        await sleep(AWAY_MS);
+        await sleep(awayMs);
         return this.#plane.startRoles(name);
     }
   }
