@@ -72,15 +72,25 @@ describe('GoTemplateRenderer', () => {
     (text) => expect(render(text, {})).rejects.toThrow('larger than the limit of 8 MiB'),
   );
 
+  it('stops a template whose variables fill the memory, and renders the rest of its batch', async () => {
+    const [first, greedy, last] = [
+      render('a'),
+      render('{{ $list := splitList "" (repeat 8388608 "x") }}'),
+      render('b'),
+    ];
+    await expect(greedy).rejects.toThrow('config.toml.tmpl: rendering needs more memory than the limit of 128 MiB');
+    expect([await first, await last]).toEqual(['a', 'b']);
+  });
+
   it('times out an endless template and renders the rest of its batch', async () => {
     const impatient = new GoTemplateRenderer(5000);
     const endless = impatient.render({
       name: 'endless.tmpl',
-      text: '{{ range until 2000000000 }}x{{ end }}',
+      text: '{{ range 2000000000 }}{{ end }}',
       vars: {},
     });
     const others = [1, 2].map((n) => impatient.render({ name: 'ok.tmpl', text: '{{ .n }}', vars: { n } }));
-    await expect(endless).rejects.toThrow(/endless\.tmpl|exited/);
+    await expect(endless).rejects.toThrow('endless.tmpl: rendering took longer than 5 s');
     expect(await Promise.all(others)).toEqual(['1', '2']);
     await impatient.close();
   });

@@ -16,6 +16,10 @@ export class TemplateError extends DomainError {
   }
 }
 
+const MEMORY_MIB = 128;
+/** After this many failures of one template in a batch, its other nodes fail too, so that other chains do not wait. */
+const TRIES_PER_TEMPLATE = 3;
+
 interface Waiting {
   readonly request: TemplateRequest;
   readonly resolve: (content: string) => void;
@@ -70,17 +74,30 @@ export class GoTemplateRenderer {
     });
   }
 
-  async #renderBatch(batch: readonly Waiting[]): Promise<void> {
+  /** @returns the error of a single template that ended the worker */
+  async #renderBatch(batch: readonly Waiting[]): Promise<Error | null> {
     try {
       const rendered = await this.#ask(batch.map(({ request }) => request));
       for (const [index, { resolve, reject }] of batch.entries()) settle(rendered[index], resolve, reject);
+      return null;
     } catch (error) {
       await this.#dropWorker();
-      if (batch.length > 1) {
-        for (const waiting of batch) await this.#renderBatch([waiting]);
-        return;
-      }
-      batch[0]?.reject(error instanceof Error ? error : new Error(String(error)));
+      const [only] = batch;
+      if (only === undefined || batch.length > 1) return this.#renderEach(batch).then(() => null);
+      const failure = explained(error, only.request.name);
+      only.reject(failure);
+      return failure;
+    }
+  }
+
+  async #renderEach(batch: readonly Waiting[]): Promise<void> {
+    const failures = new Map<string, Error[]>();
+    for (const waiting of batch) {
+      const before = failures.get(waiting.request.text) ?? [];
+      const last = before[TRIES_PER_TEMPLATE - 1];
+      if (last !== undefined) waiting.reject(last);
+      const failure = last === undefined ? await this.#renderBatch([waiting]) : null;
+      if (failure instanceof TemplateError) failures.set(waiting.request.text, [...before, failure]);
     }
   }
 
@@ -114,10 +131,23 @@ export class GoTemplateRenderer {
 
 /** Resolves once the module is compiled, so that compile time does not count against the render timeout. */
 async function startWorker(): Promise<Worker> {
-  const worker = new Worker(new URL('./go-template-worker.mjs', import.meta.url), { execArgv: ['--no-warnings'] });
+  const worker = new Worker(new URL('./go-template-worker.mjs', import.meta.url), {
+    execArgv: [],
+    workerData: { memoryBytes: MEMORY_MIB * 2 ** 20 },
+  });
   await once(worker, 'message');
   // An idle worker has no other error listener. If it crashes, the next batch fails and reports that.
   return worker.on('error', (error) => process.emitWarning(`template worker: ${error.message}`));
+}
+
+/** Go ends the whole program when a template exhausts its memory or stack. */
+function explained(error: unknown, name: string): Error {
+  const failure = error instanceof Error ? error : new Error(String(error));
+  if (/out of memory/.test(failure.message)) {
+    return new TemplateError(`${name}: rendering needs more memory than the limit of ${MEMORY_MIB} MiB`);
+  }
+  if (/stack overflow|call stack size/.test(failure.message)) return new TemplateError(`${name}: is nested too deeply`);
+  return failure;
 }
 
 function settle(rendered: Rendered | undefined, resolve: (content: string) => void, reject: (error: Error) => void) {
