@@ -1,6 +1,5 @@
-import type { parse } from '@bufbuild/cel';
-
-type Expr = NonNullable<ReturnType<typeof parse>['expr']>;
+import { stepsOf } from './expression-cost.ts';
+import { childrenOf, constantOf, type Expr, functionOf } from './expression-tree.ts';
 
 /**
  * Variables of an expression. `metrics.NAME` is the value of a metric with exactly one series; one with several has no
@@ -47,28 +46,6 @@ export function readSyntax(root: Expr, isCondition: boolean): ExpressionSyntax {
   };
 }
 
-function childrenOf({ exprKind }: Expr): Expr[] {
-  const present = (...some: (Expr | undefined)[]) => some.filter((one) => one !== undefined);
-  switch (exprKind.case) {
-    case 'selectExpr':
-      return present(exprKind.value.operand);
-    case 'callExpr':
-      return present(exprKind.value.target, ...exprKind.value.args);
-    case 'listExpr':
-      return exprKind.value.elements;
-    case 'structExpr':
-      return exprKind.value.entries.flatMap(({ keyKind, value }) =>
-        present(keyKind.case === 'mapKey' ? keyKind.value : undefined, value),
-      );
-    case 'comprehensionExpr': {
-      const { iterRange, accuInit, loopCondition, loopStep, result } = exprKind.value;
-      return present(iterRange, accuInit, loopCondition, loopStep, result);
-    }
-    default:
-      return [];
-  }
-}
-
 function descendants(expr: Expr): Expr[] {
   return [expr, ...childrenOf(expr).flatMap(descendants)];
 }
@@ -99,23 +76,6 @@ function required(expr: Expr, mustBeTrue: boolean): string[] {
   return parts.flat();
 }
 
-/** @param unknownLength the length to assume for a list that is not written out */
-function stepsOf(expr: Expr, unknownLength: number): number {
-  const children = childrenOf(expr);
-  const [first = 0, ...others] = children.map((child) => stepsOf(child, unknownLength));
-  const rounds = expr.exprKind.case === 'comprehensionExpr' ? lengthOf(children[0], unknownLength) : 1;
-  return 1 + first + rounds * others.reduce((sum, steps) => sum + steps, 0);
-}
-
-function lengthOf(list: Expr | undefined, unknownLength: number): number {
-  if (list === undefined) return unknownLength;
-  const children = childrenOf(list);
-  if (list.exprKind.case === 'listExpr') return children.length;
-  if (list.exprKind.case === 'comprehensionExpr') return lengthOf(children[0], unknownLength);
-  if (functionOf(list) !== '_+_') return unknownLength;
-  return lengthOf(children[0], unknownLength) + lengthOf(children[1], unknownLength);
-}
-
 function nonNumericOperands(expr: Expr): Expr[] {
   const name = functionOf(expr);
   const operands = childrenOf(expr);
@@ -140,12 +100,4 @@ function isPresenceTest({ exprKind }: Expr): boolean {
 
 function isVariable({ exprKind }: Expr): boolean {
   return exprKind.case === 'identExpr' && VARIABLES.includes(exprKind.value.name);
-}
-
-function functionOf({ exprKind }: Expr): string | null {
-  return exprKind.case === 'callExpr' ? exprKind.value.function : null;
-}
-
-function constantOf({ exprKind }: Expr) {
-  return exprKind.case === 'constExpr' ? exprKind.value.constantKind : undefined;
 }

@@ -60,3 +60,19 @@ it.each([
 it('allows loops over series that are three deep', () => {
   expect(compileHealthExpression(nested('series.up', 3)).evaluate({ up: [{ labels: {}, value: 1 }] })).toBe(true);
 });
+
+it.each([
+  ['a string that doubles', `['text']${'.map(x, x + x)'.repeat(30)}[0].size() > 0`, 'too costly'],
+  ['a list that doubles', `[[1]]${'.map(x, x + x)'.repeat(30)}[0].size() > 0`, 'too costly'],
+  ['a map that doubles', `[{'a': [1]}]${".map(x, {'a': x.a + x.a})".repeat(30)}.size() > 0`, 'too costly'],
+  ['a sum of thousands of terms', `${'1+'.repeat(5000)}1 > 0`, 'nested more than 250 levels'],
+  ['a very long text', `${'true||'.repeat(5000)}true`, 'limit of 20000 characters'],
+])('refuses %s', (_, text, message) => {
+  expect(() => compileHealthExpression(text)).toThrow(message);
+});
+
+it('allows a chain of filters and maps over series', () => {
+  const text =
+    "series.up.filter(s, s.labels.job in ['a', 'b']).map(s, s.value + 1.0).filter(v, v > 1.0).all(v, v < 3.0)";
+  expect(compileHealthExpression(text).evaluate({ up: [{ labels: { job: 'a' }, value: 1 }] })).toBe(true);
+});

@@ -6,6 +6,7 @@ import {
   type Series,
 } from '@hoodcloud/domain/health/series-selector';
 import { type ExpressionSyntax, readSyntax } from './expression-syntax.ts';
+import { isDeeperThan } from './expression-tree.ts';
 
 /** Metrics of one component by name; a metric that was not there is absent. */
 export type MetricValues = Readonly<Record<string, readonly Series[]>>;
@@ -29,6 +30,9 @@ export class HealthExpressionError extends Error {
 const ENVIRONMENT = celEnv();
 /** Expressions run for every heartbeat and cannot be interrupted. A usual one takes fewer than 100 steps. */
 const MAX_STEPS = 100_000;
+const MAX_CHARACTERS = 20_000;
+/** The library plans and evaluates by recursion. */
+const MAX_DEPTH = 250;
 
 /**
  * Parses an expression and refuses names that no metric can have.
@@ -73,7 +77,13 @@ interface Compiled extends Omit<HealthExpression, 'evaluate'> {
 }
 
 function compileExpression(text: string, isCondition: boolean): Compiled {
+  if (text.length > MAX_CHARACTERS) {
+    throw new HealthExpressionError(`is longer than the limit of ${MAX_CHARACTERS} characters`);
+  }
   const ast = parseExpression(text);
+  if (isDeeperThan(ast.expr, MAX_DEPTH)) {
+    throw new HealthExpressionError(`is nested more than ${MAX_DEPTH} levels deep`);
+  }
   const evaluatePlanned = plan(ENVIRONMENT, ast);
   const { unknownNames: unknown, selectors, required, nonNumeric, steps } = readSyntax(ast.expr, isCondition);
   if (unknown.length > 0) {
