@@ -1,8 +1,11 @@
-import { describe, expect, it } from 'vitest';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { containerInspect } from '../../../testing/docker/test-inspect.ts';
 import type { ContainerEvent } from '../api/container-events.ts';
-import type { ContainerView } from '../api/docker-api.ts';
-import { hasCrashed } from './container-exit.ts';
+import type { ContainerView, DockerApi } from '../api/docker-api.ts';
+import { ExitRecord, hasCrashed } from './container-exit.ts';
 
 const DIED: ContainerEvent = { action: 'die', signal: null };
 const signalled = (signal: number): ContainerEvent[] => [{ action: 'kill', signal }, DIED];
@@ -39,4 +42,14 @@ describe('a container that has exited', () => {
   ])('was stopped: %s', (_, view, events) => {
     expect(hasCrashed(view, events)).toBe(false);
   });
+});
+
+it.each(['', '{"run":', '\0\0\0', '7'])('classifies an exit again when its record is damaged: %j', async (damaged) => {
+  const folder = await mkdtemp(join(tmpdir(), 'hoodcloud-exit-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const path = join(folder, 'exit.json');
+  await writeFile(path, damaged);
+  const docker = { call: async () => [DIED] } as unknown as DockerApi;
+  expect(await new ExitRecord(docker, path).crashed(exited(137))).toBe(true);
+  expect(JSON.parse(await readFile(path, 'utf8'))).toMatchObject({ crashed: true });
 });

@@ -55,20 +55,24 @@ export class ExitRecord {
   }
 
   /**
-   * Failing to read the events or to write the file does not fail the status. The next call tries again.
+   * Failing to read the events, or to read or write the file, does not fail the status. The next call tries again.
    * @param view a container that is not running
    */
   async crashed(view: ContainerView): Promise<boolean> {
     if (view.State.ExitCode === 0) return false;
     if (view.State.Error !== '') return hasCrashed(view, []);
     const run = `${view.Id} ${view.State.StartedAt}`;
-    const known = JSON.parse((await readTextIfThere(this.#path)) ?? 'null') as LastExit | null;
-    if (known?.run === run) return known.crashed;
+    const known = await this.#read().catch(() => null);
+    if (known?.run === run && typeof known.crashed === 'boolean') return known.crashed;
     const events = await eventsOfRun(this.#engine, view).catch(() => null);
     const crashed = hasCrashed(view, events ?? []);
     if (events === null) return crashed;
     await this.#write({ run, crashed }).catch(() => undefined);
     return crashed;
+  }
+
+  async #read(): Promise<Partial<LastExit> | null> {
+    return JSON.parse((await readTextIfThere(this.#path)) ?? 'null');
   }
 
   async #write(exit: LastExit): Promise<void> {
