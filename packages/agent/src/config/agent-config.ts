@@ -1,5 +1,5 @@
-import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { readYamlBytes } from '@hoodcloud/contracts/common/read-input-file';
 import { downloadCredentialsSchema } from '@hoodcloud/contracts/network/download-credentials';
 import * as z from 'zod/mini';
 import { AgentError, errnoOf } from '../errors/agent-error.ts';
@@ -78,7 +78,7 @@ export function parseAgentConfig(file: string, content: string | Uint8Array): Ag
 /** @throws AgentError `invalid_config` when the file is missing or wrong */
 export async function loadAgentConfig(file: string): Promise<AgentConfig> {
   try {
-    return parseAgentConfig(file, await readFile(file));
+    return parseAgentConfig(file, await readYamlBytes(file));
   } catch (error) {
     if (errnoOf(error) !== 'ENOENT') throw error;
     const hint = 'create it (see hoodcloud-agent --help), or pass another path with --config';

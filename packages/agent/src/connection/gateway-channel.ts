@@ -1,7 +1,7 @@
-import { readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { create } from '@bufbuild/protobuf';
 import { type ChannelCredentials, type ChannelOptions, Client, credentials, type ServiceError } from '@grpc/grpc-js';
+import { readTextFile } from '@hoodcloud/contracts/common/read-input-file';
 import { agentGatewayService } from '@hoodcloud/contracts/wire/agent-gateway-service';
 import type { JoinResponse } from '@hoodcloud/contracts/wire/agent-v1';
 import { JoinRequestSchema } from '@hoodcloud/contracts/wire/agent-v1';
@@ -36,7 +36,7 @@ async function channelCredentials({ tls }: ControlPlaneConfig): Promise<ChannelC
 }
 
 async function readPem(file: string | null): Promise<Buffer | null> {
-  return file === null ? null : readFile(file);
+  return file === null ? null : Buffer.from(await readTextFile(file));
 }
 
 /** The operating system and architecture, with Go's names. */

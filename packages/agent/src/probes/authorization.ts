@@ -1,4 +1,5 @@
 import { constants, open } from 'node:fs/promises';
+import { decodeText } from '@hoodcloud/contracts/common/decode-text';
 import type { EndpointConfig } from '../config/probe-fields.ts';
 import { errnoOf } from '../errors/agent-error.ts';
 import { ProbeFailure } from './http-exchange.ts';
@@ -43,7 +44,7 @@ async function readSecret(kind: string, path: string, flags = 0): Promise<string
   try {
     const stats = await file.stat();
     if (!stats.isFile() || stats.size > MAX_SECRET_BYTES) throw failure('is not a small regular file');
-    const secret = (await file.readFile('utf8')).replace(/^\uFEFF|[\r\n]+$/g, '');
+    const secret = decodeText(await file.readFile()).trim();
     if (secret === '' || /[\r\n]/.test(secret)) throw failure('must hold exactly one line');
     return secret;
   } finally {

@@ -1,5 +1,6 @@
-import { readdir, readFile, stat } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readYamlBytes } from '@hoodcloud/contracts/common/read-input-file';
 import { FileFormatError, parseYamlDocuments, type YamlPart } from '@hoodcloud/contracts/files/yaml-file';
 import { type AppliedDocument, appliedDocumentSchema } from '@hoodcloud/contracts/http/applied-document';
 import { UsageError } from '../core/cli-error.ts';
@@ -14,7 +15,7 @@ export async function readDocuments(paths: readonly string[]): Promise<YamlPart<
   const problems: string[] = [];
   for (const file of files) {
     try {
-      parts.push(...parseYamlDocuments(file, await readFile(file), appliedDocumentSchema));
+      parts.push(...parseYamlDocuments(file, await readYamlBytes(file), appliedDocumentSchema));
     } catch (error) {
       if (!(error instanceof FileFormatError)) throw error;
       problems.push(...error.problems);
@@ -35,7 +36,7 @@ async function filesOf(path: string): Promise<string[]> {
   if (!found.isDirectory()) return [path];
   const names = await readdir(path).catch(unreadable);
   return names
-    .filter((name) => /\.ya?ml$/.test(name))
+    .filter((name) => /\.ya?ml$/i.test(name))
     .sort()
     .map((name) => join(path, name));
 }

@@ -1,6 +1,7 @@
 import { isTimeZone } from '@hoodcloud/domain/time/time-zone';
 import { momentOf } from '@hoodcloud/domain/time/zone-time';
 import ICAL from 'ical.js';
+import { unfoldedText } from './calendar-lines.ts';
 
 /** Uses the current IANA rules for a zone, even if the calendar has its own VTIMEZONE for it. */
 class IanaZone extends ICAL.Timezone {
@@ -13,7 +14,7 @@ class IanaZone extends ICAL.Timezone {
 
 /** The events of a file of one or more calendars. @throws Error of the parser */
 export function calendarEvents(text: string): WholeEvent[] {
-  const parsed: unknown[] = ICAL.parse(text.replace(/^\uFEFF/, ''));
+  const parsed: unknown[] = ICAL.parse(unfoldedText(text));
   const calendars = Array.isArray(parsed[0]) ? parsed : [parsed];
   return eventsOf(calendars.map((one) => withKnownZones(new ICAL.Component(one as unknown[]))));
 }
@@ -35,7 +36,9 @@ function eventsOf(calendars: readonly ICAL.Component[]): WholeEvent[] {
   const byUid = new Map<string, ICAL.Component[]>();
   for (const event of calendars.flatMap((one) => one.getAllSubcomponents('vevent'))) {
     const uid = String(event.getFirstPropertyValue('uid'));
-    byUid.set(uid, [...(byUid.get(uid) ?? []), event]);
+    const same = byUid.get(uid) ?? [];
+    same.push(event);
+    byUid.set(uid, same);
   }
   const sequence = (event: ICAL.Component) => Number(event.getFirstPropertyValue('sequence') ?? 0);
   return [...byUid.values()].flatMap((events) => {

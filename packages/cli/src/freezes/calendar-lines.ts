@@ -57,6 +57,13 @@ export function calendarLines(text: string): CalendarLines {
   return { events, zones: new Set(saidBy('TZID')), zone: saidBy('X-WR-TIMEZONE')[0] ?? null, problems };
 }
 
+/** The calendar with one line for each property, and without stray spaces. */
+export function unfoldedText(text: string): string {
+  return unfold(text)
+    .map(({ content }) => content)
+    .join('\r\n');
+}
+
 function unfold(text: string): { number: number; content: string }[] {
   const whole: { number: number; content: string }[] = [];
   for (const [index, raw] of text
@@ -65,9 +72,10 @@ function unfold(text: string): { number: number; content: string }[] {
     .entries()) {
     const last = whole.at(-1);
     if (/^[ \t]/.test(raw) && last !== undefined) last.content += raw.slice(1);
-    else if (raw !== '') whole.push({ number: index + 1, content: raw });
+    else if (raw.trim() !== '') whole.push({ number: index + 1, content: raw });
   }
-  return whole;
+  // Spaces at the end of a line count only where the line is continued.
+  return whole.map(({ number, content }) => ({ number, content: content.trimEnd() }));
 }
 
 function paramsOf(text: string): Map<string, string> {

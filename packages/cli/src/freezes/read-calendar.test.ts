@@ -244,3 +244,20 @@ describe('repeating events', () => {
     expect(read(moved('RECURRENCE-ID;VALUE=DATE:20270104'))).toContain('20270104 12-30T00:00 12-31T00:00');
   });
 });
+
+test('reads a calendar with spaces at the ends of lines, and keeps the space before a fold', () => {
+  const text = event('DTSTART:20260301T100000Z ', 'DURATION:PT1H\t', 'SUMMARY:pay ', ' day').replaceAll('R\r', 'R  \r');
+  expect(read(`${text}  \r\n`, { matching: 'pay day' })).toEqual(['03-01T10:00 03-01T11:00']);
+});
+
+test('refuses rules that are within the limit one by one, but not together', () => {
+  const daily = (uid: number) => [
+    'BEGIN:VEVENT',
+    `UID:${uid}`,
+    'DTSTART:19800101T100000Z',
+    'DURATION:PT1H',
+    'RRULE:FREQ=DAILY',
+    'END:VEVENT',
+  ];
+  expect(problems(calendar(...[1, 2, 3, 4].flatMap(daily)))).toEqual([expect.stringContaining('50000 times together')]);
+});

@@ -6,7 +6,7 @@ import type { Source } from '../imports/read-source.ts';
 import { calendarEvents, type WholeEvent } from './calendar-events.ts';
 import { calendarLines } from './calendar-lines.ts';
 import { eventProblems } from './event-problems.ts';
-import { listedTimes, startTimes } from './start-times.ts';
+import { listedTimes, type StepCount, startTimes } from './start-times.ts';
 
 /** One occurrence of a calendar event. Times are epoch milliseconds. */
 export interface Occurrence {
@@ -44,7 +44,10 @@ export function readCalendar({ name, text }: Source, query: CalendarQuery): Occu
     problems.push(`"${zone}" is not a time zone; pass an IANA name with --time-zone`);
   if (problems.length > 0) throw broken(name, problems);
   try {
-    return inOrder(calendarEvents(text).flatMap((event) => occurrencesOf(event, query, zone ?? 'UTC')));
+    const total = { steps: 0 };
+    // Every rule is expanded first, so that a calendar over the limit is refused before the costly work on time zones.
+    const expanded = calendarEvents(text).map((event) => expand(event, query, zone ?? 'UTC', total));
+    return inOrder(expanded.flatMap((event) => occurrencesOf(event, query, zone ?? 'UTC')));
   } catch (error) {
     throw broken(name, [error instanceof Error ? error.message : String(error)], error);
   }
@@ -58,8 +61,32 @@ function broken(name: string, details: readonly string[], cause?: unknown): CliE
   return new CliError(`${name} is not a valid calendar; nothing was changed.`, { details, cause });
 }
 
-function occurrencesOf({ master, changed }: WholeEvent, query: CalendarQuery, zone: string): Occurrence[] {
+interface ExpandedEvent {
+  readonly event: ICAL.Event;
+  readonly exceptions: readonly ICAL.Event[];
+  /** The original start times, if it repeats. A few may be after the period. */
+  readonly times: readonly ICAL.Time[];
+}
+
+function expand({ master, changed }: WholeEvent, query: CalendarQuery, zone: string, total: StepCount): ExpandedEvent {
   const event = new ICAL.Event(master, { exceptions: [...changed] });
+  if (!event.isRecurring() || isCancelled(master)) return { event, exceptions: [], times: [] };
+  const exceptions = changed.map((component) => new ICAL.Event(component));
+  // An occurrence can be moved into the period from a later date.
+  const until = exceptions.reduce(
+    (latest, { recurrenceId }) => Math.max(latest, momentIn(recurrenceId, zone) + DAY_MS),
+    query.before,
+  );
+  return { event, exceptions, times: startTimes(event, (time) => dayOf(time) - DAY_MS >= until, total) };
+}
+
+/** Midnight UTC of the date. Offsets differ by about a day at most, and computing the exact moment is slow. */
+function dayOf({ year, month, day }: ICAL.Time): number {
+  return Date.UTC(year, month - 1, day);
+}
+
+function occurrencesOf({ event, exceptions, times }: ExpandedEvent, query: CalendarQuery, zone: string): Occurrence[] {
+  const master = event.component;
   const repeats = event.isRecurring();
   const found: Occurrence[] = [];
   const add = (item: ICAL.Event, key: string, start: ICAL.Time, end: ICAL.Time) => {
@@ -73,12 +100,7 @@ function occurrencesOf({ master, changed }: WholeEvent, query: CalendarQuery, zo
     add(event, id === null ? '' : keyOf(String(id)), event.startDate, event.endDate);
     return found;
   }
-  if (isCancelled(master)) return [];
-  const exceptions = changed.map((component) => new ICAL.Event(component));
-  // An occurrence can be moved into the period from a later date.
-  const until = Math.max(query.before, ...exceptions.map(({ recurrenceId }) => momentIn(recurrenceId, zone) + DAY_MS));
   const excluded = listedTimes(master, 'exdate');
-  const times = startTimes(event, (time) => momentIn(time, zone) >= until);
   for (const time of new Map(times.map((one) => [momentIn(one, zone), one])).values()) {
     if (excluded.some((id) => refersTo(id, time, zone))) continue;
     const moved = exceptions.findLast(({ recurrenceId }) => refersTo(recurrenceId, time, zone));
@@ -94,9 +116,7 @@ function occurrencesOf({ master, changed }: WholeEvent, query: CalendarQuery, zo
 function refersTo(id: ICAL.Time, time: ICAL.Time, zone: string): boolean {
   const isByDay = id.isDate || (time.isDate && id.zone !== ICAL.Timezone.utcTimezone);
   if (isByDay) return id.year === time.year && id.month === time.month && id.day === time.day;
-  // Offsets differ by about a day at most, and comparing moments is slow.
-  const apartMs = Math.abs(Date.UTC(id.year, id.month - 1, id.day) - Date.UTC(time.year, time.month - 1, time.day));
-  return apartMs <= 2 * DAY_MS && momentIn(id, zone) === momentIn(time, zone);
+  return Math.abs(dayOf(id) - dayOf(time)) <= 2 * DAY_MS && momentIn(id, zone) === momentIn(time, zone);
 }
 
 const keyOf = (time: string) => time.toLowerCase().replaceAll(/[^0-9tz]/g, '');

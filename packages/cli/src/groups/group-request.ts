@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { readYamlBytes } from '@hoodcloud/contracts/common/read-input-file';
 import { FileFormatError, parseYamlInput } from '@hoodcloud/contracts/files/yaml-file';
 import { type CreateRolloutGroupInput, createRolloutGroupSchema } from '@hoodcloud/contracts/http/rollout-groups';
 import { FAILURE_POLICIES, type FailurePolicy } from '@hoodcloud/domain/state/rollout-group-status';
@@ -84,7 +84,7 @@ function component(text: string): { binary_name: string; version: string; upgrad
 }
 
 async function readGroupFile(file: string): Promise<Partial<CreateRolloutGroupInput>> {
-  const content = await readFile(file).catch((error: NodeJS.ErrnoException) => {
+  const content = await readYamlBytes(file).catch((error: NodeJS.ErrnoException) => {
     throw new UsageError(`${file} can't be read: ${error.message}`);
   });
   try {

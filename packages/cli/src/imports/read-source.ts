@@ -1,5 +1,6 @@
-import { readFile } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
 import { decodeText } from '@hoodcloud/contracts/common/decode-text';
+import { readAtMost } from '@hoodcloud/contracts/common/read-input-file';
 import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import type { CommandIo } from '../command/command-io.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';
@@ -11,7 +12,8 @@ export interface Source {
 }
 
 /** The file is held in memory, and no announcement is longer than this. */
-const MAX_CHARACTERS = 20_000_000;
+const MAX_BYTES = 20_000_000;
+const TOO_LARGE = `it is too large: the limit is ${MAX_BYTES / 1e6} MB`;
 
 /**
  * Reads a file or an https URL.
@@ -19,9 +21,10 @@ const MAX_CHARACTERS = 20_000_000;
  */
 export async function readSource({ context }: CommandIo, from: string): Promise<Source> {
   if (!/^[a-z][a-z0-9+.-]*:\/\//i.test(from)) {
-    const bytes = await readFile(from).catch((error: NodeJS.ErrnoException) => {
+    const bytes = await readAtMost(createReadStream(from), MAX_BYTES).catch((error: NodeJS.ErrnoException) => {
       throw new UsageError(`${from} can't be read: ${error.message}`);
     });
+    if (bytes.length > MAX_BYTES) throw new UsageError(`${from} can't be read: ${TOO_LARGE}`);
     return { name: from, text: decodeText(bytes) };
   }
   if (!/^https:\/\//i.test(from)) throw new UsageError(`${from} is not https: it could be modified in transit`);
@@ -31,9 +34,9 @@ export async function readSource({ context }: CommandIo, from: string): Promise<
     throw failed(networkErrorText(error), error);
   });
   if (!answer.ok) throw failed(`the server returned HTTP ${answer.status}`);
-  const text = decodeText(new Uint8Array(await answer.arrayBuffer()));
-  if (text.length > MAX_CHARACTERS) throw failed(`it is too large (${text.length} characters)`);
-  return { name: from, text };
+  const bytes = answer.body === null ? Buffer.alloc(0) : await readAtMost(answer.body, MAX_BYTES);
+  if (bytes.length > MAX_BYTES) throw failed(TOO_LARGE);
+  return { name: from, text: decodeText(bytes) };
 }
 
 /**

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
+import { readTextFile, readYamlBytes } from '@hoodcloud/contracts/common/read-input-file';
 import { fileJsonSchema, SCHEMA_NAMES, type SchemaName } from '@hoodcloud/contracts/files/json-schemas';
 import { upgradeManifestSchema } from '@hoodcloud/contracts/files/upgrade-manifest';
 import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
@@ -77,7 +78,7 @@ function readKey(text: string): MinisignKey {
 /** The signature problems that a control plane with these keys in HOODCLOUD_MANIFEST_KEYS would report. */
 async function unsigned(file: string, keys: readonly MinisignKey[]): Promise<string[]> {
   if (keys.length === 0) return [];
-  const signature = await readFile(`${file}.minisig`, 'utf8').catch(() => null);
+  const signature = await readTextFile(`${file}.minisig`).catch(() => null);
   if (signature === null)
     return [`${file}: ${file}.minisig can't be read: sign the manifest with minisign -Sm ${file}`];
   const digest = async () =>
@@ -93,7 +94,7 @@ async function unsigned(file: string, keys: readonly MinisignKey[]): Promise<str
  * `upgrades/{chain_profile_id}/{upgrade_id}.yaml`.
  */
 async function problemsOf(file: string): Promise<readonly string[]> {
-  const content = await readFile(file).catch((error: NodeJS.ErrnoException) => {
+  const content = await readYamlBytes(file).catch((error: NodeJS.ErrnoException) => {
     throw new UsageError(`${file} can't be read: ${error.message}`, { next: 'hoodctl manifest lint --help' });
   });
   try {

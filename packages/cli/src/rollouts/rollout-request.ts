@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { readYamlBytes } from '@hoodcloud/contracts/common/read-input-file';
 import { FileFormatError, parseYamlInput } from '@hoodcloud/contracts/files/yaml-file';
 import { type CreateRolloutInput, createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
 import { forkText } from '@hoodcloud/domain/fork/fork';
@@ -160,7 +160,7 @@ function fromFlags(flags: RequestFlags): Partial<CreateRolloutInput> {
 }
 
 async function readRequestFile(file: string): Promise<Partial<CreateRolloutInput>> {
-  const content = await readFile(file).catch((error: NodeJS.ErrnoException) => {
+  const content = await readYamlBytes(file).catch((error: NodeJS.ErrnoException) => {
     throw new UsageError(`${file} can't be read: ${error.message}`, { next: 'hoodctl rollout create --help' });
   });
   try {

@@ -13,6 +13,8 @@ const schema = z.strictObject({
   limit: z.union([z.number(), z.string()]).optional(),
   wait_seconds: z.number().int().default(60),
   wait_ms: z.number().optional(),
+  strict: z.boolean().optional(),
+  hosts: z.union([z.string(), z.array(z.string())]).optional(),
   any: z.unknown().optional(),
 });
 const read = (content) => parseYamlFile('f.yaml', content, schema);
@@ -53,6 +55,16 @@ it('reads durations in the unit of their field', () => {
   expect(() => read('wait_seconds: 1500ms')).toThrow('f.yaml:1:15: "wait_seconds"');
 });
 
+it('reads quoted numbers and booleans where nothing else fits, and keeps text where a list fits too', () => {
+  expect(read('wait_seconds: "30"\nstrict: "false"\nlimit: "3"\nhosts: 1.10')).toEqual({
+    wait_seconds: 30,
+    strict: false,
+    limit: '3',
+    hosts: '1.10',
+  });
+  expect(read('strict: yes\nversion: no')).toMatchObject({ strict: true, version: 'no' });
+});
+
 it('expands aliases and merge keys; own fields win, then the earlier map', () => {
   const text = 'base: &base { A: 1.0, B: 1 }\nenv:\n  B: 2\n  <<: [*base, { A: 3, C: 4 }]\n';
   expect(read(text).env).toEqual({ A: '1.0', B: '2', C: '4' });
@@ -74,6 +86,7 @@ it.each([
   ['UTF-16', Buffer.from('\uFEFFversion: Köln\r\n', 'utf16le')],
   ['big-endian UTF-16', Buffer.from('\uFEFFversion: Köln\n', 'utf16le').swap16()],
   ['a Latin-1 comment', Buffer.concat([Buffer.from('# München\n', 'latin1'), Buffer.from('version: Köln')])],
+  ['lines that end with CR alone', '# note\rversion: Köln\r'],
   ['separators around it', '---\nversion: Köln\n---\n'],
 ])('reads a file with %s', (_, content) => {
   expect(read(content).version).toBe('Köln');
@@ -102,6 +115,12 @@ it.each([
   ['a Latin-1 value', Buffer.from('version: Köln', 'latin1'), 'f.yaml:1:10: this text is not UTF-8'],
   ['a second document', 'version: a\n---\nversion: b', 'f.yaml:3:1: a second document'],
   ['no content', '# later\n', 'f.yaml:1:1: the file is empty'],
+  ['a code fence', '```yaml\nversion: a\n```', 'f.yaml:1:1: this line is a Markdown code fence'],
+  ['a no-break space after a key', 'version:\u00a0a\nenv: {}', 'f.yaml:1:1: this line has a no-break space'],
+  ['a no-break space in the last entry', 'env:\n  A:\u00a0b', 'f.yaml:2:3: this line has a no-break space'],
+  ['no-break spaces as indentation', 'env:\n  A:\n  \u00a0\u00a0B: c', 'f.yaml:3:3: this line has a no-break space'],
+  ['tabs as indentation', 'ids:\n\t- a\n\t- b', 'f.yaml:2:1: Tabs are not allowed'],
+  ['a number with a leading zero in quotes', 'wait_ms: "010"', 'expected number'],
   ['an alias of itself', 'any: &a [*a]', 'f.yaml:1:10: is nested more than 64 levels'],
   ['an alias bomb', `any:\n  - &a0 x\n${bomb}`, 'aliases expand to more than 100000 values'],
   ['deep nesting', `any: ${'['.repeat(1e5)}`, 'is nested more than 64 levels'],

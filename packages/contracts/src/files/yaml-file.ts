@@ -74,8 +74,11 @@ class YamlFile {
 
   only<Schema extends z.ZodType>(schema: Schema): Checked<Schema> {
     const document = this.#located(() => this.#source.onlyDocument());
-    if (document === null) throw this.#error([new YamlProblem(0, 'the file is empty')]);
-    return this.#checked(document, schema);
+    if (document !== null) return this.#checked(document, schema);
+    // Where everything is optional, a schema may accept a file of nothing but comments.
+    const nothing = schema.safeParse(null);
+    if (nothing.success) return { input: null as z.input<Schema>, value: nothing.data };
+    throw this.#error([new YamlProblem(0, 'the file is empty')]);
   }
 
   all<Schema extends z.ZodType>(schema: Schema): YamlPart<z.infer<Schema>>[] {

@@ -1,5 +1,5 @@
-import { readFile } from 'node:fs/promises';
 import * as z from 'zod/mini';
+import { readTextFile } from '../common/read-input-file.ts';
 
 const name = (description: string) => z.string().check(z.minLength(1), z.describe(description));
 
@@ -30,9 +30,9 @@ export async function readSecret(source: SecretSource, env: NodeJS.ProcessEnv): 
     if (value) return value.trim();
     throw new Error(`the environment variable ${source.env} is not set`);
   }
-  try {
-    return (await readFile(source.file, 'utf8')).trim();
-  } catch (cause) {
-    throw new Error(`the file ${source.file} can't be read: ${(cause as Error).message}`, { cause });
-  }
+  const text = await readTextFile(source.file).catch((cause: Error) => {
+    throw new Error(`the file ${source.file} can't be read: ${cause.message}`, { cause });
+  });
+  if (text.trim() === '') throw new Error(`the file ${source.file} is empty`);
+  return text.trim();
 }

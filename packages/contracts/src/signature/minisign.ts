@@ -52,7 +52,9 @@ export async function whyNotMinisigned(
   if (key === undefined) return `it was signed by minisign key ${id}, which is not a trusted key`;
   const signature = bytes.subarray(10);
   if (!verify(null, await digest(), key.key, signature)) return `minisign key ${id} signed another file`;
-  const signed = Buffer.concat([signature, Buffer.from(comment)]);
-  if (verify(null, signed, key.key, Buffer.from(encodedGlobal, 'base64'))) return null;
+  const isSigned = (text: string) =>
+    verify(null, Buffer.concat([signature, Buffer.from(text)]), key.key, Buffer.from(encodedGlobal, 'base64'));
+  // Copying from a terminal adds spaces at the ends of lines.
+  if (isSigned(comment) || isSigned(comment.trimEnd())) return null;
   return 'the trusted comment of its signature was changed';
 }

@@ -1,5 +1,6 @@
 import { type Alias, isAlias, isMap, isScalar, isSeq, type ParsedNode, type YAMLMap } from 'yaml';
-import { type Expected, expectedAt, expectedOfItems } from './expected-kinds.ts';
+import { type Expected, expectedAt, expectedOfItems, expectsMap } from './expected-kinds.ts';
+import { NO_BREAK_SPACE } from './paste-problems.ts';
 import { scalarValue } from './scalar-value.ts';
 import { YAML_LIMITS, YamlProblem } from './yaml-problem.ts';
 
@@ -41,6 +42,10 @@ class Conversion {
     }
     if (typeof node.value === 'string' && node.value.includes(UNDECODABLE)) {
       throw new YamlProblem(node, 'this text is not UTF-8: save the file as UTF-8');
+    }
+    // Without a plain space after its colon, an entry is one word of text.
+    if (node.type === 'PLAIN' && expectsMap(expected) && /^[\w.-]+:\u00a0/.test(node.source)) {
+      throw new YamlProblem(node, NO_BREAK_SPACE);
     }
     return scalarValue(node, expected, field);
   }
@@ -84,6 +89,9 @@ class Conversion {
     const merged: [string, unknown][] = [];
     for (const { key, value } of map.items) {
       const field = this.#keyText(key);
+      // Indented with no-break spaces, an entry would silently land in the outer map.
+      if (field.startsWith('\u00a0') && isScalar(key) && key.type === 'PLAIN')
+        throw new YamlProblem(key, NO_BREAK_SPACE);
       if (field === '<<' && isScalar(key) && key.type === 'PLAIN') {
         merged.push(...this.#mergedEntries(key, value, expected, depth));
       } else if (own.has(field)) throw new YamlProblem(key, `Map keys must be unique: "${field}" is set twice`);

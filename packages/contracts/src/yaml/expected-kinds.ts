@@ -26,6 +26,15 @@ export function expectedOfItems(parent: Expected): Expected {
   return parent.flatMap((def) => (def.type === 'array' ? expectedBy(def.element) : []));
 }
 
-export function expectsOnly(expected: Expected, type: 'string' | 'number'): boolean {
+export function expectsMap(expected: Expected): boolean {
+  return expected.some(({ type }) => type === 'object' || type === 'record');
+}
+
+/** The alternatives that a scalar can match. */
+export function expectedOfScalar(expected: Expected): Expected {
+  return expected.filter(({ type }) => type !== 'array' && type !== 'object' && type !== 'record');
+}
+
+export function expectsOnly(expected: Expected, type: 'string' | 'number' | 'boolean'): boolean {
   return expected.length > 0 && expected.every((def) => def.type === type);
 }

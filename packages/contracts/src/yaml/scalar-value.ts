@@ -1,6 +1,6 @@
 import { DURATION_UNITS_MS, parseDuration } from '@hoodcloud/domain/time/duration-text';
 import type { Scalar } from 'yaml';
-import { type Expected, expectsOnly } from './expected-kinds.ts';
+import { type Expected, expectedOfScalar, expectsOnly } from './expected-kinds.ts';
 
 const UNIT_OF_FIELD: Readonly<Record<string, number>> = {
   ms: DURATION_UNITS_MS.ms,
@@ -10,16 +10,28 @@ const UNIT_OF_FIELD: Readonly<Record<string, number>> = {
   days: DURATION_UNITS_MS.d,
 };
 
+const DECIMAL = /^-?(?:0|[1-9]\d{0,14})(?:\.\d+)?$/;
+const BOOLEAN = /^(?:(true|yes|on)|false|no|off)$/i;
+
 /**
  * A scalar as its author meant it. Where text is expected it keeps what was typed, so that `1.10` is not 1.1 and an
- * address such as `0x11…` is not a number. A field that is named after a unit of time also takes `30s` or `2m`.
+ * address such as `0x11…` is not a number. Where only a number or a boolean fits, the quotes that templating tools add
+ * and YAML 1.1's `yes` and `no` are understood. A field that is named after a unit of time also takes `30s` or `2m`.
  */
 export function scalarValue({ value, source }: Scalar, expected: Expected, field: string): unknown {
   // An explicit `null` or `~` says "no value", and is left for the schema to accept or refuse.
-  const isText = value === null ? source === '' : typeof value !== 'string';
-  if (isText && expectsOnly(expected, 'string')) return source;
+  if (value === null) return source === '' && expectsOnly(expected, 'string') ? source : null;
+  const scalar = expectedOfScalar(expected);
+  if (typeof value !== 'string') return expectsOnly(scalar, 'string') ? source : value;
+  if (expectsOnly(scalar, 'number')) return numberIn(value, field) ?? value;
+  const word = expectsOnly(scalar, 'boolean') ? BOOLEAN.exec(value) : null;
+  return word === null ? value : word[1] !== undefined;
+}
+
+function numberIn(text: string, field: string): number | null {
+  if (DECIMAL.test(text)) return Number(text);
   const unitMs = UNIT_OF_FIELD[/_(ms|seconds|minutes|hours|days)$/.exec(field)?.[1] ?? ''];
-  if (typeof value !== 'string' || unitMs === undefined || !expectsOnly(expected, 'number')) return value;
-  const ms = parseDuration(value);
-  return ms === null ? value : ms / unitMs;
+  if (unitMs === undefined) return null;
+  const ms = parseDuration(text);
+  return ms === null ? null : ms / unitMs;
 }

@@ -1,8 +1,9 @@
 import { Composer, type CST, type Document, isMap, isNode, isScalar, Lexer, LineCounter, Parser } from 'yaml';
 import type { $ZodType } from 'zod/v4/core';
-import { decodeText } from '../common/decode-text.ts';
+import { decodeText, withoutLoneCr } from '../common/decode-text.ts';
 import { documentValue } from './document-value.ts';
 import { expectedBy } from './expected-kinds.ts';
+import { pasteProblem } from './paste-problems.ts';
 import { YAML_LIMITS, YamlProblem } from './yaml-problem.ts';
 
 type Path = readonly PropertyKey[];
@@ -19,17 +20,21 @@ export class YamlSource {
 
   /**
    * The documents that are not empty. Call it once.
-   * @throws YamlProblem when the file is over a limit
+   * @throws YamlProblem when the file is over a limit, or has a syntax error from pasting
    */
   documents(): YamlDocument[] {
     if (this.#input.length > YAML_LIMITS.bytes) {
       throw new YamlProblem(0, `the file is larger than the limit of ${YAML_LIMITS.bytes / 2 ** 20} MiB`);
     }
-    const text = typeof this.#input === 'string' ? this.#input : decodeText(this.#input);
+    const text = typeof this.#input === 'string' ? withoutLoneCr(this.#input) : decodeText(this.#input);
     checkTokenCount(text);
     // Duplicate keys are found later, in linear time; the library compares every pair.
     const parsed = new Composer({ uniqueKeys: false }).compose(this.#tokens(text), true, text.length);
-    return [...parsed].filter((document) => !isEmpty(document)).map((document) => new YamlDocument(document));
+    const documents = [...parsed].filter((document) => !isEmpty(document));
+    const errorsAt = documents.flatMap(({ errors }) => errors.slice(0, 1).map(({ pos }) => pos[0]));
+    const cause = errorsAt[0] === undefined ? null : pasteProblem(text, errorsAt[0]);
+    if (cause !== null) throw cause;
+    return documents.map((document) => new YamlDocument(document));
   }
 
   /**

@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { readTextFile } from '@hoodcloud/contracts/common/read-input-file';
 import { proxiedFetch } from '@hoodcloud/contracts/network/proxied-fetch';
 import { createLocalJWKSet, errors, type JSONWebKeySet, type JWTVerifyGetKey } from 'jose';
 import { z } from 'zod';
@@ -100,7 +100,7 @@ export class JwksSource {
   }
 
   async #text(): Promise<string> {
-    if (!/^https?:/.test(this.#location)) return readFile(this.#location, 'utf8');
+    if (!/^https?:/.test(this.#location)) return readTextFile(this.#location);
     const response = await this.#fetch(this.#location, {
       redirect: 'error',
       signal: AbortSignal.timeout(TIMEOUT_MS),

@@ -9,7 +9,7 @@ import { configSummary } from './config-summary.ts';
 const folder = mkdtempSync(join(tmpdir(), 'hoodcloud-config-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-function file(name: string, text: string): string {
+function file(name: string, text: string | Buffer): string {
   const path = join(folder, name);
   writeFileSync(path, text);
   return path;
@@ -67,4 +67,25 @@ it('lists the settings with secrets hidden, and flags unknown variables', () => 
     'HOODCLOUD_CONFIG_DIR = /chains',
     'HOODCLOUD_LGO is not a control plane setting; check the spelling',
   ]);
+});
+
+it('keeps a setting as it was typed, and takes a file of nothing but comments', () => {
+  const typed = file('typed.yaml', 'HOODCLOUD_WORKER_BUILD_ID: 1.10\nHOODCLOUD_DATABASE_PASSWORD: 0123\n');
+  expect(settingsFrom({}, typed)).toEqual({ HOODCLOUD_WORKER_BUILD_ID: '1.10', HOODCLOUD_DATABASE_PASSWORD: '0123' });
+  expect(settingsFrom({}, file('comments.yaml', '# later\n'))).toEqual({});
+});
+
+it.each([
+  ['a byte order mark', (text: string) => `\uFEFF${text}\r\n`],
+  ['UTF-16', (text: string) => Buffer.from(`\uFEFF${text}\r\n`, 'utf16le')],
+  ['blank lines at the end', (text: string) => `${text}\n\n  \n`],
+])('reads a settings file and a secret with %s', (_, saved) => {
+  const path = file('saved.yaml', saved(`HOODCLOUD_DATABASE_PASSWORD_FILE: ${file('saved', saved('pä ss'))}`));
+  expect(settingsFrom({}, path)).toEqual({ HOODCLOUD_DATABASE_PASSWORD: 'pä ss' });
+});
+
+it('reads payload keys on lines of their own, and refuses an empty file instead of not encrypting', () => {
+  const keysIn = (text: string) => settingsFrom({ HOODCLOUD_PAYLOAD_KEYS_FILE: file('keys', text) });
+  expect(keysIn('new=\r\nold=\r\n')).toEqual({ HOODCLOUD_PAYLOAD_KEYS: 'new=,old=' });
+  expect(() => keysIn('\n')).toThrow('keys is empty');
 });

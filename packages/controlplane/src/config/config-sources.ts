@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { decodeText } from '@hoodcloud/contracts/common/decode-text';
 import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
 import { z } from 'zod';
 import { ConfigError } from './config.ts';
@@ -11,12 +12,12 @@ export const CONFIG_FILE_VARIABLE = 'HOODCLOUD_CONFIG';
 
 const fileOf = (secret: string) => `${secret}_FILE`;
 
-/** A YAML scalar, or a list in place of a comma-separated string. */
+/** A YAML scalar as it was typed, or a list in place of a comma-separated string. */
 const value = z
-  .union([z.string(), z.number(), z.boolean(), z.array(z.string())], {
+  .union([z.string(), z.array(z.string())], {
     error: 'must be a string, a number, a boolean or a list of strings',
   })
-  .transform((it) => (Array.isArray(it) ? it.join(',') : String(it)))
+  .transform((it) => (Array.isArray(it) ? it.join(',') : it))
   .optional();
 const names = [...Object.keys(SETTINGS.shape), ...SECRETS.map(fileOf)];
 const fileSchema = z.preprocess(
@@ -42,7 +43,7 @@ export function settingsFrom(env: NodeJS.ProcessEnv, file?: string): Values {
 
 function readSettingsFile(file: string): Values {
   try {
-    const parsed = parseYamlFile(file, textOf(file, 'the configuration file'), fileSchema);
+    const parsed = parseYamlFile(file, contentOf(file, 'the configuration file'), fileSchema);
     const given = Object.entries(parsed).filter((entry): entry is [string, string] => entry[1] !== undefined);
     return Object.fromEntries(given);
   } catch (error) {
@@ -61,14 +62,24 @@ function secretsRead(values: Values, source: string): Values {
       throw new ConfigError([`${source} sets both ${secret} and ${fileOf(secret)}: remove one of them`]);
     }
     delete read[fileOf(secret)];
-    read[secret] = textOf(file, fileOf(secret)).replace(/\r?\n$/, '');
+    read[secret] = secretIn(file, secret);
   }
   return read;
 }
 
-function textOf(file: string, what: string): string {
+function secretIn(file: string, secret: (typeof SECRETS)[number]): string {
+  const text = decodeText(contentOf(file, fileOf(secret)));
+  // Postgres takes the same file with its spaces, and needs no password where it trusts the client.
+  if (secret === 'HOODCLOUD_DATABASE_PASSWORD') return text.replace(/\r?\n\s*$/, '');
+  // An empty value means "not set", which would silently turn off encryption or events.
+  if (text.trim() === '') throw new ConfigError([`${fileOf(secret)}: ${file} is empty`]);
+  const isList = secret === 'HOODCLOUD_PAYLOAD_KEYS' || secret === 'HOODCLOUD_NATS_URL';
+  return isList ? text.trim().replaceAll(/,?\s*\n\s*/g, ',') : text.trim();
+}
+
+function contentOf(file: string, what: string): Buffer {
   try {
-    return readFileSync(file, 'utf8');
+    return readFileSync(file);
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
     throw new ConfigError([`${what}: ${file} can't be read (${why})`]);

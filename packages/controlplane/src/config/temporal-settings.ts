@@ -1,5 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { decodeText } from '@hoodcloud/contracts/common/decode-text';
 import type { z } from 'zod';
 import type { TemporalAddress } from '../temporal/temporal-connection.ts';
 import type { SETTINGS } from './config-schema.ts';
@@ -47,7 +48,7 @@ function readPem(it: Settings, name: typeof CA | typeof CERT | typeof KEY, probl
   const file = it[name];
   if (file === undefined) return null;
   try {
-    const pem = Buffer.from(readFileSync(file, 'utf8').replace(/^\uFEFF/, ''));
+    const pem = Buffer.from(decodeText(readFileSync(file)));
     if (name === KEY) createPrivateKey(pem);
     else new X509Certificate(pem);
     return pem;

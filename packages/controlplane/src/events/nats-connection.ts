@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { readTextFile } from '@hoodcloud/contracts/common/read-input-file';
 import { STREAM_SUBJECTS } from '@hoodcloud/contracts/events/event-subjects';
 import {
   JetStreamApiError,
@@ -73,7 +73,7 @@ async function connectionOptions(settings: NatsSettings): Promise<ConnectionOpti
     maxPingOut: 2,
     ...(user && pass && { user, pass }),
     ...(user && !pass && { token: user }),
-    ...(credentialsFile && { authenticator: credsAuthenticator(await readFile(credentialsFile)) }),
+    ...(credentialsFile && { authenticator: credsAuthenticator(Buffer.from(await readTextFile(credentialsFile))) }),
     ...(needsTls && { tls: { ...(authorityFile && { caFile: authorityFile }), ...clientCertificate } }),
   };
 }

@@ -1,6 +1,6 @@
-import { X509Certificate } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
+import { readTextFile } from '@hoodcloud/contracts/common/read-input-file';
 import type { Logger } from '../feature/feature.ts';
 import type { GatewayTls } from './server-certificates.ts';
 
@@ -14,16 +14,29 @@ export interface TlsFiles {
 /** @throws when a file can't be read, or key and certificate don't belong together */
 export async function readTlsFiles({ key, certificate, clientAuthority }: TlsFiles): Promise<GatewayTls> {
   const read = {
-    key: await readFile(key, 'utf8'),
-    certificate: await readFile(certificate, 'utf8'),
-    clientAuthority: clientAuthority === null ? null : await readFile(clientAuthority, 'utf8'),
+    key: await readTextFile(key),
+    certificate: await readTextFile(certificate),
+    clientAuthority: clientAuthority === null ? null : await readTextFile(clientAuthority),
   };
+  checkPem(key, 'an unencrypted private key', () => createPrivateKey(read.key));
+  checkPem(certificate, 'a certificate', () => new X509Certificate(read.certificate));
+  const authority = read.clientAuthority;
+  if (authority !== null) checkPem(clientAuthority, 'a certificate', () => new X509Certificate(authority));
   createSecureContext({
     key: read.key,
     cert: read.certificate,
     ...(read.clientAuthority && { ca: read.clientAuthority }),
   });
   return read;
+}
+
+/** OpenSSL's errors do not name the file, and it takes an empty one for "none". */
+function checkPem(file: string | null, what: string, parse: () => unknown): void {
+  try {
+    parse();
+  } catch (cause) {
+    throw new Error(`${file} can't be read as ${what} in PEM format (${(cause as Error).message})`, { cause });
+  }
 }
 
 const POLL_EVERY_MS = 10_000;

@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { readYamlBytes } from '@hoodcloud/contracts/common/read-input-file';
 import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
 import {
   credentialFor,
@@ -25,7 +25,7 @@ export async function openDownloadCredentials(file: string | null, env: NodeJS.P
   if (file === null) return NO_CREDENTIALS;
   let entries: readonly DownloadCredentialConfig[];
   try {
-    entries = parseYamlFile(file, await readFile(file, 'utf8'), fileSchema).download_credentials;
+    entries = parseYamlFile(file, await readYamlBytes(file), fileSchema).download_credentials;
     for (const entry of entries) await credentialFor(entry.url_prefix, [entry], env);
   } catch (error) {
     if (error instanceof FileFormatError) throw new ConfigError(error.problems);

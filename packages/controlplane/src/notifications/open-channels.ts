@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { readYamlBytes } from '@hoodcloud/contracts/common/read-input-file';
 import { type ChannelConfig, notificationChannelsSchema } from '@hoodcloud/contracts/files/notification-channels';
 import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
 import { readSecret, type SecretSource } from '@hoodcloud/contracts/network/secret-source';
@@ -28,7 +28,7 @@ export async function openChannels(file: string, env: NodeJS.ProcessEnv): Promis
 
 async function readConfigs(file: string): Promise<ChannelConfig[]> {
   try {
-    return parseYamlFile(file, await readFile(file), notificationChannelsSchema).channels;
+    return parseYamlFile(file, await readYamlBytes(file), notificationChannelsSchema).channels;
   } catch (error) {
     if (error instanceof FileFormatError) throw new ConfigError(error.problems);
     const why = error instanceof Error ? error.message : String(error);

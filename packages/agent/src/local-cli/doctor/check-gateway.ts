@@ -1,6 +1,6 @@
-import { readFile } from 'node:fs/promises';
 import { connect as connectPlain, isIP, type Socket } from 'node:net';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
+import { readTextFile } from '@hoodcloud/contracts/common/read-input-file';
 import type { ControlPlaneConfig } from '../../config/agent-config.ts';
 import { describeError } from '../../errors/agent-error.ts';
 import { readContact } from '../../state/gateway-contact.ts';
@@ -68,7 +68,7 @@ function connected(socket: Socket, event: 'connect' | 'secureConnect'): Promise<
 }
 
 async function readPem(file: string | null): Promise<Buffer | undefined> {
-  return file === null ? undefined : readFile(file);
+  return file === null ? undefined : Buffer.from(await readTextFile(file));
 }
 
 const HINTS: Readonly<Record<string, string>> = {

@@ -1,5 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { decodeText } from '@hoodcloud/contracts/common/decode-text';
 import { whyNotListed } from '@hoodcloud/domain/release/import/listed-download';
 import { splitClearSigned } from '@hoodcloud/domain/release/openpgp/clear-signed';
 import { type Download, downloadArtifact } from './download/artifact-download.ts';
@@ -118,6 +119,6 @@ async function requireListed(
     await writeFile(path, content);
     await requireValidSignature({ path, url }, signature, demand, signal);
   });
-  const why = whyNotListed(download, { url, text: content.toString('utf8') });
+  const why = whyNotListed(download, { url, text: decodeText(content) });
   if (why !== null) throw invalidSignature(download.url, demand, why);
 }

@@ -1,5 +1,6 @@
-import { readFile, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { readTextFile } from '@hoodcloud/contracts/common/read-input-file';
 import { errnoOf } from '../../errors/agent-error.ts';
 import { namesInFolder } from '../../host/read-if-there.ts';
 
@@ -48,7 +49,7 @@ export async function readPlanFile(dataDir: string): Promise<PlanFile | null> {
 export async function readPlanAt(path: string): Promise<PlanFile | null> {
   try {
     const { mtimeMs } = await stat(path);
-    const plan = parsePlan(await readFile(path, 'utf8'));
+    const plan = parsePlan(await readTextFile(path));
     return plan && { path, ...plan, writtenAtMs: mtimeMs };
   } catch (error) {
     if (errnoOf(error) === 'ENOENT' || errnoOf(error) === 'ENOTDIR') return null;

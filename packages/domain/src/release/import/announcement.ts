@@ -70,3 +70,9 @@ export function asRecord(value: unknown): Readonly<Record<string, unknown>> | nu
 export function asText(value: unknown): string | null {
   return typeof value === 'string' && value.trim() !== '' ? value.trim() : null;
 }
+
+/** Chains encode 64-bit integers as strings. */
+export function heightOf(value: unknown): number | null {
+  const height = typeof value === 'string' && /^\d{1,15}$/.test(value) ? Number(value) : value;
+  return typeof height === 'number' && Number.isInteger(height) && height > 0 ? height : null;
+}

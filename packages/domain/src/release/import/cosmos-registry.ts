@@ -1,4 +1,4 @@
-import { type Announcement, asRecord, asText } from './announcement.ts';
+import { type Announcement, asRecord, asText, heightOf } from './announcement.ts';
 import { type AnnouncedLocation, type ImportDefect, importDefect } from './import-defects.ts';
 import { readBinaries } from './upgrade-plan.ts';
 import { bareVersion, isPrerelease } from './version-text.ts';
@@ -68,7 +68,7 @@ function announced({ value, field }: Entry, { file, targetVersion }: RegistryQue
   const at = (name: string): AnnouncedLocation => ({ file, field: `${field}.${name}` });
   const name = asText(value.name);
   const { version, defects } = versionOf(value, at, targetVersion);
-  const height = typeof value.height === 'number' && value.height > 0 ? value.height : null;
+  const height = heightOf(value.height);
   if (height === null) defects.push(importDefect('height_missing', at('height')));
   const { files, defects: wrong } = readBinaries(asRecord(value.binaries) ?? {}, at('binaries'));
   return {

@@ -1,4 +1,4 @@
-import { type AnnouncedFile, type Announcement, asRecord, asText, splitAddress } from './announcement.ts';
+import { type AnnouncedFile, type Announcement, asRecord, asText, heightOf, splitAddress } from './announcement.ts';
 import { type AnnouncedLocation, type ImportDefect, importDefect } from './import-defects.ts';
 import { isPrerelease } from './version-text.ts';
 
@@ -60,12 +60,6 @@ function plansIn(message: unknown, field: string, depth = 0): (readonly [field: 
   if (fields === null || depth > 3) return [];
   const wrapped = ['value', 'content'].flatMap((name) => plansIn(fields[name], `${field}.${name}`, depth + 1));
   return [[`${field}.plan`, fields.plan], ...wrapped];
-}
-
-/** Chains encode 64-bit integers as strings. */
-function heightOf(value: unknown): number | null {
-  const height = typeof value === 'string' && /^\d{1,15}$/.test(value) ? Number(value) : value;
-  return typeof height === 'number' && Number.isInteger(height) && height > 0 ? height : null;
 }
 
 function parsed(text: string): unknown {

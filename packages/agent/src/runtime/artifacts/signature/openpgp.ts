@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { decodeText } from '@hoodcloud/contracts/common/decode-text';
 import { dearmor, type KeyPackets, PACKET_TAGS, readPackets } from '@hoodcloud/domain/release/openpgp/openpgp-packets';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 import { type Verdict, verifyWithGpgv } from './gpgv.ts';
@@ -59,7 +60,7 @@ export async function whyNotOpenPgpSigned(
 }
 
 function signaturesIn(content: Buffer): Uint8Array[] {
-  const packets = readPackets(dearmor(content.toString('latin1'), 'SIGNATURE') ?? content) ?? [];
+  const packets = readPackets(dearmor(decodeText(content), 'SIGNATURE') ?? content) ?? [];
   const signatures = packets.filter(({ tag }) => tag !== PACKET_TAGS.marker);
   return signatures.every(({ tag }) => tag === PACKET_TAGS.signature) ? signatures.map(({ bytes }) => bytes) : [];
 }

@@ -1,5 +1,6 @@
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { decodeText, isUtf16 } from '@hoodcloud/contracts/common/decode-text';
 import { type MinisignKey, minisignKey } from '@hoodcloud/contracts/signature/minisign';
 import { isOpenPgpText, type KeyPackets, readOpenPgpKeys } from '@hoodcloud/domain/release/openpgp/openpgp-packets';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
@@ -37,10 +38,10 @@ export function readHostKey(entry: string): SigningKey {
   } catch (error) {
     throw unusable(name, (error as Error).message);
   }
-  const text = content.toString('utf8').trim();
+  const text = decodeText(content).trim();
   if (isOpenPgpText(text)) return readOpenPgp(text, name);
   // The first byte of an OpenPGP packet has its top bit set. So has that of a byte order mark.
-  if ((content[0] ?? 0) >= 0x80 && content[0] !== 0xef) return readOpenPgp(content, name);
+  if ((content[0] ?? 0) >= 0x80 && content[0] !== 0xef && !isUtf16(content)) return readOpenPgp(content, name);
   try {
     return readPublicKey(text);
   } catch {

@@ -1,3 +1,4 @@
+import { decodeText } from '@hoodcloud/contracts/common/decode-text';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 import { whyNotCosigned } from './cosign-bundle.ts';
@@ -83,8 +84,8 @@ export async function requireValidSignature(
   signal: AbortSignal,
 ): Promise<void> {
   const checks = {
-    minisign: () => whyFileNotMinisigned(path, content.toString('utf8'), demand.keys),
-    cosign_bundle: () => whyNotCosigned(path, content.toString('utf8'), demand.keys),
+    minisign: () => whyFileNotMinisigned(path, decodeText(content), demand.keys),
+    cosign_bundle: () => whyNotCosigned(path, decodeText(content), demand.keys),
     openpgp: () => whyNotOpenPgpSigned(path, content, demand, signal),
   };
   const why = await checks[format]();

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { WantedArtifact } from '../../contract/runtime-adapter.ts';
-import { readPublicKey } from './public-key.ts';
+import { readHostKey, readPublicKey } from './public-key.ts';
 import { requireSigned, requireValidSignature, signatureDemand } from './require-signature.ts';
 
 // made by minisign 0.11
@@ -38,7 +38,7 @@ const artifact = (changes: Partial<WantedArtifact> = {}): WantedArtifact => ({
   member: null,
   ...changes,
 });
-const check = (format: 'minisign' | 'cosign_bundle', content: string, ...keys: string[]) => {
+const check = (format: 'minisign' | 'cosign_bundle', content: string | Buffer, ...keys: string[]) => {
   const demand = signatureDemand(artifact({ signedBy: keys }), {});
   if (demand === null) throw new Error('nobody demands a signature');
   return requireValidSignature(
@@ -55,6 +55,16 @@ describe('minisign', () => {
     await check('minisign', MINISIG, MINISIGN_KEY);
     await check('minisign', MINISIG, `untrusted comment: minisign public key 89A23CE6268C6261\n${MINISIGN_KEY}\n`);
     await check('minisign', MINISIG.replaceAll('\n', '\r\n'), otherMinisignKey().text, MINISIGN_KEY);
+  });
+
+  it.each([
+    ['as UTF-16', (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
+    ['with CR alone', (text: string) => text.replaceAll('\n', '\r')],
+    ['with spaces at the ends of lines', (text: string) => text.replaceAll('\n', '  \n')],
+  ])('reads a signature and a key file saved %s', async (_, saved) => {
+    await check('minisign', saved(MINISIG), MINISIGN_KEY);
+    await writeFile(join(folder, 'key.pub'), saved(`untrusted comment: key\n${MINISIGN_KEY}\n`));
+    expect(readHostKey(join(folder, 'key.pub'))).toMatchObject({ id: '89A23CE6268C6261' });
   });
 
   it.each([
