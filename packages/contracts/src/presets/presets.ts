@@ -1,7 +1,22 @@
+import { agave } from './clients/agave.ts';
+import { avalanchego } from './clients/avalanchego.ts';
 import { bitcoinCore, litecoinCore } from './clients/bitcoin.ts';
+import { celestiaNode } from './clients/celestia-node.ts';
 import { celestiaApp, cometbft, cosmosSdk, gaia, osmosis } from './clients/cosmos.ts';
-import { lighthouse } from './clients/ethereum-consensus.ts';
-import { geth } from './clients/ethereum-execution.ts';
+import {
+  lighthouse,
+  lodestar,
+  nimbus,
+  nimbusValidator,
+  prysm,
+  prysmValidator,
+  teku,
+} from './clients/ethereum-consensus.ts';
+import { besu, erigon, geth, nethermind, reth } from './clients/ethereum-execution.ts';
+import { near } from './clients/near.ts';
+import { opNode } from './clients/op-node.ts';
+import { polkadot } from './clients/polkadot.ts';
+import { sui } from './clients/sui.ts';
 import type { Preset } from './preset.ts';
 
 /** The built-in presets, by the name that a profile's `extends` gives. Profiles depend on a name, so it never changes. */
@@ -11,10 +26,27 @@ export const PRESETS = {
   gaia,
   osmosis,
   'celestia-app': celestiaApp,
+  'celestia-node': celestiaNode,
   geth,
+  nethermind,
+  besu,
+  reth,
+  erigon,
   lighthouse,
+  prysm,
+  'prysm-validator': prysmValidator,
+  teku,
+  nimbus,
+  'nimbus-validator': nimbusValidator,
+  lodestar,
+  'op-node': opNode,
   'bitcoin-core': bitcoinCore,
   'litecoin-core': litecoinCore,
+  polkadot,
+  agave,
+  avalanchego,
+  near,
+  sui,
 } as const satisfies Record<string, Preset>;
 
 export type PresetName = keyof typeof PRESETS;

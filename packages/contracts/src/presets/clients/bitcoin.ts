@@ -36,7 +36,8 @@ export const bitcoinCore: Preset = {
   },
   // Blocks come at random, ten minutes apart on average. A pause of two hours happens about once in three years.
   timing: { max_block_interval_seconds: 7200, startup_timeout_seconds: 1800 },
-  budgets: { stop_seconds: 600, start_seconds: 120 },
+  // The project's unit counts as starting until the block index is loaded.
+  budgets: { stop_seconds: 600, start_seconds: 900 },
   releases: {
     base_url: 'https://bitcoincore.org/bin/bitcoin-core-{version}',
     assets: {
@@ -56,6 +57,7 @@ export const litecoinCore: Preset = {
   ...bitcoinCore,
   title: 'Litecoin Core',
   binary: 'litecoind',
+  tested_with: ['Litecoin Core 0.21'],
   timing: { ...bitcoinCore.timing, max_block_interval_seconds: 1800 },
   releases: {
     base_url: 'https://download.litecoin.org/litecoin-{version}/linux',

@@ -8,7 +8,7 @@ const DOUBLE_SIGN_CHECK =
 export const cometbft: Preset = {
   title: 'CometBFT',
   binary: 'cometbft',
-  tested_with: [],
+  tested_with: ['CometBFT v0.38.17', 'CometBFT v1.0.1'],
   node_types: NODE_TYPES,
   endpoints: [
     { name: 'rpc', required: true, how_to_enable: 'On by default: laddr under [rpc] in config.toml, port 26657.' },
@@ -70,7 +70,7 @@ const { binary: _, ...anyBinary } = cometbft;
 export const cosmosSdk: Preset = {
   ...anyBinary,
   title: 'Any Cosmos SDK chain',
-  tested_with: [],
+  tested_with: ['a Cosmos SDK v0.54 chain'],
   budgets: { acquire_seconds: 900, stop_seconds: 300, start_seconds: 60 },
   releases: {},
   hazards: [

@@ -58,3 +58,116 @@ export const lighthouse: Preset = {
     'With doppelganger protection, validators miss 2 to 3 epochs after each start.',
   ],
 };
+
+/** A validator client that is a binary of its own has no Beacon API, so it is as healthy as its node. */
+const VALIDATOR_CLIENT: Omit<Preset, 'title' | 'releases' | 'hazards'> = {
+  tested_with: [],
+  node_types: NODE_TYPES,
+  endpoints: [],
+  health: { healthy_expression: 'true', synced_expression: 'true' },
+  timing: {},
+  budgets: { acquire_seconds: 900, stop_seconds: 180 },
+};
+
+function prysmReleases(binary: string): Preset['releases'] {
+  return {
+    github: 'OffchainLabs/prysm',
+    base_url: 'https://prysmaticlabs.com/releases',
+    assets: { 'linux/amd64': `${binary}-v{version}-linux-amd64`, 'linux/arm64': `${binary}-v{version}-linux-arm64` },
+    checksums: '{asset}.sha256',
+    signature: {
+      format: 'openpgp',
+      file: '{asset}.sig',
+      covers: 'asset',
+      fingerprints: ['0AE0051D647BA3C1A917AF4072E33E4DF1A5036E'],
+      key_url: 'https://prysmaticlabs.com/releases/pgp_keys.asc',
+    },
+    image: `gcr.io/offchainlabs/prysm/${binary}:v{version}`,
+  };
+}
+
+const PRYSM_SCRIPT = 'prysm.sh downloads the newest release at every start. Run the binary directly.';
+
+export const prysm: Preset = {
+  ...beaconNode('On by default, on port 3500.'),
+  title: 'Prysm beacon node',
+  binary: 'beacon-chain',
+  releases: prysmReleases('beacon-chain'),
+  hazards: [PRYSM_SCRIPT],
+};
+
+export const prysmValidator: Preset = {
+  ...VALIDATOR_CLIENT,
+  title: 'Prysm validator client',
+  binary: 'validator',
+  releases: prysmReleases('validator'),
+  hazards: [PRYSM_SCRIPT, 'With --enable-doppelganger, validators miss about 2 epochs after each start.'],
+};
+
+export const teku: Preset = {
+  ...beaconNode('Start Teku with --rest-api-enabled. It listens on port 5051.'),
+  title: 'Teku',
+  binary: 'teku',
+  releases: {
+    github: 'Consensys/teku',
+    tag: '{version}',
+    base_url: 'https://artifacts.consensys.net/public/teku/raw/names/teku.tar.gz/versions/{version}',
+    assets: { 'linux/amd64': 'teku-{version}.tar.gz', 'linux/arm64': 'teku-{version}.tar.gz' },
+    member: 'teku-{version}/bin/teku',
+    layout: 'directory',
+    image: 'consensys/teku:{version}',
+  },
+  hazards: [
+    'A release may need a newer Java than the host has.',
+    "A keystore's .lock file that is left after a kill prevents the start.",
+    'With doppelganger detection, validators miss up to 2 epochs after each start.',
+  ],
+};
+
+function nimbusReleases(binary: string, image: string): Preset['releases'] {
+  return {
+    github: 'status-im/nimbus-eth2',
+    assets: {
+      'linux/amd64': 'nimbus-eth2_Linux_amd64_{version}_*.tar.gz',
+      'linux/arm64': 'nimbus-eth2_Linux_arm64v8_{version}_*.tar.gz',
+    },
+    member: `{stem}/build/${binary}`,
+    // The archive has both binaries, and each is a component of its own.
+    layout: 'file',
+    image: `${image}:multiarch-v{version}`,
+  };
+}
+
+const NIMBUS_DOPPELGANGER = 'Doppelganger detection is on by default, so validators miss some duties after each start.';
+
+export const nimbus: Preset = {
+  ...beaconNode('Start the beacon node with --rest. It listens on port 5052.'),
+  title: 'Nimbus beacon node',
+  binary: 'nimbus_beacon_node',
+  releases: nimbusReleases('nimbus_beacon_node', 'statusim/nimbus-eth2'),
+  hazards: [NIMBUS_DOPPELGANGER, 'A rollback is safe only within one hard fork.'],
+};
+
+export const nimbusValidator: Preset = {
+  ...VALIDATOR_CLIENT,
+  title: 'Nimbus validator client',
+  binary: 'nimbus_validator_client',
+  releases: nimbusReleases('nimbus_validator_client', 'statusim/nimbus-validator-client'),
+  hazards: [NIMBUS_DOPPELGANGER],
+};
+
+export const lodestar: Preset = {
+  ...beaconNode('On by default, on port 9596.'),
+  title: 'Lodestar',
+  binary: 'lodestar',
+  releases: {
+    github: 'ChainSafe/lodestar',
+    assets: {
+      'linux/amd64': 'lodestar-v{version}-linux-amd64.tar.gz',
+      'linux/arm64': 'lodestar-v{version}-linux-arm64.tar.gz',
+    },
+    member: 'lodestar',
+    image: 'chainsafe/lodestar:v{version}',
+  },
+  hazards: ['With --doppelgangerProtection, validators miss about 2 epochs after each start.'],
+};

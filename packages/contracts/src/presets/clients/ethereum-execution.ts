@@ -31,6 +31,7 @@ export const geth: Preset = {
   ...executionClient('Start geth with --http. It listens on port 8545.'),
   title: 'go-ethereum',
   binary: 'geth',
+  tested_with: ['geth v1.16.9', 'geth v1.17.10'],
   releases: {
     github: 'ethereum/go-ethereum',
     base_url: 'https://gethstore.blob.core.windows.net/builds',
@@ -49,4 +50,82 @@ export const geth: Preset = {
     image: 'ethereum/client-go:v{version}',
   },
   hazards: ['An older geth refuses a database whose version a newer one has raised, which prevents a rollback.'],
+};
+
+export const nethermind: Preset = {
+  ...executionClient('Set JsonRpc.Enabled to true. It listens on port 8545.'),
+  title: 'Nethermind',
+  binary: 'nethermind',
+  releases: {
+    github: 'NethermindEth/nethermind',
+    tag: '{version}',
+    assets: {
+      'linux/amd64': 'nethermind-{version}-*-linux-x64.zip',
+      'linux/arm64': 'nethermind-{version}-*-linux-arm64.zip',
+    },
+    member: 'nethermind',
+    layout: 'directory',
+    signature: {
+      format: 'openpgp',
+      file: '{asset}.asc',
+      covers: 'asset',
+      fingerprints: ['AD1279765093C6759CD8A40024A774616F1E617E'],
+    },
+    image: 'nethermind/nethermind:{version}',
+  },
+  hazards: [],
+};
+
+export const besu: Preset = {
+  ...executionClient('Start Besu with --rpc-http-enabled. It listens on port 8545.'),
+  title: 'Besu',
+  binary: 'besu',
+  releases: {
+    github: 'besu-eth/besu',
+    tag: '{version}',
+    assets: { 'linux/amd64': 'besu-{version}.tar.gz', 'linux/arm64': 'besu-{version}.tar.gz' },
+    member: 'besu-{version}/bin/besu',
+    layout: 'directory',
+    image: 'hyperledger/besu:{version}',
+  },
+  hazards: ['A release may need a newer Java than the host has.'],
+};
+
+export const reth: Preset = {
+  ...executionClient('Start reth with --http. It listens on port 8545.'),
+  title: 'reth',
+  binary: 'reth',
+  releases: {
+    github: 'paradigmxyz/reth',
+    assets: {
+      'linux/amd64': 'reth-v{version}-x86_64-unknown-linux-gnu.tar.gz',
+      'linux/arm64': 'reth-v{version}-aarch64-unknown-linux-gnu.tar.gz',
+    },
+    member: 'reth',
+    signature: {
+      format: 'openpgp',
+      file: '{asset}.asc',
+      covers: 'asset',
+      fingerprints: ['50FB7CC55B2E8AFA59FE03B7AA5ED56A7FBF253E'],
+    },
+    image: 'ghcr.io/paradigmxyz/reth:v{version}',
+  },
+  hazards: ['The move to database v2 is a separate step, which takes up to a day on an archive node.'],
+};
+
+export const erigon: Preset = {
+  ...executionClient('Add eth and net to --http.api. It listens on port 8545.'),
+  title: 'Erigon',
+  binary: 'erigon',
+  releases: {
+    github: 'erigontech/erigon',
+    assets: {
+      'linux/amd64': 'erigon_v{version}_linux_amd64.tar.gz',
+      'linux/arm64': 'erigon_v{version}_linux_arm64.tar.gz',
+    },
+    member: '{stem}/erigon',
+    checksums: 'erigon_v{version}_checksums.txt',
+    image: 'erigontech/erigon:v{version}',
+  },
+  hazards: ["Separate daemons, such as rpcdaemon, must be upgraded with it: list them in the manifest's files."],
 };

@@ -1,0 +1,140 @@
+import type { ProbeConfig } from '@hoodcloud/agent/probes/component-probes';
+import { PRESET_NAMES, PRESETS, type PresetName } from '@hoodcloud/contracts/presets/presets';
+import { type JsonAnswer, type JsonRequest, JsonServer } from '@hoodcloud/testkit/json-server';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import {
+  type Answers,
+  beacon,
+  bitcoin,
+  comet,
+  DOCUMENTED,
+  execution,
+  HEIGHT,
+  Raw,
+  rpcError,
+} from './documented-answers.ts';
+import { PresetNode } from './read-health.ts';
+import { REAL_CLIENTS } from './real-clients.ts';
+
+const WELL = { syncing: false, peers: 8 };
+const OK = { application_health: 'ok', sync_status: 'synced', height: HEIGHT };
+
+let server: JsonServer;
+let answers: Answers;
+beforeAll(async () => {
+  server = await JsonServer.listen(answer);
+});
+afterAll(() => server.close());
+
+function answer({ url, body }: JsonRequest): JsonAnswer {
+  const { method } = Object(body) as { method?: string };
+  const found = answers[method ?? url];
+  if (found === undefined) return [404, {}];
+  if (found instanceof Raw) return [found.status, found.body];
+  return [200, method === undefined ? found : { jsonrpc: '2.0', id: 1, result: found }];
+}
+
+/** Only the addresses that the preset says it requires. */
+function configOf(name: PresetName): ProbeConfig {
+  const required = PRESETS[name].endpoints.filter((endpoint) => endpoint.required).map((endpoint) => endpoint.name);
+  if (required.includes('metrics')) return { metrics_url: `${server.url}/metrics` };
+  return { endpoints: Object.fromEntries(required.map((endpoint) => [endpoint, { url: server.url }])) };
+}
+
+function read(name: PresetName, given: Answers, more: ProbeConfig = {}) {
+  answers = given;
+  return new PresetNode(name).read({ ...configOf(name), ...more });
+}
+
+it.each(PRESET_NAMES.filter((name) => DOCUMENTED[name] !== null))(
+  '%s tells a healthy node from one that syncs, has no peers or gives no values',
+  async (name) => {
+    const node = new PresetNode(name);
+    const readWith = (given: Answers = {}) => {
+      answers = given;
+      return node.read(configOf(name));
+    };
+    const healthy = await readWith(DOCUMENTED[name]?.(WELL));
+    expect(healthy).toMatchObject(OK);
+    expect(healthy.error).toBeUndefined();
+    expect(await node.referenceHeight(configOf(name))).toBe(PRESETS[name].health.reference ? HEIGHT : null);
+    expect(await readWith(DOCUMENTED[name]?.({ ...WELL, syncing: true }))).toMatchObject({
+      ...OK,
+      sync_status: 'syncing',
+    });
+    expect(await readWith(DOCUMENTED[name]?.({ ...WELL, peers: 0 }))).toMatchObject({ application_health: 'degraded' });
+
+    const empty = await readWith(Object.fromEntries(Object.keys(answers).map((request) => [request, {}])));
+    expect(empty.application_health).not.toBe('ok');
+    expect(empty.sync_status).not.toBe('synced');
+    expect(empty.error).toMatch(/gave no|has no series|answered/);
+  },
+);
+
+describe('a CometBFT node', () => {
+  const signing = (lastSigned: number | null) => ({
+    ...comet(WELL, 10),
+    '/metrics': `cometbft_consensus_latest_block_height{chain_id="a"} ${HEIGHT}
+${lastSigned === null ? '' : `cometbft_consensus_validator_last_signed_height{chain_id="a"} ${lastSigned}`}\n`,
+  });
+
+  it('that validates is ready only once it signs, if it serves metrics', async () => {
+    const metrics = { metrics_url: `${server.url}/metrics` };
+    expect(await read('cosmos-sdk', signing(HEIGHT - 1), metrics)).toMatchObject({ ready: true });
+    expect(await read('cosmos-sdk', signing(HEIGHT - 9), metrics)).toMatchObject({ ready: false });
+    expect(await read('cosmos-sdk', signing(null), metrics)).toMatchObject({ ready: false });
+    expect(await read('cosmos-sdk', { ...signing(null), ...comet(WELL) }, metrics)).toMatchObject({ ready: true });
+    expect(await read('cosmos-sdk', signing(null))).toMatchObject({ ...OK, ready: true });
+  });
+
+  it('needs no peer only if it is the only validator', async () => {
+    const alone = (power: number) => ({ ...comet({ ...WELL, peers: 0 }, power), validators: { total: '1' } });
+    expect(await read('cosmos-sdk', alone(10))).toMatchObject(OK);
+    expect(await read('cosmos-sdk', alone(0))).toMatchObject({ application_health: 'degraded' });
+  });
+
+  it('is syncing during state sync, when it has no validator set and no block', async () => {
+    const restoring = { validators: rpcError(-32603), abci_info: { response: {} } };
+    const state = await read('cosmos-sdk', { ...comet({ ...WELL, syncing: true }), ...restoring });
+    expect(state).toMatchObject({ application_health: 'ok', sync_status: 'syncing' });
+  });
+});
+
+it.each<[string, PresetName, Answers, object]>([
+  ['has not begun to sync', 'geth', { ...execution(WELL), eth_blockNumber: '0x0' }, { sync_status: 'syncing' }],
+  ['has an optimistic head', 'teku', beacon(WELL, { is_optimistic: true }), { sync_status: 'syncing' }],
+  ['has lost its execution client', 'teku', beacon(WELL, { el_offline: true }), { application_health: 'degraded' }],
+  ['serves an older API', 'teku', beacon(WELL, { el_offline: undefined, is_optimistic: undefined }), OK],
+  ['is hours behind', 'bitcoin-core', bitcoin(WELL, { headers: HEIGHT + 30 }), { sync_status: 'syncing' }],
+  [
+    'warms up',
+    'bitcoin-core',
+    { getblockchaininfo: rpcError(-28), getnetworkinfo: rpcError(-28) },
+    { application_health: 'unknown' },
+  ],
+])('a node that %s is reported as such by %s', async (_, name, given, expected) => {
+  expect(await read(name, given)).toMatchObject(expected);
+});
+
+it.each(PRESET_NAMES.filter((name) => DOCUMENTED[name] === null))(
+  "%s is as healthy as its node, whose height is the execution client's",
+  async (name) => {
+    const node = new PresetNode(name, 'geth', 'prysm');
+    const readWith = (peers: number) => {
+      answers = { ...execution(WELL), ...beacon({ ...WELL, peers }, { head_slot: '99999' }) };
+      return node.read({}, configOf('geth'), configOf('prysm'));
+    };
+    expect(await readWith(8)).toMatchObject({ ...OK, components: [OK, OK, { height: 99_999 }] });
+    const degraded = { application_health: 'degraded' };
+    expect(await readWith(0)).toMatchObject({ ...degraded, components: [degraded, OK, degraded] });
+  },
+);
+
+it('presets are plain data', () => {
+  expect(JSON.parse(JSON.stringify(PRESETS))).toStrictEqual(PRESETS);
+});
+
+it('a preset claims exactly the real clients that the long test runs', () => {
+  const claimed = PRESET_NAMES.flatMap((name) => PRESETS[name].tested_with.map((client) => `${name}: ${client}`));
+  expect(claimed.sort()).toEqual(REAL_CLIENTS.map(({ preset, client }) => `${preset}: ${client}`).sort());
+});
