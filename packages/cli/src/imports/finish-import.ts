@@ -34,7 +34,7 @@ export async function finishImport(
   const yaml = safe ? manifestYaml(announcement, artifacts, namesOf(announcement, options)) : null;
   const manifest = yaml === null ? null : checked(yaml);
   for (const defect of defects) io.remark(render(defect));
-  if (yaml !== null && options.out !== undefined) await write(options.out, yaml);
+  if (yaml !== null && options.out !== undefined) await writeNewFile(options.out, yaml);
   io.answerVerbatim({ manifest, defects }, () => (options.out === undefined ? (yaml ?? '') : ''));
   if (yaml === null) {
     io.remark('No manifest was created. The codes are explained in docs/reference/import-defects.md');
@@ -61,7 +61,8 @@ function checked(yaml: string) {
   }
 }
 
-async function write(file: string, yaml: string): Promise<void> {
+/** Writes the file of `--out`. @throws UsageError if it exists or cannot be written */
+export async function writeNewFile(file: string, yaml: string): Promise<void> {
   await writeFile(file, yaml, { flag: 'wx' }).catch((error: NodeJS.ErrnoException) => {
     const why =
       error.code === 'EEXIST' ? 'already exists and will not be overwritten' : `can't be written: ${error.message}`;

@@ -1,17 +1,13 @@
 import { spawn } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { createWriteStream } from 'node:fs';
 import { mkdtemp, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Readable, Transform } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
-import type { ReadableStream } from 'node:stream/web';
 import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import type { ImportedArtifact } from '@hoodcloud/domain/release/import/evaluate-announcement';
 import { type ImportDefect, importDefect } from '@hoodcloud/domain/release/import/import-defects';
 import { HEADER_BYTES, programPlatform } from '@hoodcloud/domain/release/import/program-header';
 import type { CommandIo } from '../command/command-io.ts';
+import { downloadFile } from './download-file.ts';
 
 /** Downloads each artifact in turn and reports where it differs from the announcement. The files are deleted. */
 export async function verifyArtifacts(io: CommandIo, artifacts: readonly ImportedArtifact[]): Promise<ImportDefect[]> {
@@ -32,7 +28,7 @@ async function verify(io: CommandIo, artifact: ImportedArtifact, file: string): 
   const { platform, checksum, member, announced } = artifact;
   let found: string;
   try {
-    found = await download(io, artifact.url, file);
+    found = await downloadFile(io.context, artifact.url, file);
   } catch (error) {
     return [importDefect('download_failed', announced, { why: networkErrorText(error) })];
   }
@@ -44,22 +40,8 @@ async function verify(io: CommandIo, artifact: ImportedArtifact, file: string): 
   return [importDefect('program_other_platform', announced, { found: built ?? 'an unknown platform', platform })];
 }
 
-/** @returns `sha256:<hex>` of what was written to the file */
-async function download({ context }: CommandIo, url: string, file: string): Promise<string> {
-  const answer = await context.fetch(url, { signal: context.interrupted });
-  if (!answer.ok || answer.body === null) throw new Error(`the server returned HTTP ${answer.status}`);
-  const hash = createHash('sha256');
-  const hashing = new Transform({
-    transform(chunk, _encoding, done) {
-      hash.update(chunk);
-      done(null, chunk);
-    },
-  });
-  await pipeline(Readable.fromWeb(answer.body as ReadableStream), hashing, createWriteStream(file));
-  return `sha256:${hash.digest('hex')}`;
-}
-
-async function startOf(file: string): Promise<Uint8Array> {
+/** The first bytes of a file, which identify a binary's platform. */
+export async function startOf(file: string): Promise<Uint8Array> {
   const handle = await open(file, 'r');
   try {
     const start = Buffer.alloc(HEADER_BYTES);

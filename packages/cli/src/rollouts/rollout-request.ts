@@ -48,14 +48,19 @@ export function withRequestOptions(command: Command): Command {
     .option('-f, --file <file>', 'a YAML file with the fields of POST /api/v1/rollouts; flags take precedence')
     .option('--chain <id>', 'chain_profile_id')
     .option('--type <type>', 'node_type')
-    .option('--upgrade <id>', 'upgrade_id of the manifest (auto mode)')
-    .addOption(
-      new Option('--strategy <name>', 'the rollout strategy; not needed when the manifest has a fork').choices([
-        'rolling',
-        'canary',
-        'all_at_once',
-      ]),
-    );
+    .option('--upgrade <id>', 'upgrade_id of the manifest (auto mode)');
+  return withRolloutOptions(command);
+}
+
+/** Adds the options that say how an upgrade is rolled out, but not what it installs. */
+export function withRolloutOptions(command: Command): Command {
+  command.addOption(
+    new Option('--strategy <name>', 'the rollout strategy; not needed when the manifest has a fork').choices([
+      'rolling',
+      'canary',
+      'all_at_once',
+    ]),
+  );
   for (const option of optionFlags().values()) command.addOption(option);
   return command
     .option('--canary <name...>', 'exactly these canaries, by name or id')

@@ -10,7 +10,10 @@ export function renderProgressLine(rollout: RolloutDetail, nodes: readonly Rollo
   const height = bestHeight(nodes);
   const moving = nodes
     .filter(({ status }) => isInFlight(status))
-    .map((node) => `${node.node_name} ${node.upgrade_phase ?? node.status}`);
+    .map(({ node_name, upgrade_phase, status, command }) => {
+      const note = command?.note ? ` (${command.note})` : '';
+      return `${node_name} ${upgrade_phase ?? status}${note}`;
+    });
   const waiting = isEndedRollout(rollout.status) ? [] : rollout.why.map(({ sentence }) => sentence);
   const parts = [
     `${rollout.status}: ${progressOf(rollout)}`,

@@ -1,24 +1,17 @@
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { decodeText } from '@hoodcloud/contracts/common/decode-text';
-import { whyNotListed } from '@hoodcloud/domain/release/import/listed-download';
-import { splitClearSigned } from '@hoodcloud/domain/release/openpgp/clear-signed';
 import { type Download, downloadArtifact } from './download/artifact-download.ts';
 import { type DownloadPolicy, findCredential } from './download/download-policy.ts';
 import { parseUrl, requireAllowedScheme, requireProxySetting } from './download/download-request.ts';
 import { downloadSmallFile } from './download/small-download.ts';
 import { requireGpgv } from './signature/gpgv.ts';
+import { readPublishedSignature, requireListed } from './signature/published-signature.ts';
 import {
-  invalidSignature,
   requireSigned,
   requireValidSignature,
-  type Signature,
   type SignatureDemand,
   type SignatureSource,
   signatureDemand,
   type TrustedKeys,
 } from './signature/require-signature.ts';
-import { withScratchDirectory } from './signature/scratch-directory.ts';
 
 /** One download of a release, and the rules that apply to it. */
 export interface DownloadSource {
@@ -77,48 +70,12 @@ export async function downloadVerified(wanted: VerifiedDownload): Promise<void> 
   const required = await requireVerifiable(wanted);
   if (required === null) return downloadArtifact(transfer);
   // Fetched first, so that a missing signature or a wrong list fails before the large download.
-  const { signature, list } = await fetchSignature(required.source, wanted);
+  const read = (from: string) => downloadSmallFile({ ...policy, url: from, signal });
+  const { signature, list } = await readPublishedSignature(required.source, read);
   if (list !== null) {
-    await requireListed(wanted, list, signature, required.demand);
+    await requireListed(download, list, signature, required.demand, signal);
     return downloadArtifact(transfer);
   }
   const verify = (path: string) => requireValidSignature({ path, url }, signature, required.demand, signal);
   return downloadArtifact({ ...transfer, verify });
-}
-
-interface ChecksumList {
-  readonly url: string;
-  readonly content: Buffer;
-}
-
-async function fetchSignature(
-  { format, url, checksumsUrl }: SignatureSource,
-  { policy, signal }: DownloadSource,
-): Promise<{ signature: Signature; list: ChecksumList | null }> {
-  const content = await downloadSmallFile({ ...policy, url, signal });
-  // latin1 maps each byte to one character, so the text keeps its bytes whatever its encoding.
-  const clear = format === 'openpgp' ? splitClearSigned(content.toString('latin1')) : null;
-  if (clear !== null) {
-    const signature = { format, content: Buffer.from(clear.signatures, 'latin1') };
-    return { signature, list: { url, content: Buffer.from(clear.text, 'latin1') } };
-  }
-  if (checksumsUrl === undefined) return { signature: { format, content }, list: null };
-  const list = { url: checksumsUrl, content: await downloadSmallFile({ ...policy, url: checksumsUrl, signal }) };
-  return { signature: { format, content }, list };
-}
-
-/** Checksums are read from exactly the bytes that were verified. */
-async function requireListed(
-  { download, signal }: DownloadSource,
-  { url, content }: ChecksumList,
-  signature: Signature,
-  demand: SignatureDemand,
-): Promise<void> {
-  await withScratchDirectory(async (scratch) => {
-    const path = join(scratch, 'checksums');
-    await writeFile(path, content);
-    await requireValidSignature({ path, url }, signature, demand, signal);
-  });
-  const why = whyNotListed(download, { url, text: decodeText(content) });
-  if (why !== null) throw invalidSignature(download.url, demand, why);
 }

@@ -28,8 +28,8 @@ export function openPgpKeys(trusted: readonly SigningKey[]): Buffer[] {
   return [...keys.values()];
 }
 
-/** As defined for version 4 keys. It only tells keys apart here; who signed is gpgv's answer. */
-function fingerprintOf([{ body }]: KeyPackets): string {
+/** As defined for version 4 keys. It identifies a key; who signed is gpgv's answer. */
+export function fingerprintOf([{ body }]: KeyPackets): string {
   const header = Uint8Array.of(0x99, body.length >> 8, body.length);
   return createHash('sha1').update(header).update(body).digest('hex').toUpperCase();
 }
