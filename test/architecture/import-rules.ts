@@ -30,6 +30,10 @@ const MAY_USE: Record<string, readonly string[]> = {
     'contracts/signature',
     'contracts/policies',
     'contracts/network',
+    'contracts/releases',
+    // `upgrade` checks a release with the code that hosts will check it with
+    'agent/runtime/artifacts',
+    'agent/errors',
   ],
   dashboard: ['domain', 'contracts/common', 'contracts/http', 'contracts/events', 'contracts/policies'],
 };

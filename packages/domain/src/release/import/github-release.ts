@@ -25,6 +25,11 @@ interface Asset extends AnnouncedLocation {
 const BESIDE =
   /\.(asc|sig|minisig|pem|crt|json|jsonl|txt|md|sbom|spdx|bundle|sigstore|sha\d+|sha\d+sum|md5|deb|rpm|apk|dmg|msi|pkg|whl|jar)$/i;
 
+/** Whether an asset is a signature, a checksum list, a package or the like, rather than a binary or its archive. */
+export function isBesideBinary(name: string): boolean {
+  return BESIDE.test(name);
+}
+
 /** Reads one release as returned by GitHub's API or by `gh release view --json`. */
 export function readGithubRelease(document: unknown, question: ReleaseQuestion): Announcement {
   const { file, targetVersion } = question;
@@ -127,7 +132,7 @@ function byPlatform(assets: readonly Asset[]): Map<string, Asset[]> {
   for (const asset of assets) {
     const { os, arch } = platformInName(asset.name);
     const platform = `${os}/${arch}`;
-    if (BESIDE.test(asset.name) || !isKnownPlatform(platform)) continue;
+    if (isBesideBinary(asset.name) || !isKnownPlatform(platform)) continue;
     found.set(platform, [...(found.get(platform) ?? []), asset]);
   }
   return found;

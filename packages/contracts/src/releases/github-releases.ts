@@ -1,0 +1,194 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { rateLimitOf } from '@hoodcloud/domain/network/release-hosts';
+import type { PublishedRelease } from '@hoodcloud/domain/release/find/published-release';
+import { asRecord, asText } from '@hoodcloud/domain/release/import/announcement';
+import { isoTime } from '@hoodcloud/domain/time/iso-time';
+import { z } from 'zod';
+import { ReleaseError } from './release-error.ts';
+import { fetchSmall, jsonOf, type ReleaseNetwork, type SmallResponse } from './release-http.ts';
+
+export const GITHUB_API_URL = 'https://api.github.com';
+
+export interface GithubOptions extends ReleaseNetwork {
+  /** `GITHUB_API_URL`, or `https://HOST/api/v3` for GitHub Enterprise Server. */
+  readonly baseUrl: string;
+  readonly token?: string | undefined;
+  /** A rate limit that ends within this time is waited for; a longer one is an error. Default: 0. */
+  readonly maxWaitMs?: number;
+  readonly onWait?: (ms: number) => void;
+}
+
+const releaseSchema = z
+  .object({
+    tag_name: z.string(),
+    draft: z.boolean(),
+    prerelease: z.boolean(),
+    published_at: z.string().nullable(),
+    assets: z.array(
+      z.object({
+        name: z.string(),
+        url: z.string(),
+        browser_download_url: z.string(),
+        state: z.string().optional(),
+        digest: z.string().nullish(),
+        updated_at: z.string().optional(),
+      }),
+    ),
+  })
+  .transform(
+    ({ tag_name, draft, prerelease, published_at, assets }): PublishedRelease => ({
+      tag: tag_name,
+      draft,
+      prerelease,
+      publishedAt: published_at,
+      // An asset in another state is still being uploaded, or its upload failed.
+      assets: assets
+        .filter(({ state = 'uploaded' }) => state === 'uploaded')
+        .map(({ name, url, browser_download_url, digest, updated_at }) => ({
+          name,
+          url: browser_download_url,
+          apiUrl: url,
+          digest: digest ?? null,
+          updatedAt: updated_at ?? null,
+        })),
+    }),
+  );
+
+interface Page {
+  readonly etag: string | null;
+  readonly value: unknown;
+  readonly next: string | null;
+}
+
+/** GitHub asks for at least a minute when a secondary rate limit names no time. */
+const SECONDARY_LIMIT_MS = 60_000;
+const MAX_WAITS = 3;
+const MAX_CACHED_PAGES = 500;
+
+/**
+ * Reads releases from GitHub's REST API. Keep one instance for polling: it repeats requests conditionally, and sends
+ * none while it is rate limited. Every method throws ReleaseError.
+ */
+export class GithubReleases {
+  readonly #options: GithubOptions;
+  readonly #base: string;
+  readonly #cache = new Map<string, Page>();
+  #limitedUntil = 0;
+
+  constructor(options: GithubOptions) {
+    this.#options = options;
+    this.#base = options.baseUrl.replace(/\/+$/, '');
+  }
+
+  /** The published release with this tag; null if there is none. Drafts are found only by `list`. */
+  async byTag(repository: string, tag: string): Promise<PublishedRelease | null> {
+    const url = `${this.#base}/repos/${repository}/releases/tags/${encodeURIComponent(tag)}`;
+    const page = await this.#get(url);
+    return page && parsed(releaseSchema, page.value, url);
+  }
+
+  /** Releases, newest first. A page is requested only when it is reached. A token with push access also sees drafts. */
+  async *list(repository: string, maxPages = 10): AsyncGenerator<PublishedRelease> {
+    let url: string | null = `${this.#base}/repos/${repository}/releases?per_page=100`;
+    for (let pages = 0; url !== null && pages < maxPages; pages += 1) {
+      const page: Page | null = await this.#get(url);
+      if (page === null) {
+        throw new ReleaseError(
+          'not_found',
+          `GitHub has no repository ${repository}, or it is private and needs a token.`,
+        );
+      }
+      yield* parsed(z.array(releaseSchema), page.value, url);
+      url = page.next;
+    }
+  }
+
+  /** The commit that a tag names, whether the tag is annotated or not. */
+  async commitOf(repository: string, tag: string): Promise<string> {
+    const url = `${this.#base}/repos/${repository}/commits/tags/${encodeURIComponent(tag)}`;
+    const page = await this.#get(url);
+    if (page === null) throw new ReleaseError('not_found', `${repository} has no tag ${tag}.`);
+    return parsed(z.object({ sha: z.string().regex(/^[0-9a-f]{40,64}$/) }), page.value, url).sha;
+  }
+
+  /** Whether the repository is private. Its assets can then be downloaded only through the API. */
+  async isPrivate(repository: string): Promise<boolean> {
+    if (!this.#options.token) return false;
+    return asRecord((await this.#get(`${this.#base}/repos/${repository}`))?.value)?.private === true;
+  }
+
+  /** The token as a header, for URLs of this API only. */
+  authorization(url: string): Record<string, string> {
+    const { token } = this.#options;
+    return token && url.startsWith(`${this.#base}/`) ? { authorization: `Bearer ${token}` } : {};
+  }
+
+  /** @returns null for 404 */
+  async #get(url: string): Promise<Page | null> {
+    const cached = this.#cache.get(url);
+    const response = await this.#withinLimits(url, {
+      accept: 'application/vnd.github+json',
+      'x-github-api-version': '2022-11-28',
+      'user-agent': 'hoodcloud-rollout',
+      ...this.authorization(url),
+      ...(cached?.etag && { 'if-none-match': cached.etag }),
+    });
+    if (response.status === 304 && cached) return cached;
+    this.#cache.delete(url);
+    if (response.status === 404) return null;
+    if (response.status !== 200) throw refusal(url, response);
+    const next = /<([^>]+)>\s*;\s*rel="next"/.exec(response.headers.get('link') ?? '')?.[1] ?? null;
+    const page = { etag: response.headers.get('etag'), value: jsonOf(response), next };
+    const [oldest] = this.#cache.keys();
+    if (oldest !== undefined && this.#cache.size >= MAX_CACHED_PAGES) this.#cache.delete(oldest);
+    this.#cache.set(url, page);
+    return page;
+  }
+
+  async #withinLimits(url: string, headers: Record<string, string>): Promise<SmallResponse> {
+    const { maxWaitMs = 0, onWait, signal, token } = this.#options;
+    for (let waits = 0; ; waits += 1) {
+      const waitMs = this.#limitedUntil - Date.now();
+      if (waitMs > maxWaitMs || waits > MAX_WAITS) {
+        const advice = token ? '' : ' A token raises the limit.';
+        const message = `GitHub's rate limit is reached until ${isoTime(this.#limitedUntil)}.${advice}`;
+        throw new ReleaseError('rate_limited', message, { retryAt: this.#limitedUntil });
+      }
+      if (waitMs > 0) {
+        onWait?.(waitMs);
+        await sleep(waitMs, undefined, { signal });
+      }
+      const response = await fetchSmall(this.#options, url, headers);
+      const limitedMs = limitOf(response);
+      if (limitedMs === null) return response;
+      this.#limitedUntil = Date.now() + limitedMs;
+    }
+  }
+}
+
+/** How long to wait; null if the response is not a rate limit. A 403 may be either that or a missing permission. */
+function limitOf(response: SmallResponse): number | null {
+  if (response.status !== 403 && response.status !== 429) return null;
+  const named = rateLimitOf((name) => response.headers.get(name), Date.now());
+  if (named !== null) return named.waitMs;
+  return response.status === 429 || /rate limit/i.test(messageOf(response)) ? SECONDARY_LIMIT_MS : null;
+}
+
+function messageOf(response: SmallResponse): string {
+  return asText(asRecord(jsonOf(response))?.message)?.slice(0, 200) ?? '';
+}
+
+function refusal(url: string, response: SmallResponse): ReleaseError {
+  const { status } = response;
+  const said = messageOf(response);
+  const text = `GitHub returned HTTP ${status} for ${url}${said === '' ? '' : ` (${said})`}.`;
+  if (status === 401 || status === 403) return new ReleaseError('unauthorized', `${text} Check the token.`);
+  return new ReleaseError(status >= 500 ? 'unreachable' : 'bad_response', text);
+}
+
+function parsed<Value>(schema: z.ZodType<Value>, value: unknown, url: string): Value {
+  const result = schema.safeParse(value);
+  if (result.success) return result.data;
+  const field = result.error.issues[0]?.path.join('.') || 'the body';
+  throw new ReleaseError('bad_response', `${url} did not answer as GitHub's API does: ${field} is missing or invalid.`);
+}

@@ -1,0 +1,49 @@
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { pinImage } from './image-digest.ts';
+
+const platform = (architecture: string) => ({ platform: { os: 'linux', architecture } });
+const INDEX = JSON.stringify({ schemaVersion: 2, manifests: [platform('amd64'), platform('arm64')] }, null, 3);
+const DIGEST = `sha256:${createHash('sha256').update(INDEX).digest('hex')}`;
+
+let registry: string;
+// Like Docker Hub, it wants a token even for public images.
+const server = createServer(({ url = '', headers }, response) => {
+  if (url.startsWith('/token')) {
+    response.end(JSON.stringify({ token: url.endsWith('scope=repository%3Aorg%2Fnode%3Apull') ? 'pull' : 'none' }));
+  } else if (headers.authorization !== 'Bearer pull') {
+    response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${registry}/token",service="test"` }).end();
+  } else if (url === '/v2/org/node/manifests/v2' && headers.accept?.includes('image.index')) response.end(INDEX);
+  else response.writeHead(404).end();
+});
+beforeAll(async () => {
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  registry = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+});
+afterAll(() => void server.close().closeAllConnections());
+
+const pin = (image: string) =>
+  pinImage({ fetch, signal: new AbortController().signal }, `${registry}/${image}`, {
+    defaultTag: 'v2',
+    plainHttp: true,
+  });
+
+it.each(['org/node:v2', 'org/node'])('resolves %s to the digest of its index', async (image) => {
+  const platforms = ['linux/amd64', 'linux/arm64'];
+  expect(await pin(image)).toEqual({ reference: `${registry}/org/node@${DIGEST}`, digest: DIGEST, platforms });
+});
+
+it('keeps a given digest without asking the registry', async () => {
+  expect((await pin(`org/private:v2@${DIGEST}`)).reference).toBe(`${registry}/org/private@${DIGEST}`);
+});
+
+it.each([
+  ['org/node:v3', 'has no image org/node:v3'],
+  ['org/private:v2', 'is private or does not exist'],
+  ['org/node@sha256:12', 'is not an image'],
+])('refuses %s', async (image, message) => {
+  await expect(pin(image)).rejects.toThrow(message);
+});

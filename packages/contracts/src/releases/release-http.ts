@@ -1,0 +1,56 @@
+import { networkErrorText } from '@hoodcloud/domain/network/network-error';
+import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
+import { ReleaseError } from './release-error.ts';
+
+/** How release hosts are reached. */
+export interface ReleaseNetwork {
+  readonly fetch: typeof fetch;
+  readonly signal: AbortSignal;
+}
+
+/** A response that has been read whole. */
+export interface SmallResponse {
+  readonly status: number;
+  readonly headers: Headers;
+  readonly body: Buffer;
+}
+
+const TIMEOUT_MS = 60_000;
+/** A page of a hundred releases with their notes and assets has several megabytes. */
+const MAX_BYTES = 32 * 1024 * 1024;
+
+/**
+ * Requests an API document, a checksum list or a signature. Redirects are followed, and `fetch` drops the
+ * Authorization header when one leads to another origin.
+ * @throws ReleaseError `unreachable`, `bad_response`
+ */
+export async function fetchSmall(
+  network: ReleaseNetwork,
+  url: string,
+  headers: Readonly<Record<string, string>> = {},
+): Promise<SmallResponse> {
+  const signal = AbortSignal.any([network.signal, timeoutSignal(TIMEOUT_MS)]);
+  try {
+    const response = await network.fetch(url, { headers, signal });
+    const chunks: Uint8Array[] = [];
+    let bytes = 0;
+    for await (const chunk of response.body ?? []) {
+      bytes += chunk.length;
+      if (bytes > MAX_BYTES) throw new ReleaseError('bad_response', `${url} is larger than ${MAX_BYTES} bytes.`);
+      chunks.push(chunk);
+    }
+    return { status: response.status, headers: response.headers, body: Buffer.concat(chunks) };
+  } catch (cause) {
+    if (cause instanceof ReleaseError || network.signal.aborted) throw cause;
+    throw new ReleaseError('unreachable', `Cannot read ${url}: ${networkErrorText(cause)}.`, { cause });
+  }
+}
+
+/** The body as JSON; null if it is something else, such as a proxy's error page. */
+export function jsonOf({ body }: SmallResponse): unknown {
+  try {
+    return JSON.parse(body.toString('utf8'));
+  } catch {
+    return null; // the caller reports what it expected
+  }
+}
