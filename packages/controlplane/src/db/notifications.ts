@@ -21,6 +21,7 @@ export class Notifications {
   /** The next ping, or the next attempt to connect. */
   #timer: NodeJS.Timeout | undefined;
   #closed = false;
+  #lastQuery: Promise<unknown> = Promise.resolve();
 
   private constructor(connectionString: string, onError: (error: Error) => void, times: typeof TIMES) {
     this.#times = times;
@@ -78,7 +79,7 @@ export class Notifications {
   #schedulePing(client: Connection): void {
     if (this.#client !== client) return;
     this.#timer = setTimeout(() => {
-      client.queryWithin(this.#times.timeoutMs, '').then(
+      this.#inTurn(client, '').then(
         () => this.#schedulePing(client),
         (error: Error) => this.#lost(client, error),
       );
@@ -89,10 +90,17 @@ export class Notifications {
     const client = this.#client;
     if (!client) return; // the next connection subscribes to every channel
     try {
-      await client.queryWithin(this.#times.timeoutMs, listenTo(channel));
+      await this.#inTurn(client, listenTo(channel));
     } catch (error) {
       this.#lost(client, error instanceof Error ? error : new Error(String(error)));
     }
+  }
+
+  /** The driver prints a deprecation warning when queries overlap on one connection. */
+  #inTurn(client: Connection, text: string): Promise<unknown> {
+    const answer = this.#lastQuery.then(() => client.queryWithin(this.#times.timeoutMs, text));
+    this.#lastQuery = answer.catch(() => undefined);
+    return answer;
   }
 
   #lost(client: Connection, error: Error): void {
