@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { DevState } from '@hoodcloud/controlplane/app/dev-role';
 import { openPool } from '@hoodcloud/controlplane/db/database';
+import type { LocalState } from '@hoodcloud/controlplane/dev/data-directory';
 import { until } from '@hoodcloud/testkit/until';
 import { Child } from '../e2e/stack/child.ts';
 
@@ -27,7 +27,7 @@ export class DevPlane {
     this.#dataDir = dataDir;
   }
 
-  get state(): DevState {
+  get state(): LocalState {
     return JSON.parse(readFileSync(join(this.#dataDir, 'dev.json'), 'utf8'));
   }
 

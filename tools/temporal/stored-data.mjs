@@ -14,10 +14,10 @@ export async function storedTemporalData(configured) {
   const { tsImport } = await import('tsx/esm/api');
   const load = (file) =>
     tsImport(pathToFileURL(join(ROOT, 'packages/controlplane/src/dev', file)).href, import.meta.url);
-  const { devDataDir, temporalFolder } = await load('data-directory.ts');
+  const { dataDirOf, temporalFolder } = await load('data-directory.ts');
   const { isOlderThan, lastWriterOf, TemporalDataError } = await load('temporal-data.ts');
   try {
-    const writer = lastWriterOf(temporalFolder(devDataDir(configured)));
+    const writer = lastWriterOf(temporalFolder(dataDirOf('dev', configured)));
     return { writer, isTooOld: (program) => isOlderThan(program, writer) };
   } catch (error) {
     if (error instanceof TemporalDataError)

@@ -1,4 +1,5 @@
 import type { Page } from '@hoodcloud/contracts/common/fields';
+import { credentialsPath } from '@hoodcloud/contracts/files/credentials-path';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import type { Command } from 'commander';
@@ -6,7 +7,7 @@ import { ApiClient } from '../api/api-client.ts';
 import type { Act, CommandIo, GlobalOptions } from '../command/command-io.ts';
 import { UsageError } from '../core/cli-error.ts';
 import { normalUrl } from '../session/connection.ts';
-import { credentialsPath, writeCredentials } from '../session/credentials-file.ts';
+import { writeCredentials } from '../session/credentials-file.ts';
 
 const AFTER = `
 Reads the key from --api-key, HOODCLOUD_API_KEY or the first line of standard input, verifies it, and stores it in a

@@ -1,5 +1,6 @@
+import { credentialsPath } from '@hoodcloud/contracts/files/credentials-path';
 import { UsageError } from '../core/cli-error.ts';
-import { type Credentials, credentialsPath, readCredentials } from './credentials-file.ts';
+import { type Credentials, readCredentials } from './credentials-file.ts';
 
 /** What the command line says about the connection. */
 export interface ConnectionFlags {

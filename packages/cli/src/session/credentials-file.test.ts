@@ -1,9 +1,10 @@
 import { chmod, mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { credentialsPath } from '@hoodcloud/contracts/files/credentials-path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { resolveConnection } from './connection.ts';
-import { credentialsPath, readCredentials, writeCredentials } from './credentials-file.ts';
+import { readCredentials, writeCredentials } from './credentials-file.ts';
 
 let home: string;
 beforeAll(async () => {

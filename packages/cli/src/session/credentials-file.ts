@@ -1,17 +1,11 @@
 import { mkdir, open, readFile, rename, stat } from 'node:fs/promises';
-import { homedir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import { CliError } from '../core/cli-error.ts';
 
 /** What `hoodctl login` stores. */
 export interface Credentials {
   readonly url: string;
   readonly apiKey: string;
-}
-
-/** `$XDG_CONFIG_HOME/hoodcloud/hoodctl.json`, else the same under `~/.config`. */
-export function credentialsPath(env: Readonly<Record<string, string | undefined>>): string {
-  return join(env.XDG_CONFIG_HOME || join(env.HOME || homedir(), '.config'), 'hoodcloud', 'hoodctl.json');
 }
 
 /**

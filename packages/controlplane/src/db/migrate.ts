@@ -52,9 +52,18 @@ export async function migrate(db: Database): Promise<string[]> {
   });
 }
 
-async function runMigrations(db: Database): Promise<string[]> {
+/** The names of this release's migrations. */
+export async function migrationNames(): Promise<string[]> {
+  return Object.keys(await new SqlFileMigrations().getMigrations());
+}
+
+/**
+ * Runs migrations in the caller's transaction, without a lock.
+ * @param last the migration to stop after; by default the newest
+ */
+export async function runMigrations(db: Database, last?: string): Promise<string[]> {
   const migrator = new Migrator({ db, provider: new SqlFileMigrations(), disableTransactions: true });
-  const { error, results } = await migrator.migrateToLatest();
+  const { error, results } = await (last === undefined ? migrator.migrateToLatest() : migrator.migrateTo(last));
   const failed = results?.find((result) => result.status === 'Error');
   if (error) {
     const cause = error instanceof Error ? error.message : String(error);

@@ -63,6 +63,11 @@ export class ChildServer {
     return this.#child.pid;
   }
 
+  /** Resolves when the process has exited, for whatever reason. */
+  exited(): Promise<void> {
+    return this.#ended;
+  }
+
   /**
    * Waits until `probe` no longer throws.
    * @throws StoreNotReadyError when the server ends first or `timeoutMs` pass

@@ -43,15 +43,14 @@ export class PostgresServer {
   static async start(options: PostgresServerOptions): Promise<PostgresServer> {
     const server = new PostgresServer(options);
     server.#initialise();
-    server.#readPassword();
+    server.#password = readPassword(server.#folder);
     await server.start();
     return server;
   }
 
   /** postgres://… of one database of this cluster. */
   url(database = 'postgres'): string {
-    const secret = this.#password === undefined ? '' : `:${this.#password}`;
-    return `postgres://postgres${secret}@127.0.0.1:${this.#port}/${database}`;
+    return urlOf(this.#password, this.#port, database);
   }
 
   /** The postmaster's process id. */
@@ -76,6 +75,11 @@ export class PostgresServer {
     }
   }
 
+  /** Resolves when the postmaster has exited. */
+  async exited(): Promise<void> {
+    await this.#server?.exited();
+  }
+
   /** Simulates a crash by sending SIGKILL to the postmaster. Its children then exit. */
   async kill(): Promise<void> {
     await this.#server?.stop('SIGKILL');
@@ -96,12 +100,14 @@ export class PostgresServer {
     mkdirSync(data, { recursive: true, mode: 0o700 });
     if (user) chownSync(data, user.uid, user.gid);
     const forInitdb = join(this.#folder, 'password-for-initdb');
-    const auth = this.#options.durable ? ['--auth=scram-sha-256', `--pwfile=${forInitdb}`] : ['--auth=trust'];
+    const auth = this.#options.durable
+      ? ['--auth=scram-sha-256', `--pwfile=${forInitdb}`]
+      : ['--auth=trust', '--no-sync'];
     try {
       if (this.#options.durable) this.#makePassword(forInitdb, user);
       execFileSync(
         postgresPrograms().initdb,
-        [`--pgdata=${data}`, '--username=postgres', '--encoding=UTF8', '--locale=C', '--no-sync', ...auth],
+        [`--pgdata=${data}`, '--username=postgres', '--encoding=UTF8', '--locale=C', ...auth],
         { cwd: '/', env: this.#environment(), stdio: 'pipe', ...user },
       );
     } catch (error) {
@@ -117,18 +123,8 @@ export class PostgresServer {
   /** Writes a new password twice: for us to keep, and for initdb, which may run as another user, to read once. */
   #makePassword(forInitdb: string, user: { uid: number; gid: number } | undefined): void {
     const password = randomBytes(24).toString('base64url');
-    for (const path of [this.#passwordFile(), forInitdb]) writeFileSync(path, `${password}\n`, { mode: 0o600 });
+    for (const path of [passwordFile(this.#folder), forInitdb]) writeFileSync(path, `${password}\n`, { mode: 0o600 });
     if (user) chownSync(forInitdb, user.uid, user.gid);
-  }
-
-  /** Test clusters, and clusters created before passwords were introduced, have no password. */
-  #readPassword(): void {
-    const kept = existsSync(this.#passwordFile());
-    this.#password = kept ? readFileSync(this.#passwordFile(), 'utf8').trim() : undefined;
-  }
-
-  #passwordFile(): string {
-    return join(this.#folder, 'password');
   }
 
   async #startOnce(): Promise<void> {
@@ -169,6 +165,32 @@ export class PostgresServer {
   #environment(): NodeJS.ProcessEnv {
     return { PATH: process.env.PATH, LC_ALL: 'C', TZ: 'UTC' };
   }
+}
+
+/** The URL of a cluster that another process is running; null when it is stopped. */
+export function runningPostgresUrl(folder: string): string | null {
+  try {
+    const [pid, , , port] = readFileSync(join(folder, 'data/postmaster.pid'), 'utf8').split('\n');
+    process.kill(Number(pid), 0);
+    // After a power cut the file remains, and another process may have that ID.
+    if (process.platform === 'linux' && readFileSync(`/proc/${pid}/comm`, 'utf8') !== 'postgres\n') return null;
+    return urlOf(readPassword(folder), Number(port), 'postgres');
+  } catch {
+    return null; // no such file or process
+  }
+}
+
+function urlOf(password: string | undefined, port: number, database: string): string {
+  return `postgres://postgres${password === undefined ? '' : `:${password}`}@127.0.0.1:${port}/${database}`;
+}
+
+/** Test clusters, and clusters created before passwords were introduced, have no password. */
+function readPassword(folder: string): string | undefined {
+  return existsSync(passwordFile(folder)) ? readFileSync(passwordFile(folder), 'utf8').trim() : undefined;
+}
+
+function passwordFile(folder: string): string {
+  return join(folder, 'password');
 }
 
 function message(error: unknown): string {

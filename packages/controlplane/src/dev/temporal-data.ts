@@ -55,7 +55,7 @@ export async function claimTemporalData(folder: string, program: string): Promis
     throw new TemporalDataError(
       `${folder} was written by Temporal server ${writer.version}, and ${program} is the older ${build.version}. ` +
         `Set HOODCLOUD_TEMPORAL_BIN to a \`temporal\` CLI with server ${writer.version} or newer` +
-        (writer.kind === 'go' ? ', or unset it and run `npm start` with Go installed.' : '.'),
+        (writer.kind === 'go' ? ', or unset it and install Go.' : '.'),
     );
   }
   const marker = join(folder, MARKER);

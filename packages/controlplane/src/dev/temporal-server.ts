@@ -22,7 +22,7 @@ export class TemporalProgramMissingError extends Error {
   readonly code = 'TEMPORAL_PROGRAM_MISSING';
   constructor() {
     super(
-      'No Temporal server was found. Use `npm start`, `npm run demo` or `npm test`, which find or build one. Alternatively, set HOODCLOUD_TEMPORAL_BIN to the `temporal` CLI, or TEMPORAL_ADDRESS to a running server.',
+      'No Temporal server was found. The npm package and the `npm` scripts of a clone find or build one. Alternatively, set HOODCLOUD_TEMPORAL_BIN to the `temporal` CLI, or TEMPORAL_ADDRESS to a running server.',
     );
   }
 }
@@ -40,13 +40,18 @@ export interface TemporalServerOptions {
 
 /** A real Temporal server as a child process on loopback, with the product's search attributes. */
 export class TemporalServer {
-  readonly #server: ChildServer;
+  readonly #program: string;
+  readonly #port: number;
+  readonly #options: TemporalServerOptions;
+  #server: ChildServer | undefined;
   /** host:port of the frontend; the namespace is `default`. */
   readonly address: string;
 
-  private constructor(server: ChildServer, address: string) {
-    this.#server = server;
-    this.address = address;
+  private constructor(program: string, port: number, options: TemporalServerOptions) {
+    this.#program = program;
+    this.#port = port;
+    this.#options = options;
+    this.address = `127.0.0.1:${port}`;
   }
 
   /**
@@ -56,11 +61,11 @@ export class TemporalServer {
   static async start(options: TemporalServerOptions): Promise<TemporalServer> {
     const program = temporalProgram();
     mkdirSync(options.folder, { recursive: true });
-    await claimTemporalData(options.folder, program);
     for (let attempt = 1; ; attempt += 1) {
-      const port = options.port || (await freePortFor(program));
+      const server = new TemporalServer(program, options.port || (await freePortFor(program)), options);
       try {
-        return await TemporalServer.#startOnce(program, port, options);
+        await server.start();
+        return server;
       } catch (error) {
         const portGiven = options.port !== undefined && options.port !== 0;
         if (portGiven || attempt === START_ATTEMPTS || !(error instanceof StoreNotReadyError)) throw error;
@@ -68,34 +73,42 @@ export class TemporalServer {
     }
   }
 
-  static async #startOnce(program: string, port: number, options: TemporalServerOptions): Promise<TemporalServer> {
+  /** Starts the server again after it has exited, on the same port and data. */
+  async start(): Promise<void> {
+    const [program, port, options] = [this.#program, this.#port, this.#options];
+    await claimTemporalData(options.folder, program); // the program may have been replaced since the last start
     const server = new ChildServer({
       name: 'Temporal',
       program,
       args: isGoBuild(program) ? devServerArgs(port, options) : cliArgs(port, options),
       logFile: join(options.folder, 'temporal.log'),
     });
-    const address = `127.0.0.1:${port}`;
     try {
-      await server.waitUntilReady(() => askForNamespace(address), START_MS);
+      await server.waitUntilReady(() => askForNamespace(this.address), START_MS);
     } catch (error) {
       await server.stop('SIGKILL');
       throw error;
     }
-    return new TemporalServer(server, address);
+    this.#server = server;
   }
 
   get pid(): number {
+    if (this.#server === undefined) throw new StoreNotReadyError('Temporal is not running.');
     return this.#server.pid;
   }
 
+  /** Resolves when the process has exited. */
+  async exited(): Promise<void> {
+    await this.#server?.exited();
+  }
+
   async stop(): Promise<void> {
-    await this.#server.stop();
+    await this.#server?.stop();
   }
 
   /** Simulates a crash. */
   async kill(): Promise<void> {
-    await this.#server.stop('SIGKILL');
+    await this.#server?.stop('SIGKILL');
   }
 }
 

@@ -1,0 +1,43 @@
+export const UNIT_NAME = 'hoodcloud-server.service';
+
+export interface UnitOptions {
+  readonly command: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
+  readonly dataDir: string;
+  /** A unit of the system's manager, or else of the user's. */
+  readonly system: boolean;
+}
+
+/** The text of the server's systemd unit. */
+export function serverUnit({ command, environment, dataDir, system }: UnitOptions): string {
+  const lines = [
+    '# Written by `hoodcloud server install`, which replaces it. Make your own changes with `systemctl edit`.',
+    '[Unit]',
+    'Description=hoodcloud server',
+    ...(system ? ['Wants=network-online.target', 'After=network-online.target'] : []),
+    `RequiresMountsFor=${quoted(dataDir)}`,
+    'StartLimitIntervalSec=0',
+    '',
+    '[Service]',
+    `ExecStart=${command.map((word) => quoted(word).replaceAll('$', '$$$$')).join(' ')}`,
+    ...Object.entries(environment).map(([name, value]) => `Environment=${quoted(`${name}=${value}`)}`),
+    'SyslogIdentifier=hoodcloud-server',
+    'Restart=always',
+    'RestartSec=5',
+    '# The server stops Postgres and Temporal after the roles, and restarts them if they are killed.',
+    'KillMode=mixed',
+    'OOMPolicy=continue',
+    'NoNewPrivileges=yes',
+    'LimitNOFILE=65536',
+    '',
+    '[Install]',
+    `WantedBy=${system ? 'multi-user.target' : 'default.target'}`,
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
+/** systemd reads C escapes in double quotes, and expands `%` everywhere. */
+function quoted(word: string): string {
+  if (/^[\w./:=@-]+$/.test(word)) return word;
+  return `"${word.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n').replaceAll('\r', '\\r').replaceAll('%', '%%')}"`;
+}
