@@ -6,6 +6,18 @@ import { step } from './step.mjs';
 
 const CLIENTS = ['micromamba', 'mamba', 'conda'];
 
+const linkOf = ({ name, oldest }) => join(cacheDir(), 'conda', `${name}-${oldest}`);
+
+/**
+ * What an earlier `condaProgram` installed.
+ * @param {{ name: string, oldest: string, program: string }} wanted
+ * @returns {string | undefined}
+ */
+export function cachedCondaProgram(wanted) {
+  const path = join(linkOf(wanted), 'bin', wanted.program);
+  return isExecutable(path) ? path : undefined;
+}
+
 /**
  * A program from conda-forge, installed into the project's cache once per machine.
  * @param {{ name: string, oldest: string, program: string }} wanted package, minimum version and binary
@@ -13,7 +25,7 @@ const CLIENTS = ['micromamba', 'mamba', 'conda'];
  */
 export async function condaProgram({ name, oldest, program }) {
   const folder = join(cacheDir(), 'conda');
-  const link = join(folder, `${name}-${oldest}`);
+  const link = linkOf({ name, oldest });
   const path = join(link, 'bin', program);
   if (isExecutable(path)) return path;
   const client = CLIENTS.map(findOnPath).find(Boolean);

@@ -83,10 +83,8 @@ async function assemble(target, arch) {
   const unfinished = `${target}.${process.pid}`;
   mkdirSync(unfinished, { recursive: true });
   try {
-    await Promise.all([bundlePrograms(unfinished), bundleWorkflows(join(unfinished, 'workflow-bundle.cjs'))]);
-    for (const [name, from] of Object.entries(BESIDE)) cpSync(from, join(unfinished, name), { recursive: true });
-    cpSync(join(SDK, 'core-bridge/releases', NATIVE_TARGETS[arch], 'index.node'), join(unfinished, NATIVE_NAME));
-    writeFileSync(join(unfinished, 'package.json'), manifest());
+    const native = join(SDK, 'core-bridge/releases', NATIVE_TARGETS[arch], 'index.node');
+    await writeControlPlane(unfinished, { entries: [join(SOURCE, 'bin/hoodcloud.ts')], native });
     mkdirSync(dirname(target), { recursive: true });
     if (!existsSync(target)) renameSync(unfinished, target); // another process may have been faster
   } finally {
@@ -94,10 +92,24 @@ async function assemble(target, arch) {
   }
 }
 
-async function bundlePrograms(folder) {
+/**
+ * Writes the bundle, and the files that it reads at run time, into an existing directory.
+ * @param {string} folder
+ * @param {{ entries: string[], native: string }} parts the entry points, and Temporal's native module for the target
+ * @returns {Promise<void>}
+ */
+export async function writeControlPlane(folder, { entries, native }) {
+  await Promise.all([bundlePrograms(folder, entries), bundleWorkflows(join(folder, 'workflow-bundle.cjs'))]);
+  for (const [name, from] of Object.entries(BESIDE)) cpSync(from, join(folder, name), { recursive: true });
+  cpSync(native, join(folder, NATIVE_NAME));
+  writeFileSync(join(folder, 'package.json'), manifest());
+}
+
+async function bundlePrograms(folder, entryPoints) {
   await build({
     ...COMMON,
-    entryPoints: [join(SOURCE, 'bin/hoodcloud.ts')],
+    entryPoints,
+    entryNames: '[name]',
     // Split, so that each role loads only the code that it needs.
     splitting: true,
     outdir: folder,

@@ -8,9 +8,10 @@ import { withoutInkTools } from './ink-tools.mjs';
 const ENTRIES = {
   cli: 'packages/cli/src/bin/hoodctl.ts',
   agent: 'packages/agent/src/bin/hoodcloud-agent.ts',
+  demo: 'tools/demo/demo.ts',
 };
 
-// Usage: node tools/build/bundle-program.mjs cli|agent|SOURCE FILE
+// Usage: node tools/build/bundle-program.mjs cli|agent|demo|SOURCE FILE
 const [name, file] = process.argv.slice(2);
 await build({
   entryPoints: [name in ENTRIES ? join(ROOT, ENTRIES[name]) : resolve(name)],
@@ -23,7 +24,7 @@ await build({
   logLevel: 'warning',
   plugins: [temporalClientOnly, withoutInkTools],
   // Selects React's production build for the terminal UI.
-  ...(name === 'cli' && { define: { 'process.env.NODE_ENV': '"production"' } }),
+  ...(['cli', 'demo'].includes(name) && { define: { 'process.env.NODE_ENV': '"production"' } }),
   jsx: 'automatic',
   // Bundled CommonJS libraries need `require`. The alias avoids a clash with their own imports.
   banner: {

@@ -15,14 +15,6 @@ exports.WorkflowCodeBundler = class {
 /** Where the SDK looks for its native module. */
 const NATIVE = /\/@temporalio\/core-bridge\/common\.js$/;
 
-/** Embedded Postgres and Temporal are for development from the source tree. */
-const DEV_ROLE = /\/controlplane\/src\/roles\/dev-role\.ts$/;
-const NO_DEV_ROLE = `
-export async function runDev() {
-  throw new Error('the dev role runs from the source tree only: \`npm start\` there');
-}
-`;
-
 /** Next to the bundle, because each build is for one platform. */
 export const NATIVE_NAME = 'temporal-core.node';
 
@@ -38,6 +30,5 @@ export const temporalWorker = {
       contents: `exports.getPrebuiltPath = () => require.resolve('./${NATIVE_NAME}');`,
       loader: 'js',
     }));
-    onLoad({ filter: DEV_ROLE }, () => ({ contents: NO_DEV_ROLE, loader: 'js' }));
   },
 };

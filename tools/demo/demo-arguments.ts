@@ -1,6 +1,7 @@
 import { parseArgs } from 'node:util';
+import { DEMO_COMMAND } from './stage/programs.ts';
 
-/** The options of `npm run demo`. */
+/** The options of the demo. */
 export interface DemoArguments {
   /** Exit when the demo has finished, instead of running until Ctrl-C. */
   readonly exit: boolean;
@@ -17,7 +18,7 @@ export class DemoUsageError extends Error {
   readonly code = 'demo_usage';
 }
 
-export const DEMO_USAGE = `npm run demo -- [--exit] [--report FILE] [--reset] [--stand-in]
+export const DEMO_USAGE = `${DEMO_COMMAND} [--exit] [--report FILE] [--reset] [--stand-in]
   --exit         exit when the demo has finished, instead of running until Ctrl-C
   --report FILE  write the results as JSON
   --reset        delete the data of an earlier run and start over

@@ -1,45 +1,38 @@
+import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { cacheDir, isExecutable } from '../bootstrap/paths.mjs';
-import { SetupError } from '../bootstrap/setup-error.mjs';
 import { step } from '../bootstrap/step.mjs';
 
+/** A process of its own, because the SDK has one runtime per process and cannot cancel a download. */
+const PROGRAM = join(import.meta.dirname, 'fetch-by-sdk.mjs');
+/** A firewall that drops packets must not keep us from the next source for long. */
+const TIMEOUT_MS = 180_000;
+
+const folder = () => join(cacheDir(), 'temporal-cli');
+
 /**
- * Downloads the `temporal` CLI through the Temporal SDK's test package. This is the last resort, because it needs
- * internet access.
- * @returns {Promise<string>} path of the CLI in the cache
+ * Downloads the `temporal` CLI from the internet through the Temporal SDK's test package.
+ * @returns {Promise<string | undefined>} its path in the cache; undefined when the download failed
  */
 export async function downloadBySdk() {
-  const folder = join(cacheDir(), 'temporal-cli');
-  mkdirSync(folder, { recursive: true });
-  if (!findCli(folder)) {
-    await step('Downloading the Temporal CLI through Temporal’s SDK', '10-60 s', () => fetchCli(folder));
-  }
-  const found = findCli(folder);
-  if (found) return found;
-  throw new SetupError('The SDK’s download produced no binary.', adviceFor());
-}
-
-async function fetchCli(folder) {
-  const { TestWorkflowEnvironment } = createRequire(import.meta.url)('@temporalio/testing');
+  mkdirSync(folder(), { recursive: true });
   try {
-    const server = { executable: { type: 'cached-download', downloadDir: folder } };
-    const environment = await TestWorkflowEnvironment.createLocal({ server });
-    await environment.teardown();
+    await step('Downloading the Temporal CLI through Temporal’s SDK', '10-60 s', () =>
+      promisify(execFile)(process.execPath, [PROGRAM, folder()], { timeout: TIMEOUT_MS }),
+    );
   } catch (error) {
-    throw new SetupError(`The Temporal CLI could not be downloaded: ${error.message}`, adviceFor(), { cause: error });
+    console.error(`${error.stderr?.trim() || 'The download timed out.'}\nContinuing without it.`);
   }
+  return cachedDownload();
 }
 
-/** The SDK names the file temporal-sdk-typescript-VERSION. It is the only executable in the directory. */
-function findCli(folder) {
-  if (!existsSync(folder)) return undefined;
-  return readdirSync(folder)
-    .map((name) => join(folder, name))
+/** The SDK names the file temporal-sdk-typescript-VERSION. The newest comes first. */
+export function cachedDownload() {
+  if (!existsSync(folder())) return undefined;
+  return readdirSync(folder())
+    .sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))
+    .map((name) => join(folder(), name))
     .find((path) => !path.endsWith('.downloading') && isExecutable(path));
-}
-
-function adviceFor() {
-  return 'install Go 1.26 or newer (the server is then built from tools/temporal-dev-server), or put the `temporal` CLI on PATH, or set TEMPORAL_ADDRESS to a running server.';
 }

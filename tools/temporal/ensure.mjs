@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
-import { condaProgram } from '../bootstrap/conda-program.mjs';
+import { cachedCondaProgram, condaProgram } from '../bootstrap/conda-program.mjs';
 import { findOnPath } from '../bootstrap/paths.mjs';
+import { SetupError } from '../bootstrap/setup-error.mjs';
 import { buildDevServer, cachedDevServer, goVersion } from './build.mjs';
-import { downloadBySdk } from './download-by-sdk.mjs';
+import { cachedDownload, downloadBySdk } from './download-by-sdk.mjs';
 
 /**
  * @typedef {object} StoredData what is known of the Temporal directory that the server is to open
@@ -10,41 +11,56 @@ import { downloadBySdk } from './download-by-sdk.mjs';
  * @property {(program: string) => Promise<boolean>} isTooOld
  */
 
-/** Each returns the path of a binary, or undefined. */
-const SOURCES = {
-  path: () => findOnPath('temporal'),
-  cache: cachedDevServer,
-  conda: () => condaProgram({ name: 'temporalio-cli', oldest: '1.7', program: 'temporal' }),
-  go: () => (goVersion().newEnough ? buildDevServer() : undefined),
-};
+const CONDA_CLI = { name: 'temporalio-cli', oldest: '1.7', program: 'temporal' };
 
 /**
- * Finds, installs or builds a Temporal server.
- * @param {{ installed?: Promise<void>, data?: StoredData }} options `installed`: resolves when npm has finished, which
- *   only the SDK's download needs
+ * Finds, installs or builds a Temporal server, taking a ready-made one before building one.
+ * @param {{ installed?: Promise<void>, data?: StoredData, download?: () => Promise<string | undefined> }} options
+ *   `installed`: resolves when npm has finished, which only the SDK's download needs
  * @returns {Promise<{ kind: 'address', address: string } | { kind: 'program', path: string }>} a binary named
  *   `temporal-dev-server` is our build; any other is the CLI (`temporal server start-dev`)
+ * @throws SetupError when no source has a server that may open the data
  */
-export async function ensureTemporal({ installed, data } = {}) {
+export async function ensureTemporal({ installed, data, download = downloadBySdk } = {}) {
   const { TEMPORAL_ADDRESS: address, HOODCLOUD_TEMPORAL_BIN: named } = process.env;
   if (address) return { kind: 'address', address };
   if (named && existsSync(named)) return { kind: 'program', path: named };
-  for (const source of sourcesFor(data?.writer ?? null)) {
-    const path = await SOURCES[source]();
+  /** Each returns the path of a binary, or undefined. */
+  const sources = {
+    path: () => findOnPath('temporal'),
+    cachedBuild: cachedDevServer,
+    cachedConda: () => cachedCondaProgram(CONDA_CLI),
+    cachedDownload,
+    conda: () => condaProgram(CONDA_CLI),
+    download: () => Promise.resolve(installed).then(download),
+    build: () => (goVersion().newEnough ? buildDevServer() : undefined),
+  };
+  const writer = data?.writer ?? null;
+  for (const source of sourcesFor(writer)) {
+    const path = await sources[source]();
     if (path && !(await data?.isTooOld(path))) return { kind: 'program', path };
   }
-  await installed;
-  return { kind: 'program', path: await downloadBySdk() };
+  throw notFound(writer);
 }
 
 /**
  * Existing data goes back to the kind of server that wrote it, since neither kind migrates the other's schema.
  * @param {StoredData['writer']} writer
- * @returns {(keyof typeof SOURCES)[]}
  */
 function sourcesFor(writer) {
-  if (writer === null) return ['path', 'cache', 'conda', 'go'];
-  if (writer.kind === 'go') return ['cache', 'go', 'path'];
+  if (writer === null) return ['path', 'cachedBuild', 'cachedConda', 'cachedDownload', 'conda', 'download', 'build'];
+  if (writer.kind === 'go') return ['cachedBuild', 'build', 'path', 'cachedDownload', 'download'];
   // A CLI of unknown version may have been newer than conda-forge's.
-  return writer.version === null ? ['path'] : ['path', 'conda'];
+  if (writer.version === null) return ['path', 'cachedDownload', 'download'];
+  return ['path', 'cachedConda', 'cachedDownload', 'conda', 'download'];
+}
+
+/** @param {StoredData['writer']} writer */
+function notFound(writer) {
+  const wanted = writer?.version ? ` of version ${writer.version} or newer, which the data directory needs,` : '';
+  const tools = { new: 'micromamba or Go 1.26 or newer', go: 'Go 1.26 or newer' }[writer?.kind ?? 'new'];
+  return new SetupError(
+    `No Temporal server${wanted} could be found or installed.`,
+    `put the \`temporal\` CLI on PATH${tools ? `, install ${tools},` : ''} or set TEMPORAL_ADDRESS to a running server.`,
+  );
 }

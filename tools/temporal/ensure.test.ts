@@ -7,14 +7,17 @@ import { storedTemporalData } from './stored-data.mjs';
 
 const OLDER_CLI = "echo 'temporal version 1.7.0 (Server 1.31.0, UI 2.49.1)'";
 let home: string;
+/** What the SDK's download gives. */
+let downloaded: string | undefined;
 
 function program(name: string, script: string): void {
   writeFileSync(join(home, 'bin', name), `#!/bin/sh\nPATH=/usr/bin:/bin\n${script}\n`, { mode: 0o755 });
 }
 
-/** Stand-ins for go and micromamba: the real ones take minutes and a network. */
+/** Stand-ins for go, micromamba and the download: the real ones take minutes and a network. */
 beforeEach(() => {
   home = mkdtempSync(join(tmpdir(), 'hoodcloud-ensure-'));
+  downloaded = undefined;
   mkdirSync(join(home, 'bin'));
   program('cli', OLDER_CLI);
   program('go', '[ "$1" = env ] && exec echo go1.26.0\nwhile [ "$1" != -o ]; do shift; done; cp /bin/sh "$2"');
@@ -33,7 +36,10 @@ async function chosen(files?: Record<string, string | Buffer>): Promise<string> 
   const folder = join(home, 'data/temporal');
   mkdirSync(folder, { recursive: true });
   for (const [name, content] of Object.entries(files ?? {})) writeFileSync(join(folder, name), content);
-  const source = await ensureTemporal({ data: await storedTemporalData(join(home, 'data')) });
+  const source = await ensureTemporal({
+    data: await storedTemporalData(join(home, 'data')),
+    download: async () => downloaded,
+  });
   return source.kind === 'program' ? basename(source.path) : source.address;
 }
 
@@ -46,9 +52,27 @@ it('installs from conda-forge alone, once, before building with Go', async () =>
   );
 });
 
-it('builds with Go when the conda install fails', async () => {
+it('downloads when the conda install fails, and builds with Go only when that fails too', async () => {
   program('micromamba', 'echo no network; exit 1');
+  downloaded = join(home, 'bin/cli');
+  expect(await chosen()).toBe('cli');
+  downloaded = undefined;
   expect(await chosen()).toBe('temporal-dev-server');
+});
+
+it('takes an earlier download before installing anything', async () => {
+  const folder = join(home, 'hoodcloud-rollout/temporal-cli');
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, 'temporal-sdk-typescript-1.24.0'), '', { mode: 0o755 });
+  expect(await chosen()).toBe('temporal-sdk-typescript-1.24.0');
+  expect(existsSync(join(home, 'calls'))).toBe(false);
+});
+
+it('refuses data from a newer server than any source has', async () => {
+  program('temporal', OLDER_CLI);
+  downloaded = join(home, 'bin/cli');
+  const newer = { ...WAL_DATABASE, 'server.json': '{"kind":"cli","version":"1.33.0"}' };
+  await expect(chosen(newer)).rejects.toThrow('No Temporal server of version 1.33.0 or newer');
 });
 
 it('builds with Go for data from the Go build of 0.1.0, though an older CLI is at hand', async () => {

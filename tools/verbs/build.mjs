@@ -3,14 +3,14 @@ import { buildDashboard } from '../build/build-dashboard.mjs';
 import { buildProgram, PROGRAM_FILES } from '../build/build-program.mjs';
 
 /** Output directories of the targets that are not single files. */
-const FOLDERS = { dashboard: 'dist/dashboard', controlplane: 'dist/controlplane' };
+const FOLDERS = { dashboard: 'dist/dashboard', controlplane: 'dist/controlplane', package: 'dist/package' };
 const ARCHITECTURES = ['x64', 'arm64'];
 
-/** `build [cli|agent|dashboard|controlplane …] [--arch x64|arm64]`: builds the named targets. */
+/** `build [cli|agent|dashboard|controlplane|package …] [--arch x64|arm64]`: builds the named targets. */
 export async function run(args) {
   const { names, arch } = parse(args);
   const known = [...Object.keys(PROGRAM_FILES), ...Object.keys(FOLDERS)];
-  const wanted = names.length > 0 ? names : known;
+  const wanted = names.length > 0 ? names : known.filter((name) => name !== 'package');
   const unknown = wanted.filter((name) => !known.includes(name));
   if (unknown.length > 0 || !ARCHITECTURES.includes(arch)) {
     console.error(`Usage: npm run build -- [${known.join('|')} …] [--arch ${ARCHITECTURES.join('|')}]`);
@@ -40,5 +40,6 @@ async function buildOne(name, arch) {
     const { buildControlPlane } = await import('../build/build-controlplane.mjs'); // needs what set-up installs
     return buildControlPlane(arch);
   }
+  if (name === 'package') return (await import('../build/build-package.mjs')).buildPackage();
   return buildProgram(name);
 }

@@ -1,10 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { HOODCLOUD } from '../stage/programs.ts';
 import type { Stage } from '../stage/stage.ts';
 import type { ControlPlaneAccess } from './control-plane-access.ts';
 
-const PROGRAM = fileURLToPath(new URL('../../../packages/controlplane/src/bin/hoodcloud.ts', import.meta.url));
 /** Startup is slow while the releases are being built for the first time. */
 const READY_MS = 300_000;
 
@@ -14,7 +13,7 @@ const READY_MS = 300_000;
 export async function startControlPlane(stage: Stage, chainFolder: string): Promise<ControlPlaneAccess> {
   const { folder, ports, cast, narrator } = stage;
   const dataFolder = folder.at('control-plane');
-  const server = cast.start('control-plane', process.execPath, ['--import', 'tsx', PROGRAM, 'dev'], {
+  const server = cast.start('control-plane', process.execPath, [...HOODCLOUD, 'dev'], {
     ...process.env,
     HOODCLOUD_DATA_DIR: dataFolder,
     HOODCLOUD_CONFIG_DIR: chainFolder,

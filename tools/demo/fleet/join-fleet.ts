@@ -1,17 +1,16 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { JoinTokenView, NodeView } from '@hoodcloud/contracts/http/nodes';
 import { type DemoChain, NODE_TYPE, VALIDATORS } from '../chain/demo-chain.ts';
 import type { Operator } from '../stage/operator.ts';
+import { agentProgram } from '../stage/programs.ts';
 import type { Stage } from '../stage/stage.ts';
 import { until } from '../stage/until.ts';
 import { type DemoHost, hostOf, prepareHost } from './demo-agent.ts';
 import { endNodes } from './end-nodes.ts';
 
-const BUNDLE = fileURLToPath(new URL('../../build/bundle-program.mjs', import.meta.url));
 const run = promisify(execFile);
 const KNOWN_MS = 120_000;
 
@@ -19,8 +18,7 @@ const KNOWN_MS = 120_000;
 export async function joinFleet(stage: Stage, chain: DemoChain, operator: Operator): Promise<void> {
   const hosts = chain.validators.map((validator) => hostOf(stage.folder, chain, validator));
   stage.cast.add('nodes', () => endNodes(chain.validators, stage.folder.path));
-  const program = stage.folder.at('hoodcloud-agent.mjs');
-  await run(process.execPath, [BUNDLE, 'agent', program]); // one file, as it is shipped
+  const program = await agentProgram(stage.folder.at('hoodcloud-agent.mjs'));
   await Promise.all(hosts.map((host) => bringIn(stage, { host, program }, chain, operator)));
 }
 

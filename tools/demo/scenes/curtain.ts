@@ -1,4 +1,5 @@
 import type { DemoReport } from '../report/demo-report.ts';
+import { DEMO_COMMAND, HOODCTL_COMMAND } from '../stage/programs.ts';
 import type { SetStage } from '../stage/stage.ts';
 
 /** Prints the results. */
@@ -29,9 +30,9 @@ export function tellAddresses({ narrator, controlPlane: { url, apiKey, temporalU
   Logs, data   ${folder.path}
 
   Try it:  export HOODCLOUD_URL=${url} HOODCLOUD_API_KEY=${apiKey}
-           npx tsx packages/cli/src/bin/hoodctl.ts rollout list
+           ${HOODCTL_COMMAND} rollout list
 
-  The next npm run demo reuses this data. To start over, run npm run demo -- --reset.
+  The next run reuses this data. To start over, run ${DEMO_COMMAND} --reset.
 `);
 }
 

@@ -3,6 +3,7 @@ import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { DemoRelease } from '../chain/demo-chain.ts';
 import type { ObservedNode } from '../report/observe-nodes.ts';
 import type { Operator } from '../stage/operator.ts';
+import { DEMO_COMMAND } from '../stage/programs.ts';
 import type { SetStage } from '../stage/stage.ts';
 
 /** The demo cannot continue from the state of an earlier run. The message says how to reset it. */
@@ -10,7 +11,7 @@ export class DemoLeftOver extends Error {
   readonly code = 'demo_left_over';
 
   constructor(what: string) {
-    super(`${what} To start over, run: npm run demo -- --reset`);
+    super(`${what} To start over, run: ${DEMO_COMMAND} --reset`);
   }
 }
 

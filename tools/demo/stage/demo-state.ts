@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync 
 import { join, resolve } from 'node:path';
 import { allFree } from '@hoodcloud/controlplane/dev/child-server';
 import { freePortRange } from './free-ports.ts';
+import { DEMO_COMMAND } from './programs.ts';
 
 /** Ports that later runs must reuse, because the validators' configs and the manifests contain them. */
 export interface KeptPorts {
@@ -87,7 +88,7 @@ export class PortTaken extends Error {
 
   constructor(port: number) {
     super(
-      `Port ${port} is in use, and the data of an earlier run needs it. Stop any other running demo, or start over with npm run demo -- --reset.`,
+      `Port ${port} is in use, and the data of an earlier run needs it. Stop any other running demo, or start over with ${DEMO_COMMAND} --reset.`,
     );
   }
 }
