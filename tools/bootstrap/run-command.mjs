@@ -2,7 +2,8 @@ import { spawn } from 'node:child_process';
 import { ROOT } from './paths.mjs';
 
 const GRACE_MS = 5000;
-const INTERRUPTED = 130; // a shell's exit code after Ctrl-C
+/** A shell's exit code after Ctrl-C. */
+export const INTERRUPTED = 130;
 const PASSED_ON = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 
 const ended = (code, signal) => ({ code: code ?? 128, signal: signal ?? undefined });
@@ -10,19 +11,24 @@ const ended = (code, signal) => ({ code: code ?? 128, signal: signal ?? undefine
 /**
  * Runs a command on the terminal and waits for it to exit. It gets its own process group, which is stopped when the
  * command exits or we are interrupted, so that no process is left behind.
- * @returns {Promise<{ code: number, signal?: string }>}
+ * @returns {Promise<{ code: number, signal?: string, interrupted: boolean }>} `interrupted`: we got a signal, so the
+ *   caller should start nothing more
  */
 export function runVisible(program, args, { env = process.env, cwd = ROOT } = {}) {
   return new Promise((done, fail) => {
     const child = spawn(program, args, { env, cwd, stdio: 'inherit', detached: true });
-    const interrupt = (signal) => child.kill(signal); // only the child: it stops its own children in order
+    let interrupted = false;
+    const interrupt = (signal) => {
+      interrupted = true;
+      child.kill(signal); // only the child: it stops its own children in order
+    };
     // Registered first, because the listener for a background command exits immediately.
     for (const name of PASSED_ON) process.prependListener(name, interrupt);
     child.on('error', fail);
     child.on('exit', async (code, signal) => {
       for (const name of PASSED_ON) process.off(name, interrupt);
       await endGroup(child.pid);
-      done(ended(code, signal));
+      done({ ...ended(code, signal), interrupted });
     });
   });
 }

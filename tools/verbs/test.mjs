@@ -1,3 +1,4 @@
+import { INTERRUPTED } from '../bootstrap/run-command.mjs';
 import { setUp } from '../bootstrap/set-up.mjs';
 import { tierOf } from '../mutants/apply-mutant.mjs';
 import { runMutants } from '../mutants/run-mutants.mjs';
@@ -27,6 +28,7 @@ export async function run(args, { chains = true, mutants = [] } = {}) {
       if (chains) await awaitChainBuilds(chainsOf(tier));
       console.log(`\n── ${tier}: ${TIERS[tier].what}`);
       results.push(await runTier(tier, vitestArgs));
+      if (results.at(-1).interrupted) return INTERRUPTED;
     }
   }
   const chosen = whole ? mutants.filter((mutant) => tiers.includes(tierOf(mutant))) : [];

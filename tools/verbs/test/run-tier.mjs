@@ -6,20 +6,20 @@ import { runVisible } from '../../bootstrap/run-command.mjs';
 
 /**
  * Runs one vitest project, showing its own output live, and counts from its JSON report.
- * @returns {Promise<{ tier: string, passed: number, failed: number, skipped: number, seconds: number, failures?: string[], note?: string }>}
+ * @returns {Promise<{ tier: string, passed: number, failed: number, skipped: number, seconds: number, interrupted: boolean, failures?: string[], note?: string }>}
  */
 export async function runTier(tier, vitestArgs) {
   const folder = mkdtempSync(join(tmpdir(), 'hoodcloud-test-'));
   const report = join(folder, 'report.json');
   const started = Date.now();
   try {
-    const { code } = await runVisible(process.execPath, [
+    const { code, interrupted } = await runVisible(process.execPath, [
       join(ROOT, 'node_modules/vitest/vitest.mjs'),
       ...['run', '--project', tier, '--passWithNoTests'],
       ...['--reporter=default', '--reporter=json', `--outputFile.json=${report}`],
       ...vitestArgs,
     ]);
-    return { tier, seconds: (Date.now() - started) / 1000, ...count(report, code) };
+    return { tier, seconds: (Date.now() - started) / 1000, interrupted, ...count(report, code) };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
