@@ -2,8 +2,8 @@ import { resolve } from 'node:path';
 import axe from 'axe-core';
 import { type Browser, chromium, type Page } from 'playwright-core';
 
-/** Debian's Chromium, so that nothing is downloaded. */
-const PROGRAM = '/usr/bin/chromium';
+/** Debian's Chromium, so that nothing is downloaded. The build without a user interface needs much less CPU. */
+const PROGRAM = '/usr/bin/chromium-headless-shell';
 
 /** The output of `npm run build:dashboard`, which vitest's setup has just run. */
 export const DASHBOARD = resolve(import.meta.dirname, '../../dist/dashboard');
@@ -12,7 +12,10 @@ export const DESKTOP = { width: 1280, height: 860 };
 export const PHONE = { width: 375, height: 812 };
 
 export function openBrowser(): Promise<Browser> {
-  return chromium.launch({ executablePath: PROGRAM, args: ['--no-sandbox', '--disable-dev-shm-usage'] });
+  return chromium.launch({
+    executablePath: PROGRAM,
+    args: ['--no-sandbox', '--disable-dev-shm-usage', '--disable-gpu'],
+  });
 }
 
 export interface SignedIn {

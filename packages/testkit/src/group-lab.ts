@@ -113,6 +113,24 @@ export class GroupLab {
     });
   }
 
+  /** The status of each component's rollout. */
+  async statuses(groupId: string): Promise<string[]> {
+    return (await this.rollouts(groupId)).map(({ status }) => status);
+  }
+
+  /** The upgrade commands that the agents received, in order: binary and version. */
+  async upgrades(groupId: string): Promise<string[]> {
+    const rollouts = (await this.rollouts(groupId)).map(({ id }) => id);
+    const ours = this.#lab.commands.filter(
+      ({ operation, payload }) => operation === 'UPGRADE' && rollouts.some((id) => payload.attemptId.startsWith(id)),
+    );
+    return ours.map(({ payload }) => `${payload.binaryName} ${payload.targetVersion}`);
+  }
+
+  async heartbeats(nodeIds: readonly string[]): Promise<void> {
+    for (const nodeId of nodeIds) await this.heartbeat(nodeId);
+  }
+
   /** The heartbeat that the node's agent would send now: it runs what was installed last, and is well. */
   async heartbeat(nodeId: string): Promise<void> {
     await sql`

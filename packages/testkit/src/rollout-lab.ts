@@ -34,6 +34,7 @@ import { cachedWorkflowBundle } from './cached-workflow-bundle.ts';
 import { createMigratedDatabase, type MigratedDatabase } from './migrated-database.ts';
 import { insertNode, insertRollout } from './rows.ts';
 import { sharedTemporalAddress } from './temporal.ts';
+import { pauseBetweenPolls } from './until.ts';
 
 /** What the scripted agent of a node answers to a command; `silent` leaves it open. */
 export type ScriptedAnswer =
@@ -68,7 +69,7 @@ export interface Scene {
 }
 
 const SILENT_LOG = { info: () => undefined, warn: () => undefined, error: () => undefined };
-const POLL_MS = 40;
+const POLL_MS = 80;
 const HEARTBEAT_MS = 5_000;
 const SILENT_SINCE = new Date('2020-01-01T00:00:00Z');
 
@@ -302,7 +303,7 @@ export class RolloutLab {
       if (Date.now() > end) {
         throw new Error(`timed out after ${withinMs} ms waiting for ${typeof what === 'string' ? what : what()}`);
       }
-      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+      await pauseBetweenPolls(withinMs - (end - Date.now()));
     }
   }
 

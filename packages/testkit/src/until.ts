@@ -27,8 +27,13 @@ export async function until<T>(
     const waited = Date.now() - started;
     if (waited > withinMs)
       throw new Error(`timed out after ${withinMs / 1000} s waiting for ${what}`, { cause: trouble });
-    await sleep(Math.min(Math.max(waited / 10, PAUSE_MS.shortest), PAUSE_MS.longest));
+    await pauseBetweenPolls(waited);
   }
+}
+
+/** Sleeps before the next poll of a wait that has lasted this long. */
+export function pauseBetweenPolls(waitedMs: number): Promise<void> {
+  return sleep(Math.min(Math.max(waitedMs / 10, PAUSE_MS.shortest), PAUSE_MS.longest));
 }
 
 /** As `until`, for evidence that is too expensive to collect at every poll. A timeout's message includes it. */

@@ -6,7 +6,7 @@ const LONGEST = [
   ...['sdk-forks', 'quorum', 'sdk-fork', 'live-chain', 'upgrade-from-release', 'controls'],
   ...['docker-adapter', 'systemd-adapter'],
   ...['live-rollout', 'dashboard'],
-  ...['rollout-group', 'engine-losses', 'large-batch', 'rollout-commands'],
+  ...['rollout-group', 'engine-losses', 'group-controls', 'large-batch', 'rollout-commands'],
   'nats-outage',
   ...['cosmovisor', 'process-adapter', 'wrapped-node', 'interfaces', 'agent', 'rollback-command', 'terminal'],
 ];

@@ -5,7 +5,10 @@ import { step } from '../../bootstrap/step.mjs';
 import { isFullRun } from './full-run.mjs';
 
 /** Debian packages that the browser tests need, including a font. */
-const WEB_PACKAGES = { chromium: 'chromium', 'fonts-dejavu-core': '/usr/share/fonts/truetype/dejavu/DejaVuSans.ttf' };
+const WEB_PACKAGES = {
+  'chromium-headless-shell': 'chromium-headless-shell',
+  'fonts-dejavu-core': '/usr/share/fonts/truetype/dejavu/DejaVuSans.ttf',
+};
 
 /** Tests sign and pack releases with the real tools. */
 const RELEASE_PACKAGES = {

@@ -1,8 +1,6 @@
 import { GroupLab } from '@hoodcloud/testkit/group-lab';
 import { RolloutLab, type ScriptedAnswer } from '@hoodcloud/testkit/rollout-lab';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { updateGroupProgress } from '../rollout-groups/group-progress.ts';
-import { sweep } from '../temporal/temporal-sweep.ts';
 import { groupWorkflowId, rolloutWorkflowId } from './workflow-ids.ts';
 
 let lab: RolloutLab;
@@ -16,28 +14,11 @@ beforeEach(() => {
   lab.script = {};
 });
 
-async function heartbeats(nodes: readonly string[]): Promise<void> {
-  for (const node of nodes) await groups.heartbeat(node);
-}
-
 const FAILS: ScriptedAnswer = { outcome: 'rolled_back', error: 'panic: unknown engine API' };
 const fails = () => FAILS;
 /** The first companion is upgraded, the others are not. */
 const secondFails = (earlier: number): ScriptedAnswer => (earlier === 0 ? { outcome: 'completed' } : FAILS);
 const ONE_AT_A_TIME = { request: { batch_size: 1 } };
-
-async function statuses(groupId: string): Promise<string[]> {
-  return (await groups.rollouts(groupId)).map(({ status }) => status);
-}
-
-/** The commands that the agents received, in order: binary and version. */
-async function reported(groupId: string): Promise<string[]> {
-  const rollouts = (await groups.rollouts(groupId)).map(({ id }) => id);
-  const ours = lab.commands.filter(
-    ({ operation, payload }) => operation === 'UPGRADE' && rollouts.some((id) => payload.attemptId.startsWith(id)),
-  );
-  return ours.map(({ payload }) => `${payload.binaryName} ${payload.targetVersion}`);
-}
 
 it('upgrades its components in order, and starts the second only when the nodes of the first are healthy', async () => {
   const { groupId, nodes } = await groups.scene(2);
@@ -45,11 +26,11 @@ it('upgrades its components in order, and starts the second only when the nodes 
   await groups.untilReason(groupId, 'component_gate');
   const [one = '', two = ''] = nodes;
   await groups.heartbeat(one);
-  expect(await statuses(groupId)).toEqual(['completed']);
+  expect(await groups.statuses(groupId)).toEqual(['completed']);
   await groups.heartbeat(two);
   await groups.until(groupId, 'completed');
-  expect(await statuses(groupId)).toEqual(['completed', 'completed']);
-  expect(await reported(groupId)).toEqual([
+  expect(await groups.statuses(groupId)).toEqual(['completed', 'completed']);
+  expect(await groups.upgrades(groupId)).toEqual([
     ...Array<string>(2).fill('execution v2.0.0'),
     ...Array<string>(2).fill('companion v2.0.0'),
   ]);
@@ -110,7 +91,7 @@ describe('failure_policy partial_ok', () => {
     const { groupId } = await groups.companionsTurn('partial_ok', fails);
     const group = await groups.until(groupId, 'partial', 'completed', 'failed', 'paused');
     expect(group).toMatchObject({ status: 'partial', status_reason: 'component_failed' });
-    expect(await statuses(groupId)).toEqual(['completed', 'failed']);
+    expect(await groups.statuses(groupId)).toEqual(['completed', 'failed']);
   });
 
   it('a first component that fails, however quickly, prevents later ones from starting', async () => {
@@ -118,7 +99,7 @@ describe('failure_policy partial_ok', () => {
     lab.script.agent = () => FAILS;
     await groups.order(groupId, 'start');
     expect(await groups.until(groupId, 'partial', 'failed', 'completed')).toMatchObject({ status: 'failed' });
-    expect(await statuses(groupId)).toEqual(['failed']);
+    expect(await groups.statuses(groupId)).toEqual(['failed']);
   });
 });
 
@@ -130,7 +111,11 @@ describe('failure_policy rollback_all', () => {
     const after = await groups.rollouts(groupId);
     expect(after.map(({ status }) => status)).toEqual(['rolled_back', 'rolled_back']);
     expect(after.map(({ id }) => id)).toEqual(before.map(({ id }) => id)); // the same rows
-    expect((await reported(groupId)).slice(4)).toEqual(['companion v1.0.0', 'execution v1.0.0', 'execution v1.0.0']);
+    expect((await groups.upgrades(groupId)).slice(4)).toEqual([
+      'companion v1.0.0',
+      'execution v1.0.0',
+      'execution v1.0.0',
+    ]);
   });
 
   it('stops at a component that cannot be rolled back, and leaves the earlier ones as they are', async () => {
@@ -140,7 +125,7 @@ describe('failure_policy rollback_all', () => {
     });
     const group = await groups.until(groupId, 'rolled_back', 'failed');
     expect(group).toMatchObject({ status: 'failed', status_reason: 'group_rollback_incomplete' });
-    expect(await statuses(groupId)).toEqual(['completed', 'failed']);
+    expect(await groups.statuses(groupId)).toEqual(['completed', 'failed']);
   });
 });
 
@@ -151,10 +136,10 @@ describe('failure_policy manual', () => {
       status: 'paused',
       status_reason: 'component_paused',
     });
-    expect(await statuses(groupId)).toEqual(['completed', 'paused']);
+    expect(await groups.statuses(groupId)).toEqual(['completed', 'paused']);
     await groups.order(groupId, 'skip');
     expect(await groups.until(groupId, 'completed', 'failed', 'canceled')).toMatchObject({ status: 'completed' });
-    expect(await statuses(groupId)).toEqual(['completed', 'canceled']);
+    expect(await groups.statuses(groupId)).toEqual(['completed', 'canceled']);
   });
 
   it('resume resumes the component and acknowledges its failures so far', async () => {
@@ -170,7 +155,7 @@ describe('failure_policy manual', () => {
     await groups.until(groupId, 'paused');
     await groups.order(groupId, 'rollback');
     await groups.until(groupId, 'rolled_back');
-    expect(await statuses(groupId)).toEqual(['rolled_back', 'rolled_back']);
+    expect(await groups.statuses(groupId)).toEqual(['rolled_back', 'rolled_back']);
   });
 });
 
@@ -180,7 +165,7 @@ describe('the gate', () => {
     await groups.order(groupId, 'start');
     const paused = await groups.until(groupId, 'paused');
     expect(paused.status_reason).toBe('component_unhealthy');
-    await heartbeats(nodes);
+    await groups.heartbeats(nodes);
     await groups.order(groupId, 'resume');
     await groups.until(groupId, 'completed');
   });
@@ -191,103 +176,6 @@ describe('the gate', () => {
     await groups.untilReason(groupId, 'component_gate');
     await groups.order(groupId, 'skip');
     await groups.until(groupId, 'completed');
-    expect(await statuses(groupId)).toEqual(['completed', 'completed']);
-  });
-});
-
-describe('controls', () => {
-  it('pause lets the nodes in flight finish and starts nothing; resume continues', async () => {
-    const { groupId } = await groups.companionsTurn('manual', () => 'silent', ONE_AT_A_TIME);
-    await lab.waitFor('the command', async () => (await reported(groupId)).length === 3);
-    await groups.order(groupId, 'pause');
-    await groups.untilReason(groupId, 'component_pausing');
-    lab.script = {};
-    expect(await groups.until(groupId, 'paused')).toMatchObject({ status_reason: 'paused_by_operator' });
-    expect(await reported(groupId)).toHaveLength(3);
-    await groups.order(groupId, 'resume');
-    await groups.until(groupId, 'completed');
-  });
-
-  it('cancel finishes the component and starts no later one', async () => {
-    const { groupId, nodes } = await groups.scene(2, ONE_AT_A_TIME);
-    lab.script.agent = () => 'silent';
-    await groups.order(groupId, 'start');
-    await lab.waitFor('the command', async () => (await reported(groupId)).length === 1);
-    await groups.order(groupId, 'cancel');
-    lab.script = {};
-    await groups.until(groupId, 'canceled');
-    expect(await statuses(groupId)).toEqual(['canceled']);
-    await heartbeats(nodes);
-  });
-
-  it('rollback opens a completed group again, on the same rows', async () => {
-    const { groupId } = await groups.companionsTurn('manual', () => ({ outcome: 'completed' }));
-    await groups.until(groupId, 'completed');
-    await groups.order(groupId, 'rollback');
-    await groups.until(groupId, 'rolled_back');
-    expect(await reported(groupId)).toHaveLength(8);
-    expect((await reported(groupId)).slice(4, 6)).toEqual(['companion v1.0.0', 'companion v1.0.0']);
-  });
-
-  it('signals sent directly to the workflow are stored as controls once each, by the next evaluation', async () => {
-    const { groupId } = await groups.companionsTurn('manual', () => 'silent', ONE_AT_A_TIME);
-    const handle = lab.client.workflow.getHandle(groupWorkflowId(groupId));
-    await handle.signal('pause');
-    await groups.untilReason(groupId, 'component_pausing');
-    await handle.signal('resume');
-    await groups.untilReason(groupId, 'component_running');
-    await handle.signal('skip');
-    await groups.untilReason(groupId, 'component_skipping');
-    lab.script = {};
-    await groups.until(groupId, 'completed');
-    const controls = await lab.db
-      .selectFrom('rollout_group_controls')
-      .select(['kind', 'component_index'])
-      .where('group_id', '=', groupId)
-      .where('actor', '=', 'signal:temporal')
-      .orderBy('seq')
-      .execute();
-    expect(controls).toEqual([
-      { kind: 'pause', component_index: null },
-      { kind: 'resume', component_index: null },
-      { kind: 'skip', component_index: 1 },
-    ]);
-  });
-});
-
-describe('losses', () => {
-  it('a terminated group workflow is restarted by the sweep and continues from the rows', async () => {
-    const { groupId } = await groups.companionsTurn('manual', () => 'silent');
-    await lab.waitFor('the commands', async () => (await reported(groupId)).length === 4);
-    await lab.client.workflow.getHandle(groupWorkflowId(groupId)).terminate('lost');
-    lab.script = {};
-    await groups.untilComponent(groupId, 1, 'completed');
-    await sweep(lab.db, 600_000);
-    await groups.until(groupId, 'completed');
-    expect(await reported(groupId)).toHaveLength(4);
-  });
-
-  it('a component still starts when the activity result that starts it is lost with its worker', async () => {
-    const { groupId, nodes } = await groups.scene(1);
-    await groups.order(groupId, 'start');
-    await groups.untilReason(groupId, 'component_gate');
-    await lab.stopWorker();
-    await heartbeats(nodes);
-    expect(await updateGroupProgress(lab.db, lab.sources(), groupId, [])).toMatchObject({ kind: 'start_component' });
-    await lab.startWorker();
-    await lab.db.updateTable('engine_messages').set({ next_attempt_at: new Date() }).execute(); // its time has passed
-    await groups.until(groupId, 'completed');
-    expect(await reported(groupId)).toEqual(['execution v2.0.0', 'companion v2.0.0']);
-  });
-
-  it('a worker that restarts at the gate forgets nothing', async () => {
-    const { groupId, nodes } = await groups.scene(2);
-    await groups.order(groupId, 'start');
-    await groups.untilReason(groupId, 'component_gate');
-    await lab.stopWorker();
-    await heartbeats(nodes);
-    await lab.startWorker();
-    await groups.until(groupId, 'completed');
-    expect(await reported(groupId)).toHaveLength(4);
+    expect(await groups.statuses(groupId)).toEqual(['completed', 'completed']);
   });
 });
