@@ -6,6 +6,8 @@ import { readConfig } from '@hoodcloud/controlplane/config/config';
 import { openDatabase, openPool } from '@hoodcloud/controlplane/db/database';
 import { ChainFiles } from '@hoodcloud/controlplane/manifests/chain-files';
 import { FileReader } from '@hoodcloud/controlplane/manifests/file-reader';
+import { ConfigSnapshots } from '@hoodcloud/controlplane/manifests/snapshot/config-snapshots';
+import { DirectorySource } from '@hoodcloud/controlplane/manifests/source/directory-source';
 
 const DATABASE_URL = 'postgres://nobody@127.0.0.1:1/none';
 const config = readConfig({ DATABASE_URL, HOODCLOUD_CONFIG_DIR: '.' });
@@ -17,6 +19,7 @@ const parts: Omit<Parts, 'engine'> = {
   config,
   db,
   log,
+  snapshots: new ConfigSnapshots({ databaseUrl: DATABASE_URL, source: new DirectorySource(() => '.'), log }),
   chains,
   manifests: new FileReader(() => config.configDir),
   notifications: { listen: async () => () => undefined },

@@ -5,12 +5,16 @@ import { renderAge } from '@hoodcloud/domain/time/duration-text';
 import type { Command } from 'commander';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { renderPairs, renderTable } from '../output/table.ts';
+import { addChainFileCommands } from './chain-file-commands.ts';
+
+const ORIGINS = { source: 'config directory', stored: 'stored by the control plane' } as const;
 
 /** `hoodctl chain …` */
 export function addChainCommands(program: Command, act: Act): void {
   const chain = program.command('chain').description('show configured chains and their status');
   chain.command('list').description('list chains').action(act(list));
   chain.command('show').argument('<chain>', 'chain_profile_id').description('show one chain in full').action(act(show));
+  addChainFileCommands(chain, act);
 }
 
 async function list(io: CommandIo): Promise<void> {
@@ -33,11 +37,15 @@ function renderChains(chains: readonly ChainView[], now: Date): string {
     chain.active ? chain.active.type.replace('_', ' ') : undefined,
     chain.manifests,
     chain.problems.length > 0 ? `${chain.problems.length} in its files` : 'none',
+    chain.snapshot?.revision || undefined,
+    chain.last_error ?? undefined,
   ]);
-  return renderTable(['chain', 'runtime', 'online', 'height', 'active', 'manifests', 'problems'], rows);
+  const columns = ['chain', 'runtime', 'online', 'height', 'active', 'manifests', 'problems', 'revision', 'last error'];
+  return renderTable(columns, rows);
 }
 
 function renderChain(chain: ChainView, now: Date): string {
+  const { snapshot } = chain;
   const pairs = renderPairs([
     ['Chain', chain.chain_profile_id],
     ['Node types', chain.node_types.join(', ')],
@@ -51,8 +59,12 @@ function renderChain(chain: ChainView, now: Date): string {
     ['Before the first node', startApprovalText(chain.trust)],
     ['Active', chain.active ? `${chain.active.type.replace('_', ' ')} ${chain.active.id}` : undefined],
     ['Manifests', `${chain.manifests}. List them: hoodctl manifest list ${chain.chain_profile_id}`],
+    ['Revision', snapshot?.revision ? `${snapshot.revision}, loaded ${renderAge(snapshot.loaded_at, now)}` : undefined],
   ]);
-  return pairs + chain.problems.map((problem) => `✗ ${problem}\n`).join('');
+  const files = (snapshot?.files ?? []).map(({ path, origin }) => [path, ORIGINS[origin]]);
+  const errors = [...new Set([...chain.problems, ...(snapshot?.errors ?? []), chain.last_error ?? []].flat())];
+  const table = files.length > 0 ? `\n${renderTable(['file', 'from'], files)}` : '';
+  return pairs + table + errors.map((error) => `✗ ${error}\n`).join('');
 }
 
 function heightOf({ best_height, height_grew_at, halted }: ChainView, now: Date): string | undefined {

@@ -34,6 +34,7 @@ export const PATHS = {
   nodeVersion: (id: string, binary: string) => `/api/v1/nodes/${id}/components/${encodeURIComponent(binary)}/version`,
   chains: '/api/v1/chains',
   chain: (id: string) => `/api/v1/chains/${encodeURIComponent(id)}`,
+  chainFiles: (id: string) => `/api/v1/chains/${encodeURIComponent(id)}/files`,
   chainManifests: (id: string) => `/api/v1/chains/${encodeURIComponent(id)}/manifests`,
   incidents: '/api/v1/incidents',
   incident: (id: string) => `/api/v1/incidents/${id}`,

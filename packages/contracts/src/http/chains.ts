@@ -1,9 +1,26 @@
 import { MIGRATION_TYPES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { z } from 'zod';
-import { timestampSchema, uuidSchema } from '../common/fields.ts';
+import { dryRunQuerySchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 import { chainHealthSchema } from '../files/chain-profile.ts';
 import { platformArtifactSchema } from '../files/manifest-artifacts.ts';
 import { forkSchema } from './fork.ts';
+
+const chainFileSchema = z.object({
+  path: z.string().describe('Path of the file, relative to the config directory.'),
+  origin: z
+    .enum(['source', 'stored'])
+    .describe('`source`: from the config directory or bucket. `stored`: added through the API and kept in Postgres.'),
+  content_hash: z.string().describe("Hash of the file's raw bytes, as `sha256:<hex>`."),
+});
+export type ChainFileView = z.infer<typeof chainFileSchema>;
+
+const chainSnapshotSchema = z.object({
+  revision: z.number().int().describe('Rises whenever the files in force change. 0 if no file was ever valid.'),
+  hash: z.string().describe('Hash over the paths and contents of the files in force, as `sha256:<hex>`.'),
+  loaded_at: timestampSchema.describe('When this revision took effect.'),
+  errors: z.array(z.string()).describe('Why the source, or a file of any kind in it, is not in force.'),
+  files: z.array(chainFileSchema).describe('The files in force, ordered by path.'),
+});
 
 /** A chain that has a profile in the config directory, or has nodes: its definition and its current state. */
 export const chainSchema = z
@@ -82,6 +99,12 @@ export const chainSchema = z
       .nullable()
       .describe('The one rollout or group that is active on the chain; null if there is none.'),
     manifests: z.number().int().describe('The number of upgrade manifests that the chain has.'),
+    snapshot: chainSnapshotSchema.optional().describe('The last valid files. Absent if the chain has no files.'),
+    last_error: z
+      .string()
+      .nullable()
+      .optional()
+      .describe('The first error of the last load; null if every file was loaded.'),
   })
   .meta({ id: 'Chain' });
 export type ChainView = z.infer<typeof chainSchema>;
@@ -91,6 +114,25 @@ export const chainListSchema = z.object({
 export const chainParamsSchema = z.object({
   id: z.string().min(1).max(100).describe("The chain's `chain_profile_id`."),
 });
+
+export const chainFileListSchema = z.object({
+  items: z
+    .array(chainFileSchema.extend({ content_base64: z.string().describe("The file's raw bytes in base64.") }))
+    .describe('The files in force, ordered by path.'),
+});
+export type ChainFileList = z.infer<typeof chainFileListSchema>;
+
+export const removeChainQuerySchema = dryRunQuerySchema.extend({
+  reason: z.string().max(1000).optional().describe('The reason, for the audit log.'),
+});
+export const removeChainFileQuerySchema = removeChainQuerySchema.extend({
+  path: z.string().min(1).max(1000).describe('Path of the file, relative to the config directory.'),
+});
+export const removedFilesSchema = z.object({
+  chain_profile_id: z.string().describe('The ID of the chain.'),
+  removed: z.array(z.string()).describe('Paths of the removed files.'),
+});
+export type RemovedFiles = z.infer<typeof removedFilesSchema>;
 
 /** `verified` and `refused` occur only if `HOODCLOUD_MANIFEST_KEYS` requires signatures. */
 export const MANIFEST_SIGNATURES = ['not_required', 'verified', 'refused'] as const;

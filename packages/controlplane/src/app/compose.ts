@@ -5,7 +5,7 @@ import { overrideRoutes } from '../api/routes/override-routes.ts';
 import { rolloutRoutes } from '../api/routes/rollout-routes.ts';
 import { approvalRoutes } from '../approvals/approval-routes.ts';
 import { accessRoutes } from '../auth/access-routes.ts';
-import { chainRoutes } from '../chains/chain-routes.ts';
+import { chainsFeature } from '../chains/chains-feature.ts';
 import { commandExpiry } from '../commands/command-expiry.ts';
 import type { Config } from '../config/config.ts';
 import type { Notifications } from '../db/notifications.ts';
@@ -18,6 +18,7 @@ import { healthFeature } from '../health/health-feature.ts';
 import { incidentRoutes } from '../incidents/incident-routes.ts';
 import type { ChainFiles } from '../manifests/chain-files.ts';
 import type { ManifestReader } from '../manifests/manifest-reader.ts';
+import type { ConfigSnapshots } from '../manifests/snapshot/config-snapshots.ts';
 import { channelDispatch } from '../notifications/channel-dispatch.ts';
 import { channelRegistration } from '../notifications/channel-registration.ts';
 import { notificationRoutes } from '../notifications/notification-routes.ts';
@@ -47,6 +48,7 @@ import { traceExport } from '../tracing/trace-export.ts';
 export interface Parts extends Services {
   readonly config: Config;
   readonly engine: Client;
+  readonly snapshots: ConfigSnapshots;
   readonly chains: ChainFiles;
   readonly manifests: ManifestReader;
   readonly notifications: Pick<Notifications, 'listen'>;
@@ -61,7 +63,7 @@ export interface Parts extends Services {
 
 /** Every feature of the control plane. Each role picks the parts that it runs. */
 export function composeFeatures(parts: Parts): Feature[] {
-  const { db, chains, chainHealth, manifests } = parts;
+  const { db, chains, chainHealth } = parts;
   return [
     rolloutsFeature(parts),
     groupFeature(db, sourcesOf(parts)),
@@ -70,7 +72,7 @@ export function composeFeatures(parts: Parts): Feature[] {
     { name: 'overrides', routes: overrideRoutes(db, chains) },
     { name: 'nodes', routes: nodeRoutes(db, chains) },
     { name: 'approvals', routes: approvalRoutes(db) },
-    { name: 'manifests', routes: chainRoutes({ db, chains, manifests }) },
+    chainsFeature(parts, parts.config.configPollMs),
     { name: 'incidents', routes: incidentRoutes(db, parts.config.runbooks) },
     healthFeature(parts, chainHealth),
     eventsFeature(parts),

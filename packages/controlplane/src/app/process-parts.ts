@@ -10,6 +10,9 @@ import { ChainFiles } from '../manifests/chain-files.ts';
 import { ConfigFileNotFoundError } from '../manifests/config-dir.ts';
 import { type FindCredential, openDownloadCredentials } from '../manifests/download-credentials.ts';
 import { FileReader } from '../manifests/file-reader.ts';
+import { ConfigSnapshots } from '../manifests/snapshot/config-snapshots.ts';
+import { BucketSource } from '../manifests/source/bucket-source.ts';
+import { DirectorySource } from '../manifests/source/directory-source.ts';
 import { probeArtifactByHead } from '../plans/probe-artifact.ts';
 import { openTemporalClient } from '../temporal/temporal-connection.ts';
 import type { Parts } from './compose.ts';
@@ -26,18 +29,26 @@ export interface ProcessParts extends Parts {
 /** Opens what every role needs. Connections are lazy, so a role can start while Postgres or Temporal is down. */
 export async function openProcessParts(config: Config, log: Logger): Promise<ProcessParts> {
   const downloadCredentials = await openDownloadCredentials(config.downloadCredentialsFile, process.env);
-  const chains = new ChainFiles(() => config.configDir, config.manifestKeys);
+  const snapshots = new ConfigSnapshots({
+    databaseUrl: config.databaseUrl,
+    queryTimeoutMs: config.databaseQueryTimeoutMs,
+    source: config.configBucket ? new BucketSource(config.configBucket) : new DirectorySource(() => config.configDir),
+    log,
+  });
+  const chains = new ChainFiles(snapshots, config.manifestKeys);
   const renderer = new GoTemplateRenderer();
   const engine = openTemporalClient(config.engine);
   const eventPublisher = config.nats && new NatsPublisher(config.nats);
   const connections = await openDatabaseConnections(config, log);
   const { db, notifications } = connections;
+  await snapshots.follow(notifications);
   return {
     config,
     log,
     db,
+    snapshots,
     chains,
-    manifests: new FileReader(() => config.configDir, config.manifestKeys),
+    manifests: new FileReader(snapshots, config.manifestKeys),
     notifications,
     engine: engine.client,
     chainHealth: chainHealthSource(chains),
@@ -52,6 +63,7 @@ export async function openProcessParts(config: Config, log: Logger): Promise<Pro
       await eventPublisher?.close();
       await engine.close();
       await renderer.close();
+      await snapshots.close();
       await connections.close();
     },
   };

@@ -1,34 +1,55 @@
 import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
 import { forkOf } from '@hoodcloud/contracts/files/manifest-fork';
-import type { ChainView, ManifestView } from '@hoodcloud/contracts/http/chains';
+import type { ChainFileView, ChainView, ManifestView } from '@hoodcloud/contracts/http/chains';
+import { isDefinition, isSafeName } from '@hoodcloud/domain/chain-config/chain-paths';
 import { isHalted } from '@hoodcloud/domain/health/chain-height';
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { timestampOrNull } from '../http/timestamps.ts';
-import type { ChainFiles } from '../manifests/chain-files.ts';
+import { timestamp, timestampOrNull } from '../http/timestamps.ts';
+import type { ChainFiles, ChainReaders } from '../manifests/chain-files.ts';
 import { problemsOf } from '../manifests/file-reader.ts';
-import type { InspectedManifest, ManifestReader } from '../manifests/manifest-reader.ts';
+import type { InspectedManifest } from '../manifests/manifest-reader.ts';
+import type { ConfigSnapshots } from '../manifests/snapshot/config-snapshots.ts';
+import type { LoadResult } from '../manifests/snapshot/snapshot-loader.ts';
+import type { StoredSnapshot } from '../manifests/snapshot/snapshot-store.ts';
 import { OFFLINE_AFTER_MS, silenceCountsFrom } from '../nodes/liveness.ts';
 
 export interface ChainSources {
   readonly db: Db;
   readonly chains: ChainFiles;
-  readonly manifests: ManifestReader;
+  readonly snapshots: ConfigSnapshots;
 }
 
 /** Every chain that has a profile or nodes, by name. */
 export async function listChains(sources: ChainSources): Promise<ChainView[]> {
-  const [named, rows] = await Promise.all([sources.chains.chains(), chainRows(sources.db)]);
-  const ids = [...new Set([...named, ...rows.keys()])].sort();
-  return Promise.all(ids.map((id) => chainView(sources, id, rows.get(id))));
+  const { ids, rows, load } = await survey(sources);
+  return Promise.all(ids.map((id) => chainView(sources, id, rows.get(id), load)));
 }
 
-/** One chain; null when it has neither a profile nor nodes. @throws UnsafeNameError */
+/** One chain; null when it has neither a profile nor nodes. */
 export async function findChain(sources: ChainSources, id: string): Promise<ChainView | null> {
-  const [named, rows] = await Promise.all([sources.chains.chains(), chainRows(sources.db)]);
-  const row = rows.get(id);
-  return row || named.includes(id) ? chainView(sources, id, row) : null;
+  const { ids, rows, load } = await survey(sources);
+  return ids.includes(id) ? chainView(sources, id, rows.get(id), load) : null;
+}
+
+/** A chain's manifests as they are now, with their errors; null when it has neither a profile nor nodes. */
+export async function listManifests(sources: ChainSources, id: string): Promise<ManifestView[] | null> {
+  const { ids, load } = await survey(sources);
+  if (!ids.includes(id)) return null;
+  const { manifests } = await latestReaders(sources, id, load);
+  return (await manifests.inspect(id)).map((manifest) => manifestView(id, manifest));
+}
+
+/** Loads the files first, so that a user sees what they have just written. */
+async function survey({ db, chains, snapshots }: ChainSources) {
+  const [load, rows] = await Promise.all([snapshots.loadForDisplay(), chainRows(db)]);
+  return { ids: [...new Set([...(await chains.chains()), ...rows.keys()])].sort(), rows, load };
+}
+
+async function latestReaders(sources: ChainSources, id: string, load: LoadResult | undefined): Promise<ChainReaders> {
+  const files = load?.latest.get(id) ?? (await sources.snapshots.all()).get(id)?.files;
+  return sources.chains.readersOf(id, files ?? new Map());
 }
 
 interface ChainRow {
@@ -56,31 +77,48 @@ async function chainRows(db: Db): Promise<ReadonlyMap<string, ChainRow>> {
   return new Map(rows.map((row) => [row.chain_profile_id, { ...row, recovering }]));
 }
 
-async function chainView({ chains, manifests }: ChainSources, id: string, row?: ChainRow): Promise<ChainView> {
+async function chainView(
+  sources: ChainSources,
+  id: string,
+  row: ChainRow | undefined,
+  load: LoadResult | undefined,
+): Promise<ChainView> {
+  const snapshot = (await sources.snapshots.all()).get(id);
+  const inForce = sources.chains.readersOf(id, snapshot?.files ?? new Map()).chains;
+  const latest = await latestReaders(sources, id, load);
   let profile: ChainProfile | null = null;
   let runtime: ChainView['runtime_type'] = null;
-  const problems = [
-    ...(await problemsOf(async () => {
-      profile = (await chains.profile(id)).profile;
-    })),
-    ...(await problemsOf(async () => {
-      runtime = (await chains.runtime(id))?.runtime.type ?? null;
-    })),
+  const unusable = await problemsOf(async () => {
+    profile = (await inForce.profile(id)).profile;
+    runtime = (await inForce.runtime(id))?.runtime.type ?? null;
+  });
+  const rejected =
+    snapshot?.problems.filter(({ path }) => isDefinition(path)).flatMap(({ messages }) => messages) ?? [];
+  const sourceError = snapshot ? snapshot.sourceError : (load?.sourceError ?? null);
+  const errors = [
+    ...(sourceError === null ? [] : [sourceError]),
+    ...(snapshot?.problems.flatMap(({ messages }) => messages) ?? []),
   ];
-  let stored = 0;
-  problems.push(
-    ...(await problemsOf(async () => {
-      stored = (await manifests.inspect(id)).length;
-    })),
-  );
   return {
     ...ofProfile(profile),
     ...ofRow(id, profile, row),
     chain_profile_id: id,
-    problems: [...new Set(problems)],
+    problems: rejected.length > 0 ? rejected : [...unusable],
     runtime_type: runtime,
-    manifests: stored,
+    manifests: isSafeName(id) ? (await latest.manifests.inspect(id)).length : 0,
+    last_error: errors[0] ?? null,
+    ...(snapshot && { snapshot: snapshotView(snapshot, errors) }),
   };
+}
+
+function snapshotView(snapshot: StoredSnapshot, errors: string[]): NonNullable<ChainView['snapshot']> {
+  const { revision, hash, loadedAt } = snapshot;
+  return { revision, hash, loaded_at: timestamp(loadedAt), errors, files: fileViews(snapshot) };
+}
+
+export function fileViews({ files }: StoredSnapshot): ChainFileView[] {
+  const views = [...files.values()].map(({ path, origin, hash }) => ({ path, origin, content_hash: hash }));
+  return views.sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
 function ofProfile(profile: ChainProfile | null) {

@@ -9,7 +9,7 @@ import type { FastifyInstance } from 'fastify';
 import { notFound } from '../http/problem-error.ts';
 import { needs } from '../http/route-scope.ts';
 import { typedRoutes } from '../http/typed-routes.ts';
-import { type ChainSources, findChain, listChains, manifestView } from './chain-read-model.ts';
+import { type ChainSources, findChain, listChains, listManifests } from './chain-read-model.ts';
 
 const tags = ['chains'];
 
@@ -66,8 +66,9 @@ export function chainRoutes(sources: ChainSources): (api: FastifyInstance) => vo
         },
       },
       async ({ params }) => {
-        const { chain_profile_id: id } = await chainById(sources, params.id);
-        return { items: (await sources.manifests.inspect(id)).map((manifest) => manifestView(id, manifest)) };
+        const items = await listManifests(sources, params.id);
+        if (!items) throw notFound('chain', params.id);
+        return { items };
       },
     );
   };

@@ -86,9 +86,29 @@ export const SETTINGS = z.object({
   HOODCLOUD_TASK_QUEUE: text
     .default('hoodcloud')
     .describe('Temporal task queue. Must be the same for the worker and reconciler roles.'),
-  HOODCLOUD_CONFIG_DIR: text.describe(
-    'Directory with chain profiles, templates and `upgrades/`. See `examples/chains`.',
-  ),
+  HOODCLOUD_CONFIG_DIR: text
+    .optional()
+    .describe('Directory with chain profiles, templates and `upgrades/`. Required unless a bucket is set.'),
+  HOODCLOUD_CONFIG_S3_URL: z
+    .string()
+    .regex(/^s3:\/\/[A-Za-z0-9][\w.-]*(\/.*)?$/, 'must be s3://BUCKET or s3://BUCKET/PREFIX')
+    .optional()
+    .describe('Bucket to read instead of the directory, as `s3://BUCKET/PREFIX`.'),
+  HOODCLOUD_CONFIG_S3_ENDPOINT: httpUrl.optional().describe('URL of an S3-compatible server. Defaults to AWS.'),
+  HOODCLOUD_CONFIG_S3_PATH_STYLE: z
+    .stringbool({ error: 'must be true or false' })
+    .optional()
+    .describe('Put the bucket in the path, not the host name. Defaults to true with an endpoint.'),
+  AWS_REGION: text.default('us-east-1').describe('Region of the bucket.'),
+  AWS_ACCESS_KEY_ID: text.optional().describe('Access key for the bucket. Defaults to the AWS credential chain.'),
+  AWS_SECRET_ACCESS_KEY: text.optional().describe('Secret of that key.'),
+  AWS_SESSION_TOKEN: text.optional().describe('Token of a temporary key.'),
+  HOODCLOUD_CONFIG_POLL_SECONDS: z.coerce
+    .number({ error: 'must be a number of seconds' })
+    .min(0.1, 'must be 0.1 or more')
+    .max(3600, 'must be at most 3600')
+    .default(5)
+    .describe('How often the chain files are loaded.'),
   HOODCLOUD_API_LISTEN: listen.default('0.0.0.0:8080').describe('Listen address (host:port) of the API.'),
   HOODCLOUD_GATEWAY_LISTEN: listen
     .default('0.0.0.0:9090')
@@ -220,6 +240,8 @@ export const SECRETS = [
   'HOODCLOUD_DATABASE_DIRECT_URL',
   'HOODCLOUD_DATABASE_PASSWORD',
   'TEMPORAL_API_KEY',
+  'AWS_SECRET_ACCESS_KEY',
+  'AWS_SESSION_TOKEN',
   'HOODCLOUD_PAYLOAD_KEYS',
   'HOODCLOUD_NATS_URL',
 ] as const;

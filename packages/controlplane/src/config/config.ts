@@ -6,7 +6,9 @@ import type { JwtSettings } from '../auth/jwt.ts';
 import { jwtSettings } from '../auth/jwt-settings.ts';
 import type { OidcSettings } from '../auth/oidc-discovery.ts';
 import type { NatsSettings } from '../events/nats-settings.ts';
+import type { BucketSettings } from '../manifests/source/bucket-settings.ts';
 import type { TemporalAddress } from '../temporal/temporal-connection.ts';
+import { bucketSettings } from './bucket-settings.ts';
 import { DEV_SETTINGS, SETTINGS } from './config-schema.ts';
 import { driverUrl } from './database-url.ts';
 import { temporalSettings } from './temporal-settings.ts';
@@ -24,8 +26,9 @@ type Settings = z.infer<typeof SETTINGS>;
 
 const HINTS: Readonly<Record<string, string>> = {
   DATABASE_URL: 'the Postgres connection URL, e.g. postgres://user:secret@db:5432/hoodcloud',
-  HOODCLOUD_CONFIG_DIR: 'the directory with chain profiles, templates and upgrades/, see examples/chains',
 };
+const NO_CONFIG_SOURCE =
+  'HOODCLOUD_CONFIG_DIR is not set (the directory with chain profiles, templates and upgrades/, see examples/chains; or set HOODCLOUD_CONFIG_S3_URL)';
 
 /** The validated settings of a role. */
 export interface Config {
@@ -38,7 +41,10 @@ export interface Config {
   readonly engine: TemporalAddress;
   /** Names this release of the worker in Temporal; null: the worker is unversioned. */
   readonly workerBuildId: string | null;
+  /** Where the chain files are: a directory, or the URL of `configBucket`. */
   readonly configDir: string;
+  readonly configBucket: BucketSettings | null;
+  readonly configPollMs: number;
   readonly apiListen: string;
   readonly gatewayListen: string;
   readonly metricsListen: string;
@@ -88,7 +94,11 @@ export interface Config {
 export function readConfig(env: NodeJS.ProcessEnv): Config {
   const given = Object.fromEntries(Object.entries(env).filter(([, value]) => value !== ''));
   const parsed = SETTINGS.safeParse(given);
-  if (!parsed.success) throw new ConfigError(parsed.error.issues.map((issue) => problem(issue, given)));
+  const configDir = given.HOODCLOUD_CONFIG_S3_URL ?? given.HOODCLOUD_CONFIG_DIR;
+  if (!parsed.success || configDir === undefined) {
+    const problems = parsed.error?.issues.map((issue) => problem(issue, given)) ?? [];
+    throw new ConfigError(configDir === undefined ? [...problems, NO_CONFIG_SOURCE] : problems);
+  }
   const it = parsed.data;
   const { HOODCLOUD_DATABASE_DIRECT_URL: directUrl, HOODCLOUD_DATABASE_PASSWORD: password } = it;
   return {
@@ -98,7 +108,9 @@ export function readConfig(env: NodeJS.ProcessEnv): Config {
     databaseConnections: it.HOODCLOUD_DATABASE_CONNECTIONS,
     engine: readTemporal(it),
     workerBuildId: it.HOODCLOUD_WORKER_BUILD_ID ?? null,
-    configDir: it.HOODCLOUD_CONFIG_DIR,
+    configDir,
+    configBucket: readBucket(it),
+    configPollMs: it.HOODCLOUD_CONFIG_POLL_SECONDS * 1000,
     apiListen: it.HOODCLOUD_API_LISTEN,
     gatewayListen: it.HOODCLOUD_GATEWAY_LISTEN,
     metricsListen: it.HOODCLOUD_METRICS_LISTEN,
@@ -136,6 +148,13 @@ function readTemporal(it: Settings): TemporalAddress {
   const { temporal, problems } = temporalSettings(it);
   if (problems.length > 0) throw new ConfigError(problems);
   return temporal;
+}
+
+/** @throws ConfigError when only some of the variables that belong together are set */
+function readBucket(it: Settings): BucketSettings | null {
+  const { bucket, problems } = bucketSettings(it);
+  if (problems.length > 0) throw new ConfigError(problems);
+  return bucket;
 }
 
 /** @throws ConfigError when audit events would be deleted before system events */

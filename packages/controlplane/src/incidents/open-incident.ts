@@ -55,6 +55,16 @@ export async function openIncident(db: Db, incident: NewIncident): Promise<strin
   return opened.id;
 }
 
+/** Updates the text of an incident whose cause has changed while it was open. */
+export async function restateIncident(
+  db: Db,
+  id: string,
+  text: Pick<NewIncident, 'summary' | 'details'>,
+): Promise<void> {
+  const values = { summary: text.summary, details: json(text.details ?? {}) };
+  await db.updateTable('incidents').set(values).where('id', '=', id).execute();
+}
+
 async function idOfOpen(db: Db, dedupeKey: string): Promise<string> {
   const { id } = await db
     .selectFrom('incidents')

@@ -1,51 +1,78 @@
-import { isUtf8 } from 'node:buffer';
 import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
-import { type ChainRuntime, chainRuntimeSchema } from '@hoodcloud/contracts/files/chain-runtime';
-import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
+import type { ChainRuntime } from '@hoodcloud/contracts/files/chain-runtime';
 import { presetOf } from '@hoodcloud/contracts/presets/extended-profile';
 import type { Preset } from '@hoodcloud/contracts/presets/preset';
 import type { MinisignKey } from '@hoodcloud/contracts/signature/minisign';
 import type { HealthProbes } from '@hoodcloud/contracts/wire/agent-v1';
+import { profilePath } from '@hoodcloud/domain/chain-config/chain-paths';
+import type { ChainFile, FilesByPath } from '@hoodcloud/domain/chain-config/next-snapshot';
 import { parseShare, type QuorumRule } from '@hoodcloud/domain/policy/quorum-facts';
 import type { TrustRules } from '@hoodcloud/domain/release/trust-rules';
 import { trustRulesOf } from './chain-start.ts';
-import {
-  assertSafeName,
-  type ConfigDirProvider,
-  ConfigFileNotFoundError,
-  fileStamp,
-  listConfigFolder,
-  readConfigFile,
-} from './config-dir.ts';
-import { type LoadedProfile, parseProfile } from './parse-profile.ts';
+import { assertSafeName, ConfigFileNotFoundError } from './config-dir.ts';
+import { type ConfigDirProvider, type ConfigFiles, configFilesOf, fixedFiles, withStored } from './config-files.ts';
+import { FileReader } from './file-reader.ts';
+import type { ManifestReader } from './manifest-reader.ts';
+import { profileOf, runtimeOf, textOf } from './parse-file.ts';
+import type { LoadedProfile } from './parse-profile.ts';
+import { chainFile } from './source/source-reader.ts';
 import { healthProbesOf } from './wire-probes.ts';
 
-interface Cached {
-  readonly stamp: string;
-  readonly value: unknown;
+/** A chain file that is not stored yet. */
+export interface NewChainFile {
+  /** As in the config directory, such as `upgrades/CHAIN/v2.yaml`. */
+  readonly path: string;
+  readonly content: string | Uint8Array;
 }
 
-/**
- * Reads a chain's files: `{ConfigDir}/{chain_profile_id}/profile.yaml`, `runtime.yaml` and `templates/`. Parsed files
- * are cached until they change, because every heartbeat needs the profile.
- */
-export class ChainFiles {
-  readonly #configDir: ConfigDirProvider;
-  readonly #cache = new Map<string, Cached>();
+/** Readers of one state of one chain's files. */
+export interface ChainReaders {
+  readonly chains: ChainFiles;
+  readonly manifests: ManifestReader;
+}
 
-  readonly #manifestKeys: readonly string[] | null;
+/** Reads a chain's files in force: `{chain_profile_id}/profile.yaml`, `runtime.yaml` and `templates/`. */
+export class ChainFiles {
+  readonly #files: ConfigFiles;
+  readonly #manifestKeys: readonly MinisignKey[];
 
   /** @param manifestKeys the keys that may sign manifests; if empty, no signature is required */
-  constructor(configDir: ConfigDirProvider, manifestKeys: readonly MinisignKey[] = []) {
-    this.#configDir = configDir;
-    this.#manifestKeys = manifestKeys.length === 0 ? null : manifestKeys.map(({ id }) => id);
+  constructor(files: ConfigFiles | ConfigDirProvider, manifestKeys: readonly MinisignKey[] = []) {
+    this.#files = configFilesOf(files);
+    this.#manifestKeys = manifestKeys;
+  }
+
+  /**
+   * Loads the chain again, for a request that starts new work. The readers see what the user has just written, and
+   * throw a rejected file's error.
+   * @param added files to read as if they were stored
+   */
+  async latest(chainProfileId: string, added: readonly NewChainFile[] = []): Promise<ChainReaders> {
+    assertSafeName('chain_profile_id', chainProfileId);
+    const stored = added.map(({ path, content }) => chainFile(path, 'stored', Buffer.from(content)));
+    return this.readersOf(chainProfileId, withStored(await this.#files.latest(chainProfileId), stored));
+  }
+
+  /** Readers of these files, with the same manifest keys. */
+  readersOf(chainProfileId: string, files: FilesByPath): ChainReaders {
+    const fixed = fixedFiles(chainProfileId, files);
+    return { chains: new ChainFiles(fixed, this.#manifestKeys), manifests: new FileReader(fixed, this.#manifestKeys) };
+  }
+
+  /** A file's raw bytes and origin; undefined when there is none. @throws UnsafeNameError */
+  async file(chainProfileId: string, path: string): Promise<ChainFile | undefined> {
+    assertSafeName('chain_profile_id', chainProfileId);
+    return (await this.#files.inForce(chainProfileId)).get(path);
   }
 
   /** @throws ConfigFileNotFoundError, or FileFormatError, which includes invalid CEL expressions */
   async profile(chainProfileId: string): Promise<LoadedProfile> {
-    assertSafeName('chain_profile_id', chainProfileId);
-    const file = `${chainProfileId}/profile.yaml`;
-    return this.#parsed(file, (bytes) => parseProfile(file, bytes, chainProfileId));
+    const file = await this.file(chainProfileId, profilePath(chainProfileId));
+    if (file) return profileOf(file);
+    throw new ConfigFileNotFoundError(
+      profilePath(chainProfileId),
+      'every chain needs it; see examples/chains (the directory is HOODCLOUD_CONFIG_DIR; npm start prints it)',
+    );
   }
 
   /**
@@ -53,10 +80,8 @@ export class ChainFiles {
    * @throws FileFormatError
    */
   async runtime(chainProfileId: string): Promise<ChainRuntime | null> {
-    assertSafeName('chain_profile_id', chainProfileId);
-    const file = `${chainProfileId}/runtime.yaml`;
-    if ((await fileStamp(this.#configDir(), file)) === null) return null;
-    return this.#parsed(file, (bytes) => parseYamlFile(file, bytes, chainRuntimeSchema));
+    const file = await this.file(chainProfileId, `${chainProfileId}/runtime.yaml`);
+    return file ? runtimeOf(file) : null;
   }
 
   /**
@@ -64,21 +89,16 @@ export class ChainFiles {
    * @throws ConfigFileNotFoundError, UnsafeNameError, FileFormatError
    */
   async template(chainProfileId: string, name: string): Promise<string> {
-    assertSafeName('chain_profile_id', chainProfileId);
     assertSafeName('template', name);
-    const file = `${chainProfileId}/templates/${name}`;
-    const bytes = await readConfigFile(this.#configDir(), file);
-    if (!bytes)
-      throw new ConfigFileNotFoundError(file, 'write the template there or correct its name in config_changes');
-    if (!isUtf8(bytes)) throw new FileFormatError([`${file}: is not UTF-8: save it as UTF-8`]);
-    return bytes.toString('utf8');
+    const path = `${chainProfileId}/templates/${name}`;
+    const file = await this.file(chainProfileId, path);
+    if (file) return textOf(file);
+    throw new ConfigFileNotFoundError(path, 'write the template there or correct its name in config_changes');
   }
 
   /** The chains that have a profile, sorted. */
   async chains(): Promise<string[]> {
-    const names = await listConfigFolder(this.#configDir(), '.');
-    const stamps = await Promise.all(names.map((name) => fileStamp(this.#configDir(), `${name}/profile.yaml`)));
-    return names.filter((_, index) => stamps[index] !== null);
+    return (await this.#files.chains()).sort();
   }
 
   /** The chain's longest normal pause between blocks; null when it has none or no profile. */
@@ -134,7 +154,7 @@ export class ChainFiles {
     const { profile } = (await this.#profile(chainProfileId)) ?? {};
     if (!profile) return null;
     const rules = trustRulesOf(profile, await this.runtime(chainProfileId), binaryName);
-    return { ...rules, manifestKeys: this.#manifestKeys };
+    return { ...rules, manifestKeys: this.#manifestKeys.length === 0 ? null : this.#manifestKeys.map(({ id }) => id) };
   }
 
   async #health(chainProfileId: string): Promise<ChainProfile['health'] | null> {
@@ -148,21 +168,5 @@ export class ChainFiles {
       if (error instanceof ConfigFileNotFoundError) return null;
       throw error;
     }
-  }
-
-  async #parsed<Value>(file: string, parse: (bytes: Uint8Array) => Value): Promise<Value> {
-    const stamp = await fileStamp(this.#configDir(), file);
-    if (stamp === null)
-      throw new ConfigFileNotFoundError(
-        file,
-        'every chain needs it; see examples/chains (the directory is HOODCLOUD_CONFIG_DIR; npm start prints it)',
-      );
-    const cached = this.#cache.get(file);
-    if (cached?.stamp === stamp) return cached.value as Value;
-    const bytes = await readConfigFile(this.#configDir(), file);
-    if (!bytes) throw new ConfigFileNotFoundError(file, 'it was removed while it was being read');
-    const value = parse(bytes);
-    this.#cache.set(file, { stamp, value });
-    return value;
   }
 }

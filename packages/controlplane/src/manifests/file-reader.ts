@@ -1,16 +1,15 @@
 import { createHash } from 'node:crypto';
-import { type UpgradeManifest, upgradeManifestSchema } from '@hoodcloud/contracts/files/upgrade-manifest';
-import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
+import { decodeText } from '@hoodcloud/contracts/common/decode-text';
+import type { UpgradeManifest } from '@hoodcloud/contracts/files/upgrade-manifest';
+import { FileFormatError } from '@hoodcloud/contracts/files/yaml-file';
 import { type MinisignKey, minisignSigner, whyNotMinisigned } from '@hoodcloud/contracts/signature/minisign';
+import { chainPathOf } from '@hoodcloud/domain/chain-config/chain-paths';
+import type { ChainFile, FilesByPath } from '@hoodcloud/domain/chain-config/next-snapshot';
 import { DomainError } from '@hoodcloud/domain/state/errors';
-import {
-  assertSafeName,
-  type ConfigDirProvider,
-  ConfigFileNotFoundError,
-  listConfigFolder,
-  readConfigFile,
-} from './config-dir.ts';
-import { contentHashOf, type InspectedManifest, type ManifestReader, type StoredManifest } from './manifest-reader.ts';
+import { assertSafeName, ConfigFileNotFoundError } from './config-dir.ts';
+import { type ConfigDirProvider, type ConfigFiles, configFilesOf } from './config-files.ts';
+import type { InspectedManifest, ManifestReader, StoredManifest } from './manifest-reader.ts';
+import { manifestOf, upgradeIdOf } from './parse-file.ts';
 
 /** Signatures are required, and no trusted key has signed this manifest. */
 export class ManifestSignatureError extends DomainError {
@@ -29,90 +28,86 @@ export class ManifestSignatureError extends DomainError {
  * one.
  */
 export class FileReader implements ManifestReader {
-  readonly #configDir: ConfigDirProvider;
+  readonly #files: ConfigFiles;
 
   readonly #keys: readonly MinisignKey[];
 
-  constructor(configDir: ConfigDirProvider, keys: readonly MinisignKey[] = []) {
-    this.#configDir = configDir;
+  constructor(files: ConfigFiles | ConfigDirProvider, keys: readonly MinisignKey[] = []) {
+    this.#files = configFilesOf(files);
     this.#keys = keys;
   }
 
   async get(chainProfileId: string, upgradeId: string): Promise<StoredManifest> {
-    const file = manifestPath(chainProfileId, upgradeId);
-    const bytes = await readConfigFile(this.#configDir(), file);
-    if (!bytes) throw new ConfigFileNotFoundError(file, `write the manifest there or name another upgrade_id`);
-    const signedBy = await this.#requireSigned(file, bytes);
-    const manifest = parseManifest(file, bytes, chainProfileId, upgradeId);
-    return { manifest, contentHash: contentHashOf(bytes), file, signedBy };
+    const path = manifestPath(chainProfileId, upgradeId);
+    const files = await this.#files.inForce(chainProfileId);
+    const file = files.get(path);
+    if (!file) throw new ConfigFileNotFoundError(path, `write the manifest there or name another upgrade_id`);
+    return this.#usable(files, file);
   }
 
   async list(chainProfileId: string): Promise<StoredManifest[]> {
-    const upgradeIds = await this.#upgradeIds(chainProfileId);
-    const found = await Promise.all(upgradeIds.map((upgradeId) => this.#getIfReadable(chainProfileId, upgradeId)));
+    const found = await this.#each(chainProfileId, (files, file) =>
+      this.#usable(files, file).catch((error: unknown) => {
+        if (error instanceof FileFormatError || error instanceof DomainError) return null;
+        throw error;
+      }),
+    );
     return found.filter((stored) => stored !== null);
   }
 
-  async inspect(chainProfileId: string): Promise<InspectedManifest[]> {
-    const upgradeIds = await this.#upgradeIds(chainProfileId);
-    const found = await Promise.all(upgradeIds.map((upgradeId) => this.#inspectOne(chainProfileId, upgradeId)));
-    return found.filter((inspected) => inspected !== null);
+  inspect(chainProfileId: string): Promise<InspectedManifest[]> {
+    return this.#each(chainProfileId, (files, file) => this.#inspectOne(files, file));
   }
 
   async contentHash(chainProfileId: string, upgradeId: string): Promise<string | null> {
-    const bytes = await readConfigFile(this.#configDir(), manifestPath(chainProfileId, upgradeId));
-    return bytes ? contentHashOf(bytes) : null;
+    return this.#files.lastHash(chainProfileId, manifestPath(chainProfileId, upgradeId));
+  }
+
+  async #usable(files: FilesByPath, file: ChainFile): Promise<StoredManifest> {
+    const signedBy = await this.#requireSigned(files, file);
+    return { manifest: manifestOf(file), contentHash: file.hash, file: file.path, origin: file.origin, signedBy };
   }
 
   /**
    * @returns the ID of the signing key, or null when no keys are configured
    * @throws ManifestSignatureError when keys are configured and none of them signed these bytes
    */
-  async #requireSigned(file: string, bytes: Buffer): Promise<string | null> {
+  async #requireSigned(files: FilesByPath, { path, content }: ChainFile): Promise<string | null> {
     if (this.#keys.length === 0) return null;
-    const signature = await readConfigFile(this.#configDir(), `${file}.minisig`);
-    if (signature === null) throw new ManifestSignatureError(file, `${file}.minisig does not exist`);
-    const digest = () => createHash('blake2b512').update(bytes).digest();
-    const why = await whyNotMinisigned(digest, signature.toString('utf8'), this.#keys);
-    if (why !== null) throw new ManifestSignatureError(file, why);
-    return minisignSigner(signature.toString('utf8'));
+    const signature = files.get(`${path}.minisig`);
+    if (!signature) throw new ManifestSignatureError(path, `${path}.minisig does not exist`);
+    const text = decodeText(signature.content);
+    const why = await whyNotMinisigned(() => createHash('blake2b512').update(content).digest(), text, this.#keys);
+    if (why !== null) throw new ManifestSignatureError(path, why);
+    return minisignSigner(text);
   }
 
-  async #upgradeIds(chainProfileId: string): Promise<string[]> {
+  /** Visits the chain's manifests in the order of their names. */
+  async #each<Result>(
+    chainProfileId: string,
+    visit: (files: FilesByPath, file: ChainFile) => Promise<Result>,
+  ): Promise<Result[]> {
     assertSafeName('chain_profile_id', chainProfileId);
-    const names = await listConfigFolder(this.#configDir(), `upgrades/${chainProfileId}`);
-    return names.filter((name) => name.endsWith('.yaml')).map((name) => name.slice(0, -'.yaml'.length));
+    const files = await this.#files.inForce(chainProfileId);
+    const manifests = [...files.values()].filter(({ path }) => chainPathOf(path)?.kind === 'manifest');
+    return Promise.all(manifests.sort((a, b) => (a.path < b.path ? -1 : 1)).map((file) => visit(files, file)));
   }
 
-  /** Null when the file vanished meanwhile. */
-  async #inspectOne(chainProfileId: string, upgradeId: string): Promise<InspectedManifest | null> {
-    const file = `upgrades/${chainProfileId}/${upgradeId}.yaml`;
-    const bytes = await readConfigFile(this.#configDir(), file);
-    if (bytes === null) return null;
-    const unsigned = await problemsOf(() => this.#requireSigned(file, bytes));
+  async #inspectOne(files: FilesByPath, file: ChainFile): Promise<InspectedManifest> {
+    const unsigned = await problemsOf(() => this.#requireSigned(files, file));
     const parsed: { manifest?: UpgradeManifest } = {};
     const unreadable = await problemsOf(async () => {
-      manifestPath(chainProfileId, upgradeId); // throws if the file name is not a valid upgrade ID
-      parsed.manifest = parseManifest(file, bytes, chainProfileId, upgradeId);
+      parsed.manifest = manifestOf(file);
     });
     return {
-      upgradeId,
-      file,
-      contentHash: contentHashOf(bytes),
+      upgradeId: upgradeIdOf(file.path),
+      file: file.path,
+      origin: file.origin,
+      contentHash: file.hash,
       signature: this.#keys.length === 0 ? 'not_required' : unsigned.length === 0 ? 'verified' : 'refused',
       manifest: parsed.manifest ?? null,
       problems: [...unsigned, ...unreadable],
     };
-  }
-
-  async #getIfReadable(chainProfileId: string, upgradeId: string): Promise<StoredManifest | null> {
-    try {
-      return await this.get(chainProfileId, upgradeId);
-    } catch (error) {
-      if (error instanceof FileFormatError || error instanceof ConfigFileNotFoundError) return null;
-      if (error instanceof ManifestSignatureError) return null;
-      throw error;
-    }
   }
 }
 
@@ -132,24 +127,4 @@ function manifestPath(chainProfileId: string, upgradeId: string): string {
   assertSafeName('chain_profile_id', chainProfileId);
   assertSafeName('upgrade_id', upgradeId);
   return `upgrades/${chainProfileId}/${upgradeId}.yaml`;
-}
-
-/** Parses a manifest; its ids must be those of its path, so that a copy with the old id is noticed. */
-export function parseManifest(
-  file: string,
-  content: string | Uint8Array,
-  chainProfileId: string,
-  upgradeId: string,
-): UpgradeManifest {
-  const schema = upgradeManifestSchema.superRefine((manifest, context) => {
-    if (manifest.upgrade_id !== upgradeId) {
-      const message = `is "${manifest.upgrade_id}" but the file is named ${upgradeId}.yaml`;
-      context.addIssue({ code: 'custom', path: ['upgrade_id'], message });
-    }
-    if (manifest.chain_profile_id !== chainProfileId) {
-      const message = `is "${manifest.chain_profile_id}" but the file is in the directory of ${chainProfileId}`;
-      context.addIssue({ code: 'custom', path: ['chain_profile_id'], message });
-    }
-  });
-  return parseYamlFile(file, content, schema);
 }

@@ -1,5 +1,7 @@
-import { createHash } from 'node:crypto';
 import type { UpgradeManifest } from '@hoodcloud/contracts/files/upgrade-manifest';
+import type { ChainFile } from '@hoodcloud/domain/chain-config/next-snapshot';
+
+export { contentHashOf } from './source/source-reader.ts';
 
 /** A manifest as it is stored now. */
 export interface StoredManifest {
@@ -8,6 +10,7 @@ export interface StoredManifest {
   readonly contentHash: string;
   /** Path relative to the config directory, for messages. */
   readonly file: string;
+  readonly origin: ChainFile['origin'];
   /** The ID of the minisign key that signed it. Null when no signature is required. */
   readonly signedBy: string | null;
 }
@@ -16,6 +19,7 @@ export interface StoredManifest {
 export interface InspectedManifest {
   readonly upgradeId: string;
   readonly file: string;
+  readonly origin: ChainFile['origin'];
   readonly contentHash: string;
   /** Whether a signature is required and, if so, whether it is valid. */
   readonly signature: 'not_required' | 'verified' | 'refused';
@@ -37,9 +41,4 @@ export interface ManifestReader {
   inspect(chainProfileId: string): Promise<InspectedManifest[]>;
   /** Hash of the raw bytes as they are now; null when the manifest is gone. */
   contentHash(chainProfileId: string, upgradeId: string): Promise<string | null>;
-}
-
-/** `sha256:<hex>` of raw bytes. */
-export function contentHashOf(bytes: Uint8Array): string {
-  return `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
 }

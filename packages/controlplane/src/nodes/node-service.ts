@@ -26,11 +26,12 @@ export class UnknownNodeTypeError extends DomainError {
  */
 export async function addNode(
   db: Db,
-  chains: Pick<ChainFiles, 'profile'>,
+  chains: Pick<ChainFiles, 'latest'>,
   { reason, ...node }: CreateNodeRequest,
   actor: string,
 ): Promise<string> {
-  const { profile } = await chains.profile(node.chain_profile_id);
+  const latest = await chains.latest(node.chain_profile_id);
+  const { profile } = await latest.chains.profile(node.chain_profile_id);
   if (!profile.node_types.includes(node.node_type)) {
     throw new UnknownNodeTypeError(node.node_type, node.chain_profile_id, profile.node_types);
   }

@@ -15,10 +15,11 @@ export type CompleteGroupRequest = Omit<CreateRolloutGroupRequest, 'node_type' |
  * @throws GroupRulesError when they do not say it; ConfigFileNotFoundError, FileFormatError
  */
 export async function completeRequest(
-  { manifests, chains }: RolloutFiles,
+  files: RolloutFiles,
   request: CreateRolloutGroupRequest,
 ): Promise<CompleteGroupRequest> {
   const { chain_profile_id: chain, component_order: entries } = request;
+  const { chains, manifests } = await files.chains.latest(chain);
   const { profile } = await chains.profile(chain);
   const named = await Promise.all(entries.map(({ upgrade_id: id }) => (id ? manifests.get(chain, id) : null)));
   const component_order = entries.map((entry, index) => {

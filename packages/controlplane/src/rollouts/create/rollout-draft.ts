@@ -37,8 +37,9 @@ export interface RolloutDraft {
  * Fills a request from its manifest, the chain's profile and the templates (spec "Manifest Loader").
  * @throws ConfigFileNotFoundError for a missing manifest or profile, FileFormatError for one that is wrong
  */
-export async function draftRollout(files: RolloutFiles, given: CreateRolloutBody): Promise<RolloutDraft> {
+export async function draftRollout(sources: RolloutFiles, given: CreateRolloutBody): Promise<RolloutDraft> {
   const body = resolveAliases(given);
+  const files = { ...sources, ...(await sources.chains.latest(body.chain_profile_id)) };
   const { profile } = await files.chains.profile(body.chain_profile_id);
   const { upgrade: wanted, changes, problems } = await defineUpgrade(files, body);
   const request = withFork(body, wanted.fork);

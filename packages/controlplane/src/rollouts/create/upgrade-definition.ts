@@ -14,7 +14,7 @@ import { forkProblems } from './fork-request.ts';
 
 /** The files a rollout is made from. */
 export interface RolloutFiles {
-  readonly chains: Pick<ChainFiles, 'profile' | 'runtime' | 'template'>;
+  readonly chains: Pick<ChainFiles, 'latest' | 'profile' | 'runtime' | 'template'>;
   readonly manifests: Pick<ManifestReader, 'get'>;
   /** With `deny`, only a manifest can define an upgrade. */
   readonly manualRollouts: 'allow' | 'deny';

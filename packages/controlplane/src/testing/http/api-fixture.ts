@@ -2,6 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { MinisignKey } from '@hoodcloud/contracts/signature/minisign';
+import { chainPathOf } from '@hoodcloud/domain/chain-config/chain-paths';
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
 import type { FastifyInstance, InjectOptions } from 'fastify';
 import { Registry } from 'prom-client';
@@ -15,7 +16,7 @@ import { approvalRoutes } from '../../approvals/approval-routes.ts';
 import { accessRoutes } from '../../auth/access-routes.ts';
 import { apiKeyAuthenticator, createApiKey } from '../../auth/api-keys.ts';
 import type { Authenticator } from '../../auth/dual-auth-middleware.ts';
-import { chainRoutes } from '../../chains/chain-routes.ts';
+import { chainsFeature } from '../../chains/chains-feature.ts';
 import { GoTemplateRenderer } from '../../config-rendering/go-template-renderer.ts';
 import { renderForNodes } from '../../config-rendering/render-for-nodes.ts';
 import type { Database } from '../../db/database.ts';
@@ -24,6 +25,8 @@ import type { Feature, Logger } from '../../feature/feature.ts';
 import { incidentRoutes } from '../../incidents/incident-routes.ts';
 import { ChainFiles } from '../../manifests/chain-files.ts';
 import { FileReader } from '../../manifests/file-reader.ts';
+import { ConfigSnapshots } from '../../manifests/snapshot/config-snapshots.ts';
+import { DirectorySource } from '../../manifests/source/directory-source.ts';
 import { notificationRoutes } from '../../notifications/notification-routes.ts';
 import { probeArtifactByHead } from '../../plans/probe-artifact.ts';
 import { planRoutes } from '../../plans/saved/plan-routes.ts';
@@ -59,19 +62,21 @@ export class ApiFixture {
   readonly database: MigratedDatabase;
   readonly app: FastifyInstance;
   readonly configDir: string;
+  readonly snapshots: ConfigSnapshots;
   readonly key: string;
   readonly logged: object[];
   readonly #notifications: Notifications;
   readonly #ownsDatabase: boolean;
 
   private constructor(
-    parts: Pick<ApiFixture, 'database' | 'app' | 'configDir' | 'key' | 'logged'>,
+    parts: Pick<ApiFixture, 'database' | 'app' | 'configDir' | 'snapshots' | 'key' | 'logged'>,
     notifications: Notifications,
     ownsDatabase: boolean,
   ) {
     this.database = parts.database;
     this.app = parts.app;
     this.configDir = parts.configDir;
+    this.snapshots = parts.snapshots;
     this.key = parts.key;
     this.logged = parts.logged;
     this.#notifications = notifications;
@@ -88,9 +93,12 @@ export class ApiFixture {
       warn: (fields: object) => void logged.push(fields),
       error: (fields: object) => void logged.push(fields),
     };
+    const source = new DirectorySource(() => configDir);
+    const snapshots = new ConfigSnapshots({ databaseUrl: database.url, source, log });
+    await snapshots.follow(notifications);
     const app = await createApiServer({
       features: featuresOf(
-        { database, configDir, notifications, log, manifestKeys: options.manifestKeys ?? [] },
+        { database, snapshots, notifications, log, manifestKeys: options.manifestKeys ?? [] },
         options,
       ),
       authenticators: [apiKeyAuthenticator(database.db), ...(options.authenticators?.(database.db) ?? [])],
@@ -103,7 +111,11 @@ export class ApiFixture {
       ...(options.requestsPerMinute !== undefined && { requestsPerMinute: options.requestsPerMinute }),
     });
     const { key } = await createApiKey(database.db, { name: 'test', createdBy: 'system:test' });
-    return new ApiFixture({ database, app, configDir, key, logged }, notifications, options.database === undefined);
+    return new ApiFixture(
+      { database, app, configDir, snapshots, key, logged },
+      notifications,
+      options.database === undefined,
+    );
   }
 
   async call<Body>(
@@ -122,32 +134,36 @@ export class ApiFixture {
     return { status: response.statusCode, headers: response.headers, body: parsed(response.body) as Body };
   }
 
+  /** Writes a file and loads its chain, since no reconciler runs here. */
   async writeConfig(file: string, text: string): Promise<void> {
     const path = join(this.configDir, file);
     await mkdir(dirname(path), { recursive: true });
     await writeFile(path, text);
+    const chain = chainPathOf(file)?.chain;
+    if (chain !== undefined) await this.snapshots.latest(chain);
   }
 
   async dispose(): Promise<void> {
     await this.app.close();
     await this.#notifications.close();
+    await this.snapshots.close();
     if (this.#ownsDatabase) await this.database.dispose();
-    await rm(this.configDir, { recursive: true });
+    await rm(this.configDir, { recursive: true, force: true });
   }
 }
 
-interface FixtureParts extends Pick<ApiFixture, 'database' | 'configDir'> {
+interface FixtureParts extends Pick<ApiFixture, 'database' | 'snapshots'> {
   readonly notifications: Notifications;
   readonly log: Logger;
   readonly manifestKeys: readonly MinisignKey[];
 }
 
 function featuresOf(
-  { database: { db }, configDir, notifications, log, manifestKeys }: FixtureParts,
+  { database: { db }, snapshots, notifications, log, manifestKeys }: FixtureParts,
   { hostWaitMs, manualRollouts = 'allow' }: ApiFixtureOptions,
 ): Feature[] {
-  const chains = new ChainFiles(() => configDir, manifestKeys);
-  const manifests = new FileReader(() => configDir, manifestKeys);
+  const chains = new ChainFiles(snapshots, manifestKeys);
+  const manifests = new FileReader(snapshots, manifestKeys);
   const renderer = new GoTemplateRenderer();
   const targets = { chains, renderConfigs: renderForNodes(renderer) };
   const plans = { renderer, probeArtifact: probeHere, ...(hostWaitMs && { hostWaitMs }) };
@@ -158,7 +174,7 @@ function featuresOf(
     { name: 'overrides', routes: overrideRoutes(db, chains) },
     { name: 'nodes', routes: nodeRoutes(db, chains) },
     { name: 'approvals', routes: approvalRoutes(db) },
-    { name: 'manifests', routes: chainRoutes({ db, chains, manifests }) },
+    chainsFeature({ db, chains, snapshots }, 0),
     { name: 'incidents', routes: incidentRoutes(db) },
     { name: 'rollouts', routes: rolloutRoutes({ db, sources, reads: { chains, manifests } }) },
     { name: 'rollout-plans', routes: planRoutes({ db, sources, reads: { chains, manifests } }) },

@@ -1,0 +1,81 @@
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { PATHS } from '@hoodcloud/contracts/http/api-paths';
+import type { ChainFileList, RemovedFiles } from '@hoodcloud/contracts/http/chains';
+import { chainPathOf } from '@hoodcloud/domain/chain-config/chain-paths';
+import type { Command } from 'commander';
+import type { Act, CommandIo } from '../command/command-io.ts';
+import { UsageError } from '../core/cli-error.ts';
+
+interface RemoveFlags {
+  readonly file?: string;
+  readonly reason?: string;
+  readonly dryRun?: boolean;
+}
+
+/** `hoodctl chain export` and `hoodctl chain remove`. */
+export function addChainFileCommands(chain: Command, act: Act): void {
+  chain
+    .command('export')
+    .argument('<chain>', 'chain_profile_id')
+    .argument('<directory>', 'where to write the files, in the layout of the config directory')
+    .description('write the files in force to a directory')
+    .option('--stored', 'only the files that the control plane stored itself')
+    .option('--force', 'overwrite files that differ')
+    .action(act(exportFiles));
+  chain
+    .command('remove')
+    .argument('<chain>', 'chain_profile_id')
+    .description('remove a chain that was deleted from the config directory, and its stored files')
+    .option('--file <path>', 'remove only this file, such as CHAIN/runtime.yaml')
+    .option('--reason <text>', 'the reason, for the audit log')
+    .option('--dry-run', 'check whether the action is allowed, without performing it')
+    .action(act(remove));
+}
+
+async function exportFiles(
+  io: CommandIo,
+  [id = '', directory = '']: readonly string[],
+  flags: { readonly stored?: boolean; readonly force?: boolean },
+): Promise<void> {
+  const { items } = await (await io.api()).get<ChainFileList>(PATHS.chainFiles(id));
+  const files = items
+    // The second test keeps every path inside the directory.
+    .filter(({ origin, path }) => (!flags.stored || origin === 'stored') && chainPathOf(path)?.chain === id)
+    .map(({ path, content_base64: base64 }) => ({
+      path: join(directory, path),
+      content: Buffer.from(base64, 'base64'),
+    }));
+  for (const { path, content } of flags.force ? [] : files) {
+    const existing = await readFile(path).catch(() => null);
+    if (existing && !existing.equals(content)) {
+      throw new UsageError(`${path} exists and differs, so nothing was written. Use --force to overwrite it.`);
+    }
+  }
+  for (const { path, content } of files) {
+    await mkdir(dirname(path), { recursive: true })
+      .then(() => writeFile(path, content))
+      .catch((error: NodeJS.ErrnoException) => {
+        throw new UsageError(`Cannot write ${path} (${error.code}).`);
+      });
+  }
+  const paths = files.map(({ path }) => path);
+  io.answerVerbatim(paths, () => paths.map((path) => `${path}\n`).join(''));
+  if (files.length === 0) io.remark(`${id} has no ${flags.stored ? 'stored' : 'valid'} files.`);
+}
+
+async function remove(
+  io: CommandIo,
+  [id = '']: readonly string[],
+  { file, reason, dryRun }: RemoveFlags,
+): Promise<void> {
+  const query = new URLSearchParams({
+    ...(file !== undefined && { path: file }),
+    ...(reason !== undefined && { reason }),
+    ...(dryRun && { dry_run: 'true' }),
+  });
+  const resource = file === undefined ? PATHS.chain(id) : PATHS.chainFiles(id);
+  const answer = await (await io.api()).delete<RemovedFiles>(`${resource}?${query}`);
+  const verb = dryRun ? 'Would remove' : 'Removed';
+  io.answerVerbatim(answer, ({ removed }) => removed.map((path) => `${verb} ${path}\n`).join(''));
+}
