@@ -52,6 +52,16 @@ it('passes a node that runs the new version for the whole wait, and notifies Tem
   expect(await incidentsOf(node.nodeId)).toEqual([]);
 });
 
+it('does not pass a node while its chain has no profile, and goes on once it has one', async () => {
+  const { node, id } = await upgradedNode();
+  await fixture.beats(node, 5, 30);
+  await validatorFor(null).run(fixture.at(31));
+  expect(await fixture.validationRow(id)).toMatchObject({ status: 'open', codes: ['profile_missing'] });
+  expect(await incidentsOf(node.nodeId)).toMatchObject([{ category: 'upgrade_stalled' }]);
+  await validator.run(fixture.at(32));
+  expect(await fixture.validationRow(id)).toMatchObject({ status: 'passed' });
+});
+
 it('runs again when the wait ends, if that is sooner than its interval', async () => {
   const { node } = await upgradedNode();
   await fixture.beats(node, 5, 30);

@@ -1,6 +1,6 @@
 import type { HealthInput, PeerHeights } from '@hoodcloud/domain/health/health-input';
 import { evaluateHealth, type HealthVerdict } from '@hoodcloud/domain/health/health-verdict';
-import { messageOf, type Reason } from '@hoodcloud/domain/reasons/reasons';
+import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import { answerToStall } from '@hoodcloud/domain/rollout/decide/stalled-answer';
 import type { Database } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
@@ -52,7 +52,7 @@ export function healthValidation({ db, log }: Services, evaluators: ChainEvaluat
         if (!peers.has(rolloutId)) peers.set(rolloutId, await loadPeerHeights(db, rolloutId, now));
         const chain = await evaluators.of(validation.chainProfileId);
         const input = inputOf(validation, chain, { ...shared, peers: peers.get(rolloutId) ?? null });
-        const verdict = await verdictOf(db, validation, input);
+        const verdict = await verdictOf(db, validation, evaluate(input, chain !== null));
         if (verdict.kind === 'wait' || verdict.kind === 'stalled') {
           waiting.push({ id: validation.id, reasons: verdict.reasons });
           if (verdict.kind === 'wait' && verdict.until > shared.now)
@@ -75,9 +75,16 @@ export function healthValidation({ db, log }: Services, evaluators: ChainEvaluat
   };
 }
 
-/** A stalled check stays stalled until it passes or fails. Its rollout has paused, and an operator may resolve it. */
-async function verdictOf(db: Database, validation: OpenValidation, input: HealthInput): Promise<HealthVerdict> {
+/** Without a profile only the process is checked, which can fail a node but is not enough to pass it. */
+function evaluate(input: HealthInput, hasProfile: boolean): HealthVerdict {
   const verdict = evaluateHealth(input);
+  return verdict.kind === 'healthy' && !hasProfile
+    ? { kind: 'stalled', reasons: [reason('profile_missing')] }
+    : verdict;
+}
+
+/** A stalled check stays stalled until it passes or fails. Its rollout has paused, and an operator may resolve it. */
+async function verdictOf(db: Database, validation: OpenValidation, verdict: HealthVerdict): Promise<HealthVerdict> {
   if (verdict.kind === 'healthy' || verdict.kind === 'failed') return verdict;
   const { stalledAt } = validation;
   if (stalledAt === null) {

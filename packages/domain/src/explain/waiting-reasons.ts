@@ -195,6 +195,7 @@ export const WAITING_REASONS = {
     from: 'proof',
     next: "Check metrics_url and endpoints in agent.yaml, and the metrics and probes in the chain's profile.",
   },
+  profile_missing: { from: 'proof', next: "Restore the chain's profile.yaml; hoodctl chain list shows its error." },
   health_regressed: { from: 'proof', next: READ_NODE_LOG },
   container_unhealthy: { from: 'proof', next: "Read the container's health log (docker inspect)." },
   other_component_down: { from: 'proof', next: "Read that component's log." },

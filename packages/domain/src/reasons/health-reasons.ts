@@ -11,6 +11,7 @@ export const HEALTH_REASONS = {
   no_main_process: { severity: 'warning', sentence: 'No main process for {seconds} s.' },
   heartbeats_stopped: { severity: 'warning', sentence: 'The last heartbeat is {seconds} s old.' },
   application_unknown: { severity: 'warning', sentence: 'application_health is unknown: its metrics are missing.' },
+  profile_missing: { severity: 'warning', sentence: 'The chain has no valid profile, so health cannot be evaluated.' },
   sync_unknown: { severity: 'warning', sentence: 'sync_status is unknown: its metrics are missing.' },
   not_stable_yet: { severity: 'info', sentence: 'The process has been up for {seconds} s of the required {wanted} s.' },
   health_window: { severity: 'info', sentence: 'Checking health until {until}.' },
