@@ -40,11 +40,14 @@ export class Stack {
     this.#stores = parts.stores;
   }
 
-  /** @param stores the stack takes ownership and disposes of them */
-  static async open(stores: Stores): Promise<Stack> {
+  /**
+   * @param stores the stack takes ownership and disposes of them
+   * @param env further settings of every role
+   */
+  static async open(stores: Stores, env: NodeJS.ProcessEnv = {}): Promise<Stack> {
     const programs = await bundlePrograms();
     const [plane, artifacts, exporter] = await Promise.all([
-      ControlPlane.start({ programs, ...stores, heartbeatSeconds: 2 }), // keeps the tests short
+      ControlPlane.start({ programs, ...stores, env, heartbeatSeconds: 2 }), // keeps the tests short
       ArtifactServer.listen(),
       MetricsExporter.listen(),
     ]);
