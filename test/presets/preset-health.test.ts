@@ -1,5 +1,6 @@
 import type { ProbeConfig } from '@hoodcloud/agent/probes/component-probes';
 import { PRESET_NAMES, PRESETS, type PresetName } from '@hoodcloud/contracts/presets/presets';
+import { RECOGNITIONS } from '@hoodcloud/contracts/presets/recognition/recognitions';
 import { type JsonAnswer, type JsonRequest, JsonServer } from '@hoodcloud/testkit/json-server';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
@@ -129,6 +130,15 @@ it.each(PRESET_NAMES.filter((name) => DOCUMENTED[name] === null))(
     expect(await readWith(0)).toMatchObject({ ...degraded, components: [degraded, OK, degraded] });
   },
 );
+
+it('discovery can find every preset, with the endpoints that it requires', () => {
+  expect(new Set(RECOGNITIONS.map(({ preset }) => preset))).toEqual(new Set(PRESET_NAMES));
+  const lacking = PRESET_NAMES.filter((preset) => {
+    const found = RECOGNITIONS.flatMap((one) => (one.preset === preset ? Object.keys(one.endpoints ?? {}) : []));
+    return PRESETS[preset].endpoints.some(({ name, required }) => required && !found.includes(name));
+  });
+  expect(lacking).toEqual([]);
+});
 
 it('presets are plain data', () => {
   expect(JSON.parse(JSON.stringify(PRESETS))).toStrictEqual(PRESETS);

@@ -62,6 +62,12 @@ export const GENERATORS = [
     needs: 'tools/generate/file-references.ts',
   },
   {
+    name: 'presets',
+    command: ['npx', 'tsx', 'tools/generate/presets.ts'],
+    outputs: ['docs/reference/presets.md'],
+    needs: 'tools/generate/presets.ts',
+  },
+  {
     name: 'metrics',
     command: ['npx', 'tsx', 'tools/generate/metrics.ts'],
     outputs: ['docs/reference/metrics.md'],

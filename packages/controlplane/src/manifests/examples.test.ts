@@ -1,5 +1,7 @@
-import { readdir } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
+import { parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
+import { createRolloutGroupSchema } from '@hoodcloud/contracts/http/rollout-groups';
 import { afterAll, expect, it } from 'vitest';
 import { GoTemplateRenderer } from '../config-rendering/go-template-renderer.ts';
 import { renderConfigs } from '../config-rendering/render-configs.ts';
@@ -30,6 +32,19 @@ it.each(names)('every manifest of %s can be read, for a binary and node type of 
     expect(profile.binaries.map(({ name }) => name)).toContain(manifest.binary_name);
   }
 });
+
+it.each(['cometbft-pair', 'ethereum-holesky'])(
+  'the group of %s names its manifests and their versions',
+  async (chain) => {
+    const file = `${CONFIG_DIR}/${chain}/group.yaml`;
+    const group = parseYamlFile(file, await readFile(file), createRolloutGroupSchema);
+    const stored = await Promise.all(
+      group.component_order.map(({ upgrade_id = '' }) => manifests.get(chain, upgrade_id)),
+    );
+    const versions = stored.map(({ manifest }) => [manifest.binary_name, manifest.target_version]);
+    expect(Object.fromEntries(versions)).toEqual(group.desired_versions);
+  },
+);
 
 it('the example template renders with the variables of a node', { timeout: 30_000 }, async () => {
   const { manifest } = await manifests.get('cometbft', 'v0.38.21-more-peers');

@@ -50,7 +50,10 @@ export const bitcoinCore: Preset = {
     // Many builders sign the list, and the operator chooses whom to trust.
     signature: { format: 'openpgp', file: 'SHA256SUMS.asc', covers: 'checksums' },
   },
-  hazards: ['The stop may take minutes, and the first start after a very old version may migrate the data directory.'],
+  hazards: [
+    'The stop may take minutes, and the first start after a very old version may migrate the data directory.',
+    'The health check waits for a new block, which can take many minutes.',
+  ],
 };
 
 export const litecoinCore: Preset = {
@@ -67,5 +70,7 @@ export const litecoinCore: Preset = {
     },
     member: 'litecoin-{version}/bin/litecoind',
     layout: 'file',
+    // The list is clear-signed, so it is its own signature.
+    checksums: '../SHA256SUMS.asc',
   },
 };

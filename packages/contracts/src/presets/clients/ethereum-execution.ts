@@ -86,6 +86,7 @@ export const besu: Preset = {
     assets: { 'linux/amd64': 'besu-{version}.tar.gz', 'linux/arm64': 'besu-{version}.tar.gz' },
     member: 'besu-{version}/bin/besu',
     layout: 'directory',
+    checksums: '{asset}.sha256',
     image: 'hyperledger/besu:{version}',
   },
   hazards: ['A release may need a newer Java than the host has.'],

@@ -1,0 +1,5 @@
+# The timeouts come from the preset.
+runtime:
+  type: systemd
+dry_start:
+  args: [version]

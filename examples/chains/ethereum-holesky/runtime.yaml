@@ -1,0 +1,3 @@
+# Each component's timeouts come from its preset.
+runtime:
+  type: systemd

@@ -1,0 +1,47 @@
+/** Writes docs/reference/presets.md from the built-in presets. */
+import type { Preset } from '@hoodcloud/contracts/presets/preset';
+import { PRESETS } from '@hoodcloud/contracts/presets/presets';
+import { code, generatedBy, table, writePage } from './markdown.ts';
+
+const presets: [string, Preset][] = Object.entries(PRESETS);
+
+function endpointsOf({ endpoints }: Preset): string {
+  const names = endpoints.map(({ name, required }) => `${code(name)}${required ? '' : ' (optional)'}`);
+  return names.join(', ') || 'none';
+}
+
+function downloadsOf({ releases: { assets, base_url, github, image } }: Preset): string {
+  const files = assets && (base_url === undefined ? `GitHub ${code(github)}` : code(new URL(base_url).host));
+  return [files, image && 'image'].filter(Boolean).join(', ') || 'give a URL';
+}
+
+const presetsByHazard = new Map<string, string[]>();
+for (const [name, { hazards }] of presets) {
+  for (const hazard of hazards) presetsByHazard.set(hazard, [...(presetsByHazard.get(hazard) ?? []), code(name)]);
+}
+
+writePage('reference/presets.md', [
+  '# Presets',
+  generatedBy('presets', 'packages/contracts/src/presets'),
+  `A profile [extends](../tutorials/add-a-chain.md) a preset. \`hoodctl preset show geth\` prints one in full. Endpoints are those of
+agent.yaml, where \`metrics\` is \`metrics_url\`.`,
+  `The last column names the real clients that the health probes were run against. The other presets, and all release locations, rest on
+documentation and source code.`,
+  table(
+    ['Preset', 'Binary', 'Endpoints', 'Releases', 'Signature', 'Run against'],
+    presets.map(([name, preset]) => [
+      code(name),
+      preset.binary === undefined ? 'any' : code(preset.binary),
+      endpointsOf(preset),
+      downloadsOf(preset),
+      preset.releases.signature?.format ?? '',
+      preset.tested_with.join(', '),
+    ]),
+  ),
+  '## Hazards',
+  'Plans show these as notes.',
+  table(
+    ['Presets', 'Hazard'],
+    [...presetsByHazard].map(([hazard, names]) => [names.join(', '), hazard]),
+  ),
+]);
