@@ -1,23 +1,15 @@
-import { agave } from './clients/agave.ts';
-import { avalanchego } from './clients/avalanchego.ts';
-import { bitcoinCore, litecoinCore } from './clients/bitcoin.ts';
-import { celestiaNode } from './clients/celestia-node.ts';
-import { celestiaApp, cometbft, cosmosSdk, gaia, osmosis } from './clients/cosmos.ts';
-import {
-  lighthouse,
-  lodestar,
-  nimbus,
-  nimbusValidator,
-  prysm,
-  prysmValidator,
-  teku,
-} from './clients/ethereum-consensus.ts';
-import { besu, erigon, geth, nethermind, reth } from './clients/ethereum-execution.ts';
-import { near } from './clients/near.ts';
-import { opNode } from './clients/op-node.ts';
-import { polkadot } from './clients/polkadot.ts';
-import { sui } from './clients/sui.ts';
+import { agave } from './agave.ts';
+import { avalanchego } from './avalanchego.ts';
+import { bitcoinCore, litecoinCore } from './bitcoin.ts';
+import { celestiaNode } from './celestia-node.ts';
+import { celestiaApp, cometbft, cosmosSdk, gaia, osmosis } from './cosmos.ts';
+import { lighthouse, lodestar, nimbus, nimbusValidator, prysm, prysmValidator, teku } from './ethereum-consensus.ts';
+import { besu, erigon, geth, nethermind, reth } from './ethereum-execution.ts';
+import { near } from './near.ts';
+import { opNode } from './op-node.ts';
+import { polkadot } from './polkadot.ts';
 import type { Preset } from './preset.ts';
+import { sui } from './sui.ts';
 
 /** The built-in presets, by the name that a profile's `extends` gives. Profiles depend on a name, so it never changes. */
 export const PRESETS = {

@@ -1,4 +1,4 @@
-import { NODE_TYPES, type Preset } from '../preset.ts';
+import { NODE_TYPES, type Preset } from './preset.ts';
 
 /** Every beacon node serves the same Beacon API. */
 function beaconNode(how_to_enable: string): Omit<Preset, 'title' | 'releases' | 'hazards'> {

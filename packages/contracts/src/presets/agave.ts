@@ -1,4 +1,4 @@
-import { NODE_TYPES, type Preset } from '../preset.ts';
+import { NODE_TYPES, type Preset } from './preset.ts';
 
 /** The error of `getHealth` for a node that is behind, or cannot tell. */
 const NODE_UNHEALTHY = -32005;

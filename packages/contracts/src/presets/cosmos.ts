@@ -1,4 +1,4 @@
-import { NODE_TYPES, type Preset } from '../preset.ts';
+import { NODE_TYPES, type Preset } from './preset.ts';
 
 const DOUBLE_SIGN_CHECK =
   'A validator with double_sign_check_height above 0 exits until that many blocks have passed. ' +

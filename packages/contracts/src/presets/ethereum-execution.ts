@@ -1,4 +1,4 @@
-import { NODE_TYPES, type Preset } from '../preset.ts';
+import { NODE_TYPES, type Preset } from './preset.ts';
 
 /** Every execution client serves the same JSON-RPC API. */
 function executionClient(how_to_enable: string): Omit<Preset, 'title' | 'releases' | 'hazards'> {

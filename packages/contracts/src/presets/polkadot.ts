@@ -1,4 +1,4 @@
-import { NODE_TYPES, type Preset } from '../preset.ts';
+import { NODE_TYPES, type Preset } from './preset.ts';
 
 export const polkadot: Preset = {
   title: 'Polkadot',
