@@ -22,6 +22,7 @@ import { addNotificationCommands } from '../notifications/notification-commands.
 import { OUTPUT_FORMATS } from '../output/output.ts';
 import { addPlanCommands } from '../plans/plan-commands.ts';
 import { addPolicyCommands } from '../policies/policy-commands.ts';
+import { addPresetCommands } from '../presets/preset-commands.ts';
 import { addRolloutCommands } from '../rollouts/rollout-commands.ts';
 
 const VERSION = '0.1.0';
@@ -69,6 +70,7 @@ export function buildProgram(context: CliContext, ended: (code: ExitCode) => voi
   addNodeCommands(program, act);
   addApprovalCommands(program, act);
   addChainCommands(program, act);
+  addPresetCommands(program, act);
   addIncidentCommands(program, act);
   addNotificationCommands(program, act);
   addEventsCommand(program, act);
