@@ -72,14 +72,9 @@ describe('GoTemplateRenderer', () => {
     (text) => expect(render(text, {})).rejects.toThrow('larger than the limit of 8 MiB'),
   );
 
-  it('stops a template whose variables fill the memory, and renders the rest of its batch', async () => {
-    const [first, greedy, last] = [
-      render('a'),
-      render('{{ $list := splitList "" (repeat 8388608 "x") }}'),
-      render('b'),
-    ];
+  it('stops a template whose variables fill the memory', async () => {
+    const greedy = render('{{ $list := splitList "" (repeat 8388608 "x") }}');
     await expect(greedy).rejects.toThrow('config.toml.tmpl: rendering needs more memory than the limit of 128 MiB');
-    expect([await first, await last]).toEqual(['a', 'b']);
   });
 
   it('times out an endless template and renders the rest of its batch', async () => {

@@ -56,7 +56,9 @@ function unsigned(value) {
 /** One JSON line in and out per template. */
 function renderAll(requests) {
   const { code, output, errors } = run(Buffer.from(requests.map((request) => `${JSON.stringify(request)}\n`).join('')));
-  if (code !== 0) throw new Error(`go-template exited with code ${code}: ${Buffer.concat(errors).toString('utf8')}`);
+  // After its first paragraph, Go's report is a dump of every goroutine.
+  const [report] = Buffer.concat(errors).toString('utf8').split('\n\n');
+  if (code !== 0) throw new Error(`go-template exited with code ${code}: ${report}`);
   return Buffer.concat(output)
     .toString('utf8')
     .trimEnd()
