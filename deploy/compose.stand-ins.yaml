@@ -8,6 +8,11 @@ services:
     <<: *stand-in
     user: postgres
     entrypoint: [/usr/local/bin/postgres.sh]
+  temporal-check:
+    <<: *stand-in
+  temporal-schema:
+    <<: *stand-in
+    entrypoint: [/bin/true] # its server uses SQLite
   temporal:
     <<: *stand-in
     user: "65532:65532"

@@ -45,21 +45,65 @@ services:
     logging: *logging
     deploy: { resources: { limits: { memory: 1g, cpus: "2" } } }
 
+  # Temporal cannot skip a minor version, and the schema of 1.28, which release 0.1.0 shipped, is 1.17.
+  temporal-check:
+    image: postgres:17.6-bookworm
+    entrypoint:
+      - /bin/sh
+      - -c
+      - |
+        set -e
+        case ${TEMPORAL_VERSION:-1.32.1} in 1.29.*) exit 0 ;; esac
+        export PGHOST=postgres PGUSER=hoodcloud PGPASSWORD="$$(cat /run/secrets/database-password)"
+        found=$$(psql -Atc "select 1 from pg_database where datname = 'temporal'" hoodcloud)
+        [ -n "$$found" ] || exit 0
+        found=$$(psql -Atc "select to_regclass('schema_version')" temporal)
+        [ -n "$$found" ] || exit 0
+        schema=$$(psql -Atc "select curr_version from schema_version" temporal)
+        [ "$$schema" = 1.17 ] || exit 0
+        echo "This data is from Temporal 1.28, and was not changed. Run ./compose/upgrade-temporal.sh." >&2
+        exit 28
+    secrets: [database-password]
+    depends_on:
+      postgres: { condition: service_healthy }
+    deploy: { resources: { limits: { memory: 256m, cpus: "1" } } }
+
+  temporal-schema:
+    image: temporalio/admin-tools:${TEMPORAL_VERSION:-1.32.1}
+    environment: { SQL_PLUGIN: postgres12, SQL_HOST: postgres, SQL_PORT: "5432", SQL_USER: hoodcloud }
+    entrypoint:
+      - /bin/sh
+      - -c
+      - |
+        set -e
+        export SQL_PASSWORD="$$(cat /run/secrets/database-password)"
+        for pair in temporal:temporal temporal_visibility:visibility; do
+          export SQL_DATABASE="$${pair%:*}"
+          temporal-sql-tool create-database
+          temporal-sql-tool setup-schema -v 0.0
+          temporal-sql-tool update-schema -d "/etc/temporal/schema/postgresql/v12/$${pair#*:}/versioned"
+        done
+    secrets: [database-password]
+    depends_on:
+      temporal-check: { condition: service_completed_successfully }
+    deploy: { resources: { limits: { memory: 256m, cpus: "1" } } }
+
   temporal:
-    image: temporalio/auto-setup:1.28.1
+    image: temporalio/server:${TEMPORAL_VERSION:-1.32.1}
     restart: unless-stopped
     environment:
       DB: postgres12
       DB_PORT: "5432"
       POSTGRES_SEEDS: postgres
       POSTGRES_USER: hoodcloud
-    entrypoint:
-      [/bin/sh, -c, "POSTGRES_PWD=$$(cat /run/secrets/database-password) exec /etc/temporal/entrypoint.sh autosetup"]
+    entrypoint: [/bin/sh, -c, "POSTGRES_PWD=$$(cat /run/secrets/database-password) exec /etc/temporal/entrypoint.sh"]
     secrets: [database-password]
+    volumes: ["./compose/temporal.yaml:/etc/temporal/config/dynamicconfig/docker.yaml:ro"]
     depends_on:
       postgres: { condition: service_healthy }
+      temporal-schema: { condition: service_completed_successfully }
     healthcheck:
-      test: [CMD-SHELL, "temporal operator cluster health --address $$(hostname -i | cut -d' ' -f1):7233"]
+      test: [CMD-SHELL, "nc -z $$(hostname) 7233"]
       interval: 5s
       timeout: 10s
       retries: 24
@@ -67,18 +111,20 @@ services:
     logging: *logging
     deploy: { resources: { limits: { memory: 1g, cpus: "2" } } }
 
-  # Temporal creates its namespace some time after it starts responding. An existing search attribute is not an error.
+  # Temporal serves requests, and then a new namespace, only after some seconds. An existing search attribute is not an error.
   temporal-setup:
-    image: temporalio/auto-setup:1.28.1
+    image: temporalio/admin-tools:${TEMPORAL_VERSION:-1.32.1}
     restart: on-failure
+    environment: { TEMPORAL_ADDRESS: "temporal:7233" }
     entrypoint:
       - /bin/sh
       - -c
       - |
-        set -e
-        until temporal operator namespace describe --address temporal:7233 --namespace default >/dev/null 2>&1; do sleep 1; done
+        until temporal operator namespace describe --namespace default >/dev/null 2>&1; do
+          temporal operator namespace create --namespace default --retention 24h || sleep 1
+        done
         for name in GroupID ChainProfileID RolloutID Strategy NodeID CorrelationID; do
-          temporal operator search-attribute create --address temporal:7233 --namespace default --name "$$name" --type Keyword
+          until temporal operator search-attribute create --namespace default --name "$$name" --type Keyword; do sleep 1; done
         done
     depends_on:
       temporal: { condition: service_healthy }

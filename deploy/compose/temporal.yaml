@@ -1,0 +1,2 @@
+# Dynamic configuration of Temporal. The server does not start without this file.
+{}
