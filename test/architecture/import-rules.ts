@@ -14,6 +14,9 @@ const MAY_USE: Record<string, readonly string[]> = {
   controlplane: ['domain', 'contracts'],
   agent: [
     'domain',
+    // The rest of `common` would load all of zod
+    'contracts/common/decode-text',
+    'contracts/common/read-input-file',
     'contracts/yaml',
     'contracts/wire',
     'contracts/signature',
@@ -63,7 +66,7 @@ const packages: ImportRule = {
     if (!from || !wanted || wanted.name === from || !(from in MAY_USE)) return undefined;
     if (wanted.name === 'testkit') return isTest(it.file) ? undefined : 'testkit is for tests only';
     const allowed = MAY_USE[from] ?? [];
-    const fits = allowed.some((it) => it === wanted.name || `${wanted.name}/${wanted.path}`.startsWith(`${it}/`));
+    const fits = allowed.some((it) => it === wanted.name || `${wanted.name}/${wanted.path}/`.startsWith(`${it}/`));
     return fits || isTest(it.file) ? undefined : `${from} may use ${allowed.join(', ') || 'no other package'}`;
   },
 };

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { YAML_LIMITS } from '../yaml/yaml-problem.ts';
 import { decodeText } from './decode-text.ts';
+import { MAX_YAML_BYTES } from './file-limits.ts';
 
 /**
  * Collects a stream, but stops once it has more than `maxBytes`, so that a huge input costs no more than a large one.
@@ -20,7 +20,7 @@ export async function readAtMost(chunks: AsyncIterable<Uint8Array>, maxBytes: nu
 
 /** A file's bytes for the YAML reader. Of a file over the limit, only enough is read for the reader to refuse it. */
 export function readYamlBytes(path: string): Promise<Buffer> {
-  return readAtMost(createReadStream(path), YAML_LIMITS.bytes);
+  return readAtMost(createReadStream(path), MAX_YAML_BYTES);
 }
 
 /** The text of a small file that a person may have saved, such as a key or a certificate. */

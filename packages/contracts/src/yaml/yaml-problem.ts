@@ -1,6 +1,8 @@
+import { MAX_YAML_BYTES } from '../common/file-limits.ts';
+
 /** Set far above real use. Past a limit, a file is refused before it costs much time or memory. */
 export const YAML_LIMITS = {
-  bytes: 8 * 2 ** 20,
+  bytes: MAX_YAML_BYTES,
   /** Words, punctuation and spaces. A list of 100,000 node IDs has about 600,000. */
   tokens: 1_000_000,
   depth: 64,
