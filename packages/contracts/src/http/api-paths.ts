@@ -36,6 +36,9 @@ export const PATHS = {
   chain: (id: string) => `/api/v1/chains/${encodeURIComponent(id)}`,
   chainFiles: (id: string) => `/api/v1/chains/${encodeURIComponent(id)}/files`,
   chainManifests: (id: string) => `/api/v1/chains/${encodeURIComponent(id)}/manifests`,
+  chainManifest: (id: string, upgradeId: string) => `/api/v1/chains/${encodeURIComponent(id)}/manifests/${upgradeId}`,
+  releaseSettings: (id: string, binary: string) =>
+    `/api/v1/chains/${encodeURIComponent(id)}/components/${encodeURIComponent(binary)}/release-settings`,
   incidents: '/api/v1/incidents',
   incident: (id: string) => `/api/v1/incidents/${id}`,
   incidentControl: (id: string, control: string) => `/api/v1/incidents/${id}/${control}`,

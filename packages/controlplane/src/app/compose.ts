@@ -72,7 +72,7 @@ export function composeFeatures(parts: Parts): Feature[] {
     { name: 'overrides', routes: overrideRoutes(db, chains) },
     { name: 'nodes', routes: nodeRoutes(db, chains) },
     { name: 'approvals', routes: approvalRoutes(db) },
-    chainsFeature(parts, parts.config.configPollMs),
+    chainsFeature(parts, parts.config.configPollMs, parts.config.manualRollouts),
     { name: 'incidents', routes: incidentRoutes(db, parts.config.runbooks) },
     healthFeature(parts, chainHealth),
     eventsFeature(parts),

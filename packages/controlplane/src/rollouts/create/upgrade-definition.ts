@@ -7,6 +7,7 @@ import type { MigrationType } from '@hoodcloud/domain/state/rollout-strategy-nam
 import type { VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import type { ChainFiles } from '../../manifests/chain-files.ts';
 import { contentHashOf, type ManifestReader } from '../../manifests/manifest-reader.ts';
+import { restsOnApiKey, unsignedManifestProblems } from '../../manifests/unsigned-manifest.ts';
 import { releaseSpecOfManifest } from '../release/release-spec.ts';
 import { hooksOf } from '../release/rollout-hooks.ts';
 import { firstOf, type NamedArtifacts } from '../release/target-artifacts.ts';
@@ -116,12 +117,13 @@ function hashOfUpgrade(request: CreateRolloutBody): string {
 }
 
 async function upgradeOfManifest(
-  { manifests, chains }: RolloutFiles,
+  { manifests, chains, manualRollouts }: RolloutFiles,
   request: CreateRolloutBody,
   upgradeId: string,
 ): Promise<UpgradeDefinition> {
   const runtime = await chains.runtime(request.chain_profile_id);
-  const { manifest, contentHash, file, signedBy } = await manifests.get(request.chain_profile_id, upgradeId);
+  const stored = await manifests.get(request.chain_profile_id, upgradeId);
+  const { manifest, contentHash, file, signedBy } = stored;
   const fork = manifest.fork && forkOf(manifest.fork);
   const releaseName = manifest.link === 'replace' ? (manifest.release ?? manifest.target_version) : null;
   const upgrade: UpgradeFacts = {
@@ -146,7 +148,8 @@ async function upgradeOfManifest(
     release_spec: releaseSpecOfManifest(manifest),
     ...(fork && { fork }),
     plan_name: fork?.plan ?? manifest.release ?? releaseName ?? upgradeId,
-    released_at: manifest.released_at === undefined ? null : new Date(manifest.released_at),
+    // Otherwise an API key could get around the minimum release age by backdating.
+    released_at: manifest.released_at === undefined || restsOnApiKey(stored) ? null : new Date(manifest.released_at),
     manifest_key: signedBy,
   };
   const problems: FieldError[] = GIVEN_BY_MANIFEST.filter(
@@ -168,6 +171,7 @@ async function upgradeOfManifest(
     const message = `${file} is for nodes of type ${manifest.node_type}.`;
     problems.push({ field: 'node_type', code: 'node_type_mismatch', message });
   }
+  problems.push(...unsignedManifestProblems(stored, manualRollouts));
   if (fork) problems.push(...forkProblems(request, fork, file));
   return { upgrade, changes: manifest.config_changes, problems };
 }

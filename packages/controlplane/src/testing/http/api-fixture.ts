@@ -174,7 +174,7 @@ function featuresOf(
     { name: 'overrides', routes: overrideRoutes(db, chains) },
     { name: 'nodes', routes: nodeRoutes(db, chains) },
     { name: 'approvals', routes: approvalRoutes(db) },
-    chainsFeature({ db, chains, snapshots }, 0),
+    chainsFeature({ db, chains, snapshots }, 0, manualRollouts),
     { name: 'incidents', routes: incidentRoutes(db) },
     { name: 'rollouts', routes: rolloutRoutes({ db, sources, reads: { chains, manifests } }) },
     { name: 'rollout-plans', routes: planRoutes({ db, sources, reads: { chains, manifests } }) },
