@@ -16,6 +16,7 @@ const BY_CODE: Readonly<Record<string, string>> = {
   component_not_found: 'hoodctl node show NODE',
   incident_not_found: 'hoodctl incident list',
   api_key_not_found: 'hoodctl api-key list',
+  manifest_needs_signature: 'commit the manifest to the config directory, or sign it: minisign -Sm FILE',
   plan_not_found: 'hoodctl plan list',
 };
 

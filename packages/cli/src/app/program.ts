@@ -24,6 +24,7 @@ import { addPlanCommands } from '../plans/plan-commands.ts';
 import { addPolicyCommands } from '../policies/policy-commands.ts';
 import { addPresetCommands } from '../presets/preset-commands.ts';
 import { addRolloutCommands } from '../rollouts/rollout-commands.ts';
+import { addUpgradeCommand } from '../upgrade/upgrade-command.ts';
 
 const VERSION = '0.1.0';
 
@@ -31,6 +32,7 @@ const AFTER = `
 Examples:
   $ hoodctl login --url http://localhost:8080          store the URL and key for later commands
   $ hoodctl node list                                  the fleet and what each node runs
+  $ hoodctl upgrade celestia-mocha v1.5.0              find the release, verify it and roll it out
   $ hoodctl rollout plan  --chain celestia-mocha --type full --upgrade v1.5.0-hotfix
   $ hoodctl rollout create --chain celestia-mocha --type full --upgrade v1.5.0-hotfix --strategy canary --start --watch
   $ hoodctl rollout pause latest --reason "waiting for the exchange"
@@ -61,6 +63,7 @@ export function buildProgram(context: CliContext, ended: (code: ExitCode) => voi
       writeErr: (text) => context.err.write(text),
     });
   const act = actIn(context, ended);
+  addUpgradeCommand(program, act);
   addRolloutCommands(program, act);
   addPlanCommands(program, act);
   addPolicyCommands(program, act);

@@ -3,15 +3,17 @@ import type { CliContext } from '../core/cli-context.ts';
 import { CliError, renderError } from '../core/cli-error.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { localTimes } from '../output/local-time.ts';
+import { withReleaseUrl } from '../upgrade/upgrade-command.ts';
 import { buildProgram } from './program.ts';
 
 /** Runs a command line (without node and script) and returns the exit code. CLI errors are printed, not thrown. */
 export async function runCli(argv: readonly string[], context: CliContext): Promise<ExitCode> {
   let code: ExitCode = EXIT.done;
   try {
-    await buildProgram(context, (ended) => {
+    const program = buildProgram(context, (ended) => {
       code = ended;
-    }).parseAsync(argv, { from: 'user' });
+    });
+    await program.parseAsync(withReleaseUrl(program, argv), { from: 'user' });
     return code;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.done : EXIT.usage;

@@ -12,6 +12,7 @@ import { UsageError } from '../core/cli-error.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { creationProblems } from './creation-problems.ts';
 import { listManifests } from './list-manifests.ts';
+import { pushManifest } from './push-manifest.ts';
 
 const AFTER = `
 Needs no control plane: run it in the repository of your chain configs, before a manifest is published.
@@ -34,6 +35,13 @@ export function addManifestCommands(program: Command, act: Act): void {
     .argument('<chain>', 'chain_profile_id')
     .description('list the manifests that the control plane has for a chain')
     .action(act(listManifests));
+  manifest
+    .command('push')
+    .argument('<file>', 'an upgrade manifest; FILE.minisig is sent with it if it exists')
+    .description('store a manifest in the control plane')
+    .option('--replace', 'replace a different manifest that was stored under its ID')
+    .option('--reason <text>', 'reason, recorded in the audit log')
+    .action(act(pushManifest));
   manifest
     .command('lint')
     .argument('<file...>', 'upgrade manifests')

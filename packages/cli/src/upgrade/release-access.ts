@@ -1,0 +1,88 @@
+import type { ReleaseSource } from '@hoodcloud/contracts/files/release-source';
+import { GITHUB_API_URL, GithubReleases } from '@hoodcloud/contracts/releases/github-releases';
+import { ReleaseError, type ReleaseErrorCode } from '@hoodcloud/contracts/releases/release-error';
+import type { ReleaseNetwork } from '@hoodcloud/contracts/releases/release-http';
+import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
+import { renderDuration } from '@hoodcloud/domain/time/duration-text';
+import type { CommandIo } from '../command/command-io.ts';
+import { CliError, UsageError } from '../core/cli-error.ts';
+import type { UpgradeFlags } from './upgrade-flags.ts';
+import type { UpgradeTarget } from './upgrade-target.ts';
+
+/** Where this run looks for releases, and how it reaches them. */
+export interface ReleaseAccess {
+  readonly source: ReleaseSource;
+  readonly network: ReleaseNetwork;
+  readonly github: GithubReleases;
+  /** The origin of the pages and downloads that belong to that API. */
+  readonly githubOrigin: string;
+  readonly mirror: string | undefined;
+}
+
+const MAX_WAIT_MS = 60_000;
+
+export function releaseAccess(io: CommandIo, { settings }: UpgradeTarget, flags: UpgradeFlags): ReleaseAccess {
+  const { env, interrupted: signal } = io.context;
+  const network = { fetch: guardedFetch(io.context.fetch, flags.allowHttp === true), signal };
+  const baseUrl = requireUrl(flags.githubUrl ?? (env.GITHUB_API_URL || GITHUB_API_URL)).href;
+  const github = new GithubReleases({
+    ...network,
+    baseUrl,
+    token: (env.GITHUB_TOKEN || env.GH_TOKEN)?.trim(),
+    maxWaitMs: MAX_WAIT_MS,
+    onWait: (ms) => io.remark(`GitHub's rate limit is reached; waiting ${renderDuration(ms)}.`),
+  });
+  const mirror = flags.mirror ?? (env.HOODCLOUD_MIRROR || undefined);
+  if (mirror !== undefined) requireUrl(mirror);
+  // Another repository has its own names and keys.
+  const isOther = flags.github !== undefined && flags.github !== settings.releases.github;
+  const source = isOther ? { github: flags.github } : settings.releases;
+  return { source, network, github, githubOrigin: new URL(baseUrl).origin.replace('//api.', '//'), mirror };
+}
+
+/** @throws UsageError */
+export function requireUrl(text: string): URL {
+  if (/^https?:\/\//i.test(text) && URL.canParse(text)) return new URL(text);
+  throw new UsageError(`"${maskUrlSecrets(text)}" is not an http or https URL.`);
+}
+
+/**
+ * Refuses plain http, also after a redirect, since a checksum that travels beside its file proves nothing there. It
+ * also sends a URL's user and password as a header, which `fetch` would reject.
+ */
+function guardedFetch(send: typeof fetch, allowHttp: boolean): typeof fetch {
+  const requireSecure = ({ protocol, hostname, host }: URL): void => {
+    if (protocol === 'https:' || allowHttp || /^(localhost|127\.[\d.]+|\[::1\])$/.test(hostname)) return;
+    throw new Error(`plain http to ${host} could be modified in transit; use https, or add --allow-http`);
+  };
+  return async (input, init) => {
+    const url = new URL(String(input));
+    requireSecure(url);
+    const headers = new Headers(init?.headers);
+    if (url.username !== '' || url.password !== '') {
+      const pair = `${decodeURIComponent(url.username)}:${decodeURIComponent(url.password)}`;
+      headers.set('authorization', `Basic ${Buffer.from(pair).toString('base64')}`);
+      [url.username, url.password] = ['', ''];
+    }
+    const response = await send(url, { ...init, headers });
+    if (response.redirected) requireSecure(new URL(response.url));
+    return response;
+  };
+}
+
+const NEXT: Readonly<Record<ReleaseErrorCode, string>> = {
+  unreachable: 'try again, or name another place with --url or --mirror',
+  rate_limited: 'set GITHUB_TOKEN, or try again later',
+  unauthorized: 'check GITHUB_TOKEN; for an image, pass its digest with --image',
+  not_found: 'check the version, or name the release with --url or --image',
+  bad_response: 'check the address, or name the release with --url or --image',
+  draft: 'publish the release first',
+  prerelease: 'add --allow-prerelease to install it',
+  no_asset: 'name the file with --asset or --url, or leave those nodes out with --platform',
+  bad_checksum: 'ask the publisher to correct the list',
+};
+
+/** A failure to find a release as the CLI reports it. Other errors are returned as they are. */
+export function asCliError(error: unknown): unknown {
+  return error instanceof ReleaseError ? new CliError(error.message, { next: NEXT[error.code], cause: error }) : error;
+}

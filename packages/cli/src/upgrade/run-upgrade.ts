@@ -1,0 +1,145 @@
+import { PATHS } from '@hoodcloud/contracts/http/api-paths';
+import type { ManifestView } from '@hoodcloud/contracts/http/chains';
+import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
+import type { SavedPlanDetail } from '@hoodcloud/contracts/http/rollout-plans';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
+import { latestVersion } from '@hoodcloud/contracts/releases/release-location';
+import { bareVersion } from '@hoodcloud/domain/release/import/version-text';
+import { ApiError } from '../api/problem.ts';
+import type { CommandIo } from '../command/command-io.ts';
+import { CliError, UsageError } from '../core/cli-error.ts';
+import { EXIT, type ExitCode } from '../core/exit-code.ts';
+import { writeNewFile } from '../imports/finish-import.ts';
+import { renderPlan } from '../rollouts/plan-text.ts';
+import { rolloutRequest } from '../rollouts/rollout-request.ts';
+import { endLines, type WatchEnd } from '../watch/rollout-views.ts';
+import { watchRollout } from '../watch/watch-rollout.ts';
+import { confirm } from './questions.ts';
+import { asCliError, releaseAccess } from './release-access.ts';
+import { requirePairs, type UpgradeFlags } from './upgrade-flags.ts';
+import { draftManifest, ensureManifest, type Upgrade } from './upgrade-manifest.ts';
+import { findTarget } from './upgrade-target.ts';
+
+/** `hoodctl upgrade CHAIN VERSION`. Each step first looks for what an earlier run left, so it can be repeated. */
+export async function runUpgrade(
+  io: CommandIo,
+  [chain = '', typed = '']: readonly string[],
+  flags: UpgradeFlags,
+): Promise<ExitCode> {
+  requirePairs(flags);
+  if (!/^\w[\w.+/-]{0,49}$/.test(typed)) throw new UsageError(`"${typed}" is not a version, such as v1.2.3 or latest.`);
+  if (typed === 'latest' && (flags.releaseUrl || flags.image)) {
+    throw new UsageError('With --url or --image, name the version that it contains instead of "latest".');
+  }
+  const api = await io.api();
+  const target = await findTarget(io, api, chain, flags);
+  const access = releaseAccess(io, target, flags);
+  try {
+    const version = typed === 'latest' ? await latestVersion(access.github, access.source) : typed;
+    const upgrade = { io, api, access, target, version, flags };
+    if (flags.out !== undefined) return await writeManifest(upgrade, flags.out);
+    const code = await roll(upgrade);
+    if (code === EXIT.done && target.otherTypes.length > 0) {
+      io.remark(
+        `Nodes of type ${target.otherTypes.join(', ')} also run ${target.binary}; each type is upgraded on its own.`,
+      );
+    }
+    return code;
+  } catch (error) {
+    throw asCliError(error);
+  }
+}
+
+async function writeManifest(upgrade: Upgrade, file: string): Promise<ExitCode> {
+  await writeNewFile(file, (await draftManifest(upgrade)).content);
+  const next = `add it to your configuration, or: hoodctl manifest push ${file}`;
+  return end(upgrade, { exitCode: EXIT.done, sentence: `Written to ${file}.`, next });
+}
+
+async function roll(upgrade: Upgrade): Promise<ExitCode> {
+  const { target, version, flags } = upgrade;
+  if (target.chain.active !== null) return continueActive(upgrade, target.chain.active);
+  if (!flags.replace && runsEverywhere(upgrade)) {
+    const sentence = `Nothing to do: every ${target.nodeType} node already runs ${target.binary} ${version}.`;
+    return end(upgrade, { exitCode: EXIT.done, sentence, next: null });
+  }
+  return planAndStart(upgrade, await ensureManifest(upgrade));
+}
+
+function runsEverywhere({ target: { nodes, binary }, version }: Upgrade): boolean {
+  return nodes.every(({ components }) => {
+    const component = components.find(({ binary_name }) => binary_name === binary);
+    return component?.drift === null && bareVersion(component.binary_version ?? '') === bareVersion(version);
+  });
+}
+
+async function continueActive(upgrade: Upgrade, { type, id }: { type: string; id: string }): Promise<ExitCode> {
+  const { io, api, target, version, flags } = upgrade;
+  const active = type === 'rollout' ? await api.get<RolloutDetail>(PATHS.rollout(id)) : null;
+  const isThis =
+    active?.direction === 'upgrade' &&
+    active.binary_name === target.binary &&
+    active.node_type === target.nodeType &&
+    bareVersion(active.target_version) === bareVersion(version);
+  const height = flags.forkHeight ?? flags.haltHeight ?? flags.atHeight;
+  if (!isThis || flags.replace || (height !== undefined && height !== active.start_at_height)) {
+    const what = active === null ? `Group ${id}` : `Rollout ${id} (${active.binary_name} ${active.target_version})`;
+    throw new CliError(`${what} is active on ${target.chain.chain_profile_id}. Wait for it to finish, or cancel it.`, {
+      next: `hoodctl ${active === null ? 'group' : 'rollout'} status ${id}`,
+    });
+  }
+  io.remark(`Rollout ${id} already installs this version. It keeps the manifest and options that it was created with.`);
+  return follow(upgrade, active);
+}
+
+async function planAndStart(upgrade: Upgrade, manifest: ManifestView): Promise<ExitCode> {
+  const { io, api, target, flags } = upgrade;
+  const isCareful = target.nodes.length > 1 || manifest.upgrade?.migration_type === 'breaking';
+  const strategy = flags.strategy ?? (manifest.upgrade?.fork ? undefined : isCareful ? 'canary' : 'rolling');
+  const names = { chain: manifest.chain_profile_id, type: target.nodeType, upgrade: manifest.upgrade_id };
+  const request = await rolloutRequest(api, { ...flags, ...names, ...(strategy && { strategy }) });
+  const reason = flags.reason === undefined ? {} : { reason: flags.reason };
+  // A saved plan starts exactly what was shown, however long the operator takes to answer.
+  const saved = await api.post<SavedPlanDetail>(PATHS.savedPlans, { request, ...reason }).catch((error: unknown) => {
+    if (error instanceof ApiError && error.status === 422) return error;
+    throw error;
+  });
+  // A request that breaks a rule cannot be saved. Its plan shows the whole picture.
+  const plan = saved instanceof ApiError ? await api.post<RolloutPlanView>(PATHS.rolloutPlan, request) : saved.plan;
+  io.report({ type: 'plan', plan_id: saved instanceof ApiError ? null : saved.id, plan });
+  if (io.format === 'table') io.print(`\n${renderPlan(plan)}\n`);
+  const count = plan.batches.reduce((sum, { nodes }) => sum + nodes.length, 0);
+  const isDone = plan.ineligible.every(({ reason: { code } }) =>
+    ['already_at_target', 'node_type_mismatch'].includes(code),
+  );
+  if (count === 0 && plan.ineligible.length > 0) {
+    const sentence = isDone ? 'Nothing to do: the nodes already run this release.' : 'No node can be upgraded now.';
+    return end(upgrade, { exitCode: isDone ? EXIT.done : EXIT.failed, sentence, next: null });
+  }
+  if (saved instanceof ApiError) {
+    if (plan.violations.length === 0) throw saved;
+    return end(upgrade, { exitCode: EXIT.failed, sentence: 'Not started.', next: 'hoodctl upgrade --help' });
+  }
+  const question = `Upgrade ${target.binary} to ${plan.target_version} on ${count} ${count === 1 ? 'node' : 'nodes'}?`;
+  if (!flags.yes && !(await confirm(io, question))) {
+    const next = `add --yes, or: hoodctl plan start ${saved.id} --watch`;
+    return end(upgrade, { exitCode: EXIT.planWouldChange, sentence: 'Not started.', next });
+  }
+  return follow(upgrade, await api.post<RolloutDetail>(PATHS.savedPlanStart(saved.id), reason));
+}
+
+async function follow(upgrade: Upgrade, rollout: RolloutDetail): Promise<ExitCode> {
+  const { io, flags } = upgrade;
+  if (flags.watch) return watchRollout(io, rollout.id, flags.timeout);
+  io.report({ type: 'rollout', rollout });
+  const next = `hoodctl rollout status ${rollout.id} --watch`;
+  return end(upgrade, { exitCode: EXIT.done, sentence: `The rollout is ${rollout.status}.`, next });
+}
+
+/** Ends the output in the same way as a watch. */
+function end({ io }: Upgrade, outcome: WatchEnd): ExitCode {
+  const { exitCode, sentence, next } = outcome;
+  io.report({ type: 'end', exit_code: exitCode, sentence, next });
+  if (io.format === 'table') io.print(endLines(outcome));
+  return exitCode;
+}

@@ -1,0 +1,36 @@
+import type { Command } from 'commander';
+import type { Act } from '../command/command-io.ts';
+import { runUpgrade } from './run-upgrade.ts';
+import { type UpgradeFlags, withUpgradeOptions } from './upgrade-flags.ts';
+
+const AFTER = `
+Finds the release for each platform of the chain's nodes, verifies it, stores the manifest, shows the plan, asks, and
+watches the rollout: a canary first, then one node at a time. Running it again uses the same manifest and rollout.
+Without a terminal or --yes it stops after the plan, with exit code 4. GITHUB_TOKEN raises GitHub's rate limit.
+
+  $ hoodctl upgrade ethereum-hoodi v1.17.1 --component geth
+  $ hoodctl upgrade cosmoshub-4 v25.1.0 --fork-height 26283000 --fork-plan v25.1.0
+  $ hoodctl upgrade mychain latest --github example/mychain
+  $ hoodctl upgrade mychain v2.0.0 --url https://example.org/v2.0.0/mychaind.tar.gz --yes`;
+
+/** `hoodctl upgrade` */
+export function addUpgradeCommand(program: Command, act: Act): void {
+  withUpgradeOptions(program.command('upgrade'))
+    .argument('<chain>', 'chain_profile_id')
+    .argument('<version>', 'the version to install, or "latest"')
+    .description('find and verify a release, and roll it out')
+    .addHelpText('after', AFTER)
+    .action(act<UpgradeFlags>(runUpgrade));
+}
+
+/**
+ * After `upgrade`, `--url` is the release's. Commander gives an option to the program wherever it stands, so it is
+ * renamed before parsing. Before `upgrade` it still names the control plane.
+ */
+export function withReleaseUrl(program: Command, argv: readonly string[]): string[] {
+  const takesValue = (word: string | undefined): boolean =>
+    program.options.some(({ long, required }) => required && long === word);
+  const at = argv.findIndex((word, index) => !word.startsWith('-') && !takesValue(argv[index - 1]));
+  if (argv[at] !== 'upgrade') return [...argv];
+  return argv.map((word, index) => (index > at ? word.replace(/^--url(?==|$)/, '--release-url') : word));
+}

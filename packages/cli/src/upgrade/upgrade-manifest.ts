@@ -1,0 +1,101 @@
+import { PATHS } from '@hoodcloud/contracts/http/api-paths';
+import type { ManifestView } from '@hoodcloud/contracts/http/chains';
+import type { PutManifestInput } from '@hoodcloud/contracts/http/stored-manifests';
+import { bareVersion } from '@hoodcloud/domain/release/import/version-text';
+import type { ApiClient } from '../api/api-client.ts';
+import { ApiError } from '../api/problem.ts';
+import type { CommandIo } from '../command/command-io.ts';
+import { CliError } from '../core/cli-error.ts';
+import { manifestText, upgradeIdOf, waiversOf } from './manifest-text.ts';
+import { choose } from './questions.ts';
+import type { ReleaseAccess } from './release-access.ts';
+import { describesRelease, type UpgradeFlags } from './upgrade-flags.ts';
+import type { UpgradeTarget } from './upgrade-target.ts';
+
+/** One run of `hoodctl upgrade`. */
+export interface Upgrade {
+  readonly io: CommandIo;
+  readonly api: ApiClient;
+  readonly access: ReleaseAccess;
+  readonly target: UpgradeTarget;
+  readonly version: string;
+  readonly flags: UpgradeFlags;
+}
+
+/** The length of an audit reason. The manifest's comments have every waiver in full. */
+const MAX_REASON = 1000;
+
+/** Finds and verifies the release. */
+export async function draftManifest({ io, ...search }: Upgrade): Promise<{ content: string; waivers: string[] }> {
+  // Loaded on demand, because the archive and signature code would slow every other command's start.
+  const { findRelease } = await import('./find-release.ts');
+  const release = await findRelease(io, search);
+  return { content: manifestText(search.target, search.version, release, search.flags), waivers: waiversOf(release) };
+}
+
+/** The manifest that the chain already has for this version, or else a new one, which is stored. */
+export async function ensureManifest(upgrade: Upgrade): Promise<ManifestView> {
+  const { io, flags } = upgrade;
+  const matching = flags.replace ? [] : await matchingManifests(upgrade);
+  const other = matching.find(({ upgrade_id }) => upgrade_id !== upgradeIdOf(upgrade.target, upgrade.version));
+  if (describesRelease(flags) && other !== undefined) {
+    // It may declare a fork or hooks, which a generated manifest would lack.
+    throw new CliError(`${other.file} already describes this version.`, {
+      next: 'omit the options that describe the release to use it, or add --replace to ignore it',
+    });
+  }
+  const existing = describesRelease(flags) ? undefined : await usableManifest(upgrade, matching);
+  const manifest = existing ?? (await storeManifest(upgrade));
+  io.remark(existing ? `Using the existing manifest ${manifest.file}` : `Stored the manifest ${manifest.file}`);
+  io.report({ type: 'manifest', reused: existing !== undefined, manifest });
+  return manifest;
+}
+
+async function matchingManifests({ api, target, version }: Upgrade): Promise<ManifestView[]> {
+  const { items } = await api.get<{ items: ManifestView[] }>(PATHS.chainManifests(target.chain.chain_profile_id));
+  return items.filter(({ upgrade, upgrade_id }) =>
+    // One that cannot be read may still be meant for this version, with hooks or a fork that must not be lost.
+    upgrade === null
+      ? bareVersion(upgrade_id) === bareVersion(version) || upgrade_id === upgradeIdOf(target, version)
+      : upgrade.binary_name === target.binary &&
+        upgrade.node_type === target.nodeType &&
+        bareVersion(upgrade.target_version) === bareVersion(version),
+  );
+}
+
+async function usableManifest(
+  { io, version }: Upgrade,
+  matching: readonly ManifestView[],
+): Promise<ManifestView | undefined> {
+  if (matching.length === 0) return undefined;
+  const ids = matching.map(({ upgrade_id }) => upgrade_id);
+  const id = await choose(io, `Several manifests install ${version}:`, ids, '"hoodctl rollout create --upgrade"');
+  const manifest = matching.find(({ upgrade_id }) => upgrade_id === id);
+  if (manifest === undefined || manifest.problems.length === 0) return manifest;
+  throw new CliError(`${manifest.file} is for this version, but cannot be used.`, {
+    details: manifest.problems,
+    next: 'correct it, or add --replace to find the release again',
+  });
+}
+
+async function storeManifest(upgrade: Upgrade): Promise<ManifestView> {
+  const { api, target, version, flags } = upgrade;
+  const upgradeId = upgradeIdOf(target, version);
+  if (target.settings.unsigned_manifests === 'deny') {
+    throw new CliError('This control plane takes manifests only from its configuration source, or with a signature.', {
+      next: `add --out ${upgradeId}.yaml, then commit that file, or sign it and run "hoodctl manifest push"`,
+    });
+  }
+  const { content, waivers } = await draftManifest(upgrade);
+  const reason = [...waivers, flags.reason ?? ''].join(' ').trim().slice(0, MAX_REASON);
+  const body: PutManifestInput = { content, replace: flags.replace === true, ...(reason !== '' && { reason }) };
+  try {
+    return await api.put<ManifestView>(PATHS.chainManifest(target.chain.chain_profile_id, upgradeId), body);
+  } catch (cause) {
+    if (!(cause instanceof ApiError && cause.code === 'chain_file_exists') || flags.replace) throw cause;
+    throw new CliError(`The manifest ${upgradeId} exists, and differs from what was found now.`, {
+      next: 'add --replace, or omit the options that describe the release to use the existing one',
+      cause,
+    });
+  }
+}

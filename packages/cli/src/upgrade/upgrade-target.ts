@@ -1,0 +1,87 @@
+import { PATHS } from '@hoodcloud/contracts/http/api-paths';
+import type { ChainView } from '@hoodcloud/contracts/http/chains';
+import type { NodeView } from '@hoodcloud/contracts/http/nodes';
+import type { ReleaseSettingsView } from '@hoodcloud/contracts/http/stored-manifests';
+import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
+import { allPages } from '../api/all-pages.ts';
+import type { ApiClient } from '../api/api-client.ts';
+import { resolveNodeId } from '../api/resolve-id.ts';
+import type { CommandIo } from '../command/command-io.ts';
+import { CliError, UsageError } from '../core/cli-error.ts';
+import { choose } from './questions.ts';
+import type { UpgradeFlags } from './upgrade-flags.ts';
+
+/** What an upgrade changes: one component, on the nodes of one type. */
+export interface UpgradeTarget {
+  readonly chain: ChainView;
+  readonly binary: string;
+  readonly kind: 'file' | 'image';
+  readonly nodeType: string;
+  /** Other types of node that have the component. Each needs a rollout of its own. */
+  readonly otherTypes: readonly string[];
+  readonly nodes: readonly NodeView[];
+  readonly platforms: readonly string[];
+  readonly settings: ReleaseSettingsView;
+}
+
+const distinct = (values: readonly string[]): string[] => [...new Set(values)].sort();
+
+/** Takes the component and node type from the flags or the fleet, and asks if that leaves a choice. */
+export async function findTarget(
+  io: CommandIo,
+  api: ApiClient,
+  id: string,
+  flags: UpgradeFlags,
+): Promise<UpgradeTarget> {
+  const chain = await findChain(api, id);
+  const joined = (await allPages<NodeView>(api, PATHS.nodes, { chain_profile_id: id })).filter(
+    ({ components }) => components.length > 0,
+  );
+  const has = (node: NodeView, name: string): boolean =>
+    node.components.some(({ binary_name }) => binary_name === name);
+  const ids = flags.node && (await Promise.all(flags.node.map((name) => resolveNodeId(api, name))));
+  const considered = joined.filter((node) => ids?.includes(node.id) ?? true);
+  const running = chain.binaries.map(({ name }) => name).filter((name) => considered.some((node) => has(node, name)));
+  if (running.length === 0) {
+    throw new CliError(`No ${ids ? 'named ' : ''}node of ${id} has joined with a component of its profile.`, {
+      details: chain.problems,
+      next: `hoodctl node list --chain ${id}`,
+    });
+  }
+  const clients = running.filter((name) => name !== AGENT_BINARY_NAME);
+  const binary =
+    among(flags.component, running, `No node of ${id} has the component`) ??
+    (await choose(io, `${id} has several components:`, clients.length > 0 ? clients : running, '--component'));
+  const types = distinct(considered.filter((node) => has(node, binary)).map(({ node_type }) => node_type));
+  const nodeType =
+    among(flags.type, types, `No node with ${binary} has the type`) ??
+    (await choose(io, `${binary} runs on several types of node:`, types, '--type'));
+  const nodes = considered.filter((node) => has(node, binary) && node.node_type === nodeType);
+  const present = distinct(nodes.flatMap(({ platform }) => platform ?? []));
+  for (const platform of flags.platform ?? []) among(platform, present, 'No node has the platform');
+  return {
+    chain,
+    binary,
+    kind: chain.binaries.find(({ name }) => name === binary)?.artifact_kind ?? 'file',
+    nodeType,
+    otherTypes: types.filter((type) => type !== nodeType),
+    nodes,
+    platforms: distinct(flags.platform ?? present),
+    settings: await api.get<ReleaseSettingsView>(PATHS.releaseSettings(id, binary)),
+  };
+}
+
+async function findChain(api: ApiClient, id: string): Promise<ChainView> {
+  const { items } = await api.get<{ items: ChainView[] }>(PATHS.chains);
+  const chain = items.find(({ chain_profile_id }) => chain_profile_id === id);
+  if (chain) return chain;
+  const known = items.map(({ chain_profile_id }) => chain_profile_id).join(', ');
+  throw new CliError(`There is no chain ${id}.${known === '' ? '' : ` The chains are ${known}.`}`, {
+    next: known === '' ? 'add a host: hoodctl join-command' : 'hoodctl chain list',
+  });
+}
+
+function among(given: string | undefined, known: readonly string[], refusal: string): string | undefined {
+  if (given === undefined || known.includes(given)) return given;
+  throw new UsageError(`${refusal} ${given}.`, { next: `use one of ${known.join(', ')}` });
+}
