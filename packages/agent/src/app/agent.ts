@@ -26,6 +26,7 @@ import { markSession } from '../self-upgrade/session-mark.ts';
 import { type AgentCredential, loadCredential } from '../state/agent-credential.ts';
 import { lockAgent } from '../state/agent-lock.ts';
 import { ContactLog } from '../state/gateway-contact.ts';
+import { DiskRecovery } from '../upgrade/disk-recovery.ts';
 import { haltNoticeReader } from '../upgrade/fork/halt-notice.ts';
 import { AttemptStore } from '../upgrade/record/attempt-store.ts';
 import { ActivationWatch } from '../upgrade/staging/activation-watch.ts';
@@ -119,7 +120,10 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
       router.onProgress(commandId, attemptId, progress);
       hand.onProgress(attemptId, progress);
     },
-    onResult: (result) => router.onResult(result),
+    onResult: (result) => {
+      router.onResult(result);
+      for (const recovery of recoveries) recovery.wake();
+    },
   };
   const stagedCommands = await StagedCommands.open(config.state_dir);
   const staging = new Staging(environment, stagedCommands, reports.onProgress);
@@ -132,6 +136,11 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
     reports,
     log,
     now: Date.now,
+  });
+  const recoveries: DiskRecovery[] = components.map((component) => {
+    const runsAttempts = !selfUpgrade.owns(component.binaryName);
+    const isStaged = async () => (await stagedCommands.of(component.binaryName)) !== null;
+    return new DiskRecovery({ environment, handler, component, runsAttempts, isStaged });
   });
   const hand: LocalRollback = new LocalRollback({
     store,
@@ -190,6 +199,7 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
     log,
   });
   const activated = activations.run(signal);
+  for (const recovery of recoveries) void recovery.run(signal);
   const byHand = await SocketServer.open(config.state_dir, hand, log);
   log.info({ node: credential.nodeName, components: components.map(({ binaryName }) => binaryName) }, 'agent started');
   await client.run(signal);

@@ -6,6 +6,7 @@ import { chooseNode, nodeName, nodesOf, selectNodes } from '../config/host-nodes
 import { join as joinGateway } from '../connection/gateway-channel.ts';
 import { AgentError } from '../errors/agent-error.ts';
 import { replaceFile } from '../host/atomic-file.ts';
+import { DiskReserve } from '../host/disk-reserve.ts';
 import { readTextIfThere } from '../host/read-if-there.ts';
 import { backupRoot } from '../runtime/backup/backup-root.ts';
 import { abandonOwnAttempts } from '../self-upgrade/abandon-own-attempts.ts';
@@ -81,7 +82,10 @@ export async function leaveHost(
   const shared = sharedByAdapters();
   for (const config of nodes) {
     for (const component of config.components) {
-      const leaving = adapterFor(config, component, shared).leave();
+      const reserve = new DiskReserve(config.state_dir, component.binary_name);
+      const leaving = adapterFor(config, component, shared)
+        .leave()
+        .then(() => reserve.release());
       await (force ? leaving.catch((error: Error) => say(`${component.binary_name}: ${error.message}`)) : leaving);
     }
   }

@@ -9,6 +9,7 @@ import { lockProcess } from '../host/process-lock.ts';
 import { abandonOwnAttempts } from '../self-upgrade/abandon-own-attempts.ts';
 import { Handovers } from '../self-upgrade/handover.ts';
 import { ownComponent } from '../self-upgrade/own-component.ts';
+import { DiskRecovery } from '../upgrade/disk-recovery.ts';
 import type { Component } from '../upgrade/executor/component.ts';
 import { AttemptStore } from '../upgrade/record/attempt-store.ts';
 import { UpgradeHandler } from '../upgrade/upgrade-handler.ts';
@@ -62,6 +63,8 @@ async function carryOut(orders: Handovers, store: AttemptStore, component: Compo
   if (!results.has(command.commandId)) {
     await handler.handle({ ...command, expiresInMs: Math.max(0, deadlineAtMs - Date.now()) });
   }
+  // The agent cannot finish its own rollback, and the answer needs a writable disk anyway.
+  await new DiskRecovery({ environment, handler, component, runsAttempts: true, isStaged: async () => false }).finish();
   const result = results.get(command.commandId);
   if (result === undefined) throw new AgentError('not_settled', 'the agent upgrade has not finished: trying again');
   log.info({ outcome: result.outcome, error: result.errorMessage }, 'agent upgrade finished');

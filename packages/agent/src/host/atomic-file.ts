@@ -1,8 +1,10 @@
 import { type FileHandle, lstat, open, realpath, rename, rm, rmdir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { errnoOf } from '../errors/agent-error.ts';
+import { isDiskFull } from './disk-trouble.ts';
 import { copyAttributes } from './extended-attributes.ts';
 import { explainingHostErrors, HostError } from './host-error.ts';
+import { takeSpare } from './reserve-access.ts';
 
 /** The attributes that a replaced file keeps. `mtimeMs` is set only when a backup is restored. */
 export interface FileAttributes {
@@ -17,7 +19,8 @@ const NEW_FILE_MODE = 0o644;
 
 /**
  * Replaces or creates a file atomically, even across a power loss: it writes a temporary file, sets owner and mode,
- * fsyncs, renames, and fsyncs the directory. A symlink is followed, never replaced.
+ * fsyncs, renames, and fsyncs the directory. A symlink is followed, never replaced. During a rollback on a full
+ * disk, the temporary file comes from the reserve.
  * @param attributes the owner and mode to set, by default those of the replaced file; `all_of_replaced` also keeps its
  *   ACL and extended attributes
  */
@@ -31,15 +34,24 @@ export async function replaceFile(
     const given = typeof attributes === 'object' ? attributes : null;
     const old = given === null ? await attributesOf(target) : null;
     const temp = tempBeside(target);
-    try {
-      const file = await openNew(temp);
+    const bytes = Buffer.byteLength(content);
+    const fill = async (file: FileHandle, isSpare = false) => {
       try {
         await file.writeFile(content);
+        if (isSpare) await file.truncate(bytes);
         if (attributes === 'all_of_replaced' && old !== null) await copyAttributes(target, temp);
         else await applyAttributes(file, given ?? old ?? { mode: NEW_FILE_MODE });
         await file.sync();
       } finally {
         await file.close();
+      }
+    };
+    try {
+      try {
+        await fill(await openNew(temp));
+      } catch (error) {
+        if (!isDiskFull(error) || !(await takeSpare(temp, bytes))) throw error;
+        await fill(await open(temp, 'r+'), true);
       }
       await renameDurably(temp, target);
     } catch (error) {

@@ -15,11 +15,15 @@ export const noFaultPoint: FaultPoint = async () => undefined;
  *
  * `HOODCLOUD_FAULT_AFTER_MS` (default 0) delays the stop. `during:` points are not awaited, so with a delay the process
  * stops in the middle of the action.
+ *
+ * `HOODCLOUD_FAULT=@FILE` reads `<point> <delay>` from that file at every point, so a test can change both without
+ * restarting the agent.
  */
 export function faultPointFromEnvironment(env: NodeJS.ProcessEnv): FaultPoint {
-  const { HOODCLOUD_FAULT: wanted, HOODCLOUD_FAULT_FILE: file, HOODCLOUD_FAULT_AFTER_MS: afterMs } = env;
-  if (wanted === undefined || wanted === '' || file === undefined) return noFaultPoint;
+  const { HOODCLOUD_FAULT: fault, HOODCLOUD_FAULT_FILE: file, HOODCLOUD_FAULT_AFTER_MS: delay } = env;
+  if (fault === undefined || fault === '' || file === undefined) return noFaultPoint;
   return async (name) => {
+    const [wanted, afterMs] = fault.startsWith('@') ? readFileSync(fault.slice(1), 'utf8').split(' ') : [fault, delay];
     if (name !== wanted || wasReached(file, name)) return;
     await sleep(Number(afterMs ?? 0));
     appendFileSync(file, `${name} ${process.pid}\n`, { flush: true });

@@ -29,7 +29,7 @@ export async function requireFreeSpace(folder: string, bytes: number, files = 1)
 export async function requireRoom(needs: readonly RoomNeeded[]): Promise<void> {
   const byFileSystem = new Map<number, RoomNeeded>();
   for (const need of needs) {
-    const folder = await existing(need.folder);
+    const folder = await nearestExisting(need.folder);
     const { dev } = await stat(folder);
     const { bytes = 0, files = 0 } = byFileSystem.get(dev) ?? {};
     byFileSystem.set(dev, { folder, bytes: bytes + need.bytes, files: files + need.files });
@@ -53,13 +53,13 @@ async function requireOn({ folder, bytes, files }: RoomNeeded): Promise<void> {
 }
 
 /** The directory, or its nearest existing ancestor. */
-async function existing(folder: string): Promise<string> {
+export async function nearestExisting(folder: string): Promise<string> {
   try {
     await stat(folder);
     return folder;
   } catch (error) {
     if (errnoOf(error) !== 'ENOENT' || dirname(folder) === folder) throw error;
-    return existing(dirname(folder));
+    return nearestExisting(dirname(folder));
   }
 }
 

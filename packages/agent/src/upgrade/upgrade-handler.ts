@@ -82,7 +82,7 @@ export class UpgradeHandler {
     const records = await this.#environment.store.list();
     for (const record of records) this.#remember(record.binaryName, recordedRequest(record));
     for (const component of this.#components.values()) {
-      this.#inTurn(component, async () => this.#staging?.resume(component)).catch((error: unknown) =>
+      this.inTurn(component, async () => this.#staging?.resume(component)).catch((error: unknown) =>
         this.#environment.log.error({ err: error, component: component.binaryName }, 'a restart could not be resumed'),
       );
     }
@@ -99,7 +99,7 @@ export class UpgradeHandler {
     const component = this.component(order.binaryName);
     const staging = this.#staging;
     if (staging === null) return;
-    const result = await this.#inTurn(component, async () => {
+    const result = await this.inTurn(component, async () => {
       if (!(await staging.stillArmed(order))) return null;
       const payload = await staging.withLearned(fromJson(UpgradePayloadSchema, order.payload));
       const request = readPayload(payload);
@@ -129,7 +129,7 @@ export class UpgradeHandler {
     const record = await this.#environment.store.load(attemptId);
     const component = record === null ? undefined : this.#components.get(record.binaryName);
     if (component === undefined) return; // a refused command leaves no record
-    await this.#inTurn(component, async () => {
+    await this.inTurn(component, async () => {
       const latest = await this.#environment.store.load(attemptId);
       const settled = Object.entries(latest?.operations ?? {}).find(([name]) => name === Operation[operation])?.[1];
       if (latest === null || settled?.commandId !== commandId) return;
@@ -147,7 +147,7 @@ export class UpgradeHandler {
     work: (operations: AttemptOperations, component: Component) => Promise<CommandResult>,
   ): Promise<CommandResult> {
     const component = this.component(binaryName);
-    const result = await this.#inTurn(component, () => work(this.#operations, component));
+    const result = await this.inTurn(component, () => work(this.#operations, component));
     this.#reports.onResult(result);
     return result;
   }
@@ -190,7 +190,7 @@ export class UpgradeHandler {
       const component = this.#componentFor(request);
       const sent = upgrade ?? create(UpgradePayloadSchema);
       this.#remember(component.binaryName, request);
-      return await this.#inTurn(component, async () => {
+      return await this.inTurn(component, async () => {
         const known = request.operation === 'UPGRADE' ? await this.#staging?.withLearned(sent) : sent;
         const payload = toJson(UpgradePayloadSchema, known ?? sent);
         const stagedFork = request.operation === 'UPGRADE' ? await this.#staging?.forkFor(request, component) : null;
@@ -216,7 +216,7 @@ export class UpgradeHandler {
     const component = this.#componentFor(request);
     const order = { commandId, deadlineAtMs, request, payload, component };
     const isStage = upgrade.operation === Operation.STAGE;
-    return this.#inTurn(component, () => (isStage ? staging.stage(order) : staging.unstage(order)));
+    return this.inTurn(component, () => (isStage ? staging.stage(order) : staging.unstage(order)));
   }
 
   #componentFor({ binaryName, artifactKind, hooks }: UpgradeRequest): Component {
@@ -234,7 +234,8 @@ export class UpgradeHandler {
     return component;
   }
 
-  async #inTurn<T>(component: Component, work: () => Promise<T>): Promise<T> {
+  /** Runs `work` after everything that is queued for the component. */
+  async inTurn<T>(component: Component, work: () => Promise<T>): Promise<T> {
     const before = this.#queues.get(component.binaryName) ?? Promise.resolve();
     const turn = before.catch(() => undefined).then(work); // an earlier failure went to its own caller
     this.#queues.set(component.binaryName, turn);
@@ -252,7 +253,7 @@ export class UpgradeHandler {
       );
       return;
     }
-    const resumed = this.#inTurn(component, async () => {
+    const resumed = this.inTurn(component, async () => {
       for (const [operation, { commandId, deadlineAtMs }] of openOperations(record)) {
         log.info({ attempt, operation }, 'resuming after a restart');
         const request = { ...recordedRequest(record), operation };

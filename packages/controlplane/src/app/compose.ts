@@ -28,6 +28,7 @@ import { policyRoutes } from '../policies/policy-routes.ts';
 import { retention } from '../retention/retention-loop.ts';
 import { groupFeature } from '../rollout-groups/group-feature.ts';
 import { activityHeartbeats } from '../rollouts/attempt/activity-heartbeats.ts';
+import { lateRollbacks } from '../rollouts/attempt/late-rollbacks.ts';
 import { maintenanceCleanup } from '../rollouts/attempt/maintenance-cleanup.ts';
 import { nodeUpgradeActivities } from '../rollouts/attempt/node-upgrade-activities.ts';
 import { silentHosts } from '../rollouts/attempt/silent-hosts.ts';
@@ -100,6 +101,7 @@ function rolloutsFeature(parts: Parts): Feature {
       maintenanceCleanup(db, config.maintenanceCleanupMs),
       heightWatchdog(db),
       stopWatchdog(db),
+      lateRollbacks(db, targets),
       rolloutMetrics(db, metrics),
     ],
   };

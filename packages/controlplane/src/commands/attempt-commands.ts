@@ -30,12 +30,13 @@ export function resultOf(command: Pick<AgentCommandRow, 'result'> | null): Comma
   return fromJson(CommandResultSchema, command.result as JsonValue, { ignoreUnknownFields: true });
 }
 
-/** Records that the workflow has read the results of the attempt's finished commands. */
+/** Records that the workflow has read the results of the attempt's finished commands. It never reads a second one. */
 export async function takeCommandResults(db: Db, attemptId: string): Promise<void> {
   await sql`
     update agent_commands set result_taken_at = clock_timestamp()
      where attempt_id = ${attemptId} and operation in ('UPGRADE', 'COMPENSATE', 'CONFIRM')
-       and ended_at is not null and result_taken_at is null`.execute(db);
+       and ended_at is not null and result_taken_at is null
+       and (outcome is distinct from 'failed_rollback' or late_result is null)`.execute(db);
 }
 
 /** A confirmation that is not awaited has no heartbeat timeout; its attempt finishes without the agent. */

@@ -67,6 +67,15 @@ export async function keepLate(tx: Db, commandId: string, result: CommandResult)
     .execute();
 }
 
+/** Keeps what the agent reports after a failed rollback. Its latest result counts, and is yet to be read. */
+export async function keepSecond(tx: Db, commandId: string, result: CommandResult): Promise<void> {
+  await tx
+    .updateTable('agent_commands')
+    .set({ late_result: resultJson(result), result_taken_at: null })
+    .where('id', '=', commandId)
+    .execute();
+}
+
 /** CommandResult as JSON with the protobuf field names, including empty fields. */
 function resultJson(result: CommandResult) {
   const value = toJson(CommandResultSchema, result, { useProtoFieldName: true, alwaysEmitImplicit: true });

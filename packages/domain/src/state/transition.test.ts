@@ -69,6 +69,8 @@ const EDGES: Record<string, { table: TransitionTable<string>; edges: string[]; f
       'skipped in_progress',
       'in_progress skipped',
       'validating skipped',
+      // a failed rollback that the agent finishes later
+      'failed rolled_back',
     ],
     final: [],
   },

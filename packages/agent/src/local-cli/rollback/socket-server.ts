@@ -24,9 +24,9 @@ export class SocketServer {
    */
   static async open(stateDir: string, hand: LocalRollback, log: Logger): Promise<SocketServer> {
     const path = join(stateDir, LOCAL_SOCKET);
-    await rm(path, { force: true }); // left by a killed agent; the lock rules out another listener
     const opened: SocketServer = new SocketServer(createServer((socket) => opened.#take(socket, hand, log)));
     try {
+      await rm(path, { force: true }); // left by a killed agent; the lock rules out another listener
       await listen(opened.#server, path);
       await chmod(path, 0o600);
     } catch (error) {

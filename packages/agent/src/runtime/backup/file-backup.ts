@@ -12,11 +12,13 @@ import {
   syncFolder,
   tempBeside,
 } from '../../host/atomic-file.ts';
+import { isDiskFull } from '../../host/disk-trouble.ts';
 import { copyAttributes, type ExtendedAttributes, extendedAttributesOf } from '../../host/extended-attributes.ts';
 import { type FileHashes, hashFile, hashFileIfThere } from '../../host/file-hash.ts';
 import { type RoomNeeded, requireRoom } from '../../host/free-space.ts';
 import { explainingHostErrors, HostError } from '../../host/host-error.ts';
 import { requireReplaceable } from '../../host/replaceable.ts';
+import { keptFor } from '../../host/reserve-access.ts';
 import { identifyRelease } from '../tree/inventory.ts';
 import {
   BACKUP_FILE_MODE,
@@ -88,10 +90,8 @@ export async function restoreFile(backupDir: string, file: BackedUpFile): Promis
     }
     await checkThreeWay(backupDir, file.content);
     if (await isAsBefore(file.realPath, file.content)) return;
-    const temp = tempBeside(file.realPath);
-    const { copy, attributesCopy, attributes, originalChecksum } = file.content;
-    await copyDurably(join(backupDir, copy), temp, { ...attributes, allOf: join(backupDir, attributesCopy) });
-    await renameDurably(temp, file.realPath);
+    const { attributesCopy, originalChecksum } = file.content;
+    await renameDurably(await copyToRestore(backupDir, file.realPath, file.content), file.realPath);
     if (await isAsBefore(file.realPath, file.content)) return;
     const restored = await hashFileIfThere(file.realPath);
     const sentence =
@@ -100,6 +100,20 @@ export async function restoreFile(backupDir: string, file: BackedUpFile): Promis
         : `${file.path} was restored but reads back as ${restored ?? 'nothing'} instead of ${originalChecksum}: check the disk`;
     throw new HostError('restore_failed', sentence);
   });
+}
+
+/** A copy next to `path`. On a full disk it is the original itself, if the reserve has kept it unchanged. */
+async function copyToRestore(backupDir: string, path: string, content: BackedUpContent): Promise<string> {
+  const { copy, attributesCopy, attributes } = content;
+  const temp = tempBeside(path);
+  try {
+    await copyDurably(join(backupDir, copy), temp, { ...attributes, allOf: join(backupDir, attributesCopy) });
+    return temp;
+  } catch (error) {
+    const kept = isDiskFull(error) ? keptFor(path) : null;
+    if (kept === null || !(await isAsBefore(kept, content))) throw error;
+    return kept;
+  }
 }
 
 /** @throws HostError `backup_corrupt` if there is no complete backup in `backupDir` */

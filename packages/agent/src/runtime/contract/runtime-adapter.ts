@@ -1,4 +1,5 @@
 import { AgentError } from '../../errors/agent-error.ts';
+import type { ReserveBuilder } from '../../host/disk-reserve.ts';
 import type { HookRunner } from './hook-contract.ts';
 import type { DefinitionChange, ServiceDefinition } from './service-definition.ts';
 
@@ -80,6 +81,8 @@ export interface RuntimeAdapter {
   ): Promise<readonly string[]>;
   /** Adds what a release of several files will replace to the backup. Only the download shows which files those are. */
   backUpReplaced?(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void>;
+  /** Reserves everything that restoring this backup and starting the service would write. Called before the stop. */
+  reserveForRollback?(reserve: ReserveBuilder, attempt: ReservedAttempt): Promise<void>;
   /** Deletes the files that an install has moved aside. It is called after the start, to keep it out of the downtime. */
   removeReplaced?(): Promise<void>;
 
@@ -242,6 +245,13 @@ export interface WantedRelease {
   readonly directory?: string;
   /** Allows replacing a different binary at the release path, left by a failed fork. */
   readonly replacesOther?: boolean;
+}
+
+/** An attempt whose artifact is acquired and whose backup is complete. */
+export interface ReservedAttempt {
+  readonly artifact: WantedArtifact;
+  readonly backupDir: string;
+  readonly signal: AbortSignal;
 }
 
 export interface AcquireOptions {

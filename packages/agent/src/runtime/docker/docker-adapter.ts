@@ -1,12 +1,16 @@
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { followLinks } from '../../host/atomic-file.ts';
+import type { ReserveBuilder } from '../../host/disk-reserve.ts';
 import type { FileHashes } from '../../host/file-hash.ts';
 import { backupRoot } from '../backup/backup-root.ts';
 import { backUpFiles, requireBackupPossible } from '../backup/file-backup.ts';
+import { reserveConfigs, reserveRewrite, reserveServiceFiles } from '../backup/reserve-files.ts';
 import type { HookRunner } from '../contract/hook-contract.ts';
 import {
   type AcquireOptions,
   type ArtifactHandle,
+  type ReservedAttempt,
   type RuntimeAdapter,
   RuntimeError,
   type RuntimeStatus,
@@ -25,6 +29,7 @@ import {
   writeContainerBackup,
 } from './backup/container-backup.ts';
 import { LegacyBackups } from './backup/legacy-backups.ts';
+import { reserveContainer } from './backup/reserve-engine.ts';
 import { removeStagedImage, stageImage } from './backup/saved-image.ts';
 import { ImageHistory } from './images/image-history.ts';
 import type { PullBackoff } from './images/image-pull.ts';
@@ -81,6 +86,7 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
   readonly #preflight: Preflight;
   readonly #legacy: LegacyBackups;
   readonly #backupRoot: string | null;
+  readonly #folder: string;
 
   constructor(
     component: DockerComponent,
@@ -93,6 +99,7 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
   ) {
     super(component.configRoots);
     const folder = join(component.stateDir, 'docker', component.binaryName);
+    this.#folder = folder;
     const name = component.container;
     this.#engine = parts.engine;
     const { dataDir = null, hookPrograms = [] } = component;
@@ -250,6 +257,14 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
     await saveContents(this.#engine, kept, signal);
     await this.#installer.noteBackup(kept);
     await backUpFiles({ backupDir, artifactPath: null, configPaths, hashes: this.#hashes, signal });
+  }
+
+  async reserveForRollback(reserve: ReserveBuilder, { artifact, backupDir, signal }: ReservedAttempt): Promise<void> {
+    for (const path of await this.definition.filesToChange(artifact, backupDir))
+      await reserveRewrite(reserve, await followLinks(path));
+    await reserveConfigs(reserve, backupDir);
+    await reserveServiceFiles(reserve, this.#folder);
+    await reserveContainer(reserve, this.#engine, signal);
   }
 
   override async removeBackup(dir: string): Promise<void> {

@@ -1,15 +1,18 @@
 import { join } from 'node:path';
 import { attributesOf, removeDurably } from '../../host/atomic-file.ts';
+import type { ReserveBuilder } from '../../host/disk-reserve.ts';
 import { partBeside } from '../../host/part-file.ts';
 import { namesInFolder } from '../../host/read-if-there.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
 import { packageOf } from '../artifacts/package-owner.ts';
 import { backupRoot } from '../backup/backup-root.ts';
 import { backUpFiles, requireBackupPossible } from '../backup/file-backup.ts';
+import { reserveConfigs } from '../backup/reserve-files.ts';
 import { knownChecksum } from '../contract/known-checksum.ts';
 import {
   type AcquireOptions,
   type ArtifactHandle,
+  type ReservedAttempt,
   RuntimeError,
   type WantedArtifact,
 } from '../contract/runtime-adapter.ts';
@@ -134,6 +137,17 @@ export abstract class FileAdapter extends ConfigFileAdapter {
 
   backUpReplaced(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void> {
     return this.#kind(handle).backUp(handle, backupDir, signal);
+  }
+
+  async reserveForRollback(reserve: ReserveBuilder, attempt: ReservedAttempt): Promise<void> {
+    await this.#kind((await readReleaseBackup(attempt.backupDir)) ?? {}).reserve(reserve, attempt);
+    await reserveConfigs(reserve, attempt.backupDir);
+    await this.reserveForService(reserve);
+  }
+
+  /** Reserves what a hold, a stop and a start write. */
+  protected async reserveForService(_reserve: ReserveBuilder): Promise<void> {
+    return;
   }
 
   async removeReplaced(): Promise<void> {

@@ -1,6 +1,7 @@
+import type { ReserveBuilder } from '../../host/disk-reserve.ts';
 import type { FileHashes } from '../../host/file-hash.ts';
 import type { DownloadPolicy } from '../artifacts/download/download-policy.ts';
-import type { ArtifactHandle } from '../contract/runtime-adapter.ts';
+import type { ArtifactHandle, ReservedAttempt } from '../contract/runtime-adapter.ts';
 
 /** What agent.yaml says about the files of a component. */
 export interface ReleaseSettings extends DownloadPolicy {
@@ -40,6 +41,8 @@ export interface ReleaseKind {
   verify(handle: ArtifactHandle, signal: AbortSignal): Promise<Trial>;
   /** Adds what the release will replace to the attempt's backup, before the stop. */
   backUp(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void>;
+  /** Reserves the disk space that `restore` needs, after `backUp` and before the stop. */
+  reserve(reserve: ReserveBuilder, attempt: ReservedAttempt): Promise<void>;
   /** The service is stopped and held. The release is identified as installed only once it is complete. */
   install(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void>;
   /** Undoes `install`, however far it got, from the backup alone. */

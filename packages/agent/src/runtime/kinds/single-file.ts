@@ -1,13 +1,20 @@
 import { basename, dirname, join } from 'node:path';
 import { attributesOf, followLinks, renameDurably } from '../../host/atomic-file.ts';
+import type { ReserveBuilder } from '../../host/disk-reserve.ts';
 import { hashFileIfThere } from '../../host/file-hash.ts';
 import { explainingHostErrors } from '../../host/host-error.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
 import { isDebianPackage } from '../artifacts/archive/archive-format.ts';
 import { requireExecutable } from '../artifacts/elf-header.ts';
 import { requireBackup, restoreFile } from '../backup/file-backup.ts';
+import { reserveReleaseFiles } from '../backup/reserve-files.ts';
 import { knownChecksum } from '../contract/known-checksum.ts';
-import { type ArtifactHandle, RuntimeError, type WantedArtifact } from '../contract/runtime-adapter.ts';
+import {
+  type ArtifactHandle,
+  type ReservedAttempt,
+  RuntimeError,
+  type WantedArtifact,
+} from '../contract/runtime-adapter.ts';
 import { findLayout } from '../cosmovisor/layout.ts';
 import { planRecordToCarry } from '../cosmovisor/plan-record.ts';
 import { ArtifactAttributes } from '../release/artifact-attributes.ts';
@@ -86,6 +93,13 @@ export class SingleFile implements ReleaseKind {
   /** Nothing to add: `backup_state` has copied the binary. */
   async backUp(): Promise<void> {
     return;
+  }
+
+  async reserve(reserve: ReserveBuilder, { artifact }: ReservedAttempt): Promise<void> {
+    // Behind a symlink that is replaced, the old binary stays where it is.
+    const replaced = (await this.#place(artifact))?.link ?? (await this.#target());
+    await reserve.keep(replaced);
+    await reserveReleaseFiles(reserve, dirname(replaced));
   }
 
   async install(handle: ArtifactHandle, backupDir: string): Promise<void> {

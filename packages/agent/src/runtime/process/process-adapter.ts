@@ -1,5 +1,7 @@
 import { join } from 'node:path';
+import type { ReserveBuilder } from '../../host/disk-reserve.ts';
 import type { FileHashes } from '../../host/file-hash.ts';
+import { reserveServiceFiles } from '../backup/reserve-files.ts';
 import type { HookRunner } from '../contract/hook-contract.ts';
 import type { RuntimeAdapter, RuntimeStatus, StartOptions } from '../contract/runtime-adapter.ts';
 import { FileAdapter } from '../files/file-adapter.ts';
@@ -29,6 +31,7 @@ export class ProcessAdapter extends FileAdapter implements RuntimeAdapter {
   readonly runtimeType = 'process';
   readonly hooks: HookRunner;
   readonly #service: ProcessService;
+  readonly #folder: string;
 
   /** @param parts `supervisorCommand` defaults to the agent's own */
   constructor(
@@ -41,8 +44,9 @@ export class ProcessAdapter extends FileAdapter implements RuntimeAdapter {
     super({ ...component, hashes: parts.hashes });
     const { binaryName, runtime, stateDir } = component;
     this.hooks = new ProcessHooks({ ...runtime, ...component, hookPrograms: component.hookPrograms ?? [] });
+    this.#folder = join(stateDir, 'process', binaryName);
     this.#service = new ProcessService({
-      folder: join(stateDir, 'process', binaryName),
+      folder: this.#folder,
       name: binaryName,
       nodeFiles: component,
       autostart: runtime.autostart,
@@ -82,6 +86,10 @@ export class ProcessAdapter extends FileAdapter implements RuntimeAdapter {
 
   protected override async serviceProcess(): Promise<number | null> {
     return (await this.status()).mainPid;
+  }
+
+  protected override reserveForService(reserve: ReserveBuilder): Promise<void> {
+    return reserveServiceFiles(reserve, this.#folder);
   }
 
   start(options: StartOptions): Promise<void> {

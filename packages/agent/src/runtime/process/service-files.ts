@@ -1,8 +1,9 @@
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errnoOf } from '../../errors/agent-error.ts';
 import { replaceFile } from '../../host/atomic-file.ts';
+import { isDiskFull } from '../../host/disk-trouble.ts';
 import type { ProcessIdentity } from '../../host/process-table.ts';
 
 /** How the supervisor runs the node; written by the agent, read before each start of the node. */
@@ -77,20 +78,30 @@ export class ServiceFiles {
   }
 
   /** Null before the first supervisor, or if a power loss corrupted the file. In both cases none is running. */
-  readState(): SupervisorState | null {
+  readState(tries = 3): SupervisorState | null {
     try {
       return this.#read<SupervisorState>('state.json');
     } catch (error) {
-      if (error instanceof SyntaxError) return null;
-      throw error;
+      if (!(error instanceof SyntaxError)) throw error;
+      return tries > 1 ? this.readState(tries - 1) : null; // it may be being overwritten
     }
   }
 
-  /** Atomic but not fsynced: the state is stale after a reboot anyway, and an fsync would delay the node. */
+  /**
+   * Atomic but not fsynced: the state is stale after a reboot anyway, and an fsync would delay the node. On a full disk
+   * it is overwritten within the block that it already has, so that the node can still be stopped and started.
+   */
   writeState(state: SupervisorState): void {
-    const temp = join(this.folder, '.state.json.tmp');
-    writeFileSync(temp, `${JSON.stringify(state)}\n`, { mode: 0o600 });
-    renameSync(temp, join(this.folder, 'state.json'));
+    const [temp, path] = [join(this.folder, '.state.json.tmp'), join(this.folder, 'state.json')];
+    const text = `${JSON.stringify(state)}\n`;
+    try {
+      writeFileSync(temp, text, { mode: 0o600 });
+      renameSync(temp, path);
+    } catch (error) {
+      if (!isDiskFull(error)) throw error;
+      writeFileSync(path, text.padEnd(statSync(path).size), { flag: 'r+' });
+      rmSync(temp, { force: true });
+    }
   }
 
   async #replaceDurably(name: string, content: unknown): Promise<void> {

@@ -1,13 +1,18 @@
 import { appendFileSync } from 'node:fs';
 import { copyFile, open, stat, truncate } from 'node:fs/promises';
 import { errnoOf } from '../../errors/agent-error.ts';
+import { isDiskFull } from '../../host/disk-trouble.ts';
 
 const MARK = '--- started by hoodcloud-agent';
 const TAIL_BYTES = 256 * 1024;
 
 /** Restarts after a crash leave no mark: their lines belong to the start that failed. */
 export function markDeliberateStart(path: string): void {
-  appendFileSync(path, `${MARK} at ${new Date().toISOString()} ---\n`, { mode: 0o640 });
+  try {
+    appendFileSync(path, `${MARK} at ${new Date().toISOString()} ---\n`, { mode: 0o640 });
+  } catch (error) {
+    if (!isDiskFull(error)) throw error; // a missing mark must not delay the start
+  }
 }
 
 /**

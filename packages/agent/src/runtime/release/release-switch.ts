@@ -10,8 +10,10 @@ import {
   syncFolder,
   tempBeside,
 } from '../../host/atomic-file.ts';
+import { isDiskFull } from '../../host/disk-trouble.ts';
 import { HostError } from '../../host/host-error.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
+import { keptFor } from '../../host/reserve-access.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
 import { BACKUP_FILE_MODE } from '../backup/backup-manifest.ts';
 import { readPlanRecord, writePlanRecord } from '../cosmovisor/plan-record.ts';
@@ -161,7 +163,13 @@ async function makeFolderLike(folder: string, { oldRoot, newRoot, inside }: Rele
 export async function pointLink({ path, text, uid, gid, mtimeMs }: LinkAsFound): Promise<void> {
   const temp = tempBeside(path);
   await rm(temp, { force: true });
-  await symlink(text, temp);
+  try {
+    await symlink(text, temp);
+  } catch (error) {
+    const kept = isDiskFull(error) ? keptFor(path) : null;
+    if (kept === null || (await textOf(kept)) !== text) throw error;
+    await rename(kept, temp);
+  }
   const made = await lstat(temp);
   if (made.uid !== uid || made.gid !== gid) await lchown(temp, uid, gid);
   await lutimes(temp, mtimeMs / 1000, mtimeMs / 1000);

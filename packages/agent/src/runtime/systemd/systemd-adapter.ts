@@ -1,4 +1,6 @@
+import type { ReserveBuilder } from '../../host/disk-reserve.ts';
 import type { DownloadPolicy } from '../artifacts/download/download-policy.ts';
+import { reserveServiceFiles } from '../backup/reserve-files.ts';
 import type { HookRunner } from '../contract/hook-contract.ts';
 import { noHooks } from '../contract/hook-runner.ts';
 import {
@@ -44,6 +46,7 @@ export class SystemdAdapter extends FileAdapter implements RuntimeAdapter {
   readonly hooks: HookRunner;
   readonly #component: SystemdComponent;
   readonly #service: SystemdService | UnitGroup;
+  readonly #holdDir: string;
 
   constructor(component: SystemdComponent, parts: SystemdParts) {
     super({ ...component, hashes: parts.hashes });
@@ -52,6 +55,7 @@ export class SystemdAdapter extends FileAdapter implements RuntimeAdapter {
       ? noHooks('hooks are not supported when upgrading the agent itself: remove them')
       : new UnitHooks(unit, { ...component, hookPrograms }, parts.systemctl);
     this.#component = component;
+    this.#holdDir = component.holdDir ?? parts.systemctl.scope.holdDir;
     this.#service = serviceOf(component, parts);
   }
 
@@ -73,6 +77,10 @@ export class SystemdAdapter extends FileAdapter implements RuntimeAdapter {
 
   protected override async serviceProcess(): Promise<number | null> {
     return (await this.status()).mainPid;
+  }
+
+  protected override reserveForService(reserve: ReserveBuilder): Promise<void> {
+    return reserveServiceFiles(reserve, this.#holdDir, this.#component.releaseUnits?.length || 1);
   }
 
   start(options: StartOptions): Promise<void> {

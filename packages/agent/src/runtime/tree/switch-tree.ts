@@ -16,6 +16,8 @@ export interface TreeSwitch {
   readonly outgoing: ReadonlySet<string>;
   /** Receives what is replaced, because deleting it would add to the downtime. Its existence marks a started switch. */
   readonly trash: string;
+  /** The switch has not started, although `trash` exists: it was made in advance. */
+  readonly isNew?: boolean;
 }
 
 /**
@@ -26,7 +28,7 @@ export interface TreeSwitch {
  * before it is complete.
  */
 export async function switchTree(job: TreeSwitch): Promise<void> {
-  const isResumed = lstatIfThere(job.trash) !== null;
+  const isResumed = !job.isNew && lstatIfThere(job.trash) !== null;
   mkdirSync(job.trash, { recursive: true, mode: 0o700 });
   await new Switch(job, isResumed).run();
 }

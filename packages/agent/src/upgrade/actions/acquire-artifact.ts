@@ -32,6 +32,7 @@ export const acquireArtifact: UpgradeAction = {
     learn({ installedChecksum: handle.installedChecksum });
   },
   compensate: ({ runtime, artifact }) => runtime.discardArtifact(artifact),
+  undoOnlyCleansUp: true,
 };
 
 async function check({ runtime, artifact, signal, earlierBackupDirs: backupDirs }: ActionParams): Promise<Findings> {

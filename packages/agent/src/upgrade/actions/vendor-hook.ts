@@ -4,6 +4,7 @@ import { HOOK_END_MS } from '@hoodcloud/domain/attempt/activity-timeouts';
 import { hookStepName, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import { AgentError } from '../../errors/agent-error.ts';
 import { replaceFile } from '../../host/atomic-file.ts';
+import { isDiskTrouble } from '../../host/disk-trouble.ts';
 import { type CommandEnd, lastWords } from '../../host/run-command.ts';
 import { BACKUP_FILE_MODE } from '../../runtime/backup/backup-manifest.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
@@ -57,7 +58,9 @@ export async function runVendorCommand(
   onProgress(0, command.join(' '));
   const end = await runtime.hooks.run({ name, command, timeoutMs }, signal);
   const file = join(backupDir, hookLogName(hookStepName(hook), kind));
-  await keepWords(file, command, end);
+  await keepWords(file, command, end).catch((error: unknown) => {
+    if (kind === 'step' || !isDiskTrouble(error)) throw error; // a lost log must not stop a rollback
+  });
   const accepted = [0, ...(kind === 'step' ? (hook.acceptedExitCodes ?? []) : [])];
   if (end.code !== null && accepted.includes(end.code) && end.killedBy === null && !end.timedOut) return;
   const what = kind === 'undo' ? `the undo of the hook ${name}` : `the hook ${name}`;

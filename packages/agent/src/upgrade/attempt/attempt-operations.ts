@@ -3,7 +3,6 @@ import { type CommandResult, CommandResultSchema } from '@hoodcloud/contracts/wi
 import type { OperationOutcome } from '@hoodcloud/domain/state/agent-operation';
 import { confirmationRunsSteps } from '@hoodcloud/domain/state/vendor-hook';
 import { AgentError } from '../../errors/agent-error.ts';
-import { backupRoot } from '../../runtime/backup/backup-root.ts';
 import { actionsWith } from '../actions/action-list.ts';
 import { isConfigInPlace } from '../actions/edited-configs.ts';
 import { withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.ts';
@@ -16,15 +15,17 @@ import {
   goBackFromHere,
   openOperations,
   reopen,
+  undoingOperation,
   undoneLocally,
   unknownAttempt,
 } from '../record/attempt-record.ts';
 import { resultOf } from '../record/attempt-result.ts';
-import { neededBackups, pruneBackups } from '../record/backup-retention.ts';
 import { recordedRequest, type UpgradeRequest } from '../record/upgrade-request.ts';
 import { backupDirOf, type RunEnvironment, runAttempt } from './attempt-run.ts';
 import { beginAttempt } from './begin-attempt.ts';
+import { forgetOld } from './forget-old.ts';
 import { rebuildLostRecord } from './lost-record.ts';
+import { hasStaleReserve, reserveOf } from './rollback-reserve.ts';
 import { writtenConfigs } from './written-configs.ts';
 
 /** The code for an undo that an operator requested on the host. */
@@ -124,11 +125,11 @@ export class AttemptOperations {
   }
 
   /**
-   * Undoes an open attempt, or one whose undo failed, at a local operator's request. The result answers the control
-   * plane's original command, so that its workflow learns what happened.
+   * Undoes an open attempt at a local operator's request, or continues an undo that failed. The result answers the
+   * control plane's original command, so that it learns what happened.
    */
   async takeBack(record: AttemptRecord, component: Component): Promise<CommandResult> {
-    const operation = record.operations.COMPENSATE === undefined ? 'UPGRADE' : 'COMPENSATE';
+    const operation = undoingOperation(record);
     const commanded = record.operations[operation];
     if (commanded === undefined) throw unknownAttempt(record.attemptId);
     goBackFromHere(record, ROLLED_BACK_LOCALLY, 'an operator requested the rollback on the host');
@@ -251,26 +252,21 @@ export class AttemptOperations {
     }
     const stored = toJson(CommandResultSchema, result);
     record.operations[request.operation] = { commandId, deadlineAtMs, result: stored, acknowledged: false };
+    const reserve = reserveOf(store, component);
     try {
-      await store.save(record);
-      await this.#forgetOld(component);
+      await reserve.use(() => store.save(record));
     } catch (error) {
+      store.keepUnsaved(record);
       log.error({ err: error, attempt: record.attemptId }, 'the result could not be written to the disk');
+    }
+    try {
+      if (await hasStaleReserve(store, component, now())) await reserve.release();
+      await forgetOld(this.#environment, component);
+    } catch (error) {
+      log.warn({ err: error, attempt: record.attemptId }, 'could not clean up after the attempt yet');
     }
     await faultPoint('after-outcome');
     return result;
-  }
-
-  /** Prunes old backups and records, except those needed by an open attempt, a rollback or the last good version. */
-  async #forgetOld(component: Component): Promise<void> {
-    const { store, log } = this.#environment;
-    const records = (await store.list()).filter(({ binaryName }) => binaryName === component.binaryName);
-    const protectedDirs = new Set(neededBackups(records).map((attemptId) => backupDirOf(component, attemptId)));
-    const { dataDir, runtime } = component;
-    const { removed, stayed } = await pruneBackups(backupRoot(dataDir), protectedDirs, runtime);
-    if (removed.length > 0) log.info({ removed }, 'old backups were removed');
-    for (const { dir, error } of stayed) log.warn({ err: error, dir }, 'an old backup could not be removed yet');
-    await store.prune(component.binaryName);
   }
 
   /**
@@ -279,7 +275,8 @@ export class AttemptOperations {
    */
   async resume(record: AttemptRecord, order: AttemptCommand): Promise<CommandResult> {
     const { operation } = order.request;
-    if (operation === 'CONFIRM') return this.#confirm(order, record);
+    const isUndoRetried = record.outcome === null && record.progress.direction === 'undo';
+    if (operation === 'CONFIRM' && !isUndoRetried) return this.#confirm(order, record);
     if (record.cosmovisor !== undefined) return this.#run(record, order); // Cosmovisor ignores the deadline
     const { direction } = record.progress;
     const unfinished = direction === 'forward' && !wentAllTheWay(record.progress, actionsWith(order.request.hooks));

@@ -23,6 +23,7 @@ import type { AttemptStore } from '../record/attempt-store.ts';
 import { listBackups } from '../record/backup-retention.ts';
 import { recordedRequest, type UpgradeRequest } from '../record/upgrade-request.ts';
 import { runErrorSteps } from './error-steps.ts';
+import { reserveOf, withReservation } from './rollback-reserve.ts';
 
 /** The failed version's last lines, beside its backup. */
 export const FAILED_VERSION_LOG = 'failed-version.log';
@@ -56,7 +57,8 @@ export async function runAttempt(
   const actions = way === 'upgrade' ? adapted(actionsWith(request.hooks)) : actionsOfConfirmation(request.hooks);
   const params = { ...(await paramsOfAttempt(environment, component, record, request)), atFork: request.isFork };
   return execute({
-    actions,
+    actions: withReservation(actions, store, component, record),
+    reserve: reserveOf(store, component),
     undo: adapted(undoableActions(request.hooks)),
     params,
     progress: record.progress,

@@ -33,6 +33,8 @@ export interface UpgradeAction {
   readonly undoTimeoutMs?: (params: Pick<ActionParams, 'budgets'>) => number | null;
   /** Undone after all other actions, so that the service starts only once everything is restored. */
   readonly undoneLast?: boolean;
+  /** Its undo only deletes leftovers, so a disk that prevents it does not keep the service down. */
+  readonly undoOnlyCleansUp?: boolean;
 }
 
 /** What a check found that does not prevent the upgrade. A plan shows it. */

@@ -10,6 +10,8 @@ export interface AttemptProgress {
   installedChecksum: string | null;
   /** The reason for the undo; null while the attempt goes forward. */
   failure: AttemptFailure | null;
+  /** A full or read-only disk made a step of the undo fail. It is tried again once the disk is writable. */
+  waitsForDisk?: boolean;
 }
 
 /**

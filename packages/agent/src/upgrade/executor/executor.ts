@@ -1,5 +1,7 @@
 import { phaseOfStep, type UpgradePhase } from '@hoodcloud/domain/state/upgrade-phase';
 import { describeError } from '../../errors/agent-error.ts';
+import type { DiskReserve } from '../../host/disk-reserve.ts';
+import { isDiskFull, isDiskTrouble } from '../../host/disk-trouble.ts';
 import type { FaultPoint } from '../../host/fault-point.ts';
 import type { ActionParams, UpgradeAction } from './action.ts';
 import {
@@ -37,6 +39,8 @@ export interface Execution {
   readonly save: () => Promise<void>;
   /** A failed write stops an upgrade, but never an undo. */
   readonly onSaveFailed: (error: unknown) => void;
+  /** What the undo falls back on when the disk is full. Without it, a failed undo never waits for the disk. */
+  readonly reserve?: Pick<DiskReserve, 'use' | 'dropBallast' | 'isWritable'>;
   /** Before the first undo: the failed version's log is still there. Must not reject. */
   readonly beforeUndo: () => Promise<void>;
   readonly onProgress: (progress: ExecutionProgress) => void;
@@ -56,7 +60,7 @@ export async function execute(execution: Execution): Promise<ExecutionOutcome> {
     if (failure === null) return 'completed';
     progress.direction = 'undo';
     progress.failure = failure;
-    await saveDuringRollback(execution);
+    await usingReserve(execution, () => saveDuringRollback(execution));
   }
   await execution.faultPoint('before-undo');
   await execution.beforeUndo();
@@ -122,23 +126,29 @@ async function run(execution: Execution, action: UpgradeAction, inDoubt: boolean
 
 /** Undoes the started actions in reverse, including the one that failed, but not those that were already done. */
 async function goBack(execution: Execution): Promise<ExecutionOutcome> {
+  const { progress, reserve } = execution;
+  delete progress.waitsForDisk;
+  let isFirst = true;
   for (const action of inUndoOrder(execution.undo ?? execution.actions)) {
     const found = entryOf(execution, action)?.state;
     if (found === undefined || found === 'already_done' || found === 'compensated') continue;
     const entry = begin(execution, action, 'undo_intended');
-    await saveDuringRollback(execution);
+    // Only the direction must be on disk. Repeating an undo is safe, so later progress is not worth a spare file.
+    await (isFirst ? usingReserve(execution, () => saveDuringRollback(execution)) : saveDuringRollback(execution));
+    isFirst = false;
     await execution.faultPoint(`before-undo:${action.name}`);
     try {
-      const budget = (action.undoTimeoutMs ?? action.timeoutMs)(execution.params);
-      await withinBudget(`undo of ${action.name}`, budget, async (signal) => {
-        const full = paramsOf(execution, action, signal, true);
-        full.onProgress(0, `undoing ${action.name}`);
-        void execution.faultPoint(`during-undo:${action.name}`);
-        await action.compensate(full);
-      });
+      await undoMakingRoom(execution, action);
     } catch (error) {
-      // Stop here: an old binary with a new config is worse than a stopped node (spec "Per-Action Compensation").
       end(execution, entry, 'compensate_failed', describeError(error).message);
+      // A node that cannot write fails to start with an error of its own, so the disk is checked too.
+      const isDisk = reserve !== undefined && (isDiskTrouble(error) || !(await reserve.isWritable()));
+      if (isDisk && action.undoOnlyCleansUp) {
+        progress.waitsForDisk = true;
+        continue;
+      }
+      // Stop here: an old binary with a new config is worse than a stopped node (spec "Per-Action Compensation").
+      progress.waitsForDisk = isDisk;
       await saveDuringRollback(execution);
       return 'failed_rollback';
     }
@@ -147,6 +157,32 @@ async function goBack(execution: Execution): Promise<ExecutionOutcome> {
   }
   await saveDuringRollback(execution);
   return 'rolled_back';
+}
+
+/** Ballast is freed as late as possible, because another process may take the space at once. */
+async function undoMakingRoom(execution: Execution, action: UpgradeAction): Promise<void> {
+  const { reserve } = execution;
+  if (action.undoneLast && (await reserve?.isWritable()) === false) await reserve?.dropBallast();
+  try {
+    await usingReserve(execution, () => undo(execution, action));
+  } catch (error) {
+    if (!isDiskFull(error) || !(await reserve?.dropBallast())) throw error;
+    await usingReserve(execution, () => undo(execution, action));
+  }
+}
+
+function undo(execution: Execution, action: UpgradeAction): Promise<void> {
+  const budget = (action.undoTimeoutMs ?? action.timeoutMs)(execution.params);
+  return withinBudget(`undo of ${action.name}`, budget, async (signal) => {
+    const full = paramsOf(execution, action, signal, true);
+    full.onProgress(0, `undoing ${action.name}`);
+    void execution.faultPoint(`during-undo:${action.name}`);
+    await action.compensate(full);
+  });
+}
+
+function usingReserve({ reserve }: Execution, work: () => Promise<void>): Promise<void> {
+  return reserve === undefined ? work() : reserve.use(work);
 }
 
 /** Reverse order, except that the start comes last, once everything is restored. */

@@ -84,6 +84,12 @@ export function goBackFromHere(
   record.progress.failure ??= { code, message, action: null };
 }
 
+/** The operation whose result reports the attempt's undo. */
+export function undoingOperation({ operations, progress }: AttemptRecord): AgentOperation {
+  if (operations.COMPENSATE !== undefined) return 'COMPENSATE';
+  return operations.CONFIRM !== undefined && progress.direction === 'undo' ? 'CONFIRM' : 'UPGRADE';
+}
+
 /** The error for an attempt that this host has no record of. */
 export function unknownAttempt(attemptId: string): AgentError {
   return new AgentError('unknown_attempt', `attempt ${attemptId} is unknown on this host: it never started here`);

@@ -1,5 +1,6 @@
 import { create } from '@bufbuild/protobuf';
 import { type CommandResult, CommandResultSchema, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import { ROLLBACK_WAITS_FOR_DISK } from '@hoodcloud/domain/attempt/disk-wait';
 import type { AgentOperation, OperationOutcome, StagingOperation } from '@hoodcloud/domain/state/agent-operation';
 import { AgentError, errnoOf } from '../../errors/agent-error.ts';
 import { ageMs } from '../../host/process-table.ts';
@@ -81,8 +82,11 @@ async function statusIfKnown(runtime: RuntimeAdapter): Promise<RuntimeStatus | n
 function errorMessageOf({ progress, outcome }: AttemptRecord): string {
   const cause = progress.failure?.message ?? '';
   if (outcome !== 'failed_rollback') return cause;
-  const stuck = progress.steps.find(({ state }) => state === 'compensate_failed');
-  return stuck === undefined ? cause : `${cause}; then the undo of ${stuck.name} failed: ${stuck.errorMessage}`;
+  // A cleanup that failed too comes earlier in the list, and is not what stopped the undo.
+  const stuck = progress.steps.findLast(({ state }) => state === 'compensate_failed');
+  if (stuck === undefined) return cause;
+  const next = progress.waitsForDisk ? `; ${ROLLBACK_WAITS_FOR_DISK}` : '';
+  return `${cause}; then the undo of ${stuck.name} failed: ${stuck.errorMessage}${next}`;
 }
 
 /** `sha256:<hex>` of each config. Missing and unreadable ones are skipped. */

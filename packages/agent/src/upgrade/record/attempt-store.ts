@@ -13,14 +13,19 @@ const SUFFIX = '.json';
  * unreadable file is quarantined under another name and reported, and never stops the agent.
  */
 export class AttemptStore {
+  readonly stateDir: string;
   readonly #folder: string;
   readonly #onUnreadable: (path: string, error: unknown) => void;
   #looksOnly = false;
   /** Writes to one file are serialized, and the last one wins. */
   readonly #writes = new Map<string, Promise<void>>();
 
-  private constructor(folder: string, onUnreadable: (path: string, error: unknown) => void) {
-    this.#folder = folder;
+  /** Results that were reported but could not be written. They are read from here until they can be. */
+  readonly #unsaved = new Map<string, string>();
+
+  private constructor(stateDir: string, onUnreadable: (path: string, error: unknown) => void) {
+    this.stateDir = stateDir;
+    this.#folder = join(stateDir, 'attempts');
     this.#onUnreadable = onUnreadable;
   }
 
@@ -29,12 +34,12 @@ export class AttemptStore {
     const folder = join(stateDir, 'attempts');
     await mkdir(folder, { recursive: true, mode: 0o700 });
     await syncFolder(stateDir);
-    return new AttemptStore(folder, onUnreadable);
+    return new AttemptStore(stateDir, onUnreadable);
   }
 
   /** Opens the store read-only, for use next to a running agent. It creates and quarantines nothing. */
   static look(stateDir: string, onUnreadable: (path: string, error: unknown) => void): AttemptStore {
-    const store = new AttemptStore(join(stateDir, 'attempts'), onUnreadable);
+    const store = new AttemptStore(stateDir, onUnreadable);
     store.#looksOnly = true;
     return store;
   }
@@ -43,7 +48,7 @@ export class AttemptStore {
   async load(attemptId: string): Promise<AttemptRecord | null> {
     const path = this.#pathOf(attemptId);
     try {
-      return parseRecord(await readFile(path, 'utf8'), attemptId);
+      return parseRecord(this.#unsaved.get(attemptId) ?? (await readFile(path, 'utf8')), attemptId);
     } catch (error) {
       if (errnoOf(error) === 'ENOENT') return null;
       if (errnoOf(error) !== null) throw error;
@@ -55,6 +60,7 @@ export class AttemptStore {
   /** On the disk when it resolves. The record is taken as it is at the call. */
   async save(record: AttemptRecord): Promise<void> {
     const content = `${JSON.stringify(record, null, 2)}\n`;
+    if (this.#unsaved.has(record.attemptId)) this.#unsaved.set(record.attemptId, content);
     const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
     const earlier = this.#writes.get(record.attemptId) ?? Promise.resolve();
     // an earlier write that failed was reported to its caller
@@ -64,15 +70,27 @@ export class AttemptStore {
     this.#writes.set(record.attemptId, write);
     try {
       await write;
+      if (this.#unsaved.get(record.attemptId) === content) this.#unsaved.delete(record.attemptId);
     } finally {
       if (this.#writes.get(record.attemptId) === write) this.#writes.delete(record.attemptId);
     }
   }
 
+  /** Keeps a record in memory after a failed `save`, so that this process still sees it as it is. */
+  keepUnsaved(record: AttemptRecord): void {
+    this.#unsaved.set(record.attemptId, JSON.stringify(record));
+  }
+
+  /** The records that are only in memory. */
+  unsaved(): AttemptRecord[] {
+    return [...this.#unsaved].map(([attemptId, content]) => parseRecord(content, attemptId));
+  }
+
   /** Every readable record, newest first. */
   async list(): Promise<AttemptRecord[]> {
     const names = (await this.#names()).filter((name) => name.endsWith(SUFFIX) && !name.startsWith('.'));
-    const records = await Promise.all(names.map((name) => this.load(name.slice(0, -SUFFIX.length))));
+    const ids = new Set([...names.map((name) => name.slice(0, -SUFFIX.length)), ...this.#unsaved.keys()]);
+    const records = await Promise.all([...ids].map((id) => this.load(id)));
     return records.filter((record) => record !== null).sort((a, b) => b.createdAtMs - a.createdAtMs);
   }
 

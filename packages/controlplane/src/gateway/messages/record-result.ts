@@ -1,6 +1,6 @@
 import { type CommandResult, Operation } from '@hoodcloud/contracts/wire/agent-v1';
 import type { AgentOperation, StagingOperation } from '@hoodcloud/domain/state/agent-operation';
-import { endCommand, keepLate, OUTCOMES } from '../../commands/command-result.ts';
+import { endCommand, keepLate, keepSecond, OUTCOMES } from '../../commands/command-result.ts';
 import { OPEN_COMMAND_STATUSES } from '../../commands/command-store.ts';
 import type { Database } from '../../db/database.ts';
 import { noteUnsolicitedResult } from '../../rollouts/store/staging-state.ts';
@@ -21,6 +21,7 @@ const OPERATIONS: Readonly<Record<Operation, AgentOperation | StagingOperation |
 /**
  * Stores an agent's result and queues the Temporal activity completion in one transaction. A finished command is never
  * overwritten: a duplicate is ignored, and a result after the deadline is stored separately as a late result.
+ * So is the result of an agent that went on after a failed rollback.
  * @throws BadMessageError when the result has no outcome or names another attempt or operation; nothing is stored
  */
 export async function recordResult(db: Database, nodeId: string, result: CommandResult): Promise<ResultFate> {
@@ -44,6 +45,10 @@ export async function recordResult(db: Database, nodeId: string, result: Command
     if (OPEN_COMMAND_STATUSES.some((open) => open === command.status)) {
       await endCommand(tx, command, outcome, result);
       return 'applied';
+    }
+    if (command.outcome === 'failed_rollback' && (outcome === 'rolled_back' || outcome === 'completed')) {
+      await keepSecond(tx, command.id, result);
+      return 'late';
     }
     if (command.outcome !== null) return 'repeated';
     await keepLate(tx, command.id, result);

@@ -75,7 +75,8 @@ function endOf(evidence: AttemptEvidence): AttemptEnd {
   if (!upgrade) throw new Error('an attempt without a command has nothing that failed');
   if (upgrade.status === 'expired') return unreachable();
   if (upgrade.status === 'superseded') return { ...UNTOUCHED, reason: reason('superseded') };
-  switch (upgrade.outcome) {
+  const isUndoneLater = upgrade.outcome === 'failed_rollback' && evidence.compensate?.outcome === 'rolled_back';
+  switch (isUndoneLater ? 'rolled_back' : upgrade.outcome) {
     case 'rolled_back':
       if (upgrade.begun.length > 0 && !upgrade.begun.some(touchesNode)) {
         return { ...untouched('upgrade_untouched', upgrade.error), status: 'rolled_back', phase: 'ROLLED_BACK' };
@@ -140,7 +141,7 @@ function unreachable(): AttemptEnd {
   return { status: 'failed', reason: reason('agent_unreachable'), nodeState: 'down', incident: null, undone: false };
 }
 
-/** Raises one critical incident and marks the node degraded; no further automatic action follows. */
+/** Raises one critical incident and marks the node degraded. Only the agent may still finish the rollback. */
 function failedRollback(error: string): AttemptEnd {
   return {
     status: 'failed',

@@ -1,4 +1,5 @@
-import type { ConfigDrift } from '@hoodcloud/contracts/wire/agent-v1';
+import { type ConfigDrift, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import { ROLLBACK_WAITS_FOR_DISK } from '@hoodcloud/domain/attempt/disk-wait';
 import { messageOf, type Reason } from '@hoodcloud/domain/reasons/reasons';
 import { isAbandoned } from '@hoodcloud/domain/rollout/decide/stalled-answer';
 import { type AgentCommandRow, findCommand, resultOf } from '../../commands/attempt-commands.ts';
@@ -63,7 +64,7 @@ export async function markNodeUpgradeFailed(db: Database, ref: AttemptRef, error
   });
 }
 
-async function loadEvidence(
+export async function loadEvidence(
   tx: Db,
   ref: AttemptRef,
   row: RolloutNodeRow,
@@ -84,9 +85,11 @@ async function loadEvidence(
 
 function commandEvidence(command: AgentCommandRow | null): CommandEvidence | null {
   if (!command) return null;
-  const { errorMessage = '', steps = [] } = resultOf(command) ?? {};
+  const second = command.outcome === 'failed_rollback' ? resultOf({ result: command.late_result }) : null;
+  const isUndone = second?.outcome === Outcome.ROLLED_BACK;
+  const { errorMessage = '', steps = [] } = (isUndone ? second : resultOf(command)) ?? {};
   const begun = steps.map(({ actionName }) => actionName);
-  return { status: command.status, outcome: command.outcome, error: errorMessage, begun };
+  return { status: command.status, outcome: isUndone ? 'rolled_back' : command.outcome, error: errorMessage, begun };
 }
 
 /**
@@ -114,7 +117,7 @@ function diffOf({ path, diff }: ConfigDrift): string[] {
 }
 
 /** Restores the recorded version after an undo. */
-async function recordPreviousVersion(tx: Db, rollout: RolloutRow, row: RolloutNodeRow): Promise<void> {
+export async function recordPreviousVersion(tx: Db, rollout: RolloutRow, row: RolloutNodeRow): Promise<void> {
   const component = { node_id: row.node_id, binary_name: rollout.binary_name };
   await restoreVersion(tx, component, wantedVersion(rollout, row).checksum, {
     binary_version: row.previous_version,
@@ -140,13 +143,17 @@ async function raiseIncident(
     category === 'upgrade_failed'
       ? `The upgrade of ${name} to ${rollout.target_version} failed and could not be rolled back`
       : `The rollback of ${name} from ${rollout.target_version} failed`;
+  const next =
+    category === 'upgrade_failed' && messageOf(end.reason).includes(ROLLBACK_WAITS_FOR_DISK)
+      ? '(Free some space on the host, or make its file system writable. This incident then resolves by itself.)'
+      : 'No further automatic action is taken: log in to the host and investigate.';
   await openIncident(tx, {
     category,
     severity: 'critical',
     nodeId: ref.nodeId,
     rolloutId: ref.rolloutId,
     dedupeKey: attemptIdOf(ref),
-    summary: `${what}. ${messageOf(end.reason)} No further automatic action is taken: log in to the host and investigate.`,
+    summary: `${what}. ${messageOf(end.reason)} ${next}`,
     recoveryPlan: rollout.recovery_plan,
     reason: end.reason,
     actor: ACTOR,

@@ -136,6 +136,7 @@ export async function sendUpgradeCommand(
     const sent = await findCommand(tx, ref, operation);
     if (!sent && hasEnded(attempt)) throw new AttemptNotUnderWayError(ref);
     const command = sent ?? (await writeCommand(tx, sources, ref, operation, attempt));
+    if (!sent && operation === 'COMPENSATE') await showRollingBack(tx, ref, attempt.row);
     const now = sent ? await databaseNow(tx) : command.created_at.getTime();
     return {
       commandId: command.id,
@@ -160,7 +161,8 @@ function isAwaited(operation: AgentOperation, { rollout, row }: Attempt): boolea
   return operation === 'CONFIRM' && row.attempt_direction === 'upgrade' && confirmationRunsSteps(storedHooks(rollout));
 }
 
-async function writeCommand(
+/** No workflow waits for a command that is written after its attempt has ended. */
+export async function writeCommand(
   tx: Db,
   sources: NodeStepSources,
   ref: AttemptRef,
@@ -179,7 +181,8 @@ async function writeCommand(
     fork: await loadForkOfNode(tx, rollout, ref.nodeId),
   });
   const budgetMs = commandBudgetMs(operation, settings.runtime, storedHooks(rollout));
-  const command = await insertCommand(tx, {
+  const isWaitedFor = operation === 'CONFIRM' ? isAwaited(operation, { rollout, row }) : !hasEnded({ rollout, row });
+  return insertCommand(tx, {
     node_id: ref.nodeId,
     rollout_id: ref.rolloutId,
     rollout_node_id: row.id,
@@ -188,11 +191,8 @@ async function writeCommand(
     payload: (sources.payloads ?? PLAIN_PAYLOADS).seal(payload),
     workflow_id: nodeWorkflowId(ref.rolloutId, ref.nodeId),
     deadline_at: sql<Date>`clock_timestamp() + make_interval(secs => ${budgetMs / 1000})`,
-    heartbeat_timeout_ms:
-      operation !== 'CONFIRM' || isAwaited(operation, { rollout, row }) ? heartbeatTimeoutMs() : null,
+    heartbeat_timeout_ms: isWaitedFor ? heartbeatTimeoutMs() : null,
   });
-  if (operation === 'COMPENSATE') await showRollingBack(tx, ref, row);
-  return command;
 }
 
 /** The configs that an upgrade writes or a rollback restores. Undo and confirmation use the host's own record. */

@@ -120,8 +120,8 @@ export async function transitionRolloutNodes(
         error_message: null,
         error_code: null,
       }),
-      ...(isEndedNode(change.to) && { ended_at: now }),
-      ...outcomeOfUpgrade(change.to),
+      // A rollback that is finished late is no new failure, so its times stay.
+      ...(isEndedNode(change.to) && !isEndedNode(change.from) && { ended_at: now, ...outcomeOfUpgrade(change.to) }),
       updated_at: now,
     })
     .where('rollout_id', '=', change.rolloutId)
@@ -153,7 +153,7 @@ export async function transitionRolloutNodes(
 
 /** Records the upgrade's outcome for later rollouts to the same version. Rollbacks and skips do not change it. */
 function outcomeOfUpgrade(to: NodeUpgradeStatus) {
-  if (!isEndedNode(to) || to === 'skipped') return {};
+  if (to === 'skipped') return {};
   const outcome = to === 'succeeded' ? 'succeeded' : 'failed';
   return {
     upgrade_outcome: sql<

@@ -71,6 +71,12 @@ export class ContainerDefinition implements ServiceDefinition {
     return args === null && changes.length === 0;
   }
 
+  /** The operator's files that `write` would change. */
+  async filesToChange(artifact: DefinedArtifact, backupDir: string): Promise<string[]> {
+    const { backup } = await keptIn(backupDir);
+    return (await this.#plan(backup.container, artifact, backupDir)).changes.map(({ path }) => path);
+  }
+
   async write(artifact: DefinedArtifact, backupDir: string, signal: AbortSignal): Promise<void> {
     const kept = await keptIn(backupDir);
     const { container, imageChecksum } = kept.backup;

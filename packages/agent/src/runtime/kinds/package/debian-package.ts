@@ -1,10 +1,12 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { removeDurably, replaceFile } from '../../../host/atomic-file.ts';
+import type { ReserveBuilder } from '../../../host/disk-reserve.ts';
 import { checksumOf, hashFile, hashFileIfThere } from '../../../host/file-hash.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
 import { resolveLinks } from '../../../host/resolve-links.ts';
-import { type ArtifactHandle, RuntimeError } from '../../contract/runtime-adapter.ts';
+import { reserveRewrite } from '../../backup/reserve-files.ts';
+import { type ArtifactHandle, type ReservedAttempt, RuntimeError } from '../../contract/runtime-adapter.ts';
 import { type Inventory, identifyRelease, inventoryPath } from '../../tree/inventory.ts';
 import { stagingPaths } from '../../tree/staged-release.ts';
 import { lstatIfThere } from '../../tree/tree-entry.ts';
@@ -20,6 +22,11 @@ import { libraryDirsOf } from '../trial-run.ts';
 import { requireStaged, verifyStaged } from '../verify-staged.ts';
 import { installPackage, packageRefused, query, requireInstallable } from './dpkg.ts';
 import { repack } from './repack.ts';
+
+const DPKG_STATUS = '/var/lib/dpkg/status';
+const BLOCK_BYTES = 4096;
+/** For dpkg's journal and the package's control files. */
+const DPKG_MARGIN = { bytes: 2 << 20, inodes: 64 };
 
 /** Stands in for the inventory while dpkg works, so that a half-configured package is never taken for installed. */
 const UNFINISHED: Inventory = {
@@ -84,6 +91,24 @@ export class DebianPackage implements ReleaseKind {
         debChecksum: await hashFile(deb, signal),
       });
     });
+  }
+
+  /** dpkg unpacks every file next to the one that it replaces, and keeps two more copies of its database. */
+  async reserve(reserve: ReserveBuilder, { backupDir, signal }: ReservedAttempt): Promise<void> {
+    const { name } = await requirePackageBackup(backupDir);
+    const listed = (await query('dpkg-query', ['--listfiles', name], signal)).split('\n');
+    const byDevice = new Map<number, { folder: string; bytes: number; inodes: number }>();
+    for (const path of listed.filter((line) => line.startsWith('/'))) {
+      const stats = lstatIfThere(path);
+      if (stats === null || stats.isDirectory()) continue;
+      const { bytes = 0, inodes = 0, folder = dirname(path) } = byDevice.get(stats.dev) ?? {};
+      // Each file may also need a directory, and gets a backup link.
+      byDevice.set(stats.dev, { folder, bytes: bytes + stats.size + 2 * BLOCK_BYTES, inodes: inodes + 3 });
+    }
+    await reserveRewrite(reserve, inventoryPath(resolveLinks(this.#settings.installPath)));
+    for (const { folder, bytes, inodes } of byDevice.values()) await reserve.ballast(folder, bytes, inodes);
+    const database = 2 * (lstatIfThere(DPKG_STATUS)?.size ?? 0) + DPKG_MARGIN.bytes;
+    await reserve.ballast(dirname(DPKG_STATUS), database, DPKG_MARGIN.inodes);
   }
 
   async install(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void> {

@@ -1,8 +1,10 @@
 import { readlink, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { ReserveBuilder } from '../../../host/disk-reserve.ts';
+import { isDiskFull } from '../../../host/disk-trouble.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
 import { resolveLinks } from '../../../host/resolve-links.ts';
-import { type ArtifactHandle, RuntimeError } from '../../contract/runtime-adapter.ts';
+import { type ArtifactHandle, type ReservedAttempt, RuntimeError } from '../../contract/runtime-adapter.ts';
 import { findLayout } from '../../cosmovisor/layout.ts';
 import { PLAN_FILE } from '../../cosmovisor/plan-file.ts';
 import { planRecordToCarry, writePlanRecord } from '../../cosmovisor/plan-record.ts';
@@ -24,6 +26,7 @@ import type { ReleaseKind, ReleaseSettings, Trial } from '../release-kind.ts';
 import { libraryDirsOf } from '../trial-run.ts';
 import { requireStaged, verifyStaged } from '../verify-staged.ts';
 import { backUpTree, planSwitch } from './back-up-tree.ts';
+import { reservedTree, reserveTree } from './reserve-tree.ts';
 import { stageBackup } from './stage-backup.ts';
 
 /** A release of several files: a binary with listed files, or a whole directory. In place, or behind a symlink. */
@@ -64,6 +67,10 @@ export class FileTree implements ReleaseKind {
     await backUpTree(backup, backupDir, this.#settings, signal);
   }
 
+  async reserve(reserve: ReserveBuilder, { backupDir }: ReservedAttempt): Promise<void> {
+    await reserveTree(reserve, await requireTreeBackup(backupDir));
+  }
+
   async install(handle: ArtifactHandle, backupDir: string): Promise<void> {
     const staged = requireStaged(handle, 'tree');
     const backup = await requireTreeBackup(backupDir);
@@ -87,21 +94,8 @@ export class FileTree implements ReleaseKind {
     const { root, binary, link, added } = backup;
     const { installPath } = this.#settings;
     await explainingHostErrors(`restore ${join(root, binary)}`, async () => {
-      // What is staged or was replaced goes first, to make room for the copies.
-      for (const staging of stagingDirectories(this.#settings, link ? dirname(link.newRoot) : undefined))
-        await removeStaging(staging);
-      if (!(await this.#isAsBefore(backup))) {
-        const { staging, staged } = await stageBackup(
-          backupDir,
-          backup,
-          { root, binary, link: null },
-          this.#settings,
-          signal,
-        );
-        if (link === null) await switchInPlace(staging, staged, [...backup.outgoing, ...added]);
-        else await placeStagedTree(staging, staged);
-        await removeStaging(staging);
-      }
+      await this.#removeStaging(backup); // first, to make room for the copies
+      if (!(await this.#isAsBefore(backup))) await this.#putBack(backupDir, backup, signal);
       if (link !== null) await leaveNewDirectory(backup, link);
       await removeAdded(added);
     });
@@ -110,6 +104,32 @@ export class FileTree implements ReleaseKind {
       'restore_failed',
       `${join(root, binary)} was restored but reads back differently: check the disk`,
     );
+  }
+
+  async #putBack(backupDir: string, backup: TreeBackup, signal: AbortSignal): Promise<void> {
+    const { root, binary, link, added, outgoing } = backup;
+    try {
+      const { staging, staged } = await stageBackup(
+        backupDir,
+        backup,
+        { root, binary, link: null },
+        this.#settings,
+        signal,
+      );
+      if (link === null) await switchInPlace(staging, staged, [...outgoing, ...added]);
+      else await placeStagedTree(staging, staged);
+      await removeStaging(staging);
+    } catch (error) {
+      const reserved = isDiskFull(error) ? await reservedTree(backup, this.#settings.hashes, signal) : null;
+      if (reserved === null) throw error;
+      await this.#removeStaging(backup);
+      await switchInPlace(reserved, backup, [...outgoing, ...added], true);
+    }
+  }
+
+  async #removeStaging({ link }: TreeBackup): Promise<void> {
+    for (const staging of stagingDirectories(this.#settings, link ? dirname(link.newRoot) : undefined))
+      await removeStaging(staging);
   }
 
   /** An old directory behind a symlink was not touched, so its data files may have changed for good reasons. */
@@ -124,12 +144,13 @@ export class FileTree implements ReleaseKind {
 
 function switchInPlace(
   staging: string,
-  { root: to, binary, entries }: StagedTree,
+  { root: to, binary, entries }: Pick<StagedTree, 'root' | 'binary' | 'entries'>,
   outgoing: readonly string[],
+  isNew = false,
 ): Promise<void> {
   const { tree: from, trash } = stagingPaths(staging);
   const incoming = new Set(entries.map(({ path }) => `${to === '/' ? '' : to}/${path}`));
-  return switchTree({ from, to, trash, binary: join(to, binary), incoming, outgoing: new Set(outgoing) });
+  return switchTree({ from, to, trash, binary: join(to, binary), incoming, outgoing: new Set(outgoing), isNew });
 }
 
 async function leaveNewDirectory(
