@@ -1,6 +1,8 @@
-import { existsSync } from 'node:fs';
-import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { existsSync, rmSync } from 'node:fs';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { namesInFolder } from '@hoodcloud/agent/host/read-if-there';
+import type { AttemptRecord } from '@hoodcloud/agent/upgrade/record/attempt-record';
 import { dockerApiOf } from '@hoodcloud/testkit/docker-lab/docker-host';
 import { AGENT_ON_HOST } from '@hoodcloud/testkit/host-lab/agent-on-host';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
@@ -11,6 +13,8 @@ import { SERVICE } from './small-service.ts';
 
 /** The agent writes this file at its fault point. It is on disk, so it survives a power cut. */
 const FAULT_FILE = '/var/lib/fault-reached';
+/** The fault point and its delay, which the agent reads at every point. */
+const POINT_FILE = '/var/lib/fault-point';
 /** Where the agent keeps what it needs between attempts. */
 const MEMORY = [`${AGENT_ON_HOST.stateDir}/attempts`, `${SERVICE.dataDir}/.upgrade-backup`];
 
@@ -48,14 +52,25 @@ export class CrashHost {
     return (await this.view()).leftovers();
   }
 
-  /** Deletes the agent's attempts and restarts it, set to freeze at the fault point. */
+  /** Call before the agent is installed. */
+  async prepareFaults(): Promise<void> {
+    await writeFile(join(this.host.root, POINT_FILE), '');
+    await this.host.writeFile(
+      AGENT_ON_HOST.environment,
+      `HOODCLOUD_FAULT=@${POINT_FILE}\nHOODCLOUD_FAULT_FILE=${FAULT_FILE}\n`,
+    );
+  }
+
+  /** Deletes the agent's attempts, and sets it to freeze at the fault point. */
   async arm(point: string, afterMs: number): Promise<void> {
-    const environment = `HOODCLOUD_FAULT=${point}\nHOODCLOUD_FAULT_FILE=${FAULT_FILE}\nHOODCLOUD_FAULT_AFTER_MS=${afterMs}\n`;
-    const forget = MEMORY.map((folder) => `${folder}/*`).join(' ');
-    await this.host.sh(`systemctl stop ${AGENT_ON_HOST.unit}; rm -rf ${FAULT_FILE} ${forget}
-cat >${AGENT_ON_HOST.environment} <<'END'
-${environment}END
-systemctl start ${AGENT_ON_HOST.unit}`);
+    const { root } = await this.view();
+    for (const folder of MEMORY) {
+      for (const name of await namesInFolder(join(root, folder))) {
+        if (!name.startsWith('.')) rmSync(join(root, folder, name), { recursive: true, force: true });
+      }
+    }
+    await writeFile(join(root, POINT_FILE), `${point} ${afterMs}`);
+    await rm(join(root, FAULT_FILE), { force: true });
   }
 
   /**
@@ -72,7 +87,7 @@ systemctl start ${AGENT_ON_HOST.unit}`);
   }
 
   async signalAgent(signal: 'KILL' | 'CONT', pid: number): Promise<void> {
-    await this.host.must('kill', `-${signal}`, String(pid));
+    await this.host.sh(`kill -${signal} ${pid}`);
   }
 
   /** Cuts the power and boots without the agent: what the host does by itself can be seen then. */
@@ -88,26 +103,15 @@ systemctl start ${AGENT_ON_HOST.unit}`);
     await this.host.must('systemctl', 'start', AGENT_ON_HOST.unit);
   }
 
-  /** Recovers from a failed rollback with the local CLI, as an operator would. */
-  async rollBackByHand(): Promise<string> {
-    const { code, stdout, stderr } = await this.host.exec('node', AGENT_ON_HOST.program, 'rollback', '--yes');
-    return code === 0 ? 'rolled back by hand' : `by hand: ${stderr}${stdout}`;
-  }
-
-  /** Whether every operation on the agent's disk has a result. */
-  async hasSettled(): Promise<boolean> {
-    const folder = join((await this.view()).root, MEMORY[0] ?? '');
-    const records = (await readdir(folder)).filter((name) => name.endsWith('.json') && !name.startsWith('.'));
-    const operations = await Promise.all(
-      records.map(async (name) => Object.values(JSON.parse(await readFile(join(folder, name), 'utf8')).operations)),
-    );
-    const open = (operation: unknown) => (operation as { result: unknown }).result === null;
-    return operations.length > 0 && operations.flat().length > 0 && !operations.flat().some(open);
+  /** Whether every operation of the attempt has a result on the agent's disk. */
+  async hasSettled(attemptId: string): Promise<boolean> {
+    const operations = Object.values((await this.#record(attemptId)).operations);
+    return operations.length > 0 && operations.every(({ result }) => result !== null);
   }
 
   /** Something keeps the service from starting by itself. */
   async isHeld(): Promise<boolean> {
-    if (this.#adapter !== 'docker') return (await this.leftovers()).some((path) => path.includes('/hold'));
+    if (this.#adapter !== 'docker') return (await this.leftovers()).some((path) => /\/hold(\/|$)/.test(path));
     const engine = await dockerApiOf(this.host);
     const all = await engine.listContainers({ all: true, filters: { name: [`^/${SERVICE.name}`] } });
     const policies = all.map(async ({ Id }) => (await engine.getContainer(Id).inspect()).HostConfig.RestartPolicy);
@@ -115,12 +119,14 @@ systemctl start ${AGENT_ON_HOST.unit}`);
     return (await Promise.all(policies)).every((policy) => policy?.Name === 'no');
   }
 
-  /** Milliseconds that each step of the only attempt took. */
-  async stepTimes(): Promise<Readonly<Record<string, number>>> {
-    const folder = join((await this.view()).root, MEMORY[0] ?? '');
-    const [name = ''] = (await readdir(folder)).filter((entry) => entry.endsWith('.json') && !entry.startsWith('.'));
-    const { progress } = JSON.parse(await readFile(join(folder, name), 'utf8')) as Recorded;
+  /** Milliseconds that each step of the attempt took. */
+  async stepTimes(attemptId: string): Promise<Readonly<Record<string, number>>> {
+    const { progress } = await this.#record(attemptId);
     return Object.fromEntries(progress.steps.map((step) => [step.name, step.durationMs]));
+  }
+
+  async #record(attemptId: string): Promise<AttemptRecord> {
+    return JSON.parse(await (await this.view()).read(`${MEMORY[0]}/${attemptId}.json`));
   }
 
   /** Seconds since 1970 by the host's clock. */
@@ -141,8 +147,4 @@ systemctl start ${AGENT_ON_HOST.unit}`);
     const reported = ['journalctl', '--no-pager', '-q', `--since=@${since}`, '-o', 'short-precise', ...units];
     return `${await readFile(join(this.host.root, SERVICE.log), 'utf8')}\n${await this.host.must(...reported)}`;
   }
-}
-
-interface Recorded {
-  readonly progress: { readonly steps: readonly { readonly name: string; readonly durationMs: number }[] };
 }

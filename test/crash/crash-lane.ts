@@ -8,7 +8,8 @@ import { until } from '@hoodcloud/testkit/until';
 import { type CrashCell, type Fault, nameOf } from './crash-cells.ts';
 import type { CrashGround, Releases } from './crash-ground.ts';
 import { CrashHost } from './crash-host.ts';
-import { FAULT_ACTIONS, giveSmallDisk, LaneGateway } from './faults.ts';
+import { FAULT_ACTIONS, LaneGateway, type Stage } from './faults.ts';
+import { giveSmallDisk } from './full-disk.ts';
 import { differences, type Snapshot } from './host-view.ts';
 import { installWatcher, watchReport } from './host-watcher.ts';
 import type { CrashLayout } from './release-layouts.ts';
@@ -43,6 +44,12 @@ const UNHARMED: readonly Fault[] = ['agent_killed', 'power_lost', 'network_cut',
 /** Where the enabled service must not come up by itself: something may be half changed. */
 const HELD =
   /^(after:stop_node|(before|during|after):(install_artifact|write_configs|reload_daemon)|before:start_node)$/;
+
+/** Where the new version may have been started before a write fails. */
+const MAY_RUN_NEW = /^after:write_configs$|^during:write_configs$|:(reload_daemon|start_node)$/;
+const FINISHED_LATER = 'failed_rollback, then rolled_back';
+/** How long the agent may take to finish a rollback or clean up, once the disk is writable. */
+const RECOVERY_MS = 90_000;
 
 const SHORT_STEP_MIDDLE_MS = 30;
 
@@ -83,18 +90,19 @@ export class CrashLane {
 
   /**
    * A new host with the service, a joined agent and a watcher; it has been upgraded without any fault.
+   * @param smallDisk the folders to put on a disk that can be filled
    * @param layout of a release that is not one file
    */
   static async open(
     ground: CrashGround,
     adapter: Adapter,
     name: string,
-    smallDisk: boolean,
+    smallDisk: readonly string[],
     layout?: CrashLayout,
   ): Promise<CrashLane> {
     const { lab, fixture } = ground;
     const host = await lab.up(name);
-    if (smallDisk) await giveSmallDisk(host);
+    if (smallDisk.length > 0) await giveSmallDisk(host, smallDisk);
     const releases = layout?.releases ?? ground.releasesOf(adapter === 'docker' ? 'image' : 'file');
     await RUNTIMES[adapter].install(lab, host, releases.good[0]);
     await layout?.install(host);
@@ -106,12 +114,13 @@ export class CrashLane {
     });
     const token = await issueJoinToken(fixture.db, { nodeId, expiresInSeconds: 600, actor: 'key:test' });
     await installWatcher(host);
+    const crash = new CrashHost(host, adapter);
+    await crash.prepareFaults();
     await installAgent(
       host,
       agentConfig(adapter, gateway.address, lab.controlAddress, layout?.component),
       token.join_token,
     );
-    const crash = new CrashHost(host, adapter);
     const lane = new CrashLane(ground, adapter, { crash, gateway, nodeId, releases, layout });
     await until('the service to run', async () => (await crash.instances()).length === 1);
     lane.#states.set(releases.good[0].version, await lane.#snapshot());
@@ -130,8 +139,11 @@ export class CrashLane {
     return watchReport(this.#crash.host);
   }
 
-  /** Upgrades, lets the fault happen at the cell's point and waits until the host has come to rest. */
-  async run(cell: CrashCell): Promise<CrashOutcome> {
+  /**
+   * Upgrades, lets the fault happen at the cell's point and waits until the host has come to rest.
+   * @param harm a variant of the cell's fault
+   */
+  async run(cell: CrashCell, harm: (stage: Stage) => Promise<void> = FAULT_ACTIONS[cell.fault]): Promise<CrashOutcome> {
     const began = performance.now();
     const since = await this.#crash.now();
     const from = this.#installed;
@@ -143,10 +155,11 @@ export class CrashLane {
     const upgrade = await this.#command('UPGRADE', to);
     const harmed = cell.release === 'recalled' ? await this.#recall(upgrade, to) : upgrade;
     let atBoot: CrashOutcome['atBoot'] = null;
-    await FAULT_ACTIONS[cell.fault]({
+    await harm({
       crash: this.#crash,
       gateway: this.#gateway,
       pid: await this.#pidAtPoint(harmed),
+      attemptId: harmed.attemptId,
       hasEnded: async () => (await this.#row(harmed.commandId)).ended_at !== null,
       atBoot: async () => {
         await RUNTIMES[this.adapter].settleAfterBoot(this.#crash.host);
@@ -154,11 +167,8 @@ export class CrashLane {
       },
     });
     let reported = await this.#result(harmed.commandId);
+    if (reported === 'failed_rollback') reported += `, then ${await this.#lateResult(harmed.commandId)}`;
     await this.#endRow(harmed.rolloutNodeId);
-    if (reported === 'failed_rollback') {
-      // A rollback that failed on a disk error needs an operator, who fixes the disk and rolls back manually.
-      reported = `failed_rollback, then ${await this.#crash.rollBackByHand()}`;
-    }
     const isNew = reported === 'completed' && cell.release === 'good';
     this.#installed = isNew ? to : from;
     if (isNew) await this.#confirm(to, upgrade.attemptId);
@@ -196,14 +206,15 @@ export class CrashLane {
   /** Checks that the reported outcome fits the fault. */
   #evaluate({ fault, release, point }: CrashCell, outcome: Omit<CrashOutcome, 'violations'>): string[] {
     const { reported, stops, atBoot } = outcome;
-    const undone = ['rolled_back', 'failed_rollback, then rolled back by hand'];
+    // A full disk stays full until the result is in, so only a read-only one may delay the rollback.
+    const undone = fault === 'read_only' ? ['rolled_back', FINISHED_LATER] : ['rolled_back'];
     const goesOn = UNHARMED.includes(fault);
     const goodEndings = goesOn ? ['completed'] : ['completed', ...undone];
-    const endings = release === 'good' ? goodEndings : undone.slice(0, goesOn ? 1 : 2);
+    const endings = release === 'good' ? goodEndings : undone;
     const found = endings.includes(reported) ? [] : [`it was reported as ${reported}`];
     const wanted = release === 'recalled' ? 2 : 1;
-    // A failed rollback may leave the new version running, which the manual rollback then stops.
-    const most = reported.startsWith('failed_rollback') ? wanted + 1 : wanted;
+    // A disk fault may make the agent roll back a new version that already runs.
+    const most = release === 'good' && reported !== 'completed' && MAY_RUN_NEW.test(point) ? wanted + 1 : wanted;
     // The power may fail before the service is asked to stop, and the hold then keeps it from starting.
     const least = fault === 'power_lost' && atBoot === 'down' && mayLieInStop(release, point) ? wanted - 1 : wanted;
     if (goesOn ? stops < least || stops > wanted : stops > most)
@@ -267,7 +278,7 @@ export class CrashLane {
     const upgrade = await this.#command('UPGRADE', to);
     const reported = await this.#result(upgrade.commandId);
     if (reported !== 'completed') throw new Error(`an upgrade without any fault ended ${reported}`);
-    this.#stepTimes = await this.#crash.stepTimes();
+    this.#stepTimes = await this.#crash.stepTimes(upgrade.attemptId);
     await this.#endRow(upgrade.rolloutNodeId);
     await this.#confirm(to, upgrade.attemptId);
     this.#installed = to;
@@ -314,7 +325,15 @@ export class CrashLane {
       const found = await this.#row(commandId);
       return found.ended_at === null ? null : found;
     });
-    return `${row.outcome}${row.late_result === null ? '' : ', told a second time otherwise'}`;
+    const isContradicted = row.late_result !== null && row.outcome !== 'failed_rollback';
+    return `${row.outcome}${isContradicted ? ', told a second time otherwise' : ''}`;
+  }
+
+  /** What the agent reports by itself after a failed rollback. */
+  async #lateResult(commandId: string): Promise<string> {
+    const late = async () => (await this.#row(commandId)).late_result as { outcome: string } | null;
+    const result = await until('a second result', late, RECOVERY_MS).catch(() => null);
+    return result?.outcome.replace('OUTCOME_', '').toLowerCase() ?? 'nothing';
   }
 
   async #keepLog(
@@ -351,10 +370,8 @@ function mayLieInStop(release: CrashCell['release'], point: string): boolean {
   return point === 'during:verify_artifact' || point === 'during:stop_node';
 }
 
-/** The agent writes its own state last, so its temporary files disappear within moments. */
+/** The agent cleans up last, and after a disk fault only once the disk is writable. */
 async function withPatience(look: () => Promise<string[]>): Promise<string[]> {
-  const end = Date.now() + 5_000;
-  let found = await look();
-  while (found.length > 0 && Date.now() < end) found = await look();
-  return found;
+  const isClean = async () => (await look()).length === 0;
+  return until('the agent to clean up', isClean, RECOVERY_MS).then(() => [], look);
 }

@@ -1,4 +1,5 @@
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { machine } from '../bench/figures.ts';
@@ -10,13 +11,13 @@ import type { SweepReport } from './sweep/sweep-lane.ts';
 export interface MatrixResults {
   /** Cells that there are. */
   readonly of: number;
-  /** Seconds that the cells took, one after another as on their hosts, of which three worked side by side. */
+  /** The sum of the cells' seconds. Several hosts work side by side, so a run takes a fraction of it. */
   readonly seconds: number;
   /** Where the latest of them were run. */
   readonly machine: string;
   /** Of all runs. */
   readonly watched: Pick<Watched, 'looks' | 'doubles'>;
-  /** Cell → what became of it and how many seconds it took, in the order of the matrix. */
+  /** Cell → the commit that it ran on, what became of it and how many seconds it took, in the order of the matrix. */
   readonly cells: Readonly<Record<string, string>>;
 }
 
@@ -37,14 +38,10 @@ export interface Crash {
 }
 
 /** Replaces the recorded results of the cells that ran. */
-export async function keepMatrix(
-  all: readonly CrashCell[],
-  crashes: readonly Crash[],
-  watchers: readonly Watched[],
-): Promise<void> {
+export function keepMatrix(all: readonly CrashCell[], crashes: readonly Crash[], watchers: readonly Watched[]): void {
   const none: Pick<MatrixResults, 'cells' | 'watched'> = { cells: {}, watched: { looks: 0, doubles: [] } };
-  const earlier = (await read<typeof none>('matrix')) ?? none;
-  const seen = new Map(crashes.map((crash) => [nameOf(crash.cell), crash.seen]));
+  const earlier = read<typeof none>('matrix') ?? none;
+  const seen = new Map(crashes.map((crash) => [nameOf(crash.cell), `${commit()}: ${crash.seen}`]));
   const cells: Record<string, string> = {};
   for (const name of all.map(nameOf)) {
     const line = seen.get(name) ?? earlier.cells[name];
@@ -56,7 +53,17 @@ export async function keepMatrix(
     doubles: [...earlier.watched.doubles, ...watchers.flatMap(({ doubles }) => doubles)],
   };
   const results: MatrixResults = { of: all.length, seconds: Math.round(seconds), machine: machine(), watched, cells };
-  await write('matrix', results);
+  write('matrix', results);
+}
+
+let knownCommit: string | undefined;
+
+/** The checked-out commit, with a `+` if the code differs from it. */
+function commit(): string {
+  const git = (...args: string[]) => execFileSync('git', args, { encoding: 'utf8' }).trim();
+  const isChanged = () => git('status', '--porcelain', '--', ':/packages', ':/test/crash/*.ts') !== '';
+  knownCommit ??= `${git('rev-parse', '--short', 'HEAD')}${isChanged() ? '+' : ''}`;
+  return knownCommit;
 }
 
 /** What was seen last of one share of the harms to the system calls of one run; the documents sum the shares up. */
@@ -68,19 +75,19 @@ export interface SweepRow extends SweepReport {
 }
 
 /** Replaces the recorded results of the same shares, and drops those of a different share count. */
-export async function keepSweep(rows: readonly SweepRow[]): Promise<void> {
+export function keepSweep(rows: readonly SweepRow[]): void {
   const sizeOf = ({ share }: SweepRow) => share.split('/')[1];
   const keyOf = ({ adapter, direction, share }: SweepRow) => `${adapter} ${direction} ${share}`;
   const replaced = new Set(rows.map(keyOf));
   const sizes = new Set(rows.map(sizeOf));
-  const earlier = (await read<readonly SweepRow[]>('system-calls')) ?? [];
+  const earlier = read<readonly SweepRow[]>('system-calls') ?? [];
   const stay = earlier.filter((row) => sizes.has(sizeOf(row)) && !replaced.has(keyOf(row)));
-  await write('system-calls', [...stay, ...rows]);
+  write('system-calls', [...stay, ...rows]);
 }
 
-async function read<Results>(name: string): Promise<Results | null> {
+function read<Results>(name: string): Results | null {
   try {
-    return JSON.parse(await readFile(fileOf(name), 'utf8'));
+    return JSON.parse(readFileSync(fileOf(name), 'utf8'));
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return null;
     throw error;
@@ -88,9 +95,9 @@ async function read<Results>(name: string): Promise<Results | null> {
 }
 
 /** Keeps results beside the tests, for `npm run generate`. */
-async function write(name: string, results: object): Promise<void> {
-  await mkdir(dirname(fileOf(name)), { recursive: true });
-  await writeFile(fileOf(name), `${JSON.stringify(results, null, 2)}\n`);
+function write(name: string, results: object): void {
+  mkdirSync(dirname(fileOf(name)), { recursive: true });
+  writeFileSync(fileOf(name), `${JSON.stringify(results, null, 2)}\n`);
 }
 
 function fileOf(name: string): string {

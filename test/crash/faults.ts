@@ -1,10 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { GatewayFixture } from '@hoodcloud/controlplane/testing/gateway/gateway-fixture';
-import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
 import { until } from '@hoodcloud/testkit/until';
 import type { Fault } from './crash-cells.ts';
 import type { CrashHost } from './crash-host.ts';
-import { SERVICE } from './small-service.ts';
+import { keepFull, NODE_FOLDERS } from './full-disk.ts';
 
 /** The gateway that the agents of one lane talk to: a fault of its own takes it away. */
 export class LaneGateway {
@@ -34,20 +33,19 @@ export class LaneGateway {
   }
 }
 
-interface Stage {
+/** What a fault acts on. */
+export interface Stage {
   readonly crash: CrashHost;
   readonly gateway: LaneGateway;
   /** The agent's process, which has stopped itself. */
   readonly pid: number;
+  readonly attemptId: string;
   /** Asks the control plane for the result, because the agent may be unable to write its record. */
   readonly hasEnded: () => Promise<boolean>;
   /** Called between boot and agent. */
   readonly atBoot: () => Promise<void>;
 }
 
-/** Folders of the node: what a failing disk would take. */
-const NODE_FOLDERS = ['/opt/app', '/etc/app', SERVICE.dataDir];
-const SMALL_DISK = '/srv/small';
 /** Long enough for the agent to notice that the network is down. */
 const CUT_MS = 1_500;
 
@@ -61,23 +59,13 @@ export const FAULT_ACTIONS: Readonly<Record<Fault, (stage: Stage) => Promise<voi
     await crash.startAgent();
   },
 
-  disk_full: async ({ crash, pid, hasEnded }) => {
-    // large pieces first, then what is left, byte by byte as a log would
-    const fill = `for size in 1M 4k 1; do dd if=/dev/zero of=${SMALL_DISK}/ballast-$size bs=$size status=none 2>/dev/null || :; done`;
-    await crash.host.sh(fill);
-    await crash.signalAgent('CONT', pid);
-    await until('the agent to say how it ended', hasEnded);
-    await crash.host.sh(`rm ${SMALL_DISK}/ballast-*`);
-  },
+  disk_full: (stage) => whileFull(stage),
 
   read_only: async ({ crash, pid, hasEnded }) => {
-    // a mount over the folder: one that has writers could not be made read-only
-    await crash.host.sh(
-      NODE_FOLDERS.map((path) => `mount --bind ${path} ${path}; mount -o remount,bind,ro ${path}`).join('\n'),
-    );
+    const makeWritable = await makeReadOnly(crash, NODE_FOLDERS);
     await crash.signalAgent('CONT', pid);
     await until('the agent to say how it ended', hasEnded);
-    await crash.host.sh(NODE_FOLDERS.map((path) => `mount -o remount,bind,rw ${path}`).join('\n'));
+    await makeWritable();
   },
 
   network_cut: async ({ crash, pid }) => {
@@ -87,20 +75,28 @@ export const FAULT_ACTIONS: Readonly<Record<Fault, (stage: Stage) => Promise<voi
     await crash.host.heal();
   },
 
-  control_plane_gone: async ({ crash, gateway, pid }) => {
+  control_plane_gone: async ({ crash, gateway, pid, attemptId }) => {
     const stopped = gateway.stop(); // it waits for its agents, and this one is frozen
     await crash.signalAgent('CONT', pid);
     await stopped;
-    await until('the agent to end its work alone', () => crash.hasSettled());
+    await until('the agent to end its work alone', () => crash.hasSettled(attemptId));
     await gateway.comeBack();
   },
 };
 
-/** Puts the node's folders and the agent's on one small file system, which then can be filled. */
-export async function giveSmallDisk(host: Host): Promise<void> {
-  const folders = [...NODE_FOLDERS, '/var/lib/hoodcloud'];
-  const binds = folders.map(
-    (path, index) => `mkdir -p ${SMALL_DISK}/${index} ${path}; mount --bind ${SMALL_DISK}/${index} ${path}`,
-  );
-  await host.sh(`mkdir -p ${SMALL_DISK}; mount -t tmpfs -o size=64m,mode=755 tmpfs ${SMALL_DISK}\n${binds.join('\n')}`);
+/** Fills the small disk until the agent has reported a result. @param once leaves what the agent frees to it */
+export async function whileFull({ crash, pid, hasEnded }: Stage, once = false): Promise<void> {
+  const free = keepFull((await crash.view()).root, once);
+  try {
+    await crash.signalAgent('CONT', pid);
+    await until('the agent to say how it ended', hasEnded);
+  } finally {
+    free();
+  }
+}
+
+/** Mounts over the folders, because a file system that has writers cannot be remounted. @returns the undo */
+export async function makeReadOnly({ host }: CrashHost, folders: readonly string[]): Promise<() => Promise<unknown>> {
+  await host.sh(folders.map((path) => `mount --bind -o ro ${path} ${path}`).join('\n'));
+  return () => host.sh(`umount --lazy ${folders.join(' ')}`);
 }

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import type { BigIntStats } from 'node:fs';
-import { lstat, readdir, readFile, readlink } from 'node:fs/promises';
+import { type BigIntStats, lstatSync, readdirSync } from 'node:fs';
+import { readdir, readFile, readlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { extendedAttributesOf } from '@hoodcloud/agent/host/extended-attributes';
 import { checksumOf } from '@hoodcloud/agent/host/file-hash';
@@ -27,7 +27,7 @@ const CHANGING = [
 ];
 /** The agent's own state, which is expected to grow. `leftovers` checks its file names. */
 const AGENT = /^\/(var\/lib\/hoodcloud|var\/lib\/app\/\.upgrade-backup|opt\/hoodcloud|etc\/hoodcloud|var\/lib\/fault)/;
-const LEFTOVER = /\.download-|hoodcloud-tmp|\.part$|zzzz-hoodcloud|\/hold(\/.+)?$|\.unreadable-/;
+const LEFTOVER = /\.download-|\/reserve\/|hoodcloud-tmp|\.part$|zzzz-hoodcloud|\/hold(\/.+)?$|\.unreadable-/;
 
 const IN_BACKUP = /^(\/var\/lib\/app\/\.upgrade-backup\/[^/]+)\//;
 
@@ -55,13 +55,21 @@ export class HostView {
 
   /** Every file outside the agent's own memory. */
   async snapshot(): Promise<Snapshot> {
-    const lines = await this.#walk((path) => !AGENT.test(path));
+    const lines = await this.#walk(
+      (path) => !AGENT.test(path),
+      (path, stats) => this.#line(path, stats),
+    );
     return Object.fromEntries(lines);
   }
 
   /** Temporary files, downloads, holds and drop-ins of an upgrade in progress, wherever they are. */
   async leftovers(): Promise<string[]> {
-    return leftoversAmong(await this.#walk(() => true));
+    return leftoversAmong(
+      await this.#walk(
+        () => true,
+        async (_, stats) => (stats.isDirectory() ? 'folder' : 'file'),
+      ),
+    );
   }
 
   async #instance(pid: string): Promise<Instance | null> {
@@ -95,16 +103,20 @@ export class HostView {
     return ` ${names.join(' ')} ${checksum.slice(0, 23)}`;
   }
 
-  async #walk(isWanted: (path: string) => boolean): Promise<[string, string][]> {
+  /** The calls are synchronous, because a thousand trips through the thread pool cost more than the upgrade itself. */
+  async #walk(
+    isWanted: (path: string) => boolean,
+    describe: (path: string, stats: BigIntStats) => Promise<string>,
+  ): Promise<[string, string][]> {
     const found: [string, string][] = [];
     const visit = async (path: string): Promise<void> => {
       if (CHANGING.some((pattern) => pattern.test(path)) || !isWanted(path)) return;
       const inside = join(this.root, path);
       try {
-        const stats = await lstat(inside, { bigint: true });
+        const stats = lstatSync(inside, { bigint: true });
         // an empty folder for drop-ins is in memory only and says nothing
-        if (!path.startsWith('/run/') || !stats.isDirectory()) found.push([path, await this.#line(inside, stats)]);
-        if (stats.isDirectory()) for (const name of await readdir(inside)) await visit(join(path, name));
+        if (!path.startsWith('/run/') || !stats.isDirectory()) found.push([path, await describe(inside, stats)]);
+        if (stats.isDirectory()) for (const name of readdirSync(inside)) await visit(join(path, name));
       } catch (error) {
         if (!isGone(error)) throw error;
       }

@@ -30,7 +30,7 @@ describe.skipIf(!hostsAvailable())('a fault in the upgrade of a release of sever
     `%s: fully old or fully new, and reported correctly, in ${CELLS.length} cases`,
     { timeout: 7_200_000 },
     async (name) => {
-      const lane = await CrashLane.open(ground, 'systemd', name, false, await crashLayout(name, ground));
+      const lane = await CrashLane.open(ground, 'systemd', name, [], await crashLayout(name, ground));
       try {
         for (const cell of CELLS) {
           const { violations, log, host, seconds } = await lane.run(cell);

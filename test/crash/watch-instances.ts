@@ -15,10 +15,14 @@ export interface WatchReport {
 }
 
 const EVERY_MS = 10;
-const REPORT_EVERY_MS = 200;
+const REPORT_EVERY_MS = 500;
+/** A process that ran something else in this many looks, such as a daemon, is checked only at every 20th. */
+const SETTLED_AFTER = 500;
 
 const [, , executable = '', file = ''] = process.argv;
 let report = earlierReport();
+/** By pid: the looks in a row in which it was no instance. */
+let others = new Map<string, number>();
 
 setInterval(look, EVERY_MS);
 setInterval(keep, REPORT_EVERY_MS);
@@ -35,14 +39,23 @@ function look(): void {
 
 /** Their children that have not run another program yet are no instances. */
 function instances(): string[] {
-  const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name) && isInstance(name));
-  return pids.filter((pid) => !pids.includes(parentOf(pid)));
+  const earlier = others;
+  others = new Map();
+  const pids = readdirSync('/proc').filter((name) => {
+    if (!/^\d+$/.test(name)) return false;
+    const looks = earlier.get(name) ?? 0;
+    if ((looks < SETTLED_AFTER || looks % 20 === 0) && isInstance(name)) return true;
+    others.set(name, looks + 1);
+    return false;
+  });
+  if (pids.length < 2) return pids;
+  return pids.filter((pid) => !isTrialRun(pid) && !pids.includes(parentOf(pid)));
 }
 
 function isInstance(pid: string): boolean {
   const path = tryTo(() => readlinkSync(`/proc/${pid}/exe`).replace(/ \(deleted\)$/, '')) ?? '';
   // By file name, because a release behind a symlink runs from a directory of its own.
-  return basename(path) === basename(executable) && !isTrialRun(pid);
+  return basename(path) === basename(executable);
 }
 
 /**

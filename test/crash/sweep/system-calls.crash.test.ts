@@ -70,7 +70,7 @@ describe.skipIf(!dockerAvailable())('every mutating system call of the agent', (
 
   afterAll(async () => {
     await Promise.allSettled([...lanes.values(), ...reports.values()]);
-    if (ALL) await keepSweep(await seen());
+    if (ALL) keepSweep(await seen());
     await lab.clean();
     await artifacts.close();
     await registry.stop();
