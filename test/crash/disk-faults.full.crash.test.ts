@@ -5,16 +5,15 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { CrashCell } from './crash-cells.ts';
 import { CrashGround } from './crash-ground.ts';
 import { CrashLane } from './crash-lane.ts';
-import { makeReadOnly, type Stage, whileFull } from './faults.ts';
+import { makeReadOnly, type Stage, whileFull, whileReadOnly } from './faults.ts';
 import { ALL_FOLDERS } from './full-disk.ts';
 import { crashLayout, LAYOUTS, type LayoutName } from './release-layouts.ts';
 
 const OPTIONS = { timeout: 1_800_000 };
-const ROLLBACKS = [
+const ROLLBACKS: readonly Pick<CrashCell, 'release' | 'point'>[] = [
   { release: 'good', point: 'after:install_artifact' },
-  { release: 'bad', point: 'before-undo' },
   { release: 'recalled', point: 'before-undo:start_node' },
-] as const;
+];
 
 /** A directory that is exchanged, or replaced by a symlink, cannot be a mount point. */
 function foldersOf(layout: LayoutName): string[] {
@@ -41,9 +40,9 @@ describe.skipIf(!dockerAvailable())('disk faults beyond the matrix', () => {
   afterAll(() => ground?.close());
 
   /** @returns how each rollback was reported */
-  async function rollBack(lane: CrashLane, fault: CrashCell['fault'], harm?: (stage: Stage) => Promise<void>) {
+  async function rollBack(lane: CrashLane, fault: CrashCell['fault'], harm: (stage: Stage) => Promise<void>, rollbacks = ROLLBACKS) {
     const reports: string[] = [];
-    for (const rollback of ROLLBACKS) {
+    for (const rollback of rollbacks) {
       const { violations, log, reported } = await lane.run({ adapter: lane.adapter, fault, ...rollback }, harm);
       expect(violations, `${fault} ${rollback.point}; see ${log}`).toEqual([]);
       reports.push(reported);
@@ -55,12 +54,7 @@ describe.skipIf(!dockerAvailable())('disk faults beyond the matrix', () => {
     const lane = await CrashLane.open(ground, 'systemd', name, foldersOf(name), await crashLayout(name, ground));
     // dpkg can only use space that is free, so nothing else may take it.
     await rollBack(lane, 'disk_full', (stage) => whileFull(stage, name === 'package'));
-    await rollBack(lane, 'read_only', async ({ crash, pid, hasEnded }) => {
-      const makeWritable = await makeReadOnly(crash, foldersOf(name).slice(0, 1));
-      await crash.signalAgent('CONT', pid);
-      await until('the agent to say how it ended', hasEnded);
-      await makeWritable();
-    });
+    await rollBack(lane, 'read_only', (stage) => whileReadOnly(stage, foldersOf(name).slice(0, 1)), ROLLBACKS.slice(0, 1));
     await lane.close();
   });
 

@@ -61,12 +61,7 @@ export const FAULT_ACTIONS: Readonly<Record<Fault, (stage: Stage) => Promise<voi
 
   disk_full: (stage) => whileFull(stage),
 
-  read_only: async ({ crash, pid, hasEnded }) => {
-    const makeWritable = await makeReadOnly(crash, NODE_FOLDERS);
-    await crash.signalAgent('CONT', pid);
-    await until('the agent to say how it ended', hasEnded);
-    await makeWritable();
-  },
+  read_only: (stage) => whileReadOnly(stage, NODE_FOLDERS),
 
   network_cut: async ({ crash, pid }) => {
     await crash.host.cut();
@@ -93,6 +88,14 @@ export async function whileFull({ crash, pid, hasEnded }: Stage, once = false): 
   } finally {
     free();
   }
+}
+
+/** Makes the folders read-only until the agent has reported a result. */
+export async function whileReadOnly({ crash, pid, hasEnded }: Stage, folders: readonly string[]): Promise<void> {
+  const makeWritable = await makeReadOnly(crash, folders);
+  await crash.signalAgent('CONT', pid);
+  await until('the agent to say how it ended', hasEnded);
+  await makeWritable();
 }
 
 /** Mounts over the folders, because a file system that has writers cannot be remounted. @returns the undo */
