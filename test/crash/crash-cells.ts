@@ -3,12 +3,12 @@ import type { Adapter } from './runtimes.ts';
 
 /** The faults that can hit the agent or its host during an upgrade. */
 export const FAULTS = [
-  'agent_killed',
-  'power_lost',
   'disk_full',
   'read_only',
-  'network_cut',
+  'agent_killed',
   'control_plane_gone',
+  'network_cut',
+  'power_lost',
 ] as const;
 export type Fault = (typeof FAULTS)[number];
 

@@ -237,6 +237,7 @@ export class CrashLane {
         found.push(`it was started with the definition of ${instance.version}, not of ${version}`);
       }
     }
+    found.push(...(await this.watched()).doubles.map((double) => `two instances ran at once: ${double}`));
     const leftovers = await withPatience(() => this.#crash.leftovers());
     found.push(...leftovers.map((path) => `${path} was left over`));
     return [...found, ...differences(this.#states.get(version) ?? {}, await this.#snapshot())];

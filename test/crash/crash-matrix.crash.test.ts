@@ -3,7 +3,7 @@ import { byRun } from '@hoodcloud/testkit/full-run';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type CrashCell, cellsOf, FAULTS, nameOf, sampleCells } from './crash-cells.ts';
 import { CrashGround } from './crash-ground.ts';
-import { described, keepMatrix } from './crash-results.ts';
+import { described, keepMatrix, passedCells } from './crash-results.ts';
 import { LanePool } from './lane-pool.ts';
 import type { Adapter } from './runtimes.ts';
 
@@ -20,8 +20,10 @@ const COLUMNS = ADAPTERS.flatMap((adapter, row) =>
   FAULTS.map((fault, column) => ({ all: cellsOf(adapter, fault), begin: row + 3 * column })),
 );
 const EVERY_CELL: readonly CrashCell[] = COLUMNS.flatMap(({ all }) => all);
+/** `HOODCLOUD_CRASH_RESUME=1` continues an interrupted run. */
+const PASSED = process.env.HOODCLOUD_CRASH_RESUME ? passedCells() : new Set<string>();
 const CELLS: readonly CrashCell[] = WHOLE
-  ? EVERY_CELL
+  ? EVERY_CELL.filter((cell) => !PASSED.has(nameOf(cell)))
   : COLUMNS.flatMap(({ all, begin }) => sampleCells(all, SAMPLE, begin));
 const titleOf = (cell: CrashCell) => `${nameOf(cell)}: all old or all new, and reported correctly`;
 const SUMMARY = 'no two instances ever lived at once';

@@ -56,6 +56,12 @@ export function keepMatrix(all: readonly CrashCell[], crashes: readonly Crash[],
   write('matrix', results);
 }
 
+/** The names of the recorded cells that broke no rule. */
+export function passedCells(): Set<string> {
+  const cells = Object.entries(read<MatrixResults>('matrix')?.cells ?? {});
+  return new Set(cells.filter(([, seen]) => !seen.includes('broken: ')).map(([name]) => name));
+}
+
 let knownCommit: string | undefined;
 
 /** The checked-out commit, with a `+` if the code differs from it. */

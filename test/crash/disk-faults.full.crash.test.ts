@@ -40,7 +40,12 @@ describe.skipIf(!dockerAvailable())('disk faults beyond the matrix', () => {
   afterAll(() => ground?.close());
 
   /** @returns how each rollback was reported */
-  async function rollBack(lane: CrashLane, fault: CrashCell['fault'], harm: (stage: Stage) => Promise<void>, rollbacks = ROLLBACKS) {
+  async function rollBack(
+    lane: CrashLane,
+    fault: CrashCell['fault'],
+    harm: (stage: Stage) => Promise<void>,
+    rollbacks = ROLLBACKS,
+  ) {
     const reports: string[] = [];
     for (const rollback of rollbacks) {
       const { violations, log, reported } = await lane.run({ adapter: lane.adapter, fault, ...rollback }, harm);
@@ -54,7 +59,12 @@ describe.skipIf(!dockerAvailable())('disk faults beyond the matrix', () => {
     const lane = await CrashLane.open(ground, 'systemd', name, foldersOf(name), await crashLayout(name, ground));
     // dpkg can only use space that is free, so nothing else may take it.
     await rollBack(lane, 'disk_full', (stage) => whileFull(stage, name === 'package'));
-    await rollBack(lane, 'read_only', (stage) => whileReadOnly(stage, foldersOf(name).slice(0, 1)), ROLLBACKS.slice(0, 1));
+    await rollBack(
+      lane,
+      'read_only',
+      (stage) => whileReadOnly(stage, foldersOf(name).slice(0, 1)),
+      ROLLBACKS.slice(0, 1),
+    );
     await lane.close();
   });
 
