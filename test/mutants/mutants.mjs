@@ -220,7 +220,7 @@ export const MUTANTS = [
     name: 'probe-calls-any-method',
     guarantee: 'A profile cannot make the agent call a method that agent.yaml and the built-in list do not allow.',
     file: `${AGENT}/probes/allowed-reads.ts`,
-    find: 'BUILT_IN.has(name) || allow.includes(name)',
+    find: 'BUILT_IN.has(name) || OF_PRESETS.has(name) || allow.includes(name)',
     replace: 'true',
     test: `${AGENT}/probes/component-probes.test.ts`,
   },
