@@ -156,6 +156,8 @@ export const EVENT_DATA = {
     os: z.string().describe("The host's operating system, such as `linux`."),
     arch: z.string().describe("The host's CPU architecture, such as `amd64`."),
   }),
+  node_approved: z.object({ reason: why }),
+  node_removed: z.object({ name: z.string().describe('The name that the node had.'), reason: why }),
   node_version_named: z.object({
     binary_name: z.string().describe('The component, by its name in the chain profile.'),
     version: z.string().describe('The version that was recorded for the component.'),
@@ -212,6 +214,13 @@ export const EVENT_DATA = {
     reason: why,
   }),
   api_key_revoked: z.object({ name: z.string().describe('The name of the revoked key.') }),
+  enrollment_token_created: z.object({
+    expires_at: z.iso.datetime().describe('When the token expires.'),
+    max_uses: z.number().int().nullable().describe('How many hosts may enroll with it; null for any number.'),
+    requires_approval: z.boolean().describe('Whether its nodes must be approved before they can connect.'),
+    reason: why,
+  }),
+  enrollment_token_revoked: z.object({ uses: z.number().int().describe('How many hosts had enrolled with it.') }),
   scope_granted: z.object({
     subject: z.string().describe('The `sub` claim of the user.'),
     scope: scopeSchema.describe('The scope that was granted.'),

@@ -19,7 +19,12 @@ export function componentProblems({ components }: Pick<NodeView, 'components'>):
 }
 
 /** The node's state with the labels of its problems, such as `healthy (drifted)`. */
-export function stateText(node: Pick<NodeView, 'components' | 'display_state'>): string {
+export function stateText(
+  node: Pick<NodeView, 'components' | 'display_state' | 'pending_approval' | 'observe_only' | 'removed_at'>,
+): string {
+  if (node.removed_at) return 'removed';
+  if (node.pending_approval) return 'pending approval';
   const labels = [...new Set(componentProblems(node).map(({ label }) => label))];
+  if (node.observe_only) labels.push('read-only');
   return labels.length === 0 ? node.display_state : `${node.display_state} (${labels.join(', ')})`;
 }

@@ -74,7 +74,7 @@ export const nodeComponentSchema = z.object({
     .nullable()
     .describe('The version that the control plane has recorded for it; null if unknown.'),
   version_source: z
-    .enum(['unknown', 'manifest', 'profile', 'rollout', 'operator'])
+    .enum(['unknown', 'manifest', 'profile', 'rollout', 'operator', 'discovery'])
     .describe('Where `binary_version` came from.'),
   configs: z
     .array(
@@ -137,6 +137,12 @@ export const nodeSchema = z
     quarantined_at: timestampSchema
       .nullable()
       .describe('When the node was quarantined because several hosts use its identity; null if it is not.'),
+    pending_approval: z
+      .boolean()
+      .optional()
+      .describe('Whether the node waits for approval. Until then its agent cannot connect.'),
+    observe_only: z.boolean().optional().describe('Whether its agent is in observe mode, and refuses every change.'),
+    removed_at: timestampSchema.nullable().optional().describe('When the node was removed; null if it was not.'),
     platform: z
       .string()
       .nullable()
@@ -159,7 +165,10 @@ export type NodeDetail = z.infer<typeof nodeDetailSchema>;
 export const nodeListQuerySchema = pageQuerySchema.extend({
   chain_profile_id: z.string().max(100).optional().describe('Return only nodes of this chain.'),
   node_type: z.string().max(50).optional().describe('Return only nodes of this type.'),
-  state: z.enum(NODE_STATES).optional().describe('Return only nodes in this state.'),
+  state: z
+    .enum(NODE_STATES)
+    .optional()
+    .describe('Return only nodes in this state. Removed nodes are listed only with `terminated` or by `node_id`.'),
   version: z
     .string()
     .max(50)

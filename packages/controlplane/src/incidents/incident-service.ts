@@ -70,14 +70,14 @@ async function appendChange(
 export function resolveNodeIncidents(
   tx: Db,
   nodeId: string,
-  category: Selectable<IncidentsTable>['category'],
+  category: Selectable<IncidentsTable>['category'] | 'all',
   actor: string,
 ): Promise<{ id: string }[]> {
   return tx
     .updateTable('incidents')
     .set({ status: 'resolved', resolved_at: sql<Date>`now()`, resolved_by: actor })
     .where('node_id', '=', nodeId)
-    .where('category', '=', category)
+    .where((eb) => (category === 'all' ? eb.lit(true) : eb('category', '=', category)))
     .where('status', '<>', 'resolved')
     .returning('id')
     .execute();

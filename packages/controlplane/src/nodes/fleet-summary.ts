@@ -32,7 +32,7 @@ async function countRows(db: Db, chain?: string): Promise<readonly CountRow[]> {
     with fleet as (
       select chain_profile_id as chain, state::text as state, labels->>${ZONE_LABEL} as zone,
              coalesce(last_heartbeat_at > ${heardSince}, false) as online
-        from nodes where ${chain ?? null}::text is null or chain_profile_id = ${chain ?? null}
+        from nodes where removed_at is null and (${chain ?? null}::text is null or chain_profile_id = ${chain ?? null})
     )
     select case grouping(chain, state, zone) when 3 then 'chain' when 5 then 'state' when 6 then 'zone' else 'all' end as by,
            coalesce(chain, state, zone) as value,
@@ -49,7 +49,7 @@ async function versionRows(db: Db, chain?: string): Promise<FleetSummary['versio
       from node_components c
       join nodes n on n.id = c.node_id
       left join node_config_state s on s.node_id = c.node_id and s.binary_name = c.binary_name
-     where ${chain ?? null}::text is null or n.chain_profile_id = ${chain ?? null}
+     where n.removed_at is null and (${chain ?? null}::text is null or n.chain_profile_id = ${chain ?? null})
      group by 1, 2, 3
      order by 1, 2, nodes desc, version`.execute(db);
   return rows;

@@ -46,9 +46,11 @@ export async function nameRunningComponent(
   if (!known) return null;
   const unchanged =
     known.installed_checksum === component.runningChecksum || known.binary_checksum === component.runningChecksum;
-  if (known.node_state === 'maintenance' || (unchanged && known.binary_version !== null)) return known.binary_version;
+  // A version that a host discovered gives way to one from the chain's files, which also have its URL.
+  const isSettled = unchanged && known.binary_version !== null && known.version_source !== 'discovery';
+  if (known.node_state === 'maintenance' || isSettled) return known.binary_version;
   const named = await findVersion(db, sources, known.chain_profile_id, component);
-  if (!named && unchanged) return null;
+  if (!named && unchanged) return known.binary_version;
   await storeVersion(db, component, named);
   if (named) await appendNamed(db, component, named.version, named.source, 'system:naming');
   return named?.version ?? null;
@@ -96,6 +98,27 @@ export async function nameByOperator(
   return true;
 }
 
+/** Records the version that a new node's host found, for the checksum that it runs. */
+export async function nameByDiscovery(
+  db: Db,
+  found: { readonly nodeId: string; readonly binaryName: string; readonly version: string; readonly checksum: string },
+  actor: string,
+): Promise<void> {
+  const { nodeId, binaryName, version, checksum } = found;
+  await db
+    .insertInto('node_config_state')
+    .values({
+      node_id: nodeId,
+      binary_name: binaryName,
+      binary_version: version,
+      binary_checksum: checksum,
+      installed_checksum: checksum,
+      version_source: 'discovery',
+    })
+    .execute();
+  await appendNamed(db, found, version, 'discovery', actor);
+}
+
 function stateOf(db: Db, { nodeId, binaryName }: RunningComponent) {
   return db
     .selectFrom('nodes')
@@ -106,6 +129,7 @@ function stateOf(db: Db, { nodeId, binaryName }: RunningComponent) {
       'nodes.chain_profile_id',
       'nodes.state as node_state',
       'state.binary_version',
+      'state.version_source',
       'state.binary_checksum',
       'state.installed_checksum',
     ])

@@ -43,20 +43,25 @@ export async function insertSessions(
   return new Map(rows.map((row) => [row.nodeId, row]));
 }
 
-/** A host may have been replaced, so the agent's hello overwrites the stored platform and capabilities. */
+/** A host may have been replaced, so the agent's hello overwrites the stored platform, capabilities and mode. */
 export async function storeHosts(tx: Db, arrivals: readonly NodeHello[]): Promise<void> {
   const hosts = arrivals.map(({ node, hello }) => ({
     id: node.nodeId,
     platform: platformOf(hello.platform),
     capabilities: hello.capabilities,
+    observe_only: hello.observeOnly,
     label: hello.host === '' ? {} : { host: storableText(hello.host, 500) },
   }));
   // An operator's own `host` label wins. Rows that would not change are not written, for the sake of reconnect storms.
   await sql`
     update nodes n
-       set platform = coalesce(h.platform, n.platform), agent_capabilities = h.capabilities, labels = h.label || n.labels
-      from jsonb_to_recordset(${storableJson(hosts)}::jsonb) as h(id uuid, platform text, capabilities text[], label jsonb)
+       set platform = coalesce(h.platform, n.platform), agent_capabilities = h.capabilities, labels = h.label || n.labels,
+           observe_only = h.observe_only
+      from jsonb_to_recordset(${storableJson(hosts)}::jsonb)
+           as h(id uuid, platform text, capabilities text[], label jsonb, observe_only boolean)
      where n.id = any(${hosts.map(({ id }) => id)}::uuid[]) and n.id = h.id
-       and (n.platform, n.agent_capabilities, n.labels)
-           is distinct from (coalesce(h.platform, n.platform), h.capabilities, h.label || n.labels)`.execute(tx);
+       and (n.platform, n.agent_capabilities, n.labels, n.observe_only)
+           is distinct from (coalesce(h.platform, n.platform), h.capabilities, h.label || n.labels, h.observe_only)`.execute(
+    tx,
+  );
 }

@@ -20,6 +20,29 @@ export async function noteJoined(tx: Db, nodeId: string, platform: string | null
     .execute();
 }
 
+/** @returns the node, or undefined if it was not waiting for approval */
+export function admitNode(
+  tx: Db,
+  nodeId: string,
+): Promise<{ chain_profile_id: string; node_type: string } | undefined> {
+  return tx
+    .updateTable('nodes')
+    .set({ pending_approval: false, updated_at: sql<Date>`now()` })
+    .where('id', '=', nodeId)
+    .where('pending_approval', '=', true)
+    .where('removed_at', 'is', null)
+    .returning(['chain_profile_id', 'node_type'])
+    .executeTakeFirst();
+}
+
+export async function noteRemoved(tx: Db, nodeId: string): Promise<void> {
+  await tx
+    .updateTable('nodes')
+    .set({ removed_at: sql<Date>`now()`, pending_approval: false, updated_at: sql<Date>`now()` })
+    .where('id', '=', nodeId)
+    .execute();
+}
+
 export async function setQuarantined(tx: Db, nodeId: string, quarantined: boolean): Promise<void> {
   await tx
     .updateTable('nodes')

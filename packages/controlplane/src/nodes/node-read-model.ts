@@ -25,6 +25,7 @@ export async function listNodes(db: Db, filter: NodeListQuery): Promise<Page<Nod
   if (filter.node_type) select = select.where('node_type', '=', filter.node_type);
   if (filter.state) select = select.where('state', '=', filter.state);
   if (filter.node_id) select = select.where('id', 'in', filter.node_id);
+  else if (filter.state !== 'terminated') select = select.where('removed_at', 'is', null);
   if (filter.name) select = select.where(containsText('name', filter.name));
   if (filter.zone) select = select.where(sql<boolean>`labels->>${ZONE_LABEL} = ${filter.zone}`);
   if (filter.version) select = select.where(runsVersion(filter.version));
@@ -111,6 +112,9 @@ function nodeView(
     clock_skew_ms: row.clock_skew_ms,
     joined_at: timestampOrNull(row.joined_at),
     quarantined_at: timestampOrNull(row.quarantined_at),
+    pending_approval: row.pending_approval,
+    observe_only: row.observe_only,
+    removed_at: timestampOrNull(row.removed_at),
     platform: row.platform,
     components: components.map((component) => componentView(component, row.state === 'maintenance', now)),
     created_at: timestamp(row.created_at),

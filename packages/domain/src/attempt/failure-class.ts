@@ -74,6 +74,7 @@ const AGENT_ERROR_CLASSES = {
   agent_gone: 'infrastructure',
   agent_outdated: 'infrastructure',
   agent_silent: 'infrastructure',
+  observe_only: 'infrastructure',
   already_joined: 'infrastructure',
   already_begun: 'infrastructure',
   already_running: 'infrastructure',

@@ -10,6 +10,7 @@ const SETUP_ERRORS: ReadonlySet<string> = new Set<AgentErrorCode>([
   'config_drift',
   'config_edit_refused',
   'dangling_link',
+  'observe_only',
   'depended_upon',
   'hook_not_allowed',
   'hooks_not_supported',

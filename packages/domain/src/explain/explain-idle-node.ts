@@ -1,9 +1,10 @@
+import { type Admission, admissionReason } from '../node/admission.ts';
 import { heldReason, type NodeHold } from '../node/node-hold.ts';
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { isoTime } from '../time/iso-time.ts';
 
 /** A node as the fleet knows it. */
-export interface IdleNodeFacts {
+export interface IdleNodeFacts extends Admission {
   readonly nodeId: string;
   readonly joined: boolean;
   readonly online: boolean;
@@ -14,13 +15,15 @@ export interface IdleNodeFacts {
 
 /** What would keep any rollout from changing the node. */
 export function unfitReasons(
-  { nodeId: node, joined, online, quarantined, lastHeartbeatAt, hold }: IdleNodeFacts,
+  { nodeId: node, joined, online, quarantined, lastHeartbeatAt, hold, ...admission }: IdleNodeFacts,
   now: number,
 ): Reason[] {
+  const unadmitted = admissionReason(admission);
+  if (unadmitted !== null && unadmitted.code !== 'node_observe_only') return [unadmitted];
   if (!joined) return [reason('never_joined')];
   if (quarantined) return [reason('node_quarantined', { node })];
   const held = heldReason(node, hold, now);
-  const reasons = held === null ? [] : [held];
+  const reasons = [unadmitted, held].filter((why) => why !== null);
   if (online) return reasons;
   const since = lastHeartbeatAt === null ? 'ever' : isoTime(lastHeartbeatAt);
   return [...reasons, reason('agent_offline', { node, since })];

@@ -229,6 +229,12 @@ export const WAITING_REASONS = {
     next: 'Upgrade the agent on its host, then retry the node (hoodctl rollout retry).',
   },
   node_pinned: { from: 'targets', next: 'Ask whoever pinned it, then release it (hoodctl node release).' },
+  node_observe_only: {
+    from: 'targets',
+    next: 'To allow upgrades, delete "observe: true" from agent.yaml on its host and restart the agent.',
+  },
+  node_pending_approval: { from: 'targets', next: 'Approve it (hoodctl node approve), or remove it.' },
+  node_removed: { from: 'targets', next: 'Nothing. Its host can join again as a new node (hoodctl join-command).' },
   never_joined: { from: 'targets', next: 'Install the agent on its host and join it (hoodctl node join-token).' },
   earlier_component_failed: { from: 'targets', next: COMPONENT },
   failed_this_version: {

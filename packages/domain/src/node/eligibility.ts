@@ -2,6 +2,7 @@ import { type Reason, reason } from '../reasons/reasons.ts';
 import { bareSha256 } from '../release/checksum.ts';
 import type { NodeState } from '../state/node-state.ts';
 import { isoTime } from '../time/iso-time.ts';
+import { type Admission, admissionReason } from './admission.ts';
 import { missingFeatures } from './agent-capability.ts';
 import { type NodePin, pinnedReason } from './node-hold.ts';
 
@@ -25,7 +26,7 @@ export interface ComponentFacts {
   readonly configHashes: ConfigHashes;
 }
 
-export interface NodeEligibilityFacts {
+export interface NodeEligibilityFacts extends Admission {
   readonly nodeId: string;
   readonly nodeType: string;
   readonly state: NodeState;
@@ -107,6 +108,8 @@ function skipReason(node: NodeEligibilityFacts, target: RolloutTargetFacts): Rea
   if (target.nodeType !== null && nodeType !== target.nodeType) {
     return reason('node_type_mismatch', { actual: nodeType, wanted: target.nodeType });
   }
+  const unadmitted = admissionReason(node);
+  if (unadmitted) return unadmitted;
   if (!node.joined) return reason('never_joined');
   if (!isFreeState(node, target.rolloutId)) return reason('node_ineligible', { state: node.state });
   if (node.quarantined) return reason('node_quarantined', { node: nodeId });

@@ -100,6 +100,9 @@ export const NODE_CASES = {
       why: 'the auditors want it',
     }),
   ),
+  node_observe_only: leftOut(reason('node_observe_only')),
+  node_pending_approval: leftOut(reason('node_pending_approval')),
+  node_removed: leftOut(reason('node_removed')),
   never_joined: leftOut(reason('never_joined')),
   earlier_component_failed: leftOut(reason('earlier_component_failed', { binary: 'execution' })),
   failed_this_version: leftOut(

@@ -1,12 +1,12 @@
 import { status } from '@grpc/grpc-js';
 import type { JoinRequest } from '@hoodcloud/contracts/wire/agent-v1';
-import { sql } from 'kysely';
 import type { Database, Db } from '../../db/database.ts';
 import { platformOf, storableText } from '../../db/storable-json.ts';
+import { ENROLLMENT_TOKEN_PREFIX } from '../../enrollment/enrollment-tokens.ts';
 import { appendEvent } from '../../events/append-event.ts';
 import { resolveNodeIncidents } from '../../incidents/incident-service.ts';
-import { hashAgentSecret, newAgentCredential } from '../../nodes/agent-secret.ts';
-import { closeStreamsOfNode } from '../../nodes/agent-session-store.ts';
+import { replaceCredential } from '../../nodes/agent-credentials.ts';
+import { hashAgentSecret } from '../../nodes/agent-secret.ts';
 import { noteJoined, redeemJoinToken, setQuarantined } from '../../nodes/node-identity.ts';
 import { JoinRefusedError } from './gateway-error.ts';
 
@@ -27,6 +27,13 @@ export interface JoinedNode {
  * is terminating, terminated or failed
  */
 export async function joinAgent(db: Database, request: JoinRequest): Promise<JoinedNode> {
+  if (request.joinToken.startsWith(ENROLLMENT_TOKEN_PREFIX)) {
+    const next = 'run the whole line from `hoodctl join-command`, or `hoodcloud-agent enroll`';
+    throw new JoinRefusedError(
+      status.UNAUTHENTICATED,
+      `this is an enrollment token, not the token of one node: ${next}`,
+    );
+  }
   const tokenHash = hashAgentSecret(request.joinToken);
   return db.transaction().execute(async (tx) => {
     const token = await redeemJoinToken(tx, tokenHash);
@@ -77,19 +84,6 @@ async function refusal(tx: Db, tokenHash: Buffer): Promise<JoinRefusedError> {
     ? `was already used at ${token.used_at.toISOString()} and can be used only once`
     : `expired at ${token.expires_at.toISOString()}`;
   return new JoinRefusedError(status.UNAUTHENTICATED, `the join token of ${token.name} ${why}: ${next}`);
-}
-
-async function replaceCredential(tx: Db, nodeId: string): Promise<string> {
-  await tx
-    .updateTable('agent_credentials')
-    .set({ revoked_at: sql<Date>`now()` })
-    .where('node_id', '=', nodeId)
-    .where('revoked_at', 'is', null)
-    .execute();
-  await closeStreamsOfNode(tx, nodeId, 'credential_revoked');
-  const { secret, hash } = newAgentCredential();
-  await tx.insertInto('agent_credentials').values({ node_id: nodeId, secret_hash: hash }).execute();
-  return secret;
 }
 
 async function liftQuarantine(tx: Db, nodeId: string): Promise<void> {

@@ -13,7 +13,7 @@ export interface AuthenticatedNode {
   readonly credentialCreatedAt: Date;
 }
 
-/** @throws NotAuthenticatedError when the credential is unknown or revoked, or the node is terminated or failed */
+/** @throws NotAuthenticatedError when the credential is unknown or revoked, or the node is pending, terminated or failed */
 export type AuthenticateAgent = (secret: string) => Promise<AuthenticatedNode>;
 
 /** Agents that connect within this interval share the same database statements. */
@@ -34,6 +34,8 @@ async function findCredentials(db: Db, hashes: readonly Buffer[]) {
       'nodes.name',
       'nodes.state',
       'nodes.chain_profile_id',
+      'nodes.pending_approval',
+      'nodes.removed_at',
       'agent_credentials.id as credential_id',
       'agent_credentials.secret_hash',
       'agent_credentials.created_at',
@@ -46,9 +48,18 @@ async function findCredentials(db: Db, hashes: readonly Buffer[]) {
 
 function nodeOf(row: Awaited<ReturnType<typeof findCredentials>>[number]): AuthenticatedNode {
   if (!row) throw new NotAuthenticatedError(`the credential is unknown: ${REJOIN}`);
+  if (row.removed_at) {
+    throw new NotAuthenticatedError(
+      `node ${row.name} was removed: uninstall the agent, or run \`hoodcloud-agent leave\` and join again`,
+    );
+  }
   if (row.revoked_at) throw new NotAuthenticatedError(revokedMessage(row.name));
   if (row.state === 'terminated' || row.state === 'failed') {
     throw new NotAuthenticatedError(`node ${row.name} is ${row.state}: its agent can no longer connect`);
+  }
+  // Without a session, a pending node gets no command and cannot affect its chain's health.
+  if (row.pending_approval) {
+    throw new NotAuthenticatedError(`node ${row.name} is waiting for approval: hoodctl node approve ${row.name}`);
   }
   return {
     nodeId: row.id,

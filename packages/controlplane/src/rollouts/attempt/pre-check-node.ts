@@ -30,6 +30,9 @@ const ACTOR = 'system:rollout';
 const HOPELESS: readonly Reason['code'][] = [
   'never_joined',
   'node_ineligible',
+  'node_observe_only',
+  'node_pending_approval',
+  'node_removed',
   'node_quarantined',
   'binary_missing',
   'no_artifact_for_platform',

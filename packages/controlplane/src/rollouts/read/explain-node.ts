@@ -78,6 +78,9 @@ function idleFacts(node: NodeView): IdleNodeFacts {
     lastHeartbeatAt: node.last_heartbeat_at === null ? null : Date.parse(node.last_heartbeat_at),
     quarantined: node.quarantined_at !== null,
     hold: holdOf(node),
+    removed: Boolean(node.removed_at),
+    pendingApproval: node.pending_approval === true,
+    observeOnly: node.observe_only === true,
   };
 }
 

@@ -40,6 +40,9 @@ export async function loadEligibilityFacts(
       'n.last_heartbeat_at',
       'n.platform',
       'n.agent_capabilities',
+      'n.removed_at',
+      'n.pending_approval',
+      'n.observe_only',
       'c.runtime_type',
       'c.running_checksum',
       'c.config_checksums',
@@ -67,6 +70,9 @@ export async function loadEligibilityFacts(
         ...heartbeats,
         reconnecting: isReconnecting(heartbeats, countsFrom, query.now),
         quarantined: row.quarantined,
+        removed: row.removed_at !== null,
+        pendingApproval: row.pending_approval,
+        observeOnly: row.observe_only,
         platform: row.platform,
         capabilities: row.agent_capabilities,
         component: componentFacts(row),
@@ -121,6 +127,7 @@ async function loadFailedVersions(
     .where('n.error_code', 'is distinct from', 'still_on_duty')
     .where('n.error_code', 'is distinct from', 'probe_unmatched')
     .where('n.error_code', 'is distinct from', 'agent_outdated')
+    .where('n.error_code', 'is distinct from', 'observe_only')
     // While the chain is still halted at the failed fork, another attempt cannot do any harm.
     .where(sql<boolean>`not exists (select 1 from chain_heights h where h.chain_profile_id = r.chain_profile_id
       and h.best_height <= r.start_at_height and h.grew_at < n.upgrade_outcome_at)`)

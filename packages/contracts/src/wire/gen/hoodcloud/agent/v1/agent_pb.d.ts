@@ -203,6 +203,11 @@ export declare type ComponentToEnroll = Message<"hoodcloud.agent.v1.ComponentToE
    * @generated from field: string checksum = 4;
    */
   checksum: string;
+
+  /**
+   * @generated from field: hoodcloud.agent.v1.ArtifactKind artifact_kind = 5;
+   */
+  artifactKind: ArtifactKind;
 };
 
 /**
