@@ -1,5 +1,6 @@
 import type { Page } from '@hoodcloud/contracts/common/fields';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
+import type { EnrollmentTokenView } from '@hoodcloud/contracts/http/enrollment';
 import type { NodeView } from '@hoodcloud/contracts/http/nodes';
 import type { RolloutGroupView } from '@hoodcloud/contracts/http/rollout-groups';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
@@ -48,9 +49,22 @@ export async function resolvePlanId(api: ApiClient, given: string): Promise<stri
 /** A node by its id or name. @throws CliError when there is none */
 export async function resolveNodeId(api: ApiClient, given: string): Promise<string> {
   if (UUID.test(given)) return given;
-  const nodes = await allPages<NodeView>(api, PATHS.nodes);
-  const named = nodes.filter(({ name }) => name === given);
-  return only(named, `node "${given}"`, 'hoodctl node list').id;
+  const named = async (query: { state?: 'terminated' }) =>
+    (await allPages<NodeView>(api, PATHS.nodes, query)).filter(({ name }) => name === given);
+  const current = await named({});
+  // A removed node keeps its history.
+  const found = current.length > 0 ? current : await named({ state: 'terminated' });
+  return only(found, `node "${given}"`, 'hoodctl node list').id;
+}
+
+/** An enrollment token by its id or a prefix of it. @throws CliError when none or several match */
+export async function resolveEnrollmentTokenId(api: ApiClient, given: string): Promise<string> {
+  if (UUID.test(given)) return given;
+  const next = 'hoodctl token list';
+  if (!/^[0-9a-f-]+$/.test(given)) throw new CliError('Give the id of the token, not its secret.', { next });
+  const tokens = await allPages<EnrollmentTokenView>(api, PATHS.enrollmentTokens);
+  const found = tokens.filter(({ id }) => id.startsWith(given));
+  return only(found, `token "${given}"`, next).id;
 }
 
 /** A rollout's node by its id or name. @throws CliError when the rollout has no such node */

@@ -10,6 +10,7 @@ import { actIn } from '../command/command-io.ts';
 import { addCompletionCommand } from '../completion/completion-command.ts';
 import type { CliContext } from '../core/cli-context.ts';
 import type { ExitCode } from '../core/exit-code.ts';
+import { addJoinCommands } from '../enrollment/join-commands.ts';
 import { addAuditCommand } from '../events/audit-command.ts';
 import { addEventsCommand } from '../events/event-commands.ts';
 import { addFreezeCommands } from '../freezes/freeze-commands.ts';
@@ -71,6 +72,7 @@ export function buildProgram(context: CliContext, ended: (code: ExitCode) => voi
   addApplyCommands(program, act);
   addGroupCommands(program, act);
   addNodeCommands(program, act);
+  addJoinCommands(program, act);
   addApprovalCommands(program, act);
   addChainCommands(program, act);
   addPresetCommands(program, act);

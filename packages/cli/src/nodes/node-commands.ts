@@ -1,16 +1,20 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { CreateNodeInput, JoinTokenView, NodeDetail, NodeView } from '@hoodcloud/contracts/http/nodes';
-import { type Command, InvalidArgumentError } from 'commander';
+import type { Command } from 'commander';
 import { allPages } from '../api/all-pages.ts';
 import { resolveNodeId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { duration } from '../command/duration-option.ts';
+import { pairs } from '../command/pairs-option.ts';
 import { addHoldCommands } from './hold-commands.ts';
 import { nodeHistory, nodeSummary } from './node-history.ts';
 import { renderJoinToken, renderNode, renderNodes, renderReasons } from './node-text.ts';
 
 const AFTER = `
-Add a host to the fleet:
+Add a host and its nodes:
+  $ hoodctl join-command                             prints one line to run on the host
+
+Or register a node manually:
   $ hoodctl node add validator-1 --chain celestia-mocha --type full
   $ hoodctl node join-token validator-1              shown once; on the host: hoodcloud-agent join --token TOKEN …
   $ hoodctl node list                                online, with the version that was recognised by its checksum
@@ -85,6 +89,18 @@ export function addNodeCommands(program: Command, act: Act): void {
     .argument('<version>', 'the version that is running')
     .description('set the version of a node whose checksum is not in any manifest or profile')
     .action(act(nameVersion));
+  node
+    .command('approve')
+    .argument('<node...>', 'names or ids')
+    .description('let nodes connect that joined with --require-approval')
+    .option('--reason <text>', 'why, for the audit log')
+    .action(act<{ reason?: string }>(approve));
+  node
+    .command('remove')
+    .argument('<node>', 'name or id')
+    .description('remove a node from the fleet; its history is kept, and it keeps running on its host')
+    .option('--reason <text>', 'why, for the audit log')
+    .action(act<{ reason?: string }>(remove));
   addHoldCommands(node, act);
 }
 
@@ -101,7 +117,7 @@ async function list(io: CommandIo, _: readonly string[], flags: ListFlags): Prom
   io.answer(items, (nodes) => renderNodes(nodes, io.context.now()));
   if (items.length > 0) return;
   const filtered = Object.keys(flags).length > 0;
-  io.remark(filtered ? 'No nodes match.' : 'No nodes found. Next: hoodctl node add --help');
+  io.remark(filtered ? 'No nodes match.' : 'No nodes found. To add a host: hoodctl join-command');
 }
 
 async function show(io: CommandIo, [given = '']: readonly string[]): Promise<void> {
@@ -140,14 +156,30 @@ async function joinToken(
   io.answer(token, renderJoinToken);
 }
 
+async function approve(io: CommandIo, given: readonly string[], { reason }: { reason?: string }): Promise<void> {
+  const api = await io.api();
+  const ids: string[] = [];
+  for (const one of given) ids.push(await resolveNodeId(api, one));
+  const nodes: NodeView[] = [];
+  for (const id of ids) nodes.push(await api.post<NodeView>(PATHS.nodeControl(id, 'approve'), { reason }));
+  io.answer(nodes, (answer) => renderNodes(answer, io.context.now()));
+  io.remark('An approved node connects within a minute.');
+}
+
+async function remove(io: CommandIo, [given = '']: readonly string[], { reason }: { reason?: string }): Promise<void> {
+  const api = await io.api();
+  const node = await api.post<NodeView>(PATHS.nodeControl(await resolveNodeId(api, given), 'remove'), { reason });
+  io.answer(node, ({ name }) => `Removed ${name}. Its history is kept: hoodctl node history ${name}\n`);
+  io.remark(
+    'To uninstall the agent, run on the host: /usr/lib/hoodcloud-agent/remove.sh (or dpkg --purge hoodcloud-agent)',
+  );
+  io.remark(
+    'If the host has other nodes, run "hoodcloud-agent leave --node NAME" and delete the node from agent.yaml.',
+  );
+}
+
 async function nameVersion(io: CommandIo, [given = '', binary = '', version = '']: readonly string[]): Promise<void> {
   const api = await io.api();
   const node = await api.post<NodeView>(PATHS.nodeVersion(await resolveNodeId(api, given), binary), { version });
   io.answer(node, (answer) => renderNode(answer, io.context.now()));
-}
-
-function pairs(text: string, before: Record<string, string> = {}): Record<string, string> {
-  const at = text.indexOf('=');
-  if (at < 1) throw new InvalidArgumentError('It must be name=value.');
-  return { ...before, [text.slice(0, at)]: text.slice(at + 1) };
 }

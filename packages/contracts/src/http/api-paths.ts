@@ -30,8 +30,11 @@ export const PATHS = {
   nodeUpgrades: (id: string) => `/api/v1/nodes/${id}/upgrades`,
   node: (id: string) => `/api/v1/nodes/${id}`,
   nodeJoinToken: (id: string) => `/api/v1/nodes/${id}/join-token`,
-  nodeControl: (id: string, control: 'hold' | 'pin' | 'release') => `/api/v1/nodes/${id}/${control}`,
+  nodeControl: (id: string, control: 'hold' | 'pin' | 'release' | 'approve' | 'remove') =>
+    `/api/v1/nodes/${id}/${control}`,
   nodeVersion: (id: string, binary: string) => `/api/v1/nodes/${id}/components/${encodeURIComponent(binary)}/version`,
+  enrollmentTokens: '/api/v1/enrollment-tokens',
+  enrollmentToken: (id: string) => `/api/v1/enrollment-tokens/${id}`,
   chains: '/api/v1/chains',
   chain: (id: string) => `/api/v1/chains/${encodeURIComponent(id)}`,
   chainFiles: (id: string) => `/api/v1/chains/${encodeURIComponent(id)}/files`,

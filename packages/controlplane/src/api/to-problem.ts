@@ -15,6 +15,7 @@ const CONFLICTS: ReadonlySet<string> = new Set([
   'chain_file_exists',
   'chain_file_in_source',
   'chain_files_changed',
+  'node_busy',
   'plan_changed',
   'plan_expired',
   'plan_started',

@@ -9,6 +9,8 @@ import { chainsFeature } from '../chains/chains-feature.ts';
 import { commandExpiry } from '../commands/command-expiry.ts';
 import type { Config } from '../config/config.ts';
 import type { Notifications } from '../db/notifications.ts';
+import { chainsFromPresets } from '../enrollment/chain-from-presets.ts';
+import { enrollmentRoutes } from '../enrollment/enrollment-routes.ts';
 import { eventRelay } from '../events/event-relay.ts';
 import { natsPublication } from '../events/nats-publication.ts';
 import type { NatsPublisher } from '../events/nats-publisher.ts';
@@ -72,6 +74,7 @@ export function composeFeatures(parts: Parts): Feature[] {
     { name: 'policies', routes: policyRoutes(db) },
     { name: 'overrides', routes: overrideRoutes(db, chains) },
     { name: 'nodes', routes: nodeRoutes(db, chains) },
+    { name: 'enrollment', routes: enrollmentRoutes(db, chainsFromPresets(chains)) },
     { name: 'approvals', routes: approvalRoutes(db) },
     chainsFeature(parts, parts.config.configPollMs, parts.config.manualRollouts),
     { name: 'incidents', routes: incidentRoutes(db, parts.config.runbooks) },

@@ -70,7 +70,7 @@ async function chainRows(db: Db): Promise<ReadonlyMap<string, ChainRow>> {
     select n.*, h.best_height, h.grew_at, a.owner_type, a.owner_id
       from (select chain_profile_id, count(*)::int as nodes,
                    (count(*) filter (where last_heartbeat_at > ${heardSince}))::int as online
-              from nodes group by chain_profile_id) n
+              from nodes where removed_at is null group by chain_profile_id) n
       left join chain_heights h using (chain_profile_id)
       left join active_chains a using (chain_profile_id)`.execute(db);
   const recovering = isRecovering(await silenceCountsFrom(db, new Date()), Date.now());

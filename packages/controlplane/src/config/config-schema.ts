@@ -1,3 +1,4 @@
+import { GATEWAY_ADDRESS } from '@hoodcloud/contracts/http/enrollment';
 import { DEFAULT_RUNBOOKS } from '@hoodcloud/contracts/http/incidents';
 import { minisignKey } from '@hoodcloud/contracts/signature/minisign';
 import { z } from 'zod';
@@ -127,6 +128,21 @@ export const SETTINGS = z.object({
   HOODCLOUD_GATEWAY_TLS_CLIENT_CA: text
     .optional()
     .describe('PEM file with a CA certificate. If set, agents must present a client certificate signed by this CA.'),
+  HOODCLOUD_GATEWAY_TLS_CA: text
+    .optional()
+    .describe(
+      'PEM file with the root CA of the gateway’s certificate, which `hoodctl join-command` pins. Not needed for a self-signed certificate or a public CA.',
+    ),
+  HOODCLOUD_GATEWAY_ADDRESS: z
+    .string()
+    .regex(GATEWAY_ADDRESS, 'must be host:port')
+    .optional()
+    .describe(
+      'Address (host:port) at which hosts reach the gateway. Defaults to the first name in its certificate, with its own port.',
+    ),
+  HOODCLOUD_AGENT_DIR: text
+    .optional()
+    .describe('Directory with the agents that the gateway serves to new hosts. Defaults to the bundled ones.'),
   HOODCLOUD_PAYLOAD_KEYS: payloadKeys
     .default([])
     .describe(

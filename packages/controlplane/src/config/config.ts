@@ -52,7 +52,14 @@ export interface Config {
     readonly key: string;
     readonly certificate: string;
     readonly clientAuthority: string | null;
+    readonly authority?: string;
   } | null;
+  /** Where hosts reach the gateway; null to take it from the certificate. */
+  readonly gatewayAddress: string | null;
+  /** A gateway with TLS also accepts agents without it from loopback addresses. It is not a setting. */
+  readonly gatewayPlainLoopback?: boolean;
+  /** The agents that the gateway serves; null for the bundled ones. */
+  readonly agentDir: string | null;
   /** The first key encrypts stored commands and any key can decrypt them. If empty, they are not encrypted. */
   readonly payloadKeys: readonly Buffer[];
   /** Keys that may sign manifests. If empty, no signature is required. */
@@ -115,6 +122,8 @@ export function readConfig(env: NodeJS.ProcessEnv): Config {
     gatewayListen: it.HOODCLOUD_GATEWAY_LISTEN,
     metricsListen: it.HOODCLOUD_METRICS_LISTEN,
     gatewayTls: tlsFiles(it),
+    gatewayAddress: it.HOODCLOUD_GATEWAY_ADDRESS ?? null,
+    agentDir: it.HOODCLOUD_AGENT_DIR ?? null,
     payloadKeys: it.HOODCLOUD_PAYLOAD_KEYS,
     manifestKeys: it.HOODCLOUD_MANIFEST_KEYS.filter((key) => key !== null),
     manualRollouts: it.HOODCLOUD_MANUAL_ROLLOUTS,
@@ -218,7 +227,8 @@ function tlsFiles(it: Settings): Config['gatewayTls'] {
       'HOODCLOUD_GATEWAY_TLS_KEY and HOODCLOUD_GATEWAY_TLS_CERT belong together: set both to PEM files, or neither',
     ]);
   }
-  return { key, certificate, clientAuthority: it.HOODCLOUD_GATEWAY_TLS_CLIENT_CA ?? null };
+  const { HOODCLOUD_GATEWAY_TLS_CLIENT_CA: clientAuthority = null, HOODCLOUD_GATEWAY_TLS_CA: authority } = it;
+  return { key, certificate, clientAuthority, ...(authority !== undefined && { authority }) };
 }
 
 /** The settings of the dev role. It chooses the others itself. */

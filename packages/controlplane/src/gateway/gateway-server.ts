@@ -14,6 +14,9 @@ import { agentGatewayService } from '@hoodcloud/contracts/wire/agent-gateway-ser
 import {
   type ConnectRequest,
   type ConnectResponse,
+  type EnrollRequest,
+  type EnrollResponse,
+  EnrollResponseSchema,
   type JoinRequest,
   type JoinResponse,
   JoinResponseSchema,
@@ -21,9 +24,12 @@ import {
 import { MAX_MESSAGE_BYTES } from '@hoodcloud/contracts/wire/message-limits';
 import { hostAndPort } from '../telemetry/status-server.ts';
 import { serveConnect } from './connect-handler.ts';
+import type { DownloadServer } from './downloads/download-server.ts';
+import { peekOpening } from './downloads/first-bytes.ts';
 import type { GatewayParts } from './gateway-parts.ts';
 import { checkJoin } from './messages/message-checks.ts';
 import { type GatewayTls, ServerCertificates } from './server-certificates.ts';
+import type { Enroll } from './sessions/agent-enrollment.ts';
 import { joinAgent } from './sessions/agent-join.ts';
 import { GatewayError } from './sessions/gateway-error.ts';
 import { TokenBucket } from './token-bucket.ts';
@@ -31,8 +37,18 @@ import { TokenBucket } from './token-bucket.ts';
 /** The grace period for open streams at shutdown. */
 const SHUTDOWN_MS = 5_000;
 
+const LOOPBACK = /^(127\.|::ffff:127\.|::1$)/;
+
+/** What the port serves besides agents that have joined. */
+export interface Extras {
+  readonly enroll: Enroll | null;
+  readonly downloads: DownloadServer | null;
+  /** With TLS, also accept connections without it from this machine. */
+  readonly plainLoopback: boolean;
+}
+
 /**
- * The gRPC server for Join and Connect. It accepts connections through our own listener, because the forced shutdown of
+ * The gRPC server for Join, Enroll and Connect. It accepts connections through our own listener, because the forced shutdown of
  * grpc-js waits for the peer and would hang on a frozen host.
  */
 export class GatewayServer {
@@ -68,6 +84,7 @@ export class GatewayServer {
     listen: string,
     tls: GatewayTls | null,
     connectsPerSecond: number,
+    { enroll, downloads, plainLoopback }: Extras,
   ): Promise<GatewayServer> {
     const server = new Server({
       'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
@@ -86,17 +103,29 @@ export class GatewayServer {
       join: (call: ServerUnaryCall<JoinRequest, JoinResponse>, answer: sendUnaryData<JoinResponse>) => {
         track(open, serveJoin(parts, call, answer));
       },
+      ...(enroll && {
+        enroll: (call: ServerUnaryCall<EnrollRequest, EnrollResponse>, answer: sendUnaryData<EnrollResponse>) => {
+          track(open, serveEnroll(parts, enroll, call, answer));
+        },
+      }),
       connect: (call: ServerDuplexStream<ConnectRequest, ConnectResponse>) => {
         track(open, serveConnect(parts, admission, call));
       },
     });
     const certificates = tls && new ServerCertificates(tls);
     const injector = server.createConnectionInjector(certificates?.credentials() ?? ServerCredentials.createInsecure());
+    const plain = tls && plainLoopback ? server.createConnectionInjector(ServerCredentials.createInsecure()) : null;
     const sockets = new Set<Socket>();
     const listener = createServer({ noDelay: true }, (socket) => {
       sockets.add(socket);
       socket.once('close', () => sockets.delete(socket));
-      injector.injectConnection(socket);
+      if (downloads === null && plain === null) return injector.injectConnection(socket);
+      peekOpening(socket, (opening) => {
+        if (opening === 'https' && downloads) downloads.accept(socket);
+        else if (opening === 'plain' && plain && LOOPBACK.test(socket.remoteAddress ?? ''))
+          plain.injectConnection(socket);
+        else injector.injectConnection(socket);
+      });
     });
     const port = await bind(listener, listen);
     return new GatewayServer({
@@ -127,6 +156,7 @@ export class GatewayServer {
         resolve();
       });
     });
+    for (const socket of this.#sockets) socket.destroy(); // downloads, which gRPC does not know of
     await Promise.all(this.#open);
   }
 }
@@ -147,17 +177,35 @@ async function serveJoin(
     log.info({ node_id: joined.nodeId, node: joined.nodeName, peer: call.getPeer() }, 'agent joined');
     answer(null, create(JoinResponseSchema, joined));
   } catch (error) {
-    if (error instanceof GatewayError) {
-      log.warn({ peer: call.getPeer() }, `join refused: ${error.details}`);
-      answer({ code: error.code, details: error.details });
-      return;
-    }
-    log.error({ err: error, peer: call.getPeer() }, 'join failed');
-    answer({
-      code: status.UNAVAILABLE,
-      details: 'internal error in the control plane; retry the join, the token is still valid',
-    });
+    answer(joinFailure(log, call.getPeer(), error));
   }
+}
+
+async function serveEnroll(
+  { log }: GatewayParts,
+  enroll: Enroll,
+  call: ServerUnaryCall<EnrollRequest, EnrollResponse>,
+  answer: sendUnaryData<EnrollResponse>,
+): Promise<void> {
+  try {
+    const enrolled = await enroll(call.request);
+    log.info({ nodes: enrolled.nodes.map(({ nodeName }) => nodeName), peer: call.getPeer() }, 'host enrolled');
+    answer(null, create(EnrollResponseSchema, enrolled));
+  } catch (error) {
+    answer(joinFailure(log, call.getPeer(), error));
+  }
+}
+
+function joinFailure(log: GatewayParts['log'], peer: string, error: unknown): { code: number; details: string } {
+  if (error instanceof GatewayError) {
+    log.warn({ peer }, `join refused: ${error.details}`);
+    return { code: error.code, details: error.details };
+  }
+  log.error({ err: error, peer }, 'join failed');
+  return {
+    code: status.UNAVAILABLE,
+    details: 'internal error in the control plane; retry the join, the token is still valid',
+  };
 }
 
 async function bind(listener: Listener, listen: string): Promise<number> {

@@ -8,6 +8,8 @@ import { ChainEvaluators } from '../health/chain-evaluators.ts';
 import type { ChainHealthSource } from '../health/chain-health.ts';
 import type { FindCredential } from '../manifests/download-credentials.ts';
 import { endSessionsOfGateway, SESSION_CHANNEL, type StreamsMustEnd } from '../nodes/agent-session-store.ts';
+import { AdvertisedIdentity, type EnrollmentOptions } from './advertised-identity.ts';
+import { DownloadServer } from './downloads/download-server.ts';
 import type { GatewayParts } from './gateway-parts.ts';
 import { GatewayServer } from './gateway-server.ts';
 import { CommandDelivery } from './messages/command-delivery.ts';
@@ -15,6 +17,7 @@ import { ProgressBuffer } from './messages/command-progress.ts';
 import { type ChecksumSeen, HeartbeatBuffer } from './messages/heartbeat-buffer.ts';
 import { PreflightRelay } from './messages/preflight-relay.ts';
 import type { GatewayTls } from './server-certificates.ts';
+import { enrollmentQueue } from './sessions/agent-enrollment.ts';
 import { CREDENTIAL_REVOKED, type Departure, QUARANTINED, SHUTTING_DOWN, SUPERSEDED } from './sessions/agent-stream.ts';
 import { FleetSize } from './sessions/fleet-size.ts';
 import { PRESENCE_INTERVAL_MS, renewPresence } from './sessions/gateway-presence.ts';
@@ -40,6 +43,10 @@ export interface GatewayOptions {
   readonly redeliverAfterMs?: number;
   /** Rate limit for new streams. */
   readonly connectsPerSecond?: number;
+  /** Omitted: hosts cannot enroll, and nothing is served to them. */
+  readonly enrollment?: EnrollmentOptions;
+  /** With TLS, also accept connections without it from this machine. */
+  readonly plainLoopback?: boolean;
 }
 
 export interface Gateway {
@@ -69,8 +76,21 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const parts = assemble(options);
   const { streams, delivery, heartbeats, progress, fleet, db, log } = parts;
   await fleet.refresh();
-  const server = await GatewayServer.listen(parts, options.listen, options.tls, options.connectsPerSecond ?? 250);
-  const renew = () => renewPresence(db, parts.gatewayId, fleet.reconnectWindowMs());
+  const { tls, enrollment } = options;
+  const identity = enrollment && new AdvertisedIdentity(enrollment);
+  const authority = () => identity?.authority ?? null;
+  const downloads =
+    enrollment && tls ? new DownloadServer({ db, log, folder: enrollment.agentDir, authority }, tls) : null;
+  const server = await GatewayServer.listen(parts, options.listen, tls, options.connectsPerSecond ?? 250, {
+    enroll: enrollment ? enrollmentQueue(db, enrollment.prepareChain) : null,
+    downloads,
+    plainLoopback: options.plainLoopback ?? false,
+  });
+  identity?.update(tls, server.address);
+  const renew = async () => {
+    await renewPresence(db, parts.gatewayId, fleet.reconnectWindowMs());
+    await identity?.publish(db);
+  };
   // Like the count above, this must not stop a gateway that starts before Postgres; the timer tries again.
   await renew().catch((error: unknown) => log.warn({ err: error }, 'the gateway could not record its start'));
   const unlisten = await Promise.all([
@@ -91,7 +111,11 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   return {
     gatewayId: parts.gatewayId,
     address: server.address,
-    replaceTls: (tls) => server.replaceTls(tls),
+    replaceTls: (changed) => {
+      server.replaceTls(changed);
+      downloads?.replaceTls(changed);
+      identity?.update(changed, server.address);
+    },
     streamCount: () => streams.size,
     stop: async () => {
       for (const stopListening of unlisten) stopListening();

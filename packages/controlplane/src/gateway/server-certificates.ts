@@ -68,4 +68,6 @@ export interface GatewayTls {
   readonly certificate: string;
   /** If set, agents must present a certificate signed by this CA (mTLS). */
   readonly clientAuthority: string | null;
+  /** The CA that signed `certificate`, which new hosts pin. */
+  readonly authority?: string;
 }

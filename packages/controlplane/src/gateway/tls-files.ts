@@ -9,14 +9,17 @@ export interface TlsFiles {
   readonly key: string;
   readonly certificate: string;
   readonly clientAuthority: string | null;
+  readonly authority?: string;
 }
 
 /** @throws when a file can't be read, or key and certificate don't belong together */
-export async function readTlsFiles({ key, certificate, clientAuthority }: TlsFiles): Promise<GatewayTls> {
+export async function readTlsFiles(files: TlsFiles): Promise<GatewayTls> {
+  const { key, certificate, clientAuthority } = files;
   const read = {
     key: await readTextFile(key),
     certificate: await readTextFile(certificate),
     clientAuthority: clientAuthority === null ? null : await readTextFile(clientAuthority),
+    ...(files.authority !== undefined && { authority: await readTextFile(files.authority) }),
   };
   checkPem(key, 'an unencrypted private key', () => createPrivateKey(read.key));
   checkPem(certificate, 'a certificate', () => new X509Certificate(read.certificate));

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { CreateNodeRequest, JoinTokenView } from '@hoodcloud/contracts/http/nodes';
 import { DomainError } from '@hoodcloud/domain/state/errors';
+import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
 import { appendEvent } from '../events/append-event.ts';
@@ -35,6 +36,22 @@ export async function addNode(
   if (!profile.node_types.includes(node.node_type)) {
     throw new UnknownNodeTypeError(node.node_type, node.chain_profile_id, profile.node_types);
   }
+  return insertNode(db, { ...node, reason }, actor);
+}
+
+export interface NewNode extends CreateNodeRequest {
+  readonly pending_approval?: boolean;
+  readonly observe_only?: boolean;
+}
+
+/** Stores a node without checking its chain. A removed node gives up its name, and keeps it as a prefix. */
+export async function insertNode(db: Db, { reason, ...node }: NewNode, actor: string): Promise<string> {
+  await db
+    .updateTable('nodes')
+    .set({ name: sql<string>`left(name, 83) || '.removed-' || left(id::text, 8)` })
+    .where('name', '=', node.name)
+    .where('removed_at', 'is not', null)
+    .execute();
   const { id } = await db
     .insertInto('nodes')
     .values({ ...node, labels: json(node.labels), variables: json(node.variables) })

@@ -123,7 +123,7 @@ export function FleetPage() {
         columns={COLUMNS}
         idOf={({ id }) => id}
         onSight={onSight}
-        empty="No nodes match. To add a host, see hoodctl node add --help."
+        empty="No nodes match. To add a host, run hoodctl join-command."
       />
     </>
   );

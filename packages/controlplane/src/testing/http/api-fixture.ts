@@ -21,6 +21,8 @@ import { GoTemplateRenderer } from '../../config-rendering/go-template-renderer.
 import { renderForNodes } from '../../config-rendering/render-for-nodes.ts';
 import type { Database } from '../../db/database.ts';
 import { Notifications } from '../../db/notifications.ts';
+import { chainsFromPresets } from '../../enrollment/chain-from-presets.ts';
+import { enrollmentRoutes } from '../../enrollment/enrollment-routes.ts';
 import type { Feature, Logger } from '../../feature/feature.ts';
 import { incidentRoutes } from '../../incidents/incident-routes.ts';
 import { ChainFiles } from '../../manifests/chain-files.ts';
@@ -173,6 +175,7 @@ function featuresOf(
     { name: 'policies', routes: policyRoutes(db) },
     { name: 'overrides', routes: overrideRoutes(db, chains) },
     { name: 'nodes', routes: nodeRoutes(db, chains) },
+    { name: 'enrollment', routes: enrollmentRoutes(db, chainsFromPresets(chains)) },
     { name: 'approvals', routes: approvalRoutes(db) },
     chainsFeature({ db, chains, snapshots }, 0, manualRollouts),
     { name: 'incidents', routes: incidentRoutes(db) },

@@ -1,0 +1,62 @@
+import { presetNamed } from '@hoodcloud/contracts/presets/presets';
+import { profileFromPresets } from '@hoodcloud/contracts/presets/profile-text';
+import type { Db } from '../db/database.ts';
+import type { ChainFiles } from '../manifests/chain-files.ts';
+import { ConfigFileNotFoundError } from '../manifests/config-dir.ts';
+import { storeChainFiles } from '../manifests/stored-files.ts';
+import { UnknownNodeTypeError } from '../nodes/node-service.ts';
+import type { ChainNeeds, PrepareChain } from './enroll-host.ts';
+
+/** A host only names presets. The profile's text comes from this control plane's own copy of them. */
+export function chainsFromPresets(files: ChainFiles): PrepareChain {
+  return async (tx, nodes, actor) => {
+    const notes: string[] = [];
+    for (const chainId of new Set(nodes.map((node) => node.chainId))) {
+      const ofChain = nodes.filter((node) => node.chainId === chainId);
+      notes.push(...(await prepareChain(tx, files, chainId, ofChain, actor)));
+    }
+    return notes;
+  };
+}
+
+async function prepareChain(
+  tx: Db,
+  files: ChainFiles,
+  chainId: string,
+  nodes: readonly ChainNeeds[],
+  actor: string,
+): Promise<string[]> {
+  const byName = new Map(nodes.flatMap(({ components }) => components.map((one) => [one.binaryName, one] as const)));
+  const components = [...byName.values()].map(({ binaryName, preset, artifactKind }) => ({
+    name: binaryName,
+    preset: presetNamed(preset) ? preset : '',
+    artifactKind,
+  }));
+  const known = components.filter(({ preset }) => preset !== '');
+  const notes: string[] = [];
+  let profile = await profileOf((await files.latest(chainId)).chains, chainId);
+  if (profile === null && known.length > 0) {
+    const file = { path: `${chainId}/profile.yaml`, content: profileFromPresets(chainId, known) };
+    const { chains } = await storeChainFiles(tx, files, { chainProfileId: chainId, files: [file], actor });
+    profile = await profileOf(chains, chainId);
+    notes.push(`The chain ${chainId} is new. Its profile extends ${known.map(({ preset }) => preset).join(' and ')}.`);
+  }
+  if (profile === null) return [`No preset fits ${chainId}. Write ${chainId}/profile.yaml before you upgrade it.`];
+  const { node_types: types, binaries } = profile;
+  const stranger = nodes.find(({ nodeType }) => !types.includes(nodeType));
+  if (stranger) throw new UnknownNodeTypeError(stranger.nodeType, chainId, types);
+  for (const { name, preset } of components.filter(({ name }) => !binaries.some((binary) => binary.name === name))) {
+    const entry = preset === '' ? `{ name: ${name} }` : `{ name: ${name}, extends: ${preset} }`;
+    notes.push(`The profile of ${chainId} does not list ${name}. Add ${entry} to its binaries before you upgrade it.`);
+  }
+  return notes;
+}
+
+async function profileOf(chains: Pick<ChainFiles, 'profile'>, chainId: string) {
+  try {
+    return (await chains.profile(chainId)).profile;
+  } catch (error) {
+    if (error instanceof ConfigFileNotFoundError) return null;
+    throw error;
+  }
+}

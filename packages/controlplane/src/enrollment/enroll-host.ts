@@ -1,0 +1,177 @@
+import type { EnrollmentTokenView } from '@hoodcloud/contracts/http/enrollment';
+import { sql } from 'kysely';
+import type { Database, Db } from '../db/database.ts';
+import { json } from '../db/json.ts';
+import { platformOf } from '../db/storable-json.ts';
+import { appendEvent } from '../events/append-event.ts';
+import { replaceCredential } from '../nodes/agent-credentials.ts';
+import { hashAgentSecret } from '../nodes/agent-secret.ts';
+import { nameByDiscovery } from '../nodes/naming.ts';
+import { admitNode, noteJoined } from '../nodes/node-identity.ts';
+import { insertNode } from '../nodes/node-service.ts';
+import { EnrollmentRefusedError, type HostToEnroll, type NodeToEnroll } from './enroll-request.ts';
+import { countUse, lockToken, requireActive } from './enrollment-tokens.ts';
+
+/** What a chain's profile must cover for a node. */
+export interface ChainNeeds {
+  readonly chainId: string;
+  readonly nodeType: string;
+  readonly components: readonly {
+    readonly binaryName: string;
+    readonly preset: string;
+    readonly artifactKind: 'file' | 'image';
+  }[];
+}
+
+/**
+ * Gives each new chain of these nodes its profile, and leaves existing ones as they are.
+ * @returns notes for the operator
+ * @throws DomainError if a node does not fit its chain
+ */
+export type PrepareChain = (tx: Db, nodes: readonly ChainNeeds[], actor: string) => Promise<string[]>;
+
+export interface EnrolledHost {
+  readonly nodes: { readonly nodeId: string; readonly nodeName: string; readonly credential: string }[];
+  readonly pendingApproval: boolean;
+  readonly notes: string[];
+}
+
+/**
+ * Registers all nodes of a host, or none. It only ever creates nodes, so a token gives no access to an existing one.
+ * @throws TokenRefusedError, EnrollmentRefusedError, and what `prepareChain` throws
+ */
+export function enrollHost(db: Database, prepareChain: PrepareChain, host: HostToEnroll): Promise<EnrolledHost> {
+  return db.transaction().execute(async (tx) => {
+    await lockEnrollments(tx);
+    const token = await lockToken(tx, host.token);
+    const repeated = await repeatAnswer(tx, token, host);
+    if (repeated !== null) return repeated;
+    requireActive(token);
+    await countUse(tx, token.id);
+    const enrolled: EnrolledHost = { nodes: [], pendingApproval: token.requires_approval, notes: [] };
+    // A host that nobody has approved must not decide a chain's profile.
+    if (!token.requires_approval) enrolled.notes.push(...(await prepareChain(tx, host.nodes, actorOf(token))));
+    for (const node of host.nodes) {
+      const name = await freeName(tx, node);
+      if (name !== node.name) enrolled.notes.push(`Another node is called ${node.name}, so this one is ${name}.`);
+      const nodeId = await register(tx, token, host, { ...node, name });
+      enrolled.nodes.push({ nodeId, nodeName: name, credential: await replaceCredential(tx, nodeId) });
+    }
+    return enrolled;
+  });
+}
+
+/** Lets a pending node connect, and gives its chain a profile if it has none. Has no effect on any other node. */
+export async function approveNode(
+  tx: Db,
+  prepareChain: PrepareChain,
+  nodeId: string,
+  { actor, reason }: { readonly actor: string; readonly reason?: string | undefined },
+): Promise<void> {
+  await lockEnrollments(tx);
+  const node = await admitNode(tx, nodeId);
+  if (node === undefined) return;
+  const { components } = await tx
+    .selectFrom('node_enrollments')
+    .select('components')
+    .where('node_id', '=', nodeId)
+    .executeTakeFirstOrThrow();
+  const needs = { chainId: node.chain_profile_id, nodeType: node.node_type, components };
+  await prepareChain(tx, [needs as unknown as ChainNeeds], actor);
+  const data = { reason: reason ?? null };
+  await appendEvent(tx, { kind: 'node_approved', subjectType: 'node', subjectId: nodeId, nodeId, actor, data });
+}
+
+/** One at a time across gateways, so that two hosts never pick the same name or both make a chain's profile. */
+async function lockEnrollments(tx: Db): Promise<void> {
+  await sql`select pg_advisory_xact_lock(hashtext('hoodcloud enrollment'))`.execute(tx);
+}
+
+function actorOf({ id }: EnrollmentTokenView): string {
+  return `system:enrollment-token-${id}`;
+}
+
+/**
+ * Answers a request again, with new credentials, if its nodes were registered but have never connected. That use of the
+ * token is already counted.
+ */
+async function repeatAnswer(tx: Db, token: EnrollmentTokenView, host: HostToEnroll): Promise<EnrolledHost | null> {
+  if (token.status === 'revoked') return null;
+  const rows = await tx
+    .selectFrom('node_enrollments as e')
+    .innerJoin('nodes as n', 'n.id', 'e.node_id')
+    .select(['n.id', 'n.name', 'n.chain_profile_id', 'n.pending_approval', 'e.local_name'])
+    .where('e.retry_key_hash', '=', hashAgentSecret(host.retryKey))
+    .where('e.token_id', '=', token.id)
+    .where('n.removed_at', 'is', null)
+    .where('n.last_heartbeat_at', 'is', null)
+    .where(sql<boolean>`not exists (select from agent_sessions s where s.node_id = n.id)`)
+    .execute();
+  const known = host.nodes.flatMap(
+    ({ localName, chainId }) =>
+      rows.find((row) => row.local_name === localName && row.chain_profile_id === chainId) ?? [],
+  );
+  if (known.length < host.nodes.length) return null;
+  const nodes: EnrolledHost['nodes'] = [];
+  for (const { id, name } of known)
+    nodes.push({ nodeId: id, nodeName: name, credential: await replaceCredential(tx, id) });
+  return { nodes, pendingApproval: known.some((row) => row.pending_approval), notes: [] };
+}
+
+/** Hosts often share a host name, so a taken name gets a number. */
+async function freeName(tx: Db, { name, exactName }: NodeToEnroll): Promise<string> {
+  const stem = name.slice(0, 90);
+  const rows = await tx
+    .selectFrom('nodes')
+    .select('name')
+    .where(sql<boolean>`starts_with(name, ${stem})`)
+    .where('removed_at', 'is', null)
+    .execute();
+  const taken = new Set(rows.map((row) => row.name));
+  if (!taken.has(name)) return name;
+  if (exactName) {
+    throw new EnrollmentRefusedError(
+      `another node is called ${name}: choose another --name, or remove that node with \`hoodctl node remove ${name}\``,
+    );
+  }
+  let number = 2;
+  while (taken.has(`${stem}-${number}`)) number += 1;
+  return `${stem}-${number}`;
+}
+
+async function register(tx: Db, token: EnrollmentTokenView, host: HostToEnroll, node: NodeToEnroll): Promise<string> {
+  const actor = actorOf(token);
+  const nodeId = await insertNode(
+    tx,
+    {
+      name: node.name,
+      chain_profile_id: node.chainId,
+      node_type: node.nodeType,
+      labels: { ...host.labels, ...token.labels },
+      variables: {},
+      pending_approval: token.requires_approval,
+      observe_only: host.observeOnly,
+    },
+    actor,
+  );
+  await tx
+    .insertInto('node_enrollments')
+    .values({
+      node_id: nodeId,
+      token_id: token.id,
+      retry_key_hash: hashAgentSecret(host.retryKey),
+      local_name: node.localName,
+      components: json(
+        node.components.map(({ binaryName, preset, artifactKind }) => ({ binaryName, preset, artifactKind })),
+      ),
+    })
+    .execute();
+  for (const component of node.components) {
+    if (component.version !== '' && component.checksum !== '')
+      await nameByDiscovery(tx, { nodeId, ...component }, actor);
+  }
+  await noteJoined(tx, nodeId, platformOf(host.platform));
+  const data = { hostname: host.hostname, agent_version: host.agentVersion, ...host.platform };
+  await appendEvent(tx, { kind: 'node_joined', subjectType: 'node', subjectId: nodeId, nodeId, actor, data });
+  return nodeId;
+}

@@ -1,0 +1,68 @@
+import { reason } from '@hoodcloud/domain/reasons/reasons';
+import { DomainError } from '@hoodcloud/domain/state/errors';
+import { ACTIVE_ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
+import { sql } from 'kysely';
+import type { Db } from '../db/database.ts';
+import { appendEvent } from '../events/append-event.ts';
+import { resolveNodeIncidents } from '../incidents/incident-service.ts';
+import { revokeCredential } from '../nodes/agent-credentials.ts';
+import { noteRemoved } from '../nodes/node-identity.ts';
+import { transitionNode } from '../nodes/node-transition.ts';
+
+/** Without a connection, the host could neither report the outcome nor be told to cancel a staged swap. */
+class NodeBusyError extends DomainError {
+  constructor(name: string, rolloutId: string) {
+    super(
+      'node_busy',
+      `Rollout ${rolloutId} is upgrading or has staged ${name}. Wait for it, or cancel it, then remove the node.`,
+      { rollout_id: rolloutId },
+    );
+  }
+}
+
+/**
+ * Takes a node out of the fleet and keeps its history. Has no effect on a removed or unknown node.
+ * @throws DomainError `node_busy`
+ */
+export async function removeNode(
+  tx: Db,
+  nodeId: string,
+  { actor, reason: why }: { readonly actor: string; readonly reason?: string | undefined },
+): Promise<void> {
+  const node = await tx
+    .selectFrom('nodes')
+    .select(['name', 'state', 'maintenance_owner'])
+    .where('id', '=', nodeId)
+    .where('removed_at', 'is', null)
+    .forNoKeyUpdate()
+    .executeTakeFirst();
+  if (!node) return;
+  const busyWith = await rolloutChanging(tx, nodeId);
+  if (busyWith !== undefined) throw new NodeBusyError(node.name, busyWith);
+  const change = { nodeId, actor, reason: reason('node_removed') };
+  if (node.state !== 'terminated' && node.state !== 'failed') {
+    if (node.state !== 'terminating') {
+      const owner = node.maintenance_owner === null ? {} : { rolloutId: node.maintenance_owner };
+      await transitionNode(tx, { ...change, ...owner, from: node.state, to: 'terminating' });
+    }
+    await transitionNode(tx, { ...change, from: 'terminating', to: 'terminated' });
+  }
+  await noteRemoved(tx, nodeId);
+  await revokeCredential(tx, nodeId);
+  for (const { id } of await resolveNodeIncidents(tx, nodeId, 'all', actor)) {
+    const data = { why: 'the node was removed' };
+    await appendEvent(tx, { kind: 'incident_resolved', subjectType: 'incident', subjectId: id, nodeId, actor, data });
+  }
+  const data = { name: node.name, reason: why ?? null };
+  await appendEvent(tx, { kind: 'node_removed', subjectType: 'node', subjectId: nodeId, nodeId, actor, data });
+}
+
+async function rolloutChanging(tx: Db, nodeId: string): Promise<string | undefined> {
+  const { rows } = await sql<{ id: string }>`
+    select r.id from rollout_nodes n join rollouts r on r.id = n.rollout_id
+     where n.node_id = ${nodeId}
+       and (n.status in ('in_progress', 'validating')
+            or (n.status = 'pending' and n.stage_state in ('staging', 'staged', 'armed')
+                and r.status = any(${[...ACTIVE_ROLLOUT_STATUSES]})))`.execute(tx);
+  return rows[0]?.id;
+}
