@@ -5,6 +5,9 @@ WORKDIR /src
 COPY package.json package-lock.json .npmrc ./
 COPY packages packages
 COPY tools tools
+COPY deploy/*.sh deploy/agent.yaml deploy/
+COPY deploy/debian deploy/debian
+COPY deploy/systemd deploy/systemd
 COPY tsconfig.json LICENSE ./
 RUN npm ci --no-audit --no-fund && npm run build:controlplane
 

@@ -56,5 +56,6 @@ function installedAt(prefix: string, dispose: () => void): InstalledPackage {
 }
 
 async function npm(cwd: string, ...args: string[]): Promise<string> {
-  return (await promisify(execFile)('npm', [...args, '--loglevel=error'], { cwd })).stdout;
+  const env = { HOODCLOUD_AGENT_ARCHES: process.arch, ...process.env };
+  return (await promisify(execFile)('npm', [...args, '--loglevel=error'], { cwd, env })).stdout;
 }

@@ -1,6 +1,7 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { build } from 'esbuild';
+import { writeAgentDownloads } from '../agent-package/agent-downloads.mjs';
 import { cacheDir, ROOT } from '../bootstrap/paths.mjs';
 import { runCollected } from '../bootstrap/run-command.mjs';
 import { SetupError } from '../bootstrap/setup-error.mjs';
@@ -59,6 +60,7 @@ export async function buildControlPlane(arch = process.arch) {
   const unfinished = `${target}.${process.pid}`;
   cpSync(await controlPlaneProgram(arch), unfinished, { recursive: true });
   cpSync(join(ROOT, 'dist/dashboard'), join(unfinished, 'dashboard'), { recursive: true });
+  await writeAgentDownloads(join(unfinished, 'agents'));
   rmSync(target, { recursive: true, force: true });
   renameSync(unfinished, target);
   return undefined;

@@ -1,6 +1,7 @@
 import { chmodSync, cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { servedArchitectures, writeAgentDownloads } from '../agent-package/agent-downloads.mjs';
 import { ROOT } from '../bootstrap/paths.mjs';
 import { installedPostgres } from '../bootstrap/postgres-binaries.mjs';
 import { runCollected } from '../bootstrap/run-command.mjs';
@@ -24,13 +25,13 @@ const PROGRAMS = { 'hoodctl.mjs': 'cli', 'hoodcloud-agent.mjs': 'agent', 'demo.m
  * @returns {Promise<string | undefined>} what went wrong
  */
 export async function buildPackage() {
-  const sources = fingerprint(SOURCES);
+  const sources = `${fingerprint(SOURCES)} ${servedArchitectures().join(' ')}`;
   const isCurrent = () => existsSync(join(TARGET, RECORD)) && readFileSync(join(TARGET, RECORD), 'utf8') === sources;
   if (isCurrent()) return undefined;
   const folder = `${TARGET}.${process.pid}`;
   mkdirSync(folder, { recursive: true });
   try {
-    const complaint = await step('Building the package', '20-60 s', () => assemble(folder));
+    const complaint = await step('Building the package', '1-2 min', () => assemble(folder));
     if (complaint !== undefined || isCurrent()) return complaint; // another process may have been faster
     writeFileSync(join(folder, RECORD), sources);
     rmSync(TARGET, { recursive: true, force: true });
@@ -53,6 +54,7 @@ async function assemble(folder) {
   cpSync(join(ROOT, 'dist/dashboard'), join(folder, 'dashboard'), { recursive: true });
   cpSync(join(ROOT, 'tools/demo/stand-in/stand-in-node.mjs'), join(folder, 'stand-in-node.mjs'));
   copyPostgres(join(folder, 'postgres'));
+  await writeAgentDownloads(join(folder, 'agents'));
   for (const name of ['hoodcloud', 'hoodctl', 'hoodcloud-agent']) chmodSync(join(folder, `${name}.mjs`), 0o755);
   return undefined;
 }

@@ -7,7 +7,7 @@ import { setUp } from '../bootstrap/set-up.mjs';
 const ARCHITECTURES = ['x64', 'arm64'];
 const DIST = join(ROOT, 'dist');
 
-/** `package [--arch x64|arm64]`: builds the agent as a single binary, and a .deb of it. */
+/** `package [--arch x64|arm64]`: builds the agent as a single binary, a .deb of it, and what the gateway serves to new hosts. */
 export async function run(args) {
   const arch = args.length === 0 ? process.arch : args[1];
   if (args.length > 0 && (args.length !== 2 || args[0] !== '--arch' || !ARCHITECTURES.includes(arch))) {
@@ -21,6 +21,8 @@ export async function run(args) {
   const name = arch === process.arch ? 'hoodcloud-agent' : `hoodcloud-agent-${arch}`;
   const [program, deb] = [await agentProgram(arch), await debianPackage(arch)];
   for (const path of [copyTo(program, name), copyTo(deb, basename(deb))]) console.log(describe(path));
+  const { writeAgentDownloads } = await import('../agent-package/agent-downloads.mjs');
+  await writeAgentDownloads(join(DIST, 'agents'), [arch]);
   return 0;
 }
 

@@ -33,6 +33,7 @@ import { ActivationWatch } from '../upgrade/staging/activation-watch.ts';
 import { StagedCommands } from '../upgrade/staging/staged-commands.ts';
 import { notSwapped, otherPlan, Staging } from '../upgrade/staging/staging.ts';
 import { type HandlerReports, UpgradeHandler } from '../upgrade/upgrade-handler.ts';
+import { mayPrepare, refuseCommand, refusePreflight, requireNothingUnderWay } from './observe-mode.ts';
 
 /** What the nodes of one agent share. */
 export interface HostParts {
@@ -70,6 +71,7 @@ export async function openNode(config: AgentConfig, host: HostParts, log: Logger
     throw new AgentError('already_running', `an agent with the state_dir ${config.state_dir} is already running`);
   }
   try {
+    if (config.observe) await requireNothingUnderWay(config);
     const components = await prepareComponents(config, host.shared, log);
     return (signal) => serve({ config, credential, components }, host, log, signal).finally(() => lock.close());
   } catch (error) {
@@ -84,12 +86,13 @@ async function prepareComponents(config: AgentConfig, shared: SharedByAdapters, 
     return {
       ...node,
       binaryName: component.binary_name,
+      needsPreparing: mayPrepare(config, component),
       probes: new ComponentProbes(component),
       haltNotice: haltNoticeReader(node),
     };
   });
-  for (const { binaryName, runtime } of components) {
-    await runtime.prepare();
+  for (const { binaryName, runtime, needsPreparing } of components) {
+    if (needsPreparing) await runtime.prepare();
     for (const warning of await runtime.warnings()) log.warn({ component: binaryName }, warning);
   }
   return components;
@@ -150,13 +153,14 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
   });
   const heartbeat = new Heartbeat({ components, configPathsOf: (name) => handler.configPathsOf(name), log });
   const nonce = randomUUID();
+  const observeOnly = config.observe === true;
   const contact = await ContactLog.open(config.state_dir, log, Date.now);
   const client = new GatewayClient({
     openChannel: () => openChannel(config.control_plane),
     credential: credential.credential,
     log,
     listener: {
-      hello: () => hello(nonce, host.label, heartbeat, router),
+      hello: async () => ({ ...(await hello(nonce, host.label, heartbeat, router)), observeOnly }),
       onWelcome: (welcome) => {
         contact.connected();
         router.onSession();
@@ -165,8 +169,9 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
           if (client.send({ case: 'heartbeat', value })) contact.connected();
         });
       },
-      onCommand: (command) => router.onCommand(command),
-      onPreflight: (preflight) => selfUpgrade.preflight(preflight, handler),
+      onCommand: (command) => (observeOnly ? router.onResult(refuseCommand(command)) : router.onCommand(command)),
+      onPreflight: async (preflight) =>
+        observeOnly ? refusePreflight(preflight) : selfUpgrade.preflight(preflight, handler),
       onResultAck: (commandId) => {
         const result = router.onResultAck(commandId);
         if (result !== null && changesNode(result)) heartbeat.hasten();

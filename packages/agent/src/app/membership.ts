@@ -11,9 +11,10 @@ import { readTextIfThere } from '../host/read-if-there.ts';
 import { backupRoot } from '../runtime/backup/backup-root.ts';
 import { abandonOwnAttempts } from '../self-upgrade/abandon-own-attempts.ts';
 import { ownComponent } from '../self-upgrade/own-component.ts';
-import { forgetCredential, loadCredential, storeCredential } from '../state/agent-credential.ts';
+import { type AgentCredential, forgetCredential, loadCredential, storeCredential } from '../state/agent-credential.ts';
 import { openOperations } from '../upgrade/record/attempt-record.ts';
 import { AttemptStore } from '../upgrade/record/attempt-store.ts';
+import { mayPrepare } from './observe-mode.ts';
 
 /**
  * Joins the control plane. The host is prepared first, since the token can be used only once.
@@ -37,15 +38,26 @@ export async function joinHost(
     );
   }
   const shared = sharedByAdapters();
-  for (const component of config.components) await adapterFor(config, component, shared).prepare();
+  for (const component of config.components) {
+    if (mayPrepare(config, component)) await adapterFor(config, component, shared).prepare();
+  }
   const { nodeId, nodeName: name, credential } = await joinGateway(config.control_plane, token);
-  const left = await (await AttemptStore.open(config.state_dir, () => undefined)).setOpenAside();
-  for (const id of left)
-    say(`attempt ${id} was open when this host left and will not be resumed: check what it left behind`);
-  await storeCredential(config.state_dir, { nodeId, nodeName: name, credential });
+  await becomeMember(config, { nodeId, nodeName: name, credential }, say);
   // A running agent has read its configuration already, and may not know this node.
   if (isShared) say(`${who} joined as ${name} (${nodeId}); now restart the agent: systemctl restart hoodcloud-agent`);
   else say(`joined as ${name} (${nodeId}); now start the agent: systemctl start hoodcloud-agent`);
+}
+
+/** Stores a node's new identity. What it left unfinished under an earlier one is not resumed. */
+export async function becomeMember(
+  { state_dir }: AgentConfig,
+  { nodeId, nodeName, credential }: AgentCredential,
+  say: (line: string) => void,
+): Promise<void> {
+  const left = await (await AttemptStore.open(state_dir, () => undefined)).setOpenAside();
+  for (const id of left)
+    say(`attempt ${id} was open when this host left and will not be resumed: check what it left behind`);
+  await storeCredential(state_dir, { nodeId, nodeName, credential });
 }
 
 async function nodeToJoin(nodes: readonly AgentConfig[]): Promise<AgentConfig> {

@@ -5,6 +5,7 @@ import { AGENT_VERSION } from '../connection/agent-version.ts';
 import { AgentError, describeError, errnoOf } from '../errors/agent-error.ts';
 import { SUPERVISE } from '../runtime/process/supervisor-command.ts';
 import { addDiscoverCommand } from './discover-command.ts';
+import { addEnrollCommand } from './enroll-command.ts';
 import { loadConfig, loadNodeConfig, type NodeFlags } from './load-config.ts';
 import { addLocalCommands } from './local-commands.ts';
 
@@ -39,7 +40,7 @@ The configuration file describes what runs on this host, and how. For example:
   # nodes:                           # nodes of further chains, each joined with --node NAME
   #   - { name: osmosis, components: [...] }
 
-First steps on a new host, with a token from \`hoodctl node join-token\`:
+The line from \`hoodctl join-command\` writes this file and joins. To join manually, with a token from \`hoodctl node join-token\`:
 
   $ hoodcloud-agent join --token TOKEN
   $ systemctl start hoodcloud-agent   # without its unit: hoodcloud-agent run
@@ -63,6 +64,8 @@ const withNode = (name: string, description: string) =>
     '--node <name>',
     'on a host with several nodes: its name in the configuration, or "default" for the top-level components',
   );
+
+addEnrollCommand(withConfig);
 
 withNode('join', 'exchange a one-time token for the credential of this host')
   .requiredOption('-t, --token <token>', 'a one-time token from `hoodctl node join-token`')

@@ -38,6 +38,10 @@ export const agentFile = z
       absolutePath,
       "Directory for the agent's credential, upgrade records and process supervisors. It must survive a reboot.",
     ),
+    observe: described(
+      z.optional(z.boolean()),
+      'Makes the host read-only: the agent reports its nodes and refuses every command. Restart the agent after a change.',
+    ),
     allow_http_hosts: described(
       orDefault(z.array(text), []),
       'Hosts from which artifacts may be downloaded over plain HTTP.',

@@ -3,8 +3,8 @@ import { create } from '@bufbuild/protobuf';
 import { type ChannelCredentials, type ChannelOptions, Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import { readTextFile } from '@hoodcloud/contracts/common/read-input-file';
 import { agentGatewayService } from '@hoodcloud/contracts/wire/agent-gateway-service';
-import type { JoinResponse } from '@hoodcloud/contracts/wire/agent-v1';
-import { JoinRequestSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import type { EnrollRequest, EnrollResponse, JoinResponse } from '@hoodcloud/contracts/wire/agent-v1';
+import { EnrollRequestSchema, JoinRequestSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { MAX_MESSAGE_BYTES } from '@hoodcloud/contracts/wire/message-limits';
 import type { ControlPlaneConfig } from '../config/agent-config.ts';
 import { AgentError } from '../errors/agent-error.ts';
@@ -12,6 +12,8 @@ import { AGENT_VERSION } from './agent-version.ts';
 import { gatewayRoute } from './gateway-proxy.ts';
 
 const JOIN_TIMEOUT_MS = 20_000;
+/** Hosts enroll one at a time, so a whole inventory may be ahead of this one. */
+const ENROLL_TIMEOUT_MS = 120_000;
 
 /** Opens a channel to the gateway, which connects on the first call. The caller must close it. */
 export async function openChannel(controlPlane: ControlPlaneConfig): Promise<Client> {
@@ -49,18 +51,43 @@ export function platform(): { os: string; arch: string } {
  * Exchanges a one-time join token for the node's own credential.
  * @throws AgentError `join_refused` | `gateway_unreachable`
  */
-export async function join(controlPlane: ControlPlaneConfig, joinToken: string): Promise<JoinResponse> {
+export function join(controlPlane: ControlPlaneConfig, joinToken: string): Promise<JoinResponse> {
+  const request = create(JoinRequestSchema, { joinToken, ...thisHost() });
+  return call(controlPlane, agentGatewayService.join, request, JOIN_TIMEOUT_MS);
+}
+
+/**
+ * Registers the host's nodes with an enrollment token.
+ * @throws AgentError `join_refused` | `gateway_unreachable`
+ */
+export function enroll(
+  controlPlane: ControlPlaneConfig,
+  fields: Pick<EnrollRequest, 'token' | 'retryKey' | 'labels' | 'nodes' | 'observeOnly'>,
+): Promise<EnrollResponse> {
+  const request = create(EnrollRequestSchema, { ...fields, ...thisHost() });
+  return call(controlPlane, agentGatewayService.enroll, request, ENROLL_TIMEOUT_MS);
+}
+
+function thisHost() {
+  return { hostname: hostname(), agentVersion: AGENT_VERSION, platform: platform() };
+}
+
+interface UnaryMethod<Request, Response> {
+  readonly path: string;
+  readonly requestSerialize: (request: Request) => Buffer;
+  readonly responseDeserialize: (bytes: Buffer) => Response;
+}
+
+async function call<Request, Response>(
+  controlPlane: ControlPlaneConfig,
+  { path, requestSerialize, responseDeserialize }: UnaryMethod<Request, Response>,
+  request: Request,
+  timeoutMs: number,
+): Promise<Response> {
   const client = await openChannel(controlPlane);
-  const request = create(JoinRequestSchema, {
-    joinToken,
-    hostname: hostname(),
-    agentVersion: AGENT_VERSION,
-    platform: platform(),
-  });
-  const { path, requestSerialize, responseDeserialize } = agentGatewayService.join;
   try {
     return await new Promise((resolve, reject) => {
-      const deadline = Date.now() + JOIN_TIMEOUT_MS;
+      const deadline = Date.now() + timeoutMs;
       client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, { deadline }, (error, response) => {
         if (error === null && response !== undefined) resolve(response);
         else reject(joinError(controlPlane, error));

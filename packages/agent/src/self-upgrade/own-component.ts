@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { AgentConfig, ComponentConfig } from '../config/agent-config.ts';
 
 /** The agent's unit, as the package installs it. A component that runs in it is the agent itself. */
-const AGENT_UNIT = 'hoodcloud-agent.service';
+export const AGENT_UNIT = 'hoodcloud-agent.service';
 /** Upgrades the agent from a copy of it. The package installs it, and it is started by the agent and at boot. */
 export const UPGRADE_UNIT = 'hoodcloud-agent-upgrade.service';
 

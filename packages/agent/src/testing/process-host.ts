@@ -31,8 +31,11 @@ export class ProcessHost {
     this.releases = releases;
   }
 
-  /** @param change fields of the component that differ */
-  static async make(change: object = {}): Promise<ProcessHost> {
+  /**
+   * @param change fields of the component that differ
+   * @param settings further top-level fields
+   */
+  static async make(change: object = {}, settings: object = {}): Promise<ProcessHost> {
     const folder = await mkdtemp(join(tmpdir(), 'hoodcloud-host-'));
     const gateway = new TestGateway();
     await gateway.listen();
@@ -53,6 +56,7 @@ export class ProcessHost {
       state_dir: join(folder, 'state'),
       allow_http_hosts: ['127.0.0.1'],
       components: [component],
+      ...settings,
     };
     const parsed = parseAgentConfig('agent.yaml', JSON.stringify(config));
     return new ProcessHost(folder, parsed, gateway, await ArtifactServer.listen());

@@ -1,0 +1,97 @@
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import type { DiscoveredNode, Discovery } from '../../discovery/rules/findings.ts';
+import { storeCredential } from '../../state/agent-credential.ts';
+import { type EnrollOptions, enrollHost } from './enroll-host.ts';
+
+const GATEWAY = '127.0.0.1:1';
+
+let folder: string;
+let done: string[];
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'hoodcloud-enroll-'));
+  done = [];
+});
+afterEach(() => rm(folder, { recursive: true }));
+
+const entry = (name: string) => ({
+  binary_name: name,
+  install_path: `/opt/${name}/bin`,
+  data_dir: `/srv/${name}`,
+  runtime: { type: 'systemd', unit: `${name}.service` } as const,
+});
+
+function found(name: string, chainId: string): DiscoveredNode {
+  const component = { name, preset: name, version: 'v1', layout: 'file', services: [], config: entry(name) } as const;
+  return { name: chainId, chainId, nodeType: 'full', components: [component] };
+}
+
+async function run(discovery: Partial<Discovery>, options: Partial<EnrollOptions> = {}): Promise<string> {
+  const said: string[] = [];
+  const paths = { config: join(folder, 'agent.yaml'), stateDir: join(folder, 'state') };
+  await enrollHost(
+    { ...paths, gateway: GATEWAY, token: 't', name: 'box', labels: {}, observe: false, dryRun: false, ...options },
+    {
+      discover: async () => ({ nodes: [], questions: [], notes: [], ...discovery }),
+      service: {
+        install: async () => void done.push('install'),
+        isRunning: async () => true,
+        restart: async () => void done.push('restart'),
+      },
+      say: (line) => said.push(line),
+    },
+  );
+  return said.join('\n');
+}
+
+async function writeConfig(fields: object = {}): Promise<string> {
+  const base = { control_plane: { address: GATEWAY, tls: {} }, state_dir: join(folder, 'state') };
+  const text = JSON.stringify({ ...base, components: [entry('geth')], ...fields });
+  await writeFile(join(folder, 'agent.yaml'), text);
+  return text;
+}
+
+it.each<[string, Partial<Discovery>]>([
+  ['no node was found', {}],
+  ['with the flags shown', { nodes: [found('geth', 'holesky')], questions: [{ id: 'a:chain', text: 'Which chain?' }] }],
+])('installs and writes nothing when discovery is unsure: %s', async (message, discovery) => {
+  await expect(run(discovery)).rejects.toMatchObject({ code: 'not_agreed', message: expect.stringContaining(message) });
+  expect([await readdir(folder), done]).toEqual([[], []]);
+});
+
+it('names each of several nodes after its chain, and a dry run changes nothing', async () => {
+  const said = await run({ nodes: [found('geth', 'holesky'), found('gaia', 'cosmoshub-4')] }, { dryRun: true });
+  expect(said).toContain('Would join as box-holesky on holesky.\nWould join as box-cosmoshub-4 on cosmoshub-4.');
+  expect([await readdir(folder), done]).toEqual([[], []]);
+});
+
+it.each<[string, object, Partial<EnrollOptions>]>([
+  ['names the gateway other:1', { control_plane: { address: 'other:1', tls: {} } }, {}],
+  ['has no control_plane.tls', { control_plane: { address: GATEWAY } }, {}],
+  ['--observe was given', {}, { observe: true }],
+  ['the chain of geth in agent.yaml could not be determined', {}, {}],
+])('keeps an existing agent.yaml and refuses: %s', async (message, fields, options) => {
+  const text = await writeConfig(fields);
+  await expect(run({ nodes: [found('gaia', 'cosmoshub-4')] }, options)).rejects.toThrow(message);
+  expect([await readFile(join(folder, 'agent.yaml'), 'utf8'), done]).toEqual([text, []]);
+});
+
+it('enrolls only the nodes of an existing agent.yaml that have not joined', async () => {
+  await writeConfig({ nodes: [{ name: 'hub', components: [entry('gaia')] }] });
+  await storeCredential(join(folder, 'state'), { nodeId: 'id', nodeName: 'old', credential: 'c' });
+  const said = await run({ nodes: [found('geth', 'holesky'), found('gaia', 'cosmoshub-4')] }, { dryRun: true });
+  expect(said.match(/Would join.*/g)).toEqual(['Would join as box-hub on cosmoshub-4.']);
+});
+
+it('does not take a host of another control plane at the same address for its own', async () => {
+  await writeConfig();
+  await storeCredential(join(folder, 'state'), { nodeId: 'id', nodeName: 'old', credential: 'c' });
+  const [trusted, pinned] = [join(folder, 'gateway-ca.pem'), join(folder, 'pinned.pem')];
+  await writeFile(trusted, 'one CA');
+  await writeFile(pinned, 'another CA');
+  await expect(run({}, { caFile: pinned })).rejects.toThrow('a control plane with another CA');
+  expect(await run({}, { caFile: trusted })).toContain('Nothing changed.');
+  expect(done).toEqual([]);
+});

@@ -1,0 +1,180 @@
+import { randomBytes } from 'node:crypto';
+import { mkdir, readFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { adapterFor, sharedByAdapters } from '../../components/component-adapters.ts';
+import { type AgentConfig, parseAgentConfig } from '../../config/agent-config.ts';
+import { nodesOf } from '../../config/host-nodes.ts';
+import { enroll } from '../../connection/gateway-channel.ts';
+import { agentYamlText } from '../../discovery/agent-yaml.ts';
+import { describeDiscovery } from '../../discovery/discovery-text.ts';
+import type { Discovery } from '../../discovery/rules/findings.ts';
+import { AgentError } from '../../errors/agent-error.ts';
+import { removeDurably } from '../../host/atomic-file.ts';
+import { readTextIfThere } from '../../host/read-if-there.ts';
+import { loadCredential } from '../../state/agent-credential.ts';
+import { becomeMember } from '../membership.ts';
+import { mayPrepare } from '../observe-mode.ts';
+import type { AgentService } from './agent-service.ts';
+import { authorityFile, existingConfig, requireAgreement, trustsOtherAuthority, writeHostFile } from './host-files.ts';
+import { type NamingFlags, type PlannedNode, planNode } from './nodes-to-enroll.ts';
+
+/** The Ansible role looks for this line. */
+const UNCHANGED = 'Nothing changed.';
+
+export interface EnrollOptions extends NamingFlags {
+  /** Path of agent.yaml. */
+  readonly config: string;
+  readonly stateDir: string;
+  readonly gateway: string;
+  readonly token: string;
+  /** The CA that the caller has verified. Without it, the public CAs are trusted. */
+  readonly caFile?: string | undefined;
+  readonly certFile?: string | undefined;
+  readonly keyFile?: string | undefined;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly observe: boolean;
+  readonly dryRun: boolean;
+}
+
+export interface EnrollParts {
+  readonly discover: () => Promise<Discovery>;
+  readonly service: AgentService;
+  readonly say: (line: string) => void;
+}
+
+/**
+ * Discovers the host's nodes, writes agent.yaml unless it exists, installs the agent and registers the nodes that have
+ * not joined. Nothing is written until discovery is certain, and no node is ever restarted.
+ * @throws AgentError `not_agreed` when discovery is unsure; `invalid_config`, `join_refused`, `gateway_unreachable`
+ */
+export async function enrollHost(options: EnrollOptions, parts: EnrollParts): Promise<void> {
+  const { service, say } = parts;
+  const authority = options.caFile === undefined ? null : await readFile(options.caFile, 'utf8');
+  const existing = await existingConfig(options.config);
+  if (existing !== null && (await hasJoined(existing, options, authority, say))) {
+    if (options.dryRun || (await service.isRunning())) return say(UNCHANGED);
+    await service.restart();
+    return say('Started the agent.');
+  }
+  const discovery = await parts.discover();
+  say(describeDiscovery(discovery).trimEnd());
+  const text = existing === null ? configText(discovery, options) : null;
+  const config = existing ?? parseAgentConfig(options.config, text ?? '');
+  const planned = await planNodes(config, discovery, options);
+  if (existing !== null) say(`Keeping ${options.config}.`);
+  if (options.dryRun) {
+    for (const { request } of planned) say(`Would join as ${request.name} on ${request.chainId}.`);
+    return;
+  }
+  await service.install();
+  if (authority !== null) await writeHostFile(authorityFile(options.config), authority, 0o644);
+  if (text !== null) {
+    // Endpoint URLs may contain passwords.
+    await writeHostFile(options.config, text, 0o600);
+    say(`Wrote ${options.config}.`);
+  }
+  await register(config, planned, options, say);
+  await service.restart();
+  if (config.observe !== true) return;
+  say(
+    `This host is read-only. To allow upgrades, delete "observe: true" from ${options.config} and restart the agent.`,
+  );
+}
+
+/** Whether every node of an existing configuration has joined this control plane. */
+async function hasJoined(
+  config: AgentConfig,
+  options: EnrollOptions,
+  authority: string | null,
+  say: EnrollParts['say'],
+): Promise<boolean> {
+  requireAgreement(config, options);
+  const credentials = await Promise.all(nodesOf(config).map(({ state_dir }) => loadCredential(state_dir)));
+  const names = credentials.flatMap((credential) => credential?.nodeName ?? []);
+  if (names.length > 0 && (await trustsOtherAuthority(options.config, authority))) {
+    throw new AgentError(
+      'already_joined',
+      'this host has joined a control plane with another CA: run `hoodcloud-agent leave` first',
+    );
+  }
+  if (names.length < credentials.length) return false;
+  say(`Already joined as ${names.join(', ')}. To join again after a removal, first run: hoodcloud-agent leave`);
+  return true;
+}
+
+function configText(discovery: Discovery, options: EnrollOptions): string {
+  if (discovery.questions.length > 0) {
+    throw new AgentError('not_agreed', 'nothing was changed: run the command again with the flags shown above');
+  }
+  if (discovery.nodes.length === 0) {
+    throw new AgentError(
+      'not_agreed',
+      `no node was found, and nothing was changed: start it, or write ${options.config}`,
+    );
+  }
+  const tls = {
+    ...(options.caFile !== undefined && { ca_file: authorityFile(options.config) }),
+    ...(options.certFile !== undefined && { cert_file: options.certFile }),
+    ...(options.keyFile !== undefined && { key_file: options.keyFile }),
+  };
+  return agentYamlText(discovery, {
+    control_plane: { address: options.gateway, tls },
+    state_dir: options.stateDir,
+    ...(options.observe && { observe: true }),
+  });
+}
+
+async function planNodes(config: AgentConfig, discovery: Discovery, flags: NamingFlags): Promise<PlannedNode[]> {
+  const nodes = nodesOf(config);
+  const host = { hostname: hostname(), hasSeveralNodes: nodes.length > 1 };
+  const planned: PlannedNode[] = [];
+  for (const node of nodes) {
+    if ((await loadCredential(node.state_dir)) === null) planned.push(planNode(node, discovery, host, flags));
+  }
+  return planned;
+}
+
+async function register(
+  config: AgentConfig,
+  planned: readonly PlannedNode[],
+  { token, labels, caFile }: EnrollOptions,
+  say: EnrollParts['say'],
+): Promise<void> {
+  const nodes = [];
+  for (const node of planned) nodes.push(await prepared(node));
+  const keyFile = join(config.state_dir, 'enrollment-key');
+  const retryKey = (await readTextIfThere(keyFile)) || randomBytes(32).toString('hex');
+  await mkdir(config.state_dir, { recursive: true, mode: 0o700 });
+  await writeHostFile(keyFile, retryKey, 0o600);
+  // The token goes only to a server that the pinned CA vouches for, whatever an existing file trusts.
+  const { address, tls } = config.control_plane;
+  const pinned = { address, tls: tls && { ...tls, ca_file: caFile ?? null } };
+  const answer = await enroll(pinned, { token, retryKey, labels, nodes, observeOnly: config.observe === true });
+  for (const [index, { config: node, request }] of planned.entries()) {
+    const joined = answer.nodes[index];
+    if (joined === undefined) throw new AgentError('join_refused', `the gateway did not register ${request.name}`);
+    await becomeMember(node, joined, say);
+    say(`Joined as ${joined.nodeName} on ${request.chainId}.`);
+    if (answer.pendingApproval) say(`It connects once it is approved: hoodctl node approve ${joined.nodeName}`);
+  }
+  await removeDurably(keyFile);
+  for (const note of answer.notes) say(note);
+}
+
+/** Prepares a node before the token is used, and adds the checksums that its discovered versions belong to. */
+async function prepared({ config, request }: PlannedNode): Promise<PlannedNode['request']> {
+  const shared = sharedByAdapters();
+  const checksums = new Map<string, string>();
+  for (const component of config.components) {
+    const adapter = adapterFor(config, component, shared);
+    if (mayPrepare(config, component)) await adapter.prepare();
+    const { runningChecksum, installedChecksum } = await adapter.status();
+    // Discovery may have asked either file for its version, so it counts only if they are the same.
+    if (installedChecksum !== null && (runningChecksum ?? installedChecksum) === installedChecksum) {
+      checksums.set(component.binary_name, installedChecksum);
+    }
+  }
+  const components = request.components.map((one) => ({ ...one, checksum: checksums.get(one.binaryName) ?? '' }));
+  return { ...request, components };
+}
