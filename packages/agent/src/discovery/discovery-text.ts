@@ -5,8 +5,10 @@ import type { DiscoveredComponent, Discovery, Layout, Question } from './rules/f
 
 const LAYOUTS: Readonly<Record<Layout, string>> = {
   file: 'binary',
+  files: 'binary with companion files',
+  package: 'Debian package',
   link: 'binary behind a symbolic link',
-  directory: 'directory with a start script',
+  directory: 'release directory',
   cosmovisor: 'Cosmovisor',
   image: 'container image',
   compose: 'image of a Compose service',

@@ -1,8 +1,7 @@
 import { basename, join, resolve } from 'node:path';
-import { inlineScript } from '../../runtime/docker/api/command-line.ts';
 import type { Command, HostFacts, Service } from '../facts/host-facts.ts';
 import { fileOf, readFileOf } from '../facts/service-paths.ts';
-import { type Invocation, invocationOf, isShell, plainName } from './invocation.ts';
+import { type Invocation, inlineScriptIndex, invocationOf, isShell, plainName } from './invocation.ts';
 import { commandsOfScript } from './shell-script.ts';
 import { UNKNOWN } from './shell-words.ts';
 import { variablesOf } from './unit-command.ts';
@@ -73,16 +72,17 @@ export async function followCommand(host: HostFacts, service: Service): Promise<
   async function follow(command: Command, depth: number, changesUser: boolean): Promise<void> {
     const [program = '', ...args] = command.argv;
     if (depth > MAX_DEPTH || steps++ > MAX_STEPS) return;
-    const inline = inlineScript(command.argv);
-    if (inline !== null) return followScript(inline, { ...command, argv: args.slice(2) }, depth, changesUser);
     if (isShell(program)) {
+      const at = inlineScriptIndex(command.argv);
+      const [inline = '', ...operands] = command.argv.slice(at);
+      if (at !== -1) return followScript(inline, { ...command, argv: operands }, depth, changesUser);
       const [file = UNKNOWN, ...rest] = args.slice(args.findIndex((word) => !word.startsWith('-')));
       const path = resolve(command.cwd, file);
       return followScript((await textOf(path)) ?? '', { ...command, argv: [path, ...rest] }, depth, changesUser);
     }
-    // The entrypoint of a stopped container cannot be read. By convention it runs its arguments.
+    // The entrypoint of a stopped container cannot be read. By convention it runs its arguments, and may add more.
     if (isLauncher(program) || (service.root === null && program.endsWith('.sh'))) {
-      const inner = await launched(command);
+      const inner = await launched(isLauncher(program) ? command : { ...command, argv: [...command.argv, UNKNOWN] });
       return inner === null ? undefined : follow(inner, depth, changesUser || CHANGES_USER.test(basename(program)));
     }
     const written = invocationOf(command);

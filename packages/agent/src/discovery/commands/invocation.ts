@@ -22,6 +22,13 @@ export function isShell(program: string): boolean {
   return SHELL.test(basename(program));
 }
 
+/** The index of the script in `sh -c SCRIPT`, also behind a launcher or after other options; -1 if there is none. */
+export function inlineScriptIndex(argv: readonly string[]): number {
+  const shell = argv.findIndex(isShell);
+  const operand = argv.findIndex((word, index) => index > shell && !/^(-|pipefail$)/.test(word));
+  return shell !== -1 && argv.slice(shell, operand).some((word) => /^-[a-z]*c[a-z]*$/.test(word)) ? operand : -1;
+}
+
 export function invocationOf({ argv, env, cwd }: Command, process: ProcessFacts | null = null): Invocation {
   const [program = '', ...args] = argv;
   const common = { env, cwd, process };

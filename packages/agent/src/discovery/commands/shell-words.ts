@@ -29,6 +29,8 @@ export function statementsOf(script: string): string[][] {
       words.push(`${words.pop()}(`);
       isInArray = true;
     } else if (separator !== undefined && !(isInArray && separator === '\n')) {
+      // One word before a parenthesis is a pattern of `case`, or the name of a function.
+      if (!isInArray && /[()]/.test(separator) && words.length === 1) words.pop();
       statements.push([]);
       isInArray = false;
     }

@@ -1,4 +1,4 @@
-import { inlineScript } from '../../runtime/docker/api/command-line.ts';
+import { inlineScriptIndex } from './invocation.ts';
 import { splitQuoted } from './shell-words.ts';
 
 /**
@@ -13,13 +13,11 @@ export function execStartOf(property: string, env: Readonly<Record<string, strin
   const value = (name: string): string => (Object.hasOwn(env, name) ? (env[name] ?? '') : '');
   const replaced = (word: string): string =>
     word.replace(/\$\$|\$\{(\w+)\}/g, (_, name?: string) => (name === undefined ? '$' : value(name)));
-  const scriptAt = words.findIndex(
-    (word, index) => index > 0 && inlineScript([words[index - 1] ?? '', word, '']) !== null,
-  );
-  const plain = scriptAt === -1 ? words : words.slice(0, scriptAt + 1);
+  const scriptAt = inlineScriptIndex(words);
+  const plain = scriptAt === -1 ? words : words.slice(0, scriptAt);
   return [
     ...plain.flatMap((word) => (/^\$\w+$/.test(word) ? splitQuoted(value(word.slice(1))) : [replaced(word)])),
-    ...(scriptAt === -1 ? [] : [replaced(words.slice(scriptAt + 1).join(' '))]),
+    ...(scriptAt === -1 ? [] : [replaced(words.slice(scriptAt).join(' '))]),
   ];
 }
 

@@ -9,6 +9,8 @@ export interface HostFacts {
   readonly gaps: readonly string[];
   /** Follows symbolic links; null if there is no such file. */
   file(path: string): Promise<FileFacts | null>;
+  /** The Debian package that owns a file. */
+  packageOf(path: string): Promise<string | null>;
   namesIn(directory: string): Promise<readonly string[]>;
   /** Null unless it is a regular file of moderate size that this account may read. */
   read(path: string, account: Account): Promise<Buffer | null>;

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { EndpointConfig } from '../../config/probe-fields.ts';
 import { runCommand } from '../../host/run-command.ts';
 import { requestJson } from '../../probes/json-request.ts';
+import { packageOf } from '../../runtime/artifacts/package-owner.ts';
 import type { Account, Command, HostFacts, Service } from '../facts/host-facts.ts';
 import { readContainers } from './read-containers.ts';
 import { fileFacts, readAs, readJsonString } from './read-files.ts';
@@ -30,6 +31,7 @@ export async function readLiveHost(): Promise<HostFacts> {
     addresses: [hostname(), ...interfaces.map(({ address }) => address)],
     gaps,
     file: once(fileFacts),
+    packageOf: once((path) => packageOf(path).catch(() => null)),
     namesIn: (directory) => readdir(directory).catch(() => []),
     read: once(readAs),
     readJsonString: once(readJsonString),

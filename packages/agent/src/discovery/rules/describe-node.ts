@@ -34,7 +34,7 @@ function chainIdOf(group: Group, interview: Interview): string | null {
     ids.length > 1
       ? `has components that name different chains (${ids.join(', ')})`
       : unlisted
-        ? `is on the chain "${unlisted.name}", which its preset does not list`
+        ? `is on the chain "${unlisted.name}", which its preset does not list (for a fork of the client, answer client=other)`
         : 'does not say which chain it is on';
   return interview.settle(service, 'chain', ids.length === 1 && !unlisted ? (ids[0] ?? null) : null, {
     text: `${service.name} ${problem}. What is the ID of its chain?`,

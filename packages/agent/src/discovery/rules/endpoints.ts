@@ -33,10 +33,7 @@ export async function endpointsOf(settings: ClientSettings, interview: Interview
       suggestion: found,
     });
     if (url === 'none' && need?.required) {
-      interview.note(
-        service,
-        `has no ${name} endpoint, so its health will be unknown. To enable it: ${need.how_to_enable}`,
-      );
+      interview.note(service, `has no ${name} endpoint, so its health will be unknown. ${need.how_to_enable}`);
     }
     const auth = url === 'none' ? {} : await authOf(settings, endpoint, interview);
     if (url !== null && url !== 'none') configs[name] = { url, ...auth };
@@ -75,7 +72,7 @@ function findEndpoint(settings: ClientSettings, endpoint: EndpointRecognition): 
     const sockets = process?.listens.filter((socket) => socket.port === port) ?? [];
     const [route] = sockets
       .flatMap((socket) => routeTo(service, socket) ?? [])
-      .sort((a, b) => a.url.localeCompare(b.url));
+      .sort((one, other) => rankOf(one) - rankOf(other));
     if (route !== undefined) return { route, isListening: true, problem: null };
     if (sockets.length > 0) return none(`listens on port ${port}, which this host cannot reach`);
   }
@@ -98,6 +95,11 @@ function findEndpoint(settings: ClientSettings, endpoint: EndpointRecognition): 
     address.host || (endpoint.host && settings.value(endpoint.host)) || (service.network ? '0.0.0.0' : '127.0.0.1');
   const route = routeTo(service, { address: bound, port: address.port });
   return route === null ? none(`does not publish port ${address.port}`) : { route, isListening: false, problem: null };
+}
+
+/** IPv4 loopback first, because it is there after any change of the host's network. */
+function rankOf({ url }: Route): number {
+  return url.startsWith('http://127.') ? 0 : url.includes('[') ? 2 : 1;
 }
 
 async function authOf(

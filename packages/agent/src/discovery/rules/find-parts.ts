@@ -133,7 +133,9 @@ function isManageable(
   const obstacle = [
     engine?.creates && `is run by ${engine.unit.name}, which ${RECREATES}`,
     service.obstacle,
-    matches.length > 1 && `runs ${names} together, so they cannot be stopped separately. Give each its own service.`,
+    matches.length > 1 &&
+      `${invocation.process ? 'runs' : 'has commands for'} ${names}, which cannot be stopped separately. ` +
+        'Give each its own service, or start it if only one of them runs.',
     updater &&
       `runs ${updater}, which downloads a release at every start and would undo an upgrade. Run the binary directly.`,
   ].find((reason) => typeof reason === 'string');

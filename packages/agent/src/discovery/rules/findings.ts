@@ -30,7 +30,7 @@ export interface DiscoveredComponent {
   readonly config: ComponentEntry;
 }
 
-export type Layout = 'file' | 'link' | 'directory' | 'cosmovisor' | 'image' | 'compose';
+export type Layout = 'file' | 'files' | 'link' | 'package' | 'directory' | 'cosmovisor' | 'image' | 'compose';
 
 /** An entry of `components` in agent.yaml. */
 export interface ComponentEntry {

@@ -19,13 +19,10 @@ export function groupParts(host: HostFacts, parts: readonly Part[], interview: I
   // Parts with the operator's answer come first, because that may settle the question for the part that it names.
   const isAnswered = ({ service }: Part): number => Number(interview.given(service, 'part_of') !== undefined);
   const ordered = parts.toSorted((one, other) => isAnswered(other) - isAnswered(one));
-  const alone = new Set<Part>();
   for (const part of ordered) {
     const others = parts.filter((other) => rootOf(other) !== part);
-    const isSettled = [...parents.values()].includes(part);
-    const parent = parentOf(host, part, others, interview, isSettled || others.every((other) => alone.has(other)));
+    const parent = parentOf(host, part, others, interview);
     if (parent !== null) parents.set(part, parent);
-    else if (isAnswered(part)) alone.add(part);
   }
   const withDependants = (part: Part): Group => [
     part,
@@ -34,13 +31,7 @@ export function groupParts(host: HostFacts, parts: readonly Part[], interview: I
   return parts.filter((part) => !parents.has(part)).map(withDependants);
 }
 
-function parentOf(
-  host: HostFacts,
-  part: Part,
-  others: readonly Part[],
-  interview: Interview,
-  isSettled: boolean,
-): Part | null {
+function parentOf(host: HostFacts, part: Part, others: readonly Part[], interview: Interview): Part | null {
   const { service } = part;
   const chainOf = (one: Part): string | null => interview.given(one.service, 'chain') ?? one.chain.id;
   let { certain, possible } = linksOf(host, part, others);
@@ -50,7 +41,7 @@ function parentOf(
       part.installation !== null && other.installation?.realPath === part.installation.realPath;
     const isRelated = (other: Part): boolean =>
       (chainOf(part) !== null && chainOf(other) === chainOf(part)) || sharesBinary(other);
-    possible = isSettled ? [] : others.filter(isRelated);
+    possible = others.filter(isRelated);
   } else if (certain.length === 0) {
     possible = possible.filter(
       (other) => chainOf(other) === null || chainOf(part) === null || chainOf(other) === chainOf(part),

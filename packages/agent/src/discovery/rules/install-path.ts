@@ -1,4 +1,5 @@
 import { dirname, join } from 'node:path';
+import type { Preset } from '@hoodcloud/contracts/presets/preset';
 import { isWithin } from '../../host/resolve-links.ts';
 import { findProgram, isSupervisor, supervisedBinary } from '../commands/follow-command.ts';
 import { type Invocation, invocationOf, namesOf, plainName } from '../commands/invocation.ts';
@@ -25,9 +26,15 @@ export interface Program {
 const IN_COSMOVISOR = /^(.*\/cosmovisor)\/(?:genesis|current|upgrades\/[^/]+)\/(bin\/[^/]+)$/;
 
 /** Where the release is installed. Links are kept as the unit names them, because an upgrade may move them. */
-export async function installationOf(program: Program, interview: Interview): Promise<Installation | null> {
+export async function installationOf(
+  program: Program,
+  interview: Interview,
+  releases?: Preset['releases'],
+): Promise<Installation | null> {
   const { host, service, invocation } = program;
-  const { found, suggestion, problem } = await (invocation.kind === 'java' ? startScript(program) : binary(program));
+  const { found, suggestion, problem } = await (invocation.kind === 'java'
+    ? startScript(program)
+    : binary(program, releases?.layout === 'directory'));
   const installPath = interview.settle(service, 'install_path', found && storedPath(service, found), {
     text: `${service.name} ${problem}. Which file should an upgrade replace?`,
     suggestion,
@@ -38,7 +45,10 @@ export async function installationOf(program: Program, interview: Interview): Pr
   if (cosmovisor !== undefined) {
     return { installPath, realPath, releasesDir: join(cosmovisor, 'upgrades'), layout: 'cosmovisor' };
   }
-  const layout = kind === 'script' ? 'directory' : realPath === installPath ? 'file' : 'link';
+  const single = realPath === installPath ? 'file' : 'link';
+  const unpacked =
+    kind === 'script' || releases?.layout === 'directory' ? 'directory' : releases?.files ? 'files' : single;
+  const layout = (await host.packageOf(realPath)) === null ? unpacked : 'package';
   return { installPath, realPath, releasesDir: null, layout };
 }
 
@@ -48,11 +58,14 @@ interface Search {
   readonly problem: string;
 }
 
-async function binary({ host, service, invocation, configured }: Program): Promise<Search> {
+async function binary({ host, service, invocation, configured }: Program, isDirectory: boolean): Promise<Search> {
   const { process, kind, env } = invocation;
   const realPathOf = async (path: string): Promise<string | undefined> => (await fileOf(host, service, path))?.realPath;
   if (process === null) {
     const found = await findProgram(host, service, invocation);
+    if (kind === 'script' && !isDirectory) {
+      return { found: null, suggestion: null, problem: `is not running, and ${found} may be only a wrapper script` };
+    }
     return { found, suggestion: null, problem: `is not running, and ${invocation.program} was not found` };
   }
   const running = kind === 'binary' ? process.exe : ((await realPathOf(invocation.program)) ?? invocation.program);

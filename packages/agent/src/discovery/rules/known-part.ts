@@ -24,12 +24,13 @@ export async function knownPart(
 ): Promise<Part> {
   const { settings } = match;
   const { host, service, client, invocation } = settings;
+  const preset = presetNamed(client.preset);
   const dataDir = await dataDirOf(match, interview);
   for (const [path, reason] of settings.unreadable)
     interview.note(service, `has the config file ${path}, but ${reason}.`);
   const installation = service.container
     ? null
-    : await installationOf({ host, service, invocation, configured }, interview);
+    : await installationOf({ host, service, invocation, configured }, interview, preset?.releases);
   const endpoints = await endpointsOf(settings, interview);
   const chainName = (await endpoints.ask(client.chain.name.query)) ?? settings.value(client.chain.name);
   const upstream = client.upstream && settings.value(client.upstream);
@@ -37,8 +38,7 @@ export async function knownPart(
   return {
     service,
     runtime,
-    name:
-      presetNamed(client.preset)?.binary ?? componentName(plainName(installation?.installPath ?? invocation.program)),
+    name: preset?.binary ?? componentName(plainName(installation?.installPath ?? invocation.program)),
     preset: client.preset,
     role: client.role,
     version: await versionOf(settings, endpoints, installation),

@@ -68,7 +68,10 @@ export async function matchAs(
 
 function isSameNode(one: Match, other: Match): boolean {
   const isSameData = one.dataDir === null || other.dataDir === null || one.dataDir.path === other.dataDir.path;
-  return isSameData && one.settings.client.role === other.settings.client.role;
+  // A running node may have children of another name. In a script, another client is another branch.
+  const [ours, theirs] = [one.settings.client, other.settings.client];
+  const isSameClient = ours.preset === theirs.preset || one.settings.invocation.process !== null;
+  return isSameData && isSameClient && ours.role === theirs.role;
 }
 
 async function recognize(host: HostFacts, service: Service, invocation: Invocation): Promise<Match | null> {

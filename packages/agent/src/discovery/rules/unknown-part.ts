@@ -4,6 +4,7 @@ import { isWithin } from '../../host/resolve-links.ts';
 import { optionValues } from '../commands/arguments.ts';
 import { isSupervisor } from '../commands/follow-command.ts';
 import { type Invocation, plainName } from '../commands/invocation.ts';
+import { UNKNOWN } from '../commands/shell-words.ts';
 import type { HostFacts, Service, ServiceRuntime } from '../facts/host-facts.ts';
 import { fileOf, storedPath } from '../facts/service-paths.ts';
 import { routeTo } from './addresses.ts';
@@ -31,7 +32,7 @@ export async function suspectIn(
 ): Promise<Suspect | null> {
   const suspects: Suspect[] = [];
   for (const invocation of [...runningPrograms(service), ...configured.toReversed()]) {
-    if (isNotANode(invocation)) continue;
+    if (isNotANode(invocation) || invocation.program.includes(UNKNOWN)) continue;
     const { args, cwd, process } = invocation;
     const [written] = DATA_DIR_OPTIONS.flatMap((name) => optionValues(args, name)).filter((value) => value !== null);
     const directory = written === undefined ? null : await fileOf(host, service, resolve(cwd, written));

@@ -19,6 +19,7 @@ function bitcoinCore(preset: Recognition['preset'], coin: string, networks: Reco
     data_dir: { options: ['datadir'], defaults: [`~/.${coin}`] },
     chain: {
       name: {
+        query: { endpoint: 'rpc', request: 'getblockchaininfo', value: 'result.chain' },
         options: ['chain'],
         switches: { testnet: 'test', testnet4: 'testnet4', signet: 'signet', regtest: 'regtest' },
         defaults: ['main'],

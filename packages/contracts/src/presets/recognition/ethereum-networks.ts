@@ -2,7 +2,7 @@ import type { ChainRecognition, Setting } from './recognition.ts';
 
 /** Each network's chain ID, and the names that clients use for it. */
 const NETWORKS: Readonly<Record<string, readonly string[]>> = {
-  'ethereum-mainnet': ['1', 'mainnet'],
+  'ethereum-mainnet': ['1', 'mainnet', 'mainnet_archive'],
   'ethereum-sepolia': ['11155111', 'sepolia'],
   'ethereum-holesky': ['17000', 'holesky'],
   'ethereum-hoodi': ['560048', 'hoodi'],

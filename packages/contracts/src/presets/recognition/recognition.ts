@@ -1,4 +1,5 @@
 import type { ConfigFormat } from '@hoodcloud/domain/config/config-key';
+import type { PresetName } from '../presets.ts';
 
 /**
  * Where a client takes one value from. The sources are listed by precedence.
@@ -67,7 +68,7 @@ export type Role = 'node' | 'execution' | 'consensus' | 'validator';
 
 /** How discovery recognizes one program of a client on a host, and where it finds the program's settings. */
 export interface Recognition {
-  readonly preset: string;
+  readonly preset: PresetName;
   readonly role: Role;
   /** File names of the binary or start script, without a version or platform suffix. Empty for any name. */
   readonly programs: readonly string[];

@@ -1,0 +1,47 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { listeningSockets } from './listening-sockets.ts';
+import { topLevelString } from './top-level-string.ts';
+
+it('a top-level string is found wherever it stands, however the file is cut into chunks', async () => {
+  const member = fc.tuple(
+    fc.string(),
+    fc.oneof(fc.jsonValue({ maxDepth: 2 }), fc.constant({ id: 'nested' }), fc.constant('id')),
+  );
+  const members = fc.array(
+    member.filter(([key]) => key !== 'id'),
+    { maxLength: 4 },
+  );
+  const property = fc.asyncProperty(
+    members,
+    fc.string({ unit: 'grapheme' }),
+    members,
+    fc.nat(),
+    async (before, id, after, cut) => {
+      const bytes = Buffer.from(JSON.stringify(Object.fromEntries([...before, ['id', id], ...after]), null, 1));
+      const chunks = [bytes.subarray(0, cut % bytes.length), bytes.subarray(cut % bytes.length)];
+      expect(await topLevelString(chunks, 'id')).toBe(id);
+      expect(await topLevelString([Buffer.from(JSON.stringify(Object.fromEntries(before)))], 'id')).toBeNull();
+    },
+  );
+  await fc.assert(property, { seed: 22, numRuns: 60 });
+});
+
+it('listening sockets are read from the kernel table, and connections are not', () => {
+  const row = (local: string, state: string, inode: number) =>
+    `  0: ${local} 00000000:0000 ${state} 0:0 00:0 0 1000 0 ${inode} 1`;
+  const table = [
+    '  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode',
+    row('0100007F:2161', '0A', 1),
+    row('0100007F:2161', '01', 2),
+    row(`${'0'.repeat(32)}:0050`, '0A', 3),
+    row(`${'0'.repeat(24)}01000000:0051`, '0A', 4),
+    row(`${'0'.repeat(16)}FFFF00000A0200C0:0052`, '0A', 5),
+  ];
+  expect(Object.fromEntries(listeningSockets(table.join('\n')))).toEqual({
+    1: { address: '127.0.0.1', port: 8545 },
+    3: { address: '::', port: 80 },
+    4: { address: '::1', port: 81 },
+    5: { address: '192.0.2.10', port: 82 },
+  });
+});
