@@ -1,0 +1,124 @@
+import { type ManifestView, manifestSchema } from '@hoodcloud/contracts/http/chains';
+import {
+  componentParamsSchema,
+  manifestParamsSchema,
+  type PutManifestRequest,
+  putManifestSchema,
+  type ReleaseSettingsView,
+  releaseSettingsSchema,
+} from '@hoodcloud/contracts/http/stored-manifests';
+import type { FastifyInstance } from 'fastify';
+import type { Database, Db } from '../db/database.ts';
+import { actorOf } from '../http/actor.ts';
+import { mutate, mutationSchema } from '../http/mutation.ts';
+import { notFound, ProblemError } from '../http/problem-error.ts';
+import { needs } from '../http/route-scope.ts';
+import { typedRoutes } from '../http/typed-routes.ts';
+import type { ChainFiles } from '../manifests/chain-files.ts';
+import { storeChainFiles } from '../manifests/stored-files.ts';
+import { unsignedManifestProblems } from '../manifests/unsigned-manifest.ts';
+import { manifestView } from './chain-read-model.ts';
+
+export interface ManifestRouteParts {
+  readonly db: Database;
+  readonly chains: ChainFiles;
+  readonly manualRollouts: 'allow' | 'deny';
+}
+
+const tags = ['chains'];
+
+/** Routes for clients that write manifests. */
+export function manifestRoutes(parts: ManifestRouteParts): (api: FastifyInstance) => void {
+  return (api) => {
+    const routes = typedRoutes(api);
+    routes.get(
+      '/chains/:id/components/:binary/release-settings',
+      {
+        ...needs('read'),
+        schema: {
+          operationId: 'getReleaseSettings',
+          summary: 'Get where a component’s releases are published',
+          description:
+            'Returns the release source of the component’s preset and profile, the keys that must have signed a ' +
+            'download, and whether an unsigned manifest can be stored.',
+          tags,
+          params: componentParamsSchema,
+          response: { 200: releaseSettingsSchema },
+        },
+      },
+      ({ params }) => releaseSettings(parts, params.id, params.binary),
+    );
+    routes.put(
+      '/chains/:id/manifests/:upgradeId',
+      {
+        ...needs('admin'),
+        schema: {
+          operationId: 'putManifest',
+          summary: 'Store an upgrade manifest',
+          description:
+            'Validates a manifest and stores it in the control plane. Sending the same one again changes nothing. ' +
+            'A different one fails with `chain_file_exists` unless `replace` is set, and a file of the config ' +
+            'directory is never replaced. Without a signature by one of `HOODCLOUD_MANIFEST_KEYS`, a manifest has ' +
+            'the authority of a manual rollout: it is refused if those are denied, it cannot set `hooks`, ' +
+            '`config_edits` or `container`, and its `released_at` does not count towards a minimum release age.',
+          tags,
+          params: manifestParamsSchema,
+          ...mutationSchema,
+          body: putManifestSchema,
+          response: { 200: manifestSchema },
+        },
+      },
+      async (request, reply) => {
+        await requireChain(parts.chains, request.params.id);
+        return mutate(parts.db, {
+          request,
+          reply,
+          status: 200,
+          work: (tx) => putManifest(tx, parts, { ...request.params, ...request.body, actor: actorOf(request) }),
+        });
+      },
+    );
+  };
+}
+
+async function requireChain(source: ChainFiles, id: string): Promise<ChainFiles> {
+  const { chains } = await source.latest(id);
+  if (!(await chains.chains()).includes(id)) throw notFound('chain', id);
+  return chains;
+}
+
+async function releaseSettings(parts: ManifestRouteParts, id: string, binary: string): Promise<ReleaseSettingsView> {
+  const chains = await requireChain(parts.chains, id);
+  const component = (await chains.profile(id)).profile.binaries.find(({ name }) => name === binary);
+  if (component === undefined) throw notFound('component', binary);
+  const runtime = await chains.runtime(id);
+  const signatures = runtime?.binaries[binary]?.signatures ?? runtime?.signatures;
+  const rules = await chains.trustRules(id, binary);
+  return {
+    releases: component.releases ?? {},
+    signatures:
+      signatures?.policy === 'required'
+        ? { public_keys: signatures.public_keys, threshold: signatures.threshold ?? 1 }
+        : null,
+    unsigned_manifests: rules?.manifestKeys ? 'deny' : parts.manualRollouts,
+  };
+}
+
+async function putManifest(
+  tx: Db,
+  { chains, manualRollouts }: ManifestRouteParts,
+  request: PutManifestRequest & { readonly id: string; readonly upgradeId: string; readonly actor: string },
+): Promise<ManifestView> {
+  const { id, upgradeId, content, signature, replace, actor, reason } = request;
+  const path = `upgrades/${id}/${upgradeId}.yaml`;
+  const files = [
+    { path, content },
+    ...(signature === undefined ? [] : [{ path: `${path}.minisig`, content: signature }]),
+  ];
+  const { manifests } = await storeChainFiles(tx, chains, { chainProfileId: id, files, replace, actor, reason });
+  const errors = unsignedManifestProblems(await manifests.get(id, upgradeId), manualRollouts);
+  if (errors[0] !== undefined) throw new ProblemError(422, errors[0].code, 'The manifest was not stored.', { errors });
+  const stored = (await manifests.inspect(id)).find((one) => one.upgradeId === upgradeId);
+  if (stored === undefined) throw new Error(`${path} is not listed after it was stored`);
+  return manifestView(id, stored);
+}
