@@ -1,6 +1,22 @@
 import type { z } from 'zod';
-import type { BucketSettings } from '../manifests/source/bucket-settings.ts';
 import type { SETTINGS } from './config-schema.ts';
+
+/** Where the chain files are in an S3 bucket. */
+export interface BucketSettings {
+  readonly bucket: string;
+  /** Empty, or ends with a slash. */
+  readonly prefix: string;
+  /** Null: AWS. */
+  readonly endpoint: string | null;
+  readonly pathStyle: boolean;
+  readonly region: string;
+  /** Null: the SDK finds them, as in an IAM role. */
+  readonly credentials: {
+    readonly accessKeyId: string;
+    readonly secretAccessKey: string;
+    readonly sessionToken?: string;
+  } | null;
+}
 
 /** The bucket that holds the chain files; null when they are in a directory. */
 export function bucketSettings(it: z.infer<typeof SETTINGS>): { bucket: BucketSettings | null; problems: string[] } {

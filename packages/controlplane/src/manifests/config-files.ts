@@ -1,5 +1,6 @@
 import { profilePath } from '@hoodcloud/domain/chain-config/chain-paths';
 import type { ChainFile, FilesByPath } from '@hoodcloud/domain/chain-config/next-snapshot';
+import { SourceUnavailableError } from './source/config-source.ts';
 import { DirectorySource } from './source/directory-source.ts';
 import { SourceReader } from './source/source-reader.ts';
 
@@ -22,10 +23,15 @@ export type ConfigDirProvider = () => string;
 export function configFilesOf(from: ConfigFiles | ConfigDirProvider): ConfigFiles {
   if (typeof from !== 'function') return from;
   const reader = new SourceReader(new DirectorySource(from), 'source');
+  const read = (chain: string | null): Promise<Map<string, ChainFile[]>> =>
+    reader.read(chain).catch((error: unknown) => {
+      if (error instanceof SourceUnavailableError && error.isAbsent) return new Map();
+      throw error;
+    });
   return unchecked(
-    async (chain) => new Map((await reader.read(chain)).get(chain)?.map((file) => [file.path, file])),
+    async (chain) => new Map((await read(chain)).get(chain)?.map((file) => [file.path, file])),
     async () =>
-      [...(await reader.read(null))]
+      [...(await read(null))]
         .filter(([chain, files]) => files.some(({ path }) => path === profilePath(chain)))
         .map(([chain]) => chain),
   );

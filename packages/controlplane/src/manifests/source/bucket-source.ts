@@ -1,7 +1,7 @@
 import type { S3Client } from '@aws-sdk/client-s3';
 import { readAtMost } from '@hoodcloud/contracts/common/read-input-file';
 import { chainPathOf } from '@hoodcloud/domain/chain-config/chain-paths';
-import type { BucketSettings } from './bucket-settings.ts';
+import type { BucketSettings } from '../../config/bucket-settings.ts';
 import {
   type ConfigSource,
   MAX_FILE_BYTES,
@@ -14,7 +14,7 @@ import {
 /** For one request with its retry and its body. */
 const TIMEOUT_MS = 10_000;
 
-type Sdk = typeof import('@aws-sdk/client-s3');
+type Sdk = typeof import('./s3-sdk.ts');
 
 /** A bucket on any S3-compatible server. It needs `s3:ListBucket` and `s3:GetObject`. */
 export class BucketSource implements ConfigSource {
@@ -88,7 +88,7 @@ export class BucketSource implements ConfigSource {
   /** The SDK is large, so only a process that reads the bucket loads it. */
   #open(): Promise<{ readonly sdk: Sdk; readonly client: S3Client }> {
     const { endpoint, pathStyle, region, credentials } = this.#settings;
-    this.#opened ??= import('@aws-sdk/client-s3').then((sdk) => ({
+    this.#opened ??= import('./s3-sdk.ts').then((sdk) => ({
       sdk,
       client: new sdk.S3Client({
         region,
