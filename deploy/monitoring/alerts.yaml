@@ -12,6 +12,14 @@ groups:
           summary: "{{ $value }} critical incidents are open ({{ $labels.category }})."
           action: "Run hoodctl incident list to see them and the next steps."
           runbook_url: "docs/runbooks/alerts.md#rolloutnodescannotbeundone"
+      - alert: ChainFilesAreInvalid
+        expr: sum(hoodcloud_incidents_open{category="config_invalid"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Chain files cannot be loaded, so the last valid snapshot stays in force."
+          action: "hoodctl chain list names the file and line."
+          runbook_url: "docs/runbooks/alerts.md#chainfilesareinvalid"
       - alert: RolloutFailed
         expr: >-
           sum by (chain) (increase(hoodcloud_rollout_total{status="failed"}[15m])) > 0

@@ -26,7 +26,10 @@ const COLUMNS: readonly Column<ChainView>[] = [
     name: 'Files',
     width: '2fr',
     wide: true,
-    cell: ({ problems }) => (problems.length === 0 ? 'valid' : <span className="problem">{problems[0]}</span>),
+    cell: ({ problems, last_error: lastError }) => {
+      const error = problems[0] ?? lastError;
+      return error ? <span className="problem">{error}</span> : 'valid';
+    },
   },
 ];
 
