@@ -26,7 +26,7 @@ x-role: &role
 services:
   postgres:
     image: postgres:17.6-bookworm
-    command: [postgres, -c, max_connections=200] # 21 for each role, 40 for Temporal
+    command: [postgres, -c, max_connections=200] # 23 for each role, 40 for Temporal
     restart: unless-stopped
     stop_grace_period: 60s
     shm_size: 128m
