@@ -27,8 +27,9 @@ export async function playDemo(options: DemoArguments, interrupted: AbortSignal)
 async function play(stage: Stage, options: DemoArguments): Promise<void> {
   const setup = await timed(() => setStage(stage));
   const set = setup.result;
+  const good = await set.chain.releases.good;
   const before = await observe(set);
-  const release = releaseToRoll(set, before);
+  const release = releaseToRoll(set.chain.releases.old, good, before);
   const rollout = await timed(() => goodRelease(set, release));
   const after = await observe(set);
   await set.chain.releases.bad; // may still be building; that time is not measured

@@ -44,6 +44,16 @@ export async function ensureTemporal({ installed, data, download = downloadBySdk
 }
 
 /**
+ * Installs conda-forge's server ahead of `ensureTemporal`, unless one is at hand. It needs none of npm's packages.
+ * @returns {Promise<void>}
+ */
+export async function prefetchTemporal() {
+  const { TEMPORAL_ADDRESS: address, HOODCLOUD_TEMPORAL_BIN: named } = process.env;
+  const atHand = address || named || findOnPath('temporal') || cachedDevServer() || cachedDownload();
+  if (!atHand) await condaProgram(CONDA_CLI);
+}
+
+/**
  * Existing data goes back to the kind of server that wrote it, since neither kind migrates the other's schema.
  * @param {StoredData['writer']} writer
  */

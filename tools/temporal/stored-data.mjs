@@ -1,8 +1,9 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { ensureDependencies } from '../bootstrap/dependencies.mjs';
+import { ensureDependencies, installedMatchesLock } from '../bootstrap/dependencies.mjs';
 import { ROOT } from '../bootstrap/paths.mjs';
 import { SetupError } from '../bootstrap/setup-error.mjs';
+import { prefetchTemporal } from './ensure.mjs';
 
 /**
  * What the dev role's data directory requires of a Temporal server. The rules are the control plane's own.
@@ -10,7 +11,8 @@ import { SetupError } from '../bootstrap/setup-error.mjs';
  * @returns {Promise<import('./ensure.mjs').StoredData>}
  */
 export async function storedTemporalData(configured) {
-  await ensureDependencies();
+  // The rules need npm's packages. Those are missing in a new clone, which most likely needs a server too.
+  if (!installedMatchesLock()) await Promise.all([ensureDependencies(), prefetchTemporal()]);
   const { tsImport } = await import('tsx/esm/api');
   const load = (file) =>
     tsImport(pathToFileURL(join(ROOT, 'packages/controlplane/src/dev', file)).href, import.meta.url);

@@ -9,9 +9,10 @@ import { storedTemporalData } from '../temporal/stored-data.mjs';
 export async function run(args) {
   const { values } = parseArgs({ args, strict: false, options: { 'data-dir': { type: 'string' } } });
   const dataDir = typeof values['data-dir'] === 'string' ? values['data-dir'] : '';
-  await setUp({ stores: true, data: await storedTemporalData(dataDir || process.env.HOODCLOUD_DATA_DIR || null) });
-  complain('The dashboard', await buildDashboard());
-  complain('hoodctl', await buildProgram('cli'));
+  const data = await storedTemporalData(dataDir || process.env.HOODCLOUD_DATA_DIR || null);
+  const [dashboard, cli] = await Promise.all([buildDashboard(), buildProgram('cli'), setUp({ stores: true, data })]);
+  complain('The dashboard', dashboard);
+  complain('hoodctl', cli);
   console.log(`Put hoodctl on your PATH by: sudo ln -sf "$PWD/${PROGRAM_FILES.cli}" /usr/local/bin/hoodctl`);
   return runTypeScript('packages/controlplane/src/bin/hoodcloud.ts', ['dev', ...args]);
 }

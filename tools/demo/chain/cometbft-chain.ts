@@ -6,18 +6,19 @@ import type { BuildProgress, EnsureOptions } from '@hoodcloud/testkit/chains/go-
 import type { DemoFolder } from '../stage/demo-state.ts';
 import type { Narrator } from '../stage/narrator.ts';
 import { type DemoChain, type DemoRelease, type DemoReleases, VALIDATORS } from './demo-chain.ts';
+import { FIRST_RELEASE } from './head-start.mjs';
 
 const EVERY_SECONDS = 15;
 /** All four validators share one machine, so a short timeout for an absent proposer is enough. */
 const PROPOSE_MS = 1000;
 
-/** Real releases, built once per machine. The third one is built while the first rollout runs. */
+/** Real releases, built once per machine. The second is built while the fleet starts, and the third during the rollout. */
 export async function cometbftReleases(narrator: Narrator, signal: AbortSignal): Promise<DemoReleases> {
   const onProgress = (progress: BuildProgress) => reportProgress(narrator, progress);
-  const old = await ensure('v0.38.17', { signal, onProgress });
-  const good = await ensure('v0.38.21', { signal, onProgress });
+  const old = await ensure(FIRST_RELEASE, { signal, onProgress });
+  const good = ensure('v0.38.21', { signal, onProgress, inBackground: true });
   // No progress output, which would interleave with the live rollout view.
-  const bad = ensure('v1.0.1', { signal, inBackground: true });
+  const bad = good.then(() => ensure('v1.0.1', { signal, inBackground: true }));
   bad.catch(() => undefined); // the error surfaces where the promise is awaited
   return { old, good, bad };
 }

@@ -11,7 +11,8 @@ export interface DemoRelease {
 /** The three releases that the demo uses. */
 export interface DemoReleases {
   readonly old: DemoRelease;
-  readonly good: DemoRelease;
+  /** It may still be building. */
+  readonly good: Promise<DemoRelease>;
   /** Declared compatible, but exits at once on the data of the others. It may still be building. */
   readonly bad: Promise<DemoRelease>;
 }
@@ -32,5 +33,5 @@ export const NODE_TYPE = 'validator';
 
 /** Maps the SHA-256 of each release to its version. */
 export async function versionNames({ old, good, bad }: DemoReleases): Promise<ReadonlyMap<string, string>> {
-  return new Map([old, good, await bad].map(({ sha256, version }) => [sha256, version]));
+  return new Map([old, await good, await bad].map(({ sha256, version }) => [sha256, version]));
 }

@@ -4,7 +4,6 @@ import type { DemoRelease } from '../chain/demo-chain.ts';
 import type { ObservedNode } from '../report/observe-nodes.ts';
 import type { Operator } from '../stage/operator.ts';
 import { DEMO_COMMAND } from '../stage/programs.ts';
-import type { SetStage } from '../stage/stage.ts';
 
 /** The demo cannot continue from the state of an earlier run. The message says how to reset it. */
 export class DemoLeftOver extends Error {
@@ -27,8 +26,7 @@ export async function refuseOpenRollout(operator: Operator): Promise<void> {
  * The release to roll out: the newer one, or the older one if the nodes already run the newer. Both read the same data.
  * @throws DemoLeftOver when the nodes run different releases
  */
-export function releaseToRoll({ chain }: SetStage, running: readonly ObservedNode[]): DemoRelease {
-  const { old, good } = chain.releases;
+export function releaseToRoll(old: DemoRelease, good: DemoRelease, running: readonly ObservedNode[]): DemoRelease {
   const all = (release: DemoRelease) => running.every(({ sha256 }) => sha256 === release.sha256);
   if (all(old)) return good;
   if (all(good)) return old;

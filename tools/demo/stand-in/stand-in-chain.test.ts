@@ -56,7 +56,7 @@ it('makes blocks while more than two thirds are up, keeps its data, and is known
 
   // The newer release continues with the data of the older one.
   await end(children[2] as ChildProcess);
-  start(good, 2);
+  start(await good, 2);
   await grows(2, 2);
 
   const refused = start(await chain.releases.bad, 2);

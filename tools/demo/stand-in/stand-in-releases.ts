@@ -16,7 +16,7 @@ export async function standInReleases(folder: string): Promise<DemoReleases> {
   await mkdir(folder, { recursive: true });
   return {
     old: await makeRelease(folder, 'v1.0.0', 'one'),
-    good: await makeRelease(folder, 'v1.1.0', 'one'),
+    good: Promise.resolve(await makeRelease(folder, 'v1.1.0', 'one')),
     bad: Promise.resolve(await makeRelease(folder, 'v2.0.0', 'two')),
   };
 }
