@@ -1,4 +1,4 @@
-import { chmod, mkdtemp, rm, stat } from 'node:fs/promises';
+import { chmod, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { credentialsPath } from '@hoodcloud/contracts/files/credentials-path';
@@ -16,6 +16,12 @@ it('keeps URL and key in a file that only its owner may read', async () => {
   const path = credentialsPath({ XDG_CONFIG_HOME: home });
   await writeCredentials(path, { url: 'http://one.test', apiKey: 'secret' });
   expect((await stat(path)).mode & 0o777).toBe(0o600);
+  expect(await readCredentials(path)).toEqual({ url: 'http://one.test', apiKey: 'secret' });
+});
+
+it('reads the file after an editor has added a byte order mark', async () => {
+  const path = credentialsPath({ XDG_CONFIG_HOME: home });
+  await writeFile(path, `\uFEFF${await readFile(path, 'utf8')}`);
   expect(await readCredentials(path)).toEqual({ url: 'http://one.test', apiKey: 'secret' });
 });
 

@@ -1,5 +1,6 @@
-import { mkdir, open, readFile, rename, stat } from 'node:fs/promises';
+import { mkdir, open, rename, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { readTextFile } from '@hoodcloud/contracts/common/read-input-file';
 import { CliError } from '../core/cli-error.ts';
 
 /** What `hoodctl login` stores. */
@@ -21,7 +22,7 @@ export async function readCredentials(path: string): Promise<Credentials | null>
   if ((found.mode & 0o077) !== 0) {
     throw new CliError(`${path} contains an API key and is readable by other users.`, { next: `chmod 600 ${path}` });
   }
-  const { url, api_key: apiKey } = parse(path, await readFile(path, 'utf8'));
+  const { url, api_key: apiKey } = parse(path, await readTextFile(path));
   if (typeof url === 'string' && typeof apiKey === 'string') return { url, apiKey };
   throw new CliError(`${path} has no url and api_key.`, { next: 'hoodctl login --url URL' });
 }
@@ -42,7 +43,7 @@ export async function writeCredentials(path: string, { url, apiKey }: Credential
 
 function parse(path: string, text: string): Record<string, unknown> {
   try {
-    return JSON.parse(text) as Record<string, unknown>;
+    return (JSON.parse(text) ?? {}) as Record<string, unknown>;
   } catch (cause) {
     throw new CliError(`${path} isn't JSON.`, { next: 'hoodctl login --url URL', cause });
   }

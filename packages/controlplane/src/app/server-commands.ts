@@ -1,4 +1,4 @@
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { ServerConfig, ServerFlags } from '../server/server-config.ts';
 
@@ -99,6 +99,7 @@ export function addServerCommands(program: Command, provide: ProvideStores, stop
       const { createdAt, replaced, unusedSettings } = await restoreBackup(config, file, force);
       const external = config.databaseUrl === null ? '' : ' and the external Postgres';
       say(`Restored the backup of ${createdAt} into ${config.dataDir}${external}. Start the server to continue.`);
+      say(`Its chain files are in ${join(config.dataDir, 'chains')}.`);
       if (replaced) say(`The earlier data is in ${replaced}; delete it when you no longer need it.`);
       if (unusedSettings) say(`The backup's settings are not in use; they are in ${unusedSettings}.`);
     });

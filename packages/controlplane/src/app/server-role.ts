@@ -31,7 +31,7 @@ export async function runServer(server: ServerConfig, logFile: string | undefine
     later(identity.stopRenewing);
     address = identity.settings.HOODCLOUD_GATEWAY_ADDRESS;
     // Agents that joined the dev role on this machine have no TLS in their configuration.
-    const config: object = existsSync(join(dataDir, 'dev.json')) ? { gatewayPlainLoopback: true } : {};
+    const config = existsSync(join(dataDir, 'dev.json')) ? { gatewayPlainLoopback: true } : {};
     return { settings: identity.settings, config };
   };
   const ready = async (state: LocalState): Promise<void> => {
@@ -40,7 +40,7 @@ export async function runServer(server: ServerConfig, logFile: string | undefine
     say(`Dashboard        ${state.url}/`);
     say(`API key          ${apiKey}`);
     say(loggedIn ? 'hoodctl          is logged in' : `Log in with      hoodctl login --url ${state.url}`);
-    say(`Chain files in   ${configDir}`);
+    say(`Chain files in   ${state.config_dir}`);
     say(`Agents join at   ${address ?? state.gateway} (TLS)`);
     say('Add a host with  hoodctl join-command');
     say(file === null ? 'Ready.' : 'Ready. Press Ctrl-C to stop; `hoodcloud server install` makes this a service.');

@@ -30,7 +30,7 @@ export function configReference(): string {
     '## Settings of every role\n',
     table(SETTINGS.shape),
     '\n## Settings of the role `dev`\n',
-    'The `dev` role runs from the source tree (`npm start`). It chooses most of the settings above itself and reads only environment variables.\n',
+    'The `dev` role runs from the source tree (`npm start`). It chooses most of the settings above itself and reads only environment variables.\n`hoodcloud server` reads these variables too, with [its own defaults](../operations/install.md#one-machine).\n',
     table(DEV_SETTINGS.shape),
     '',
   ].join('\n');

@@ -8,6 +8,8 @@ import { postgresPrograms, postgresUser } from './postgres-binaries.ts';
 
 const START_MS = 120_000;
 const BIND_ATTEMPTS = 5;
+const UNREACHABLE =
+  '\nUnder root, Postgres runs as the user postgres. Use a directory that it can reach, as in /var/lib.';
 
 export interface PostgresServerOptions {
   /** Directory for the cluster (`data/`) and the log. Created if missing and kept by stop(). */
@@ -112,7 +114,8 @@ export class PostgresServer {
       );
     } catch (error) {
       rmSync(data, { recursive: true, force: true }); // half a cluster would look like a whole one next time
-      throw new StoreNotReadyError(`initdb could not create a Postgres cluster in ${data}: ${message(error)}`, {
+      const hint = user && /Permission denied/.test(message(error)) ? UNREACHABLE : '';
+      throw new StoreNotReadyError(`initdb could not create a Postgres cluster in ${data}: ${message(error)}${hint}`, {
         cause: error,
       });
     } finally {

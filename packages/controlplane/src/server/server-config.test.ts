@@ -1,10 +1,11 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { tryLock } from '../dev/data-directory.ts';
 import { defaultRouteInterfaces } from './host-names.ts';
 import { logInLocally } from './local-login.ts';
+import { makeDataDirectory } from './private-directory.ts';
 import { readServerConfig } from './server-config.ts';
 import { unitFor } from './service.ts';
 
@@ -60,6 +61,14 @@ describe('the configuration', () => {
   });
 });
 
+it('closes the stores to other users, but not a directory that existed', () => {
+  chmodSync(dataDir, 0o1777);
+  for (const path of [dataDir, join(dataDir, 'new')]) makeDataDirectory(path);
+  const readable = (name: string) => (statSync(join(dataDir, name)).mode & 0o044) !== 0;
+  expect(['postgres', 'temporal', 'new'].filter(readable)).toEqual([]);
+  expect(statSync(dataDir).mode & 0o7777).toBe(0o1777);
+});
+
 describe('the systemd unit', () => {
   const unit = (flags, env) => unitFor(readServerConfig({ dataDir, ...flags }, env), flags, env);
 
@@ -70,7 +79,9 @@ describe('the systemd unit', () => {
   });
 
   it('is refused when settings exist only in the shell', () => {
-    expect(() => unit({}, { HOODCLOUD_MANUAL_ROLLOUTS: 'deny' })).toThrow('Move HOODCLOUD_MANUAL_ROLLOUTS to');
+    expect(() => unit({}, { HOODCLOUD_MANUAL_ROLLOUTS: 'deny', AWS_REGION: 'eu-west-1' })).toThrow(
+      'Move HOODCLOUD_MANUAL_ROLLOUTS to',
+    );
   });
 });
 

@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { join, resolve } from 'node:path';
 import { type Config, ConfigError, readConfig, readDevConfig } from '../config/config.ts';
 import { CONFIG_FILE_VARIABLE, settingsFrom } from '../config/config-sources.ts';
-import { DataDirectoryError, dataDirOf } from '../dev/data-directory.ts';
+import { DataDirectoryError, dataDirOf, postgresFolder } from '../dev/data-directory.ts';
 import { isHostName } from './host-names.ts';
 
 export const SETTINGS_FILE = 'settings.yaml';
@@ -96,10 +96,11 @@ function advertisedHost(given: string): string {
 
 /** Postgres opens only its owner's files, and files that root added would lock the owner out. */
 function requireOwner(dataDir: string): void {
-  const found = statSync(dataDir, { throwIfNoEntry: false });
-  if (found === undefined) return;
-  if (!found.isDirectory()) throw new DataDirectoryError(`The data directory ${dataDir} is a file.`);
-  if (found.uid === (process.getuid?.() ?? found.uid)) return;
+  if (statSync(dataDir, { throwIfNoEntry: false })?.isDirectory() === false) {
+    throw new DataDirectoryError(`The data directory ${dataDir} is a file.`);
+  }
+  const found = statSync(postgresFolder(dataDir), { throwIfNoEntry: false });
+  if (found === undefined || found.uid === (process.getuid?.() ?? found.uid)) return;
   throw new DataDirectoryError(
     `${dataDir} belongs to the user with ID ${found.uid}. Run this command as that user, or choose another --data-dir.`,
   );

@@ -34,7 +34,9 @@ export const journalCommand = (): string => `journalctl ${isRoot() ? '-u' : '--u
  */
 export function unitFor(server: ServerConfig, flags: ServerFlags, env: NodeJS.ProcessEnv): string {
   const isSetting = (name: string): boolean => name in SETTINGS.shape || name.replace(/_FILE$/, '') in SETTINGS.shape;
-  const lost = Object.keys(env).filter((name) => env[name] && isSetting(name));
+  // Many shells have these for other tools.
+  const isUnused = (name: string): boolean => name.startsWith('AWS_') && !server.settings.HOODCLOUD_CONFIG_S3_URL;
+  const lost = Object.keys(env).filter((name) => env[name] && isSetting(name) && !isUnused(name));
   if (lost.length > 0) {
     const file = server.settingsFile ?? join(server.dataDir, 'settings.yaml');
     throw new ServiceError(`The service does not get this shell's environment. Move ${lost.join(', ')} to ${file}.`);
