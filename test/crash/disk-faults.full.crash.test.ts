@@ -63,7 +63,7 @@ describe.skipIf(!dockerAvailable())('disk faults beyond the matrix', () => {
       lane,
       'read_only',
       (stage) => whileReadOnly(stage, foldersOf(name).slice(0, 1)),
-      ROLLBACKS.slice(0, 1),
+      ROLLBACKS.slice(1),
     );
     await lane.close();
   });
