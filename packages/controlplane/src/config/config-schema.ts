@@ -269,7 +269,7 @@ export const DEV_SETTINGS = z.object({
   HOODCLOUD_GATEWAY_LISTEN: listen
     .optional()
     .describe(
-      'Listen address (host:port) for agents on other hosts. Requires a TLS key and certificate; see the [tutorial](../tutorials/first-rollout-systemd.md).',
+      'Listen address (host:port) for agents on other hosts. Requires a TLS key and certificate; see [TLS](../operations/install.md#tls).',
     ),
   HOODCLOUD_GATEWAY_TLS_KEY: text
     .optional()

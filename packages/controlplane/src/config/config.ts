@@ -254,7 +254,7 @@ export function readDevConfig(env: NodeJS.ProcessEnv): DevConfig {
   if (!LOOPBACK.test(gatewayListen) && it.HOODCLOUD_GATEWAY_TLS_KEY === undefined) {
     throw new ConfigError([
       `HOODCLOUD_GATEWAY_LISTEN=${gatewayListen} is reachable from other hosts, and agent credentials would be sent unencrypted: ` +
-        'set HOODCLOUD_GATEWAY_TLS_KEY and HOODCLOUD_GATEWAY_TLS_CERT too (docs/tutorials/first-rollout-systemd.md shows how to create them with openssl)',
+        'set HOODCLOUD_GATEWAY_TLS_KEY and HOODCLOUD_GATEWAY_TLS_CERT too (docs/operations/install.md shows how to create them with openssl)',
     ]);
   }
   return {
