@@ -30,7 +30,9 @@ describe.runIf(hostsAvailable())('the installed tarball, on a host without the c
       { source: process.execPath, target: '/opt/tools/node' },
     ];
     host = await lab.up('server', { binds });
-    await host.sh('useradd --create-home --shell /bin/sh operator1 && chmod 700 /home/operator1');
+    await host.sh(
+      'mkdir -p /srv && useradd --home-dir /srv/operator1 --create-home --shell /bin/sh operator1 && chmod 700 /srv/operator1',
+    );
   }, SET_UP_MS);
 
   afterAll(async () => {
@@ -52,7 +54,7 @@ describe.runIf(hostsAvailable())('the installed tarball, on a host without the c
 
   it('runs the demo as an ordinary user', async () => {
     await asUser('hoodcloud demo --exit --stand-in --report report.json');
-    const { nodes, bad_release } = JSON.parse(await host.readFile('/home/operator1/report.json'));
+    const { nodes, bad_release } = JSON.parse(await host.readFile('/srv/operator1/report.json'));
     expect(nodes.map(({ before, after }) => [before.version, after.version])).toEqual(
       Array(4).fill(['v1.0.0', 'v1.1.0']),
     );

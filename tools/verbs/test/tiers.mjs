@@ -64,11 +64,23 @@ const DEBIAN_PACKAGES = {
   prometheus: 'promtool',
 };
 
-/** The same for the nodes that only the long tests build and run. */
-const FULL_RUN_PACKAGES = { litecoind: 'litecoind', gcc: 'gcc', 'libc6-dev': '/usr/include/stdio.h', maven: 'mvn' };
+/** The same for the nodes and tools that only the long tests build and run. */
+const FULL_RUN_PACKAGES = {
+  litecoind: 'litecoind',
+  gcc: 'gcc',
+  'libc6-dev': '/usr/include/stdio.h',
+  maven: 'mvn',
+  'ansible-core': 'ansible-playbook',
+  'openssh-client': 'ssh-keygen',
+};
 
 /** The same for the servers that tests start. */
-const SERVER_PACKAGES = { 'nats-server': 'nats-server', pgbouncer: '/usr/sbin/pgbouncer', openssl: 'openssl' };
+const SERVER_PACKAGES = {
+  'nats-server': 'nats-server',
+  pgbouncer: '/usr/sbin/pgbouncer',
+  openssl: 'openssl',
+  curl: 'curl',
+};
 
 /**
  * Installs what a tier needs with apt, if we are allowed to.

@@ -35,13 +35,13 @@ const OTHERS: Record<string, string> = {
   stopped: `WorkingDirectory=/opt/stopped\nExecStart=/bin/sh -c 'exec ./geth ${geth('stopped', 8003)}'`,
 };
 
-const SETUP = `useradd -m -u 2000 node
+const SETUP = `useradd -m -d /home/hoodcloud -u 2000 node
 for name in ${Object.keys(UNKNOWN).join(' ')} exporter one stopped own loose box run; do install -d -m 777 -o node /srv/$name; done
 for path in ${['plaind', 'forkingd', 'variablesd', 'wrappedd', 'visor', 'lamp', 'geth_exporter'].map((name) => `${BIN}/${name}`).join(' ')} \\
   /opt/jvm/bin/java /srv/supervised/cosmovisor/genesis/bin/chaind /opt/one-v1/geth /opt/stopped/geth /opt/own/geth /opt/loose/geth
-do install -D /root/stand-in $path; done
+do install -D /opt/stand-in $path; done
 ln -s genesis /srv/supervised/cosmovisor/current; ln -s one-v1 /opt/one; ln -s bean-v1 /opt/bean
-chown -R node: /home/node
+chown -R node: /home/hoodcloud
 systemctl daemon-reload
 systemctl enable -q --now ${Object.keys(UNKNOWN).join(' ')} exporter geth@one
 systemctl enable -q stopped
@@ -56,7 +56,7 @@ describe.runIf(dockerAvailable())('discovery on a host with many layouts', { tim
     ({ lab, host } = await createDockerLab('host1'));
     const standIn = join(lab.hosts.dir, 'stand-in');
     await Promise.all([promisify(execFile)('cc', ['-w', '-static', '-o', standIn, SOURCE]), copyAgentTo(host)]);
-    await host.writeFile('/root/stand-in', await readFile(standIn), 0o755);
+    await host.writeFile('/opt/stand-in', await readFile(standIn), 0o755);
     const pinned = await lab.registry.push('ethereum/client-go:v1.16.9', await programImage('geth', standIn, '/data'));
     const image = `${withoutTag(pinned.split('@')[0] ?? '')}:v1.16.9`;
     const run = (name: string, port: number) =>
@@ -74,7 +74,7 @@ describe.runIf(dockerAvailable())('discovery on a host with many layouts', { tim
         ]),
       ),
       '/etc/systemd/system/geth@one.service.d/port.conf': `[Service]\nExecStart=\nExecStart=/opt/%i/geth ${geth('%i', 8001)}\n`,
-      '/home/node/.config/systemd/user/own.service': `[Service]\nExecStart=/opt/own/geth ${geth('own', 8002)}\n`,
+      '/home/hoodcloud/.config/systemd/user/own.service': `[Service]\nExecStart=/opt/own/geth ${geth('own', 8002)}\n`,
       '/etc/default/variables': 'ARGS="--home /srv/variables --port 7003"\n',
       '/opt/bean-v1/lib/bean.jar': '',
     };

@@ -7,7 +7,7 @@ import { addressOf } from '../discovery/rules/addresses.ts';
 
 /** The content of a native binary. */
 export const ELF = '\x7fELF';
-export const ACCOUNT: Account = { uid: 1000, gid: 1000, home: '/home/node' };
+export const ACCOUNT: Account = { uid: 1000, gid: 1000, home: '/home/hoodcloud' };
 
 export interface RecordedProcess extends Partial<Omit<ProcessFacts, 'listens' | 'argv'>> {
   readonly line: string;
@@ -49,7 +49,7 @@ export function recordedHost(recording: Recording): HostFacts & { readonly used:
     file: async (path) => {
       const content = files[real(path)];
       if (content === undefined && below(path).length === 0) return null;
-      const uid = path.startsWith('/root/') ? 0 : ACCOUNT.uid;
+      const uid = path.startsWith('/etc/private/') ? 0 : ACCOUNT.uid;
       return { kind: content === undefined ? 'directory' : kindOf(content), realPath: real(path), uid };
     },
     packageOf: async (path) => (path.startsWith('/usr/bin/') ? 'package' : null),

@@ -1,10 +1,14 @@
 import { readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { runWith, type SentRequest } from '../testing/cli-run.ts';
 import { ROLLOUT_ID as ID, planView, rolloutView, savedPlanView } from '../testing/sample-views.ts';
 
 const POLICIES = fileURLToPath(new URL('../testing/apply/policies.yaml', import.meta.url));
+const MANIFEST = fileURLToPath(
+  new URL('../../../../examples/chains/upgrades/celestia-mocha/v1.5.0-hotfix.yaml', import.meta.url),
+);
 
 /** The `hoodctl` command line for each `operationId`. */
 const COMMANDS: Readonly<Record<string, string>> = {
@@ -69,6 +73,16 @@ const COMMANDS: Readonly<Record<string, string>> = {
   listChains: 'chain list',
   getChain: 'chain show demo',
   listManifests: 'manifest list demo',
+  exportChainFiles: `chain export demo ${tmpdir()}`,
+  removeChain: 'chain remove demo',
+  removeChainFile: 'chain remove demo --file demo/runtime.yaml',
+  getReleaseSettings: 'upgrade demo v2 --yes',
+  putManifest: `manifest push ${MANIFEST}`,
+  createEnrollmentToken: 'join-command',
+  listEnrollmentTokens: 'token list',
+  revokeEnrollmentToken: `token revoke ${ID}`,
+  approveNode: `node approve ${ID}`,
+  removeNode: `node remove ${ID}`,
   listIncidents: 'incident list',
   getIncident: `incident show ${ID}`,
   acknowledgeIncident: `incident ack ${ID}`,
@@ -97,9 +111,11 @@ const operations = Object.entries(paths).flatMap(([path, methods]) =>
 
 /** An item that matches every lookup in a list. */
 const ITEM = { id: ID, name: 'on-call', subject: 'alice', scope: 'read', scopes: [], revoked_at: null, status: 'dead' };
+const CHAIN = { ...ITEM, chain_profile_id: 'demo', problems: [], binaries: [{ name: 'noded' }], node_types: [] };
+const NODE = { ...ITEM, node_type: 'full', components: [{ binary_name: 'noded' }] };
 
 /** Mocked responses that let each command reach its last request. */
-function answer({ method, path }: SentRequest): { body: unknown } {
+function answer({ method, path }: SentRequest): { status?: number; body: unknown } {
   const [bare = ''] = path.split('?', 1);
   if (/events$/.test(bare)) return { body: { items: [], next_after: 0 } };
   if (/rollout-plans(\/[^/]+)?$/.test(bare))
@@ -111,10 +127,13 @@ function answer({ method, path }: SentRequest): { body: unknown } {
   if (/deliveries\/[^/]+$/.test(bare)) return { body: { ...ITEM, status: 'delivered' } };
   if (/summary$/.test(bare)) return { body: { chains: [], states: [], zones: [], versions: [] } };
   if (/(audit|upgrades)$/.test(bare)) return { body: { items: [], next_cursor: null } };
-  if (/(batches|manifests|chains|approvals)$/.test(bare)) return { body: { items: [] } };
-  if (/chains\/demo$/.test(bare)) return { body: { ...ITEM, problems: [], binaries: [], node_types: [] } };
+  if (/chains$/.test(bare)) return { body: { items: [CHAIN] } };
+  if (/nodes\?.*chain_profile_id=demo/.test(path)) return { body: { items: [NODE], next_cursor: null } };
+  if (/(batches|manifests|files|approvals)$/.test(bare)) return { body: { items: [] } };
+  if (/chains\/demo$/.test(bare)) return { body: CHAIN };
+  if (/release/.test(bare) && method === 'GET') return { status: 404, body: {} };
   if (/logs$/.test(bare)) return { body: { node_name: 'a', lines: [] } };
-  if (method === 'GET' && /(nodes|incidents|rollouts|groups|channels|deliveries|api-keys|grants)$/.test(bare))
+  if (method === 'GET' && /(nodes|incidents|rollouts|groups|channels|deliveries|api-keys|grants|tokens)$/.test(bare))
     return { body: { items: [ITEM], next_cursor: null } };
   return { body: { ...ITEM, ...rolloutView({ status: 'canceled', direction: 'rollback' }) } };
 }

@@ -19,6 +19,7 @@ export const HEALTH_CASES = {
   node_starting: checking(reason('node_starting', { cause: 'connection refused' })),
   startup_timed_out: checking(reason('startup_timed_out', { timeout: '10 min' })),
   probe_failed: checking(reason('probe_failed', { cause: 'the page answered 401' })),
+  profile_missing: checking(reason('profile_missing')),
   health_regressed: checking(reason('health_regressed')),
   container_unhealthy: checking(reason('container_unhealthy')),
   other_component_down: checking(reason('other_component_down', { binary: 'lighthouse' })),

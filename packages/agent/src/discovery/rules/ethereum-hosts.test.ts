@@ -237,7 +237,7 @@ describe('a Compose project with locally built images', () => {
 
 describe('a plain container', () => {
   const line = 'geth --sepolia --http --http.addr 0.0.0.0';
-  const options = { mounts: { '/home/node': '/srv/geth' }, ports: { 8545: 8545 } };
+  const options = { mounts: { '/home/hoodcloud': '/srv/geth' }, ports: { 8545: 8545 } };
   const files = { ...installed('', '/srv/geth/.ethereum/sepolia'), '/usr/bin/docker': ELF };
   const geth = container('geth', 'ethereum/client-go:v1.16.9', line, { ...options, ...listening(8545) });
 
@@ -257,7 +257,7 @@ describe('a plain container', () => {
   });
 
   it('is not assumed to use defaults if it is stopped and has an entrypoint script', async () => {
-    const services = [container('reth', 'reth:local', '/entry.sh reth node --datadir /home/node', options)];
+    const services = [container('reth', 'reth:local', '/entry.sh reth node --datadir /home/hoodcloud', options)];
     expect(await found({ files, services })).toEqual(['asks reth:rpc', 'asks reth:chain']);
   });
 

@@ -50,7 +50,7 @@ describe('a stopped unit', () => {
   ])('raises a question about a path that %s', async (_, lines) => {
     const files = {
       '/srv/start.sh': `#!/bin/sh\n${lines}\nexec geth --sepolia --datadir "$DIR"`,
-      '/home/node/.ethereum/sepolia/': '',
+      '/home/hoodcloud/.ethereum/sepolia/': '',
     };
     expect(await found([unit('geth', '/srv/start.sh')], files)).toEqual([
       'asks geth.service:data_dir',

@@ -8,14 +8,14 @@ const listening = (...listens: (number | string)[]) => ({ runs: [{ listens }] })
 const BIN = '/usr/local/bin';
 
 describe('a Cosmos SDK chain', () => {
-  const home = '/home/node/.juno';
+  const home = '/home/hoodcloud/.juno';
   const current = `${home}/cosmovisor/current/bin/junod`;
   const exe = `${home}/cosmovisor/upgrades/v27/bin/junod`;
   const config =
     '[rpc]\nladdr = "tcp://127.0.0.1:12657"\n[instrumentation]\nprometheus = true\nprometheus_listen_addr = ":12660"';
   const files = {
     ...sdkHome(home, 'juno-1', config),
-    ...installed(`${exe} /home/node/go/bin/cosmovisor hermes`),
+    ...installed(`${exe} /home/hoodcloud/go/bin/cosmovisor hermes`),
     [`${home}/cosmovisor/current`]: `-> ${home}/cosmovisor/upgrades/v27`,
   };
   const env = { DAEMON_NAME: 'junod', DAEMON_HOME: home };
@@ -33,7 +33,7 @@ describe('a Cosmos SDK chain', () => {
   ])('is found under Cosmovisor, %s', async (_, words, runs) => {
     const host = recordedHost({
       files,
-      services: [unit('juno', `/home/node/go/bin/cosmovisor ${words}`, { env, runs })],
+      services: [unit('juno', `/home/hoodcloud/go/bin/cosmovisor ${words}`, { env, runs })],
       outputs: { [`${exe} version`]: '27.0.0\n' },
     });
     const discovery = await evaluateHost(host);
@@ -55,7 +55,7 @@ describe('a Cosmos SDK chain', () => {
     const summary = await found({
       files: {
         ...sdkHome('/mnt/odd', 'old-1', toml, signed),
-        ...sdkHome('/home/node/.evmosd', 'stale-1'),
+        ...sdkHome('/home/hoodcloud/.evmosd', 'stale-1'),
         ...installed('evmosd'),
       },
       services: [
@@ -82,7 +82,7 @@ describe('a Cosmos SDK chain', () => {
 
   it('is not confused with a relayer, and asks about another program that starts on its home', async () => {
     const services = [
-      unit('juno', '/home/node/go/bin/cosmovisor run start', { env, runs: [{}, node] }),
+      unit('juno', '/home/hoodcloud/go/bin/cosmovisor run start', { env, runs: [{}, node] }),
       unit('hermes', `${BIN}/hermes start --home ${home}`, listening(3001)),
       unit('oracle', `${BIN}/oracled start --home ${home}`, listening(7171)),
     ];
@@ -149,8 +149,8 @@ describe('Bitcoin Core', () => {
   });
 
   it("is not given another user's file as its cookie", async () => {
-    const { nodes, notes } = await evaluate('rpccookiefile=/root/secret', '-datadir=/mnt/btc', {
-      '/root/secret': 'a:b',
+    const { nodes, notes } = await evaluate('rpccookiefile=/etc/private/secret', '-datadir=/mnt/btc', {
+      '/etc/private/secret': 'a:b',
     });
     expect(nodes[0]?.components[0]?.config.endpoints).toEqual({ rpc: { url: 'http://127.0.0.1:8332' } });
     expect(notes.join()).toContain('needs RPC credentials');
@@ -163,17 +163,19 @@ it('finds a packaged Polkadot whose arguments are in a variable, and not its wor
   const services = [
     unit('polkadot', '/usr/bin/polkadot $ARGS', { env, isPackaged: true, runs: [{ listens: [9944] }, worker] }),
   ];
-  expect(await found({ files: installed('/usr/bin/polkadot', '/home/node/.local/share/polkadot'), services })).toEqual([
+  expect(
+    await found({ files: installed('/usr/bin/polkadot', '/home/hoodcloud/.local/share/polkadot'), services }),
+  ).toEqual([
     'kusama validator',
-    '- polkadot (polkadot) polkadot.service /usr/bin/polkadot /home/node/.local/share/polkadot :9944',
+    '- polkadot (polkadot) polkadot.service /usr/bin/polkadot /home/hoodcloud/.local/share/polkadot :9944',
   ]);
 });
 
 it.each([true, false])(
   'finds Agave through its script and the active_release link (running: %s)',
   async (isRunning) => {
-    const active = '/home/node/solana/active_release';
-    const exe = '/home/node/solana/releases/2.2.1/bin/agave-validator';
+    const active = '/home/hoodcloud/solana/active_release';
+    const exe = '/home/hoodcloud/solana/releases/2.2.1/bin/agave-validator';
     const script = `#!/bin/bash
 export PATH="${active}/bin:$PATH"
 LEDGER=\${LEDGER:-/mnt/ledger}
@@ -188,11 +190,11 @@ exec agave-validator "\${args[@]}" \\
       'agave-validator --ledger /mnt/ledger --entrypoint entrypoint2.testnet.solana.com:8001 --vote-account v --rpc-port 8899';
     const files = {
       ...installed(exe, '/mnt/ledger'),
-      [active]: '-> /home/node/solana/releases/2.2.1',
-      '/home/node/validator.sh': script,
+      [active]: '-> /home/hoodcloud/solana/releases/2.2.1',
+      '/home/hoodcloud/validator.sh': script,
     };
     const services = [
-      unit('sol', '/home/node/validator.sh', { runs: isRunning ? [{ line, exe, listens: [8899] }] : [] }),
+      unit('sol', '/home/hoodcloud/validator.sh', { runs: isRunning ? [{ line, exe, listens: [8899] }] : [] }),
     ];
     expect(await found({ files, services })).toEqual([
       'solana-testnet validator',
@@ -202,8 +204,8 @@ exec agave-validator "\${args[@]}" \\
 );
 
 it("finds avalanchego from its installer's config file, and asks whether it is staked", async () => {
-  const binary = '/home/node/avalanche-node/avalanchego';
-  const file = '/home/node/.avalanchego/configs/node.json';
+  const binary = '/home/hoodcloud/avalanche-node/avalanchego';
+  const file = '/home/hoodcloud/.avalanchego/configs/node.json';
   const host = recordedHost({
     files: { [binary]: ELF, [file]: '{"network-id": "fuji", "http-port": 9660}' },
     services: [unit('avalanchego', `${binary} --config-file=${file}`, listening(9660, 9651))],
@@ -211,16 +213,16 @@ it("finds avalanchego from its installer's config file, and asks whether it is s
   expect(summaryOf(await evaluateHost(host))).toEqual(['asks avalanchego.service:type']);
   expect(summaryOf(await evaluateHost(host, { nodeType: 'validator' }))).toEqual([
     'avalanche-fuji validator',
-    `- avalanchego (avalanchego) avalanchego.service ${binary} /home/node/.avalanchego :9660`,
+    `- avalanchego (avalanchego) avalanchego.service ${binary} /home/hoodcloud/.avalanchego :9660`,
   ]);
 });
 
 it('finds NEAR, Sui and celestia-node on one host', async () => {
   const host = recordedHost({
     files: {
-      ...installed('neard sui-node celestia', '/opt/sui/db', '/home/node/.celestia-bridge-mocha-4'),
-      '/home/node/.near/config.json': '{"rpc": {"addr": "0.0.0.0:3031"}}',
-      '/home/node/.near/genesis.json': '{"chain_id": "testnet"}',
+      ...installed('neard sui-node celestia', '/opt/sui/db', '/home/hoodcloud/.celestia-bridge-mocha-4'),
+      '/home/hoodcloud/.near/config.json': '{"rpc": {"addr": "0.0.0.0:3031"}}',
+      '/home/hoodcloud/.near/genesis.json': '{"chain_id": "testnet"}',
       '/opt/sui/fullnode.yaml': 'db-path: /opt/sui/db\nmetrics-address: "0.0.0.0:9185"',
     },
     services: [
@@ -235,10 +237,10 @@ it('finds NEAR, Sui and celestia-node on one host', async () => {
   ]);
   expect(summaryOf(await evaluateHost(host, { values: { 'bridge:token_file': '/etc/token' } }))).toEqual([
     'near-testnet full',
-    `- neard (near) neard.service ${BIN}/neard /home/node/.near :3031`,
+    `- neard (near) neard.service ${BIN}/neard /home/hoodcloud/.near :3031`,
     'sui-mainnet full',
     `- sui-node (sui) sui.service ${BIN}/sui-node /opt/sui/db :9000 :9185/metrics`,
     'celestia-da-mocha full',
-    `- celestia (celestia-node) bridge.service ${BIN}/celestia /home/node/.celestia-bridge-mocha-4 :26658`,
+    `- celestia (celestia-node) bridge.service ${BIN}/celestia /home/hoodcloud/.celestia-bridge-mocha-4 :26658`,
   ]);
 });

@@ -10,7 +10,12 @@ import type { Db } from '../../db/database.ts';
 import { lockToken, requireActive, TokenRefusedError } from '../../enrollment/enrollment-tokens.ts';
 import type { Logger } from '../../feature/feature.ts';
 import { bearerSecret } from '../../nodes/agent-secret.ts';
-import type { GatewayTls } from '../server-certificates.ts';
+
+/** As PEM text. */
+interface KeyPair {
+  readonly key: string;
+  readonly certificate: string;
+}
 
 const ARCHITECTURES = ['x64', 'arm64'] as const;
 const IDLE_MS = 120_000;
@@ -38,7 +43,7 @@ export class DownloadServer {
   readonly #server: Server;
   readonly #sources: DownloadSources;
 
-  constructor(sources: DownloadSources, tls: GatewayTls) {
+  constructor(sources: DownloadSources, tls: KeyPair) {
     this.#sources = sources;
     this.#server = createServer({ key: tls.key, cert: tls.certificate }, (request, response) => {
       this.#answer(request, response).catch((error: unknown) => {
@@ -55,7 +60,7 @@ export class DownloadServer {
     this.#server.emit('connection', socket);
   }
 
-  replaceTls(tls: GatewayTls): void {
+  replaceTls(tls: KeyPair): void {
     this.#server.setSecureContext({ key: tls.key, cert: tls.certificate });
   }
 
