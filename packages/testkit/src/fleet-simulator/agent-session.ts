@@ -89,6 +89,8 @@ export class AgentSession {
     });
     this.#stream.on('error', end);
     this.#stream.on('close', end);
+    // A gRPC status ends the call, although HTTP/2 leaves the client's half of the stream open.
+    this.#stream.on('end', end);
     this.#stream.on('data', (bytes: Buffer) => {
       for (const message of this.#messagesOf(bytes)) parts.onMessage(message.message);
     });
