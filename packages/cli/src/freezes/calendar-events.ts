@@ -3,11 +3,29 @@ import { momentOf } from '@hoodcloud/domain/time/zone-time';
 import ICAL from 'ical.js';
 import { unfoldedText } from './calendar-lines.ts';
 
+/** No zone changes its offset and changes it back within this time. */
+const PERIOD_MS = 14 * 86_400_000;
+
 /** Uses the current IANA rules for a zone, even if the calendar has its own VTIMEZONE for it. */
 class IanaZone extends ICAL.Timezone {
+  /** By period. A rule asks for the offset of every candidate, and looking one up is slow. */
+  readonly #offsetsAtStart = new Map<number, number>();
+
   override utcOffset(time: ICAL.Time): number {
     const { year, month, day, hour, minute, second } = time;
     const clock = Date.UTC(year, month - 1, day, hour, minute, second);
+    const period = Math.floor(clock / PERIOD_MS);
+    const offset = this.#offsetAtStartOf(period);
+    return offset === this.#offsetAtStartOf(period + 1) ? offset : this.#offsetAt(clock);
+  }
+
+  #offsetAtStartOf(period: number): number {
+    const offset = this.#offsetsAtStart.get(period) ?? this.#offsetAt(period * PERIOD_MS);
+    this.#offsetsAtStart.set(period, offset);
+    return offset;
+  }
+
+  #offsetAt(clock: number): number {
     return Math.round((clock - momentOf(new Date(clock).toISOString().slice(0, 19), this.tzid)) / 1000);
   }
 }
@@ -21,7 +39,12 @@ export function calendarEvents(text: string): WholeEvent[] {
 
 function withKnownZones(calendar: ICAL.Component): ICAL.Component {
   const own = calendar.getTimeZoneByID.bind(calendar);
-  calendar.getTimeZoneByID = (tzid) => (isTimeZone(tzid) ? new IanaZone({ tzid }) : own(tzid));
+  const zones = new Map<string, ICAL.Timezone>();
+  calendar.getTimeZoneByID = (tzid) => {
+    const zone = zones.get(tzid) ?? (isTimeZone(tzid) ? new IanaZone({ tzid }) : own(tzid));
+    zones.set(tzid, zone);
+    return zone;
+  };
   return calendar;
 }
 

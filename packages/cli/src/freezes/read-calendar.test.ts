@@ -250,6 +250,12 @@ test('reads a calendar with spaces at the ends of lines, and keeps the space bef
   expect(read(`${text}  \r\n`, { matching: 'pay day' })).toEqual(['03-01T10:00 03-01T11:00']);
 });
 
+test('keeps the local time on each day around a change of the clocks', () => {
+  const text = event('DTSTART;TZID=Europe/Berlin:20260301T100000', 'DURATION:PT1H', 'RRULE:FREQ=DAILY;COUNT=60');
+  const hours = read(text).map((line) => line.split(' ')[1]?.slice(6));
+  expect(hours).toEqual([...Array(28).fill('09:00'), ...Array(32).fill('08:00')]);
+});
+
 test('refuses rules that are within the limit one by one, but not together', () => {
   const daily = (uid: number) => [
     'BEGIN:VEVENT',

@@ -38,7 +38,12 @@ function timesOfRule(
   total: StepCount,
 ): ICAL.Time[] {
   const iterator = rule.iterator(event.startDate);
-  const matches = iterator.check_contracting_rules.bind(iterator);
+  const check = iterator.check_contracting_rules.bind(iterator);
+  const matches = () => {
+    // The library computes the week of every candidate, which is most of its work, although only BYWEEKNO reads it.
+    if (rule.parts.BYWEEKNO === undefined) iterator.last.weekNumber = () => 0;
+    return check();
+  };
   const times: ICAL.Time[] = [];
   let steps = 0;
   iterator.check_contracting_rules = () => {
