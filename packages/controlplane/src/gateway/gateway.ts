@@ -20,7 +20,7 @@ import type { GatewayTls } from './server-certificates.ts';
 import { enrollmentQueue } from './sessions/agent-enrollment.ts';
 import { CREDENTIAL_REVOKED, type Departure, QUARANTINED, SHUTTING_DOWN, SUPERSEDED } from './sessions/agent-stream.ts';
 import { FleetSize } from './sessions/fleet-size.ts';
-import { PRESENCE_INTERVAL_MS, renewPresence } from './sessions/gateway-presence.ts';
+import { PRESENCE_INTERVAL_MS, presenceRenewal } from './sessions/gateway-presence.ts';
 import { sessionBatches } from './sessions/session-batches.ts';
 import { StreamRegistry } from './sessions/stream-registry.ts';
 
@@ -87,8 +87,9 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     plainLoopback: options.plainLoopback ?? false,
   });
   identity?.update(tls, server.address);
+  const renewPresence = presenceRenewal(db, parts.gatewayId);
   const renew = async () => {
-    await renewPresence(db, parts.gatewayId, fleet.reconnectWindowMs());
+    await renewPresence(fleet.reconnectWindowMs());
     await identity?.publish(db);
   };
   // Like the count above, this must not stop a gateway that starts before Postgres; the timer tries again.

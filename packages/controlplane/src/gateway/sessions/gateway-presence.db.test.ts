@@ -7,7 +7,7 @@ import { ChainEvaluators } from '../../health/chain-evaluators.ts';
 import { heartbeatEvaluator } from '../../health/heartbeat-evaluator.ts';
 import { silenceCountsFrom } from '../../nodes/liveness.ts';
 import { GatewayFixture } from '../../testing/gateway/gateway-fixture.ts';
-import { renewPresence } from './gateway-presence.ts';
+import { presenceRenewal, renewPresence } from './gateway-presence.ts';
 
 const MINUTE = 60_000;
 
@@ -67,6 +67,20 @@ describe('the moment from which silence counts', () => {
     await expire('b');
     await renewPresence(fixture.db, 'a', 5 * MINUTE);
     expect(await graceMs()).toBeGreaterThan(5 * MINUTE);
+  });
+
+  it('moves once after a renewal that failed, although the row did not expire', async () => {
+    const renew = presenceRenewal(fixture.db, 'a');
+    await renew(1_000);
+    await sql`alter table gateways rename to away`.execute(fixture.db);
+    await expect(renew(1_000)).rejects.toThrow('gateways');
+    await sql`alter table away rename to gateways`.execute(fixture.db);
+    const backAt = Date.now();
+    await renew(1_000);
+    const moved = await silenceCountsFrom(fixture.db, new Date());
+    expect(moved).toBeGreaterThan(backAt + MINUTE);
+    await renew(1_000);
+    expect(await silenceCountsFrom(fixture.db, new Date())).toBe(moved);
   });
 
   it('moves once when a gateway reaches Postgres again, and not at later renewals', async () => {
