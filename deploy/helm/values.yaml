@@ -71,10 +71,12 @@ api:
 
 gateway:
   replicas: 2
+  address: "" # host:port that hosts dial, for join commands; defaults to the certificate's first name and 9090
   resources: { requests: { cpu: 100m, memory: 256Mi }, limits: { memory: 512Mi } }
   service: { type: LoadBalancer, port: 9090, annotations: {} } # anything in front of it must pass TLS through
   tls:
     existingSecret: hoodcloud-gateway-tls # tls.crt and tls.key; reloaded within seconds
+    privateCa: false # the Secret's ca.crt signed the certificate, and join commands pin it
     requireClientCertificates: false # verifies agents with the Secret's ca.crt
 
 worker:

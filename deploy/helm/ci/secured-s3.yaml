@@ -19,7 +19,8 @@ chains:
 api:
   ingress: { enabled: true, className: traefik, host: hoodcloud.example.org, tlsSecret: hoodcloud-api-tls }
 gateway:
-  tls: { requireClientCertificates: true }
+  address: gateway.example.org:9090
+  tls: { privateCa: true, requireClientCertificates: true }
 notificationChannels:
   - { name: ops, type: slack, url: { env: OPS_SLACK_URL } }
 downloadCredentials:

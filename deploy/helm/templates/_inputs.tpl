@@ -48,6 +48,8 @@ The migration runs before the release's other objects exist, so it must not refe
 
 {{- if eq .role "gateway" -}}
   {{- $files := dict "HOODCLOUD_GATEWAY_TLS_CERT" "tls.crt" "HOODCLOUD_GATEWAY_TLS_KEY" "tls.key" -}}
+  {{- $_ := set $set "HOODCLOUD_GATEWAY_ADDRESS" $values.gateway.address -}}
+  {{- if $values.gateway.tls.privateCa -}}{{- $_ := set $files "HOODCLOUD_GATEWAY_TLS_CA" "ca.crt" -}}{{- end -}}
   {{- if $values.gateway.tls.requireClientCertificates -}}{{- $_ := set $files "HOODCLOUD_GATEWAY_TLS_CLIENT_CA" "ca.crt" -}}{{- end -}}
   {{- include "hoodcloud.secretFiles" (list $inputs "gateway-tls" $values.gateway.tls.existingSecret $files) -}}
 {{- end -}}
@@ -79,7 +81,7 @@ The migration runs before the release's other objects exist, so it must not refe
     {{- $items = append $items (dict "key" $key "path" $key) -}}
     {{- $_ := set $inputs.settings $setting (printf "%s/%s" $directory $key) -}}
   {{- end -}}
-  {{- $secret := dict "secretName" (index . 2) "items" $items "defaultMode" 0440 -}}
+  {{- $secret := dict "secretName" (index . 2) "items" (uniq $items) "defaultMode" 0440 -}}
   {{- $_ := set $inputs.volumes $directory (dict "name" (index . 1) "secret" $secret) -}}
 {{- end -}}
 {{- end }}
