@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { seededRandom, seededShuffle } from '@hoodcloud/domain/rollout/batching/seeded-random';
+import { isEndedRollout, type RolloutStatus } from '@hoodcloud/domain/state/rollout-status';
 import { type TableSizes, tableSizes } from '@hoodcloud/testkit/table-sizes';
 import { until } from '@hoodcloud/testkit/until';
 import { ROLES } from '../e2e/stack/control-plane.ts';
@@ -17,7 +18,8 @@ const LONG_OUTAGE = { share: 0.15, ms: 40_000 };
 /** Nothing runs and nothing is killed between two rounds, which leaves the machine to others. */
 const REST_MS = 15_000;
 const POLL_MS = 1_000;
-const ROUND_WITHIN_MS = 900_000;
+/** Something is down most of the time, and on a busy machine a round has taken ten minutes. */
+const ROUND_WITHIN_MS = 1_800_000;
 /** An event that has not arrived this long after recovery is lost. Channels back off for up to five minutes. */
 const LOST_AFTER_MS = 300_000;
 /** A round takes half a minute at least, so there are releases for more of them than there is time for. */
@@ -147,7 +149,7 @@ async function untilEnded({ plane, fleet }: FaultStand, ids: readonly string[]):
         console.log(`rollout ${id} paused: ${status_reason}`);
         await fleet.cancel(id, 'paused during the soak');
       }
-      if (found.every(({ status }) => ['completed', 'failed', 'cancelled'].includes(status))) return found;
+      if (found.every(({ status }) => isEndedRollout(status as RolloutStatus))) return found;
       throw new Error(JSON.stringify(found));
     },
     ROUND_WITHIN_MS,
