@@ -17,7 +17,7 @@ function measured<Result>(mode: string, ...flags: string[]): Result[] {
 }
 
 const refusals = measured<Refusal>('refusals');
-// With a young generation this large nothing is collected during a read, so the heap's growth is what was allocated.
+// With a young generation this large collections are rare, so the heap's growth is what was allocated.
 const growths = measured<Growth>('growth', '--min-semi-space-size=256', '--max-semi-space-size=256');
 
 const lower = { better: 'lower' } as const;

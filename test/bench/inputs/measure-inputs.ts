@@ -1,7 +1,6 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { median } from '../figures.ts';
 import { ordinaryInputs, overLimitInputs, type Read, renderer } from './input-cases.ts';
 
 // Usage: node --expose-gc measure-inputs.ts refusals|growth. Prints its results as JSON.
@@ -20,10 +19,19 @@ export interface Growth {
   readonly heap: number;
 }
 
-const ROUNDS = 7;
+const ROUNDS = 9;
 
-async function costOf(read: Read): Promise<{ cpuMs: number; heap: number }> {
-  globalThis.gc?.();
+interface Cost {
+  readonly cpuMs: number;
+  readonly heap: number;
+}
+
+/** Compiling and other processes only add to a cost. A round in which the heap shrank had a collection. */
+function least(costs: readonly Cost[], of: keyof Cost): number {
+  return Math.min(...costs.filter(({ heap }) => heap > 0).map((cost) => cost[of]));
+}
+
+async function costOf(read: Read): Promise<Cost> {
   const [heap, cpu] = [process.memoryUsage().heapUsed, process.cpuUsage()];
   await read();
   const { user, system } = process.cpuUsage(cpu);
@@ -34,6 +42,7 @@ async function refusals(folder: string): Promise<Refusal[]> {
   const results: Refusal[] = [];
   for (const [name, message, prepare] of overLimitInputs(folder)) {
     const read = await prepare();
+    globalThis.gc?.();
     let outcome = 'it was accepted';
     const { cpuMs } = await costOf(async () => {
       try {
@@ -52,11 +61,17 @@ async function growths(): Promise<Growth[]> {
   const results: Growth[] = [];
   for (const [name, usualSize, ofSize] of ordinaryInputs()) {
     const [usual, large] = [ofSize(usualSize), ofSize(usualSize * 10)];
-    for (let round = 0; round < ROUNDS; round += 1) await large(); // until the code is compiled
-    const pairs = [];
-    for (let round = 0; round < ROUNDS; round += 1) pairs.push([await costOf(usual), await costOf(large)] as const);
-    const cpu = median(pairs.map(([one, ten]) => ten.cpuMs / one.cpuMs));
-    results.push({ name, cpu, heap: median(pairs.map(([one, ten]) => ten.heap / one.heap)) });
+    const tenUsual = async () => {
+      for (let time = 0; time < 10; time += 1) await usual();
+    };
+    globalThis.gc?.();
+    const [ofTenUsual, ofLarge]: [Cost[], Cost[]] = [[], []];
+    for (let round = 0; round < ROUNDS; round += 1) {
+      ofTenUsual.push(await costOf(tenUsual));
+      ofLarge.push(await costOf(large));
+    }
+    const growth = (of: keyof Cost) => (10 * least(ofLarge, of)) / least(ofTenUsual, of);
+    results.push({ name, cpu: growth('cpuMs'), heap: growth('heap') });
   }
   return results;
 }
