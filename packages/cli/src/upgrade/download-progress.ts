@@ -4,7 +4,7 @@ import type { CommandIo } from '../command/command-io.ts';
 const REDRAW_MS = 100;
 const LINE_EVERY_MS = 5000;
 
-const megabytes = (bytes: number): string => (bytes / 1e6).toFixed(1);
+const megabytes = (bytes: number): string => (bytes / 2 ** 20).toFixed(1);
 
 /** Shows one download: as a line that is redrawn on a terminal, and otherwise as a line or object every few seconds. */
 export class DownloadProgress {
