@@ -13,7 +13,7 @@ const SERVE_SSH = `mkdir -p /run/sshd /etc/ssh
 id sshd >/dev/null 2>&1 || useradd --system --home-dir /run/sshd --shell /usr/sbin/nologin sshd
 ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/host_key
 printf '%s\\n' 'HostKey /etc/ssh/host_key' 'AuthorizedKeysFile /etc/ssh/authorized_keys' 'UsePAM yes' >/etc/ssh/sshd_config
-systemd-run -q --unit sshd --property Type=forking /usr/sbin/sshd`;
+systemd-run -q --unit sshd --property Type=notify /usr/sbin/sshd -D`;
 
 /** Debian's sshd and sudo for lab hosts, and Ansible on this machine to reach them. */
 export class SshHosts {
