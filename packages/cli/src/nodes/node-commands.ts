@@ -105,7 +105,7 @@ export function addNodeCommands(program: Command, act: Act): void {
 }
 
 async function list(io: CommandIo, _: readonly string[], flags: ListFlags): Promise<void> {
-  const items = await allPages<NodeView>(await io.api(), PATHS.nodes, {
+  const filters = {
     chain_profile_id: flags.chain,
     node_type: flags.type,
     state: flags.state,
@@ -113,10 +113,11 @@ async function list(io: CommandIo, _: readonly string[], flags: ListFlags): Prom
     name: flags.name,
     zone: flags.zone,
     online: flags.offline ? false : undefined,
-  });
+  };
+  const items = await allPages<NodeView>(await io.api(), PATHS.nodes, filters);
   io.answer(items, (nodes) => renderNodes(nodes, io.context.now()));
   if (items.length > 0) return;
-  const filtered = Object.keys(flags).length > 0;
+  const filtered = Object.values(filters).some((value) => value !== undefined);
   io.remark(filtered ? 'No nodes match.' : 'No nodes found. To add a host: hoodctl join-command');
 }
 
