@@ -81,12 +81,17 @@ export class UpgradeRig {
   }
 
   /** @param answers what a person types at each question; without them there is no terminal */
-  async hoodctl(argv: readonly string[], answers?: readonly string[]): Promise<CliRun> {
+  async hoodctl(
+    argv: readonly string[],
+    answers?: readonly string[],
+    onRemark?: (text: string) => void,
+  ): Promise<CliRun> {
     const run = { out: '', err: '' };
     const stdin = new PassThrough();
     const left = [...(answers ?? [])];
     const ask = (text: string): void => {
       run.err += text;
+      onRemark?.(text);
       if (!/(\[y\/N\]|\?) $/.test(text)) return;
       if (left.length > 0) stdin.write(`${left.shift()}\n`);
       else stdin.end();

@@ -66,6 +66,15 @@ describe('hoodctl upgrade', () => {
     expect(await upgrade(chain, '--yes')).toMatchObject({ code: 0, out: expect.stringContaining('Nothing to do') });
   });
 
+  it('waits for a node that has joined but not reported yet', async () => {
+    const chain = await released({ nodes: [{ name: 'new', state: 'provisioning' }] });
+    const report = () => rig.api.database.pool.query(`update nodes set state = 'healthy' where name = 'new'`);
+    const run = await rig.hoodctl(['upgrade', chain, 'v2.0.0'], undefined, (text) => {
+      if (text.startsWith('Waiting for the first report of new')) void report();
+    });
+    expect(run).toMatchObject({ code: 4, out: expect.stringContaining('Batch 0: new') });
+  });
+
   it('asks for the node type and for consent, and takes the end of input as no', async () => {
     const chain = await released({ nodes: [{}, { node_type: 'full' }] });
     expect(await upgrade(chain, '--yes')).toMatchObject({

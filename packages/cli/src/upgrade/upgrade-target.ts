@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { ChainView } from '@hoodcloud/contracts/http/chains';
 import type { NodeView } from '@hoodcloud/contracts/http/nodes';
@@ -34,9 +35,7 @@ export async function findTarget(
   flags: UpgradeFlags,
 ): Promise<UpgradeTarget> {
   const chain = await findChain(api, id);
-  const joined = (await allPages<NodeView>(api, PATHS.nodes, { chain_profile_id: id })).filter(
-    ({ components }) => components.length > 0,
-  );
+  const joined = (await settledNodes(io, api, id)).filter(({ components }) => components.length > 0);
   const has = (node: NodeView, name: string): boolean =>
     node.components.some(({ binary_name }) => binary_name === name);
   const ids = flags.node && (await Promise.all(flags.node.map((name) => resolveNodeId(api, name))));
@@ -69,6 +68,25 @@ export async function findTarget(
     platforms: distinct(flags.platform ?? present),
     settings: await api.get<ReleaseSettingsView>(PATHS.releaseSettings(id, binary)),
   };
+}
+
+const FIRST_REPORT_MS = 60_000;
+const POLL_MS = 500;
+
+/** The chain's nodes. One that has only just joined is waited for, since the plan would skip it until it reports. */
+async function settledNodes(io: CommandIo, api: ApiClient, id: string): Promise<NodeView[]> {
+  const { now, interrupted } = io.context;
+  const deadline = now().getTime() + FIRST_REPORT_MS;
+  const isJoining = ({ joined_at, last_heartbeat_at, components, state }: NodeView): boolean =>
+    now().getTime() - Date.parse(joined_at ?? '') < FIRST_REPORT_MS &&
+    (last_heartbeat_at === null || components.length === 0 || state === 'provisioning');
+  for (let polls = 0; ; polls += 1) {
+    const nodes = await allPages<NodeView>(api, PATHS.nodes, { chain_profile_id: id });
+    const joining = nodes.filter(isJoining).map(({ name }) => name);
+    if (joining.length === 0 || now().getTime() > deadline) return nodes;
+    if (polls === 0) io.remark(`Waiting for the first report of ${joining.slice(0, 5).join(', ')}`);
+    await sleep(POLL_MS, undefined, { signal: interrupted });
+  }
 }
 
 async function findChain(api: ApiClient, id: string): Promise<ChainView> {
