@@ -44,7 +44,8 @@ export async function installPackage(): Promise<InstalledPackage> {
 
 /** Runs `npm pack` on the work tree. @returns the path of the tarball in `folder` */
 export async function packTarball(folder: string): Promise<string> {
-  return join(folder, (await npm(ROOT, 'pack', '--pack-destination', folder, cacheIn(folder))).trim());
+  // As in the README. Without --silent, npm prints the script's name before that of the tarball.
+  return join(folder, (await npm(ROOT, 'pack', '--silent', '--pack-destination', folder, cacheIn(folder))).trim());
 }
 
 /** Keeps the large tarball out of the user's cache. */
@@ -57,5 +58,5 @@ function installedAt(prefix: string, dispose: () => void): InstalledPackage {
 
 async function npm(cwd: string, ...args: string[]): Promise<string> {
   const env = { HOODCLOUD_AGENT_ARCHES: process.arch, ...process.env };
-  return (await promisify(execFile)('npm', [...args, '--loglevel=error'], { cwd, env })).stdout;
+  return (await promisify(execFile)('npm', ['--loglevel=error', ...args], { cwd, env })).stdout;
 }
