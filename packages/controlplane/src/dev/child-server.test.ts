@@ -72,3 +72,12 @@ it.runIf(process.platform === 'linux')('stops a server whose parent was killed',
   await once(owner, 'exit');
   await logged('asked to end');
 });
+
+it('keeps its program alive until a server that had to be killed has exited', async () => {
+  const module = fileURLToPath(new URL('./child-server.ts', import.meta.url));
+  const script = `import { ChildServer } from ${JSON.stringify(module)};
+    const it = new ChildServer({ name: 'Trial', program: 'sleep', args: ['600'], logFile: '/dev/null' });
+    await it.stop('SIGCONT', 1);`;
+  const owner = spawn(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script], { stdio: 'ignore' });
+  expect(await once(owner, 'exit')).toEqual([0, null]);
+});

@@ -89,6 +89,7 @@ export class ChildServer {
   /** Sends `signal` and waits for the server to exit. Sends SIGKILL after `graceMs`. */
   async stop(signal: NodeJS.Signals = this.#endSignal, graceMs = 10_000): Promise<void> {
     if (!this.#running) return;
+    this.#child.ref(); // once the timer has fired, nothing else may keep this process waiting for the exit
     this.#child.kill(signal);
     const timer = setTimeout(() => this.#child.kill('SIGKILL'), graceMs);
     await this.#ended;
