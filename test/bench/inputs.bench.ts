@@ -11,14 +11,13 @@ import type { Growth, Refusal } from './inputs/measure-inputs.ts';
  */
 const PROGRAM = fileURLToPath(new URL('inputs/measure-inputs.ts', import.meta.url));
 
-function measured<Result>(mode: string, ...flags: string[]): Result[] {
-  const args = ['--max-old-space-size=512', '--expose-gc', ...flags, '--import', 'tsx', PROGRAM, mode];
+function measured<Result>(mode: string): Result[] {
+  const args = ['--max-old-space-size=512', '--expose-gc', '--import', 'tsx', PROGRAM, mode];
   return JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] }));
 }
 
 const refusals = measured<Refusal>('refusals');
-// With a young generation this large collections are rare, so the heap's growth is what was allocated.
-const growths = measured<Growth>('growth', '--min-semi-space-size=256', '--max-semi-space-size=256');
+const growths = measured<Growth>('growth');
 
 const lower = { better: 'lower' } as const;
 const time = (name: string, value: number): Figure => ({ ...lower, name, value, unit: 'ms', goal: 2000 });

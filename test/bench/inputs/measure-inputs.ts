@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { GCProfiler, getHeapStatistics } from 'node:v8';
 import { ordinaryInputs, overLimitInputs, type Read, renderer } from './input-cases.ts';
 
 // Usage: node --expose-gc measure-inputs.ts refusals|growth. Prints its results as JSON.
@@ -19,23 +20,36 @@ export interface Growth {
   readonly heap: number;
 }
 
-const ROUNDS = 9;
+/** Small inputs take microseconds, so they get more rounds. */
+const ROUNDS = { least: 5, most: 100, untilCpuMs: 500 };
 
 interface Cost {
   readonly cpuMs: number;
   readonly heap: number;
 }
 
-/** Compiling and other processes only add to a cost. A round in which the heap shrank had a collection. */
+/** Compiling and other processes only add to a cost. */
 function least(costs: readonly Cost[], of: keyof Cost): number {
-  return Math.min(...costs.filter(({ heap }) => heap > 0).map((cost) => cost[of]));
+  const value = Math.min(...costs.map((cost) => cost[of]));
+  if (!(value > 0)) throw new Error(`a measurement of ${of} gave ${value}`);
+  return value;
 }
 
+/** `heap` is what was allocated: the heap's growth, plus what collections freed meanwhile. */
 async function costOf(read: Read): Promise<Cost> {
-  const [heap, cpu] = [process.memoryUsage().heapUsed, process.cpuUsage()];
+  const collections = new GCProfiler();
+  collections.start();
+  const [heap, cpu] = [getHeapStatistics().used_heap_size, process.cpuUsage()];
   await read();
   const { user, system } = process.cpuUsage(cpu);
-  return { cpuMs: (user + system) / 1000, heap: process.memoryUsage().heapUsed - heap };
+  const grown = getHeapStatistics().used_heap_size - heap;
+  const freed = collections
+    .stop()
+    .statistics.reduce(
+      (sum, { beforeGC, afterGC }) => sum + beforeGC.heapStatistics.usedHeapSize - afterGC.heapStatistics.usedHeapSize,
+      0,
+    );
+  return { cpuMs: (user + system) / 1000, heap: grown + freed };
 }
 
 async function refusals(folder: string): Promise<Refusal[]> {
@@ -66,7 +80,8 @@ async function growths(): Promise<Growth[]> {
     };
     globalThis.gc?.();
     const [ofTenUsual, ofLarge]: [Cost[], Cost[]] = [[], []];
-    for (let round = 0; round < ROUNDS; round += 1) {
+    const spentMs = () => ofLarge.reduce((sum, { cpuMs }) => sum + cpuMs, 0);
+    while (ofLarge.length < ROUNDS.least || (ofLarge.length < ROUNDS.most && spentMs() < ROUNDS.untilCpuMs)) {
       ofTenUsual.push(await costOf(tenUsual));
       ofLarge.push(await costOf(large));
     }
