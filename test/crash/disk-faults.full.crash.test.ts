@@ -59,12 +59,7 @@ describe.skipIf(!dockerAvailable())('disk faults beyond the matrix', () => {
     const lane = await CrashLane.open(ground, 'systemd', name, foldersOf(name), await crashLayout(name, ground));
     // dpkg can only use space that is free, so nothing else may take it.
     await rollBack(lane, 'disk_full', (stage) => whileFull(stage, name === 'package'));
-    await rollBack(
-      lane,
-      'read_only',
-      (stage) => whileReadOnly(stage, foldersOf(name).slice(0, 1)),
-      ROLLBACKS.slice(1),
-    );
+    await rollBack(lane, 'read_only', (stage) => whileReadOnly(stage, foldersOf(name).slice(0, 1)), ROLLBACKS.slice(1));
     await lane.close();
   });
 

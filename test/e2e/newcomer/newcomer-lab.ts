@@ -8,7 +8,7 @@ import { publishReleases } from './published-releases.ts';
 
 const AUTHORITY = '/etc/ssl/lab-ca.pem';
 /** Where the operator has the key that signed the lab's releases, which is not the one that geth's preset pins. */
-export const BUILDER_KEY = '/root/builder.asc';
+export const BUILDER_KEY = '/opt/builder.asc';
 
 /**
  * An operator's machine and three hosts, none of which has anything of hoodcloud. They have no network either, so a

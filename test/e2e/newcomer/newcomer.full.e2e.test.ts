@@ -23,7 +23,7 @@ describe.skipIf(!hostsAvailable())("a newcomer's path, with the installed packag
       const [lab, tarball] = await Promise.all([NewcomerLab.open(machines), packTarball(machines.dir)]);
       onTestFinished(() => lab.releases.close());
       const { operator, hosts } = lab;
-      await operator.writeFile('/root/hoodcloud-rollout.tgz', await readFile(tarball));
+      await operator.writeFile('/opt/hoodcloud-rollout.tgz', await readFile(tarball));
       const [validator] = await Promise.all([
         runForkd(hosts.cosmos),
         runGeth(hosts.ethereum),
@@ -40,7 +40,7 @@ describe.skipIf(!hostsAvailable())("a newcomer's path, with the installed packag
       const nodes = async (): Promise<NodeView[]> =>
         JSON.parse(await operator.must('hoodctl', 'node', 'list', '--output', 'json'));
 
-      await lab.type(operator, 'npm install --global ./hoodcloud-rollout.tgz');
+      await lab.type(operator, 'npm install --global /opt/hoodcloud-rollout.tgz');
       await lab.type(operator, 'hoodcloud server install');
       const line = (await lab.type(operator, 'hoodctl join-command --uses 3')).trim();
       await Promise.all(Object.values(hosts).map((host) => lab.type(host, line)));
