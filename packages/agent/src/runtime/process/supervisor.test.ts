@@ -93,6 +93,30 @@ it('leaves the node alone when it is killed, and the next one takes it over', as
   await expect.poll(async () => (await status()).state, { timeout: 20_000 }).toBe('running');
 });
 
+it.each(['own', 'adopted'])(
+  'does not take the late exit of its stopped, %s node for a crash of the next',
+  async (kind) => {
+    await service().prepare();
+    await start();
+    if (kind === 'adopted') {
+      await killSupervisor();
+      await service().prepare();
+    }
+    const { supervisor, child } = files.readState();
+    process.kill(child.pid, 'SIGSTOP');
+    await expect(service().stop(AbortSignal.timeout(50))).rejects.toMatchObject({ code: 'stop_overrun' });
+    await expect.poll(() => files.readState().phase).toBe('stopping');
+    process.kill(supervisor.pid, 'SIGSTOP');
+    process.kill(child.pid, 'SIGCONT');
+    await service().waitUntilGone(AbortSignal.timeout(20_000));
+    const started = start();
+    await expect.poll(() => readFile(`/proc/${supervisor.pid}/status`, 'utf8')).toMatch(/ShdPnd:\s*\w*1\n/); // SIGHUP
+    process.kill(supervisor.pid, 'SIGCONT');
+    await started;
+    expect(await status()).toMatchObject({ state: 'running', restarts: 0 });
+  },
+);
+
 it('finds a node whose supervisor died before it could note its pid, and starts no second one', async () => {
   await service().prepare();
   await start();

@@ -21,6 +21,8 @@ export class Supervisor {
   #restartAtMs = 0;
   /** What the last stop signal was sent for. It is sent once, to spare processes that a node spawns during shutdown. */
   #signalledFor = '';
+  /** The last node that was asked to stop. Its exit may be noticed only after the next start was ordered. */
+  #stoppedPid: number | null = null;
   #ending = false;
   /** The content of the state file. A failed write is retried at the next poll. */
   #written = '';
@@ -116,7 +118,7 @@ export class Supervisor {
     if (child !== null && processes.includes(child)) {
       this.#note({ phase: 'running' });
     } else if (child !== null && !this.#isParent) {
-      this.#noteExit(spec, UNSEEN_EXIT);
+      this.#noteExit(spec, child.pid, UNSEEN_EXIT);
     } else if (processes.length > 0) {
       this.#adoptOrSweep(spec, processes);
     } else if (existsSync(this.#files.holdPath)) {
@@ -142,6 +144,7 @@ export class Supervisor {
   async #keepStopped(spec: ServiceSpec, desired: DesiredState, processes: readonly ProcessIdentity[]): Promise<void> {
     if (processes.length > 0) {
       const { child } = this.#state;
+      this.#stoppedPid = child?.pid ?? null;
       const all = await processesOfService(this.#files.folder);
       const order = `order ${desired.generation}, ending ${this.#ending}`;
       if (child !== null && processes.includes(child)) this.#signalOnce(order, spec, all);
@@ -190,7 +193,7 @@ export class Supervisor {
   async #watch(child: ChildProcess, spec: ServiceSpec): Promise<void> {
     this.#isParent = true;
     const ended = (how: string) => {
-      this.#turn = this.#turn.then(() => this.#noteExit(spec, how)).catch(this.#onError);
+      this.#turn = this.#turn.then(() => this.#noteExit(spec, child.pid, how)).catch(this.#onError);
       this.#pollSoon();
     };
     child.once('exit', (code, signal) => ended(signal === null ? `exit status ${code}` : `signal ${signal}`));
@@ -200,9 +203,15 @@ export class Supervisor {
   }
 
   /** Records the node's exit. Unless a stop was requested, the node restarts after the delay. */
-  #noteExit(spec: ServiceSpec, lastExit: string): void {
+  #noteExit(spec: ServiceSpec, pid: number | undefined, lastExit: string): void {
     const desired = this.#files.readDesired();
     this.#isParent = true; // the adopted process is gone, and the next one will be our child
+    const wasStopped = pid === this.#stoppedPid;
+    if (wasStopped) this.#stoppedPid = null;
+    if (wasStopped && desired?.run === true) {
+      this.#pollSoon();
+      return;
+    }
     this.#restartAtMs = Date.now() + spec.restartDelayMs;
     if (desired?.run !== true || this.#ending) {
       this.#note({ lastExit });
