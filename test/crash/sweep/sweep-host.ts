@@ -110,9 +110,8 @@ export class SweepHost {
     };
   }
 
-  /** As after a passed health validation: a container that only an undo needs goes. Elsewhere there is nothing. */
+  /** As after a passed health check: the reserve and whatever else only a rollback needs are removed. */
   async confirm(release: Release, attemptId = ATTEMPT): Promise<void> {
-    if (this.adapter !== 'docker') return;
     const { results, said } = await this.drive(this.order(release, 'CONFIRM', attemptId));
     if (results.at(-1)?.outcome !== 'OUTCOME_COMPLETED') throw new Error(said);
   }

@@ -13,14 +13,18 @@ const ENOUGH = 10;
 /** Runs in which a call may fail to come: how often a service's state is written depends on when its loop is met. */
 const TRIES = 5;
 
+/** The rollback reserve's filler, dozens of files alike. The first of each kind stands for the rest. */
+const FILLER = /\/(ballast|spare-\d+)-(?!1$)\d+$/;
+
 /** Where the agent changes what outlives its process; what it knows of an image is written once in an image's life. */
 const matters = (path: string) =>
-  /^\/(etc|opt|var|run\/systemd)\//.test(path) && !/^\/var\/log\/|\/\.?images\.json/.test(path);
+  /^\/(etc|opt|var|run\/systemd)\//.test(path) && !/^\/var\/log\/|\/\.?images\.json/.test(path) && !FILLER.test(path);
 /**
- * What a power cut must not lose: not what the kernel keeps in memory anyway, and not a backup that is being removed.
- * One that is half removed is none.
+ * What a power cut must not lose: not what the kernel keeps in memory anyway, not a backup that is being removed, since
+ * one that is half removed is none, and not the rollback reserve, which only saves a wait for disk space.
  */
-const isNeeded = (path: string) => !/^\/(proc|dev|sys|run)\/|\/\.upgrade-backup\/kept-/.test(path);
+const isNeeded = (path: string) =>
+  !/^\/(proc|dev|sys|run)\/|\/\.upgrade-backup\/kept-|\/reserve\/|\/\.download-reserve\./.test(path);
 
 export type Direction = 'upgrade' | 'undo';
 

@@ -6,6 +6,7 @@ import { loadAgentConfig } from '../../config/agent-config.ts';
 import { faultPointFromEnvironment } from '../../host/fault-point.ts';
 import { runSupervisor } from '../../runtime/process/run-supervisor.ts';
 import { SUPERVISE } from '../../runtime/process/supervisor-command.ts';
+import { hasStaleReserve, reserveOf } from '../../upgrade/attempt/rollback-reserve.ts';
 import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
 import { UpgradeHandler } from '../../upgrade/upgrade-handler.ts';
 
@@ -39,6 +40,10 @@ async function drive({ configFile, command }: DrivenUpgrade): Promise<void> {
   });
   await handler.resume();
   if (command !== null) await handler.handle(fromJson(CommandSchema, command));
+  // The agent does this in the background after each result.
+  for (const component of components) {
+    if (await hasStaleReserve(store, component, Date.now())) await reserveOf(store, component).release();
+  }
 }
 
 const [, , first = '', folder = ''] = process.argv;
