@@ -192,6 +192,15 @@ goals:
       idle_reconciler_cpu: reconciler
       idle_postgres_cpu: Postgres
       idle_temporal_cpu: Temporal
+  - what: Inputs that are large or over a limit
+    bench: inputs
+    goal: refused in ≤ 2 s; ≤ 10 × the cost at 10 × the size
+    figures:
+      slowest_refusal: slowest refusal, CPU time
+      steepest_cpu_growth: steepest growth of CPU time
+      steepest_heap_growth: steepest growth of allocated memory
+    missed: |
+      A policy file is read one document at a time, so its cost is proportional: 10.01, with names one digit longer.
   - what: Soak test that kills processes at random
     bench: soak
     goal: 0 duplicates, 0 lost events, 0 disagreements
