@@ -210,7 +210,12 @@ it('a group is started, paused, resumed and rolled back', async () => {
   await says(page, /execution is being upgraded, component 1 of 2/);
   await order(page, 'Pause', 'lunch');
   answers.set('execution', DONE);
-  await stands(page, 'paused');
+  // The group's own status comes first. Its component shows `paused` earlier.
+  await page
+    .locator('.status')
+    .first()
+    .filter({ hasText: /^paused$/ })
+    .waitFor({ timeout: SOON });
   await says(page, 'Paused by key:test: lunch');
   await order(page, 'Resume', 'back again');
   await says(page, /The next component waits for these nodes to become healthy/);
