@@ -203,11 +203,13 @@ goals:
       A policy file is read one document at a time, so its cost is proportional: 10.01, with names one digit longer.
   - what: Soak test that kills processes at random
     bench: soak
-    goal: 0 duplicates, 0 lost events, 0 disagreements
+    goal: 0 duplicates, 0 lost events, 0 skipped nodes, 0 disagreements
     figures:
-      soak_kills: length
+      soak_minutes: length
+      soak_kills: processes killed
       soak_double_commands: duplicate commands
       soak_lost_events: lost events
+      soak_skipped_nodes: healthy nodes skipped
       soak_rows_that_disagree: node records that disagree with the agent
 # Published below the table.
 not_measured: |
