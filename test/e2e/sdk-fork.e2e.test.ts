@@ -1,5 +1,6 @@
-import { setMigrationSeconds } from '@hoodcloud/testkit/chains/sdk-chain-host';
+import { FORKD_ON_HOST, setMigrationSeconds } from '@hoodcloud/testkit/chains/sdk-chain-host';
 import { hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
+import { until } from '@hoodcloud/testkit/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ForkRollout } from './sdk-chain/fork-rollout.ts';
 import { HEALTH_WAIT_SECONDS, type SdkFleet, startSdkFleet } from './sdk-chain/sdk-fleet.ts';
@@ -29,12 +30,16 @@ describe.skipIf(!hostsAvailable())('four Cosmos SDK validators', () => {
       expect(await chain.heights()).toEqual(Array(4).fill(height - 1));
       expect(await rollout.exits()).toEqual([0, 0, 0, 0]);
       expect((await rollout.rows()).map(({ staged }) => staged?.state)).toEqual(Array(4).fill('armed'));
+      const backups = () =>
+        chain.onEveryHost((host) => host.sh(`stat -c %y ${FORKD_ON_HOST.home}/.upgrade-backup/*/manifest.json`));
+      const prepared = await until('every host to have made its backup ahead', backups);
 
       await chain.resume();
       await rollout.expectCompleted();
       const halted = await rollout.expectChainContinues(height, `plan, ${MIGRATION_SECONDS} s migration`);
       expect(halted).toBeGreaterThan(MIGRATION_SECONDS);
       expect(await rollout.exits()).toEqual([1, 1, 1, 1]);
+      expect(await backups()).toEqual(prepared);
     },
     15 * MINUTE,
   );

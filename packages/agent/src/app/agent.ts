@@ -200,6 +200,8 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
     orders: stagedCommands,
     components: components.filter(({ binaryName }) => !selfUpgrade.owns(binaryName)),
     activate: (order) => gate?.track(handler.activate(order)) ?? handler.activate(order),
+    prepareSwap: (binaryName, order) => handler.prepareSwap(binaryName, order),
+    expirePrefetch: (binaryName) => handler.expirePrefetch(binaryName),
     now: Date.now,
     reportOtherPlan: (order, message) => router.onResult(otherPlan(order, message)),
     reportRefusal: (order, error) => router.onResult(notSwapped(order, error)),

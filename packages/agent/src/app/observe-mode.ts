@@ -43,7 +43,7 @@ export function mayPrepare({ observe }: AgentConfig, { runtime }: ComponentConfi
 export async function requireNothingUnderWay({ state_dir }: AgentConfig): Promise<void> {
   const records = await AttemptStore.look(state_dir, () => undefined).list();
   const open = records.find((record) => openOperations(record).length > 0);
-  const [staged] = await (await StagedCommands.open(state_dir)).list();
+  const staged = (await (await StagedCommands.open(state_dir)).list()).find((one) => one.expiresAtMs === undefined);
   const work = open ?? staged;
   if (work === undefined) return;
   throw new AgentError(

@@ -5,6 +5,7 @@ import type { AgentConfig } from '../config/agent-config.ts';
 import { hostLabel, nodeName, nodesOf } from '../config/host-nodes.ts';
 import { AgentError, describeError } from '../errors/agent-error.ts';
 import { lockProcess } from '../host/process-lock.ts';
+import { DownloadCache } from '../runtime/artifacts/download/download-cache.ts';
 import { Handovers } from '../self-upgrade/handover.ts';
 import { ownComponent } from '../self-upgrade/own-component.ts';
 import { RestartGate } from '../self-upgrade/restart-gate.ts';
@@ -33,11 +34,15 @@ export async function runAgent(config: AgentConfig, log: Logger, signal: AbortSi
     throw new AgentError('already_running', `an agent with the state_dir ${config.state_dir} is already running`);
   }
   try {
+    const cache = await DownloadCache.open(config.state_dir);
+    const binaries = nodes.flatMap(({ components }) => components.map(({ binary_name }) => binary_name));
+    const cacheFor = (name: string) => (binaries.indexOf(name) === binaries.lastIndexOf(name) ? undefined : cache);
+    const sharing = { ...host, shared: { ...host.shared, cacheFor } };
     await Promise.all(
       nodes.map(async (node) => {
         // A signal for each node, because Node.js warns about more than ten listeners on one.
         const own = AbortSignal.any([signal]);
-        const serve = await whenReady(node, host, log.child({ local_node: nodeName(node) }), own);
+        const serve = await whenReady(node, sharing, log.child({ local_node: nodeName(node) }), own);
         await serve?.(own);
       }),
     );

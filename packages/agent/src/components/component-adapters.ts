@@ -1,6 +1,7 @@
 import type { AgentConfig, ComponentConfig, ContainerComponentConfig } from '../config/agent-config.ts';
 import { hostStateDir } from '../config/host-nodes.ts';
 import { FileHashes } from '../host/file-hash.ts';
+import type { DownloadCache } from '../runtime/artifacts/download/download-cache.ts';
 import type { RuntimeAdapter } from '../runtime/contract/runtime-adapter.ts';
 import { DockerApi } from '../runtime/docker/api/docker-api.ts';
 import { DockerAdapter } from '../runtime/docker/docker-adapter.ts';
@@ -16,6 +17,8 @@ import { unitsOfRelease } from './release-units.ts';
 export interface SharedByAdapters {
   readonly hashes: FileHashes;
   readonly systemctl: Systemctl;
+  /** The cache for downloads of a binary; absent for one that a single node runs. */
+  readonly cacheFor?: (binaryName: string) => DownloadCache | undefined;
 }
 
 /** Call once per process. */
@@ -37,6 +40,7 @@ export function adapterFor(config: AgentConfig, component: ComponentConfig, shar
     signedBy: component.signed_by ?? undefined,
     signatureThreshold: component.signature_threshold,
     credentials: { configured: config.download_credentials ?? [], stateDir: config.state_dir },
+    cache: shared.cacheFor?.(component.binary_name),
     keepFiles: component.keep_files ?? [],
     releaseFiles: component.release_files ?? [],
     allowPackages: component.allow_packages ?? false,

@@ -1,4 +1,5 @@
-import { type FileHandle, lstat, open, realpath, rename, rm, rmdir, stat } from 'node:fs/promises';
+import { fstatSync, realpathSync, statSync } from 'node:fs';
+import { type FileHandle, lstat, open, rename, rm, rmdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { errnoOf } from '../errors/agent-error.ts';
 import { isDiskFull } from './disk-trouble.ts';
@@ -13,6 +14,8 @@ export interface FileAttributes {
   readonly gid: number;
   readonly mtimeMs?: number;
 }
+
+// Lookups here are synchronous: while a node is down, each trip through the thread pool adds to the downtime.
 
 /** The mode of a new file (spec "Systemd Adapter"). */
 const NEW_FILE_MODE = 0o644;
@@ -75,7 +78,7 @@ async function openNew(temp: string): Promise<FileHandle> {
 /** Owner, group, permission bits and time of a file; null when it isn't there. */
 export async function attributesOf(path: string): Promise<Required<FileAttributes> | null> {
   try {
-    const { mode, uid, gid, mtimeMs } = await stat(path);
+    const { mode, uid, gid, mtimeMs } = statSync(path);
     return { mode: mode & 0o7777, uid, gid, mtimeMs };
   } catch (error) {
     if (errnoOf(error) === 'ENOENT') return null;
@@ -88,11 +91,11 @@ export async function applyAttributes(
   file: FileHandle,
   wanted: Partial<FileAttributes> & Pick<FileAttributes, 'mode'>,
 ): Promise<void> {
-  const now = await file.stat();
+  const now = fstatSync(file.fd);
   const uid = wanted.uid ?? now.uid;
   const gid = wanted.gid ?? now.gid;
   if (uid !== now.uid || gid !== now.gid) await file.chown(uid, gid);
-  await file.chmod(wanted.mode);
+  if (uid !== now.uid || gid !== now.gid || wanted.mode !== (now.mode & 0o7777)) await file.chmod(wanted.mode);
   if (wanted.mtimeMs !== undefined) await file.utimes(now.atimeMs / 1000, wanted.mtimeMs / 1000);
 }
 
@@ -135,7 +138,7 @@ export function tempBeside(path: string): string {
 /** Resolves symlinks. A path that doesn't exist yet is returned unchanged. */
 export async function followLinks(path: string): Promise<string> {
   try {
-    return await realpath(path);
+    return realpathSync.native(path);
   } catch (error) {
     if (errnoOf(error) !== 'ENOENT') throw error;
     if (await isLink(path)) {

@@ -14,9 +14,11 @@ import type { RunEnvironment } from './attempt/attempt-run.ts';
 import type { Component } from './executor/component.ts';
 import type { ExecutionProgress } from './executor/executor.ts';
 import { Preflights } from './preflight/preflights.ts';
+import type { AttemptCommand } from './record/attempt-command.ts';
 import { type AttemptRecord, openOperations } from './record/attempt-record.ts';
 import { refusal } from './record/attempt-result.ts';
 import { readCommand, readPayload, recordedRequest, type UpgradeRequest } from './record/upgrade-request.ts';
+import { PreparedSwaps } from './staging/prepared-swaps.ts';
 import type { StagedCommand } from './staging/staged-commands.ts';
 import { type Staging, upgradeOf } from './staging/staging.ts';
 
@@ -43,6 +45,7 @@ export class UpgradeHandler {
   /** End of each component's queue. */
   readonly #queues = new Map<string, Promise<unknown>>();
   readonly #preflights: Preflights;
+  readonly #swaps: PreparedSwaps;
   readonly #configPaths = new Map<string, ReadonlySet<string>>();
 
   constructor(
@@ -56,6 +59,7 @@ export class UpgradeHandler {
     this.#operations = new AttemptOperations(environment, reports.onProgress);
     this.#reports = reports;
     this.#staging = staging;
+    this.#swaps = new PreparedSwaps(environment);
     this.#preflights = new Preflights(environment, {
       componentFor: (request) => this.#componentFor(request),
       latestWork: ({ binaryName }) => this.#queues.get(binaryName),
@@ -97,26 +101,47 @@ export class UpgradeHandler {
    */
   async activate(order: StagedCommand): Promise<void> {
     const component = this.component(order.binaryName);
-    const staging = this.#staging;
-    if (staging === null) return;
     const result = await this.inTurn(component, async () => {
-      if (!(await staging.stillArmed(order))) return null;
-      const payload = await staging.withLearned(fromJson(UpgradePayloadSchema, order.payload));
-      const request = readPayload(payload);
-      this.#remember(component.binaryName, request);
-      const done = await this.#operations.perform({
-        commandId: randomUUID(),
-        deadlineAtMs: this.#environment.now() + ACTIVATION_MS,
-        request,
-        payload: toJson(UpgradePayloadSchema, payload),
-        component,
-        wantedRunning: order.wantedRunning,
-        stagedFork: order.cosmovisor ?? null,
-      });
-      await staging.used(component);
+      const command = await this.#commandIfArmed(order);
+      if (command === null) return null;
+      this.#remember(component.binaryName, command.request);
+      const prepared = await this.#swaps.take(component, order.stagedAtMs);
+      const done = await this.#operations.perform({ ...command, prepared });
+      await this.#staging?.used(component);
       return done;
     });
     if (result !== null) this.#reports.onResult(result);
+  }
+
+  /** Prepares the swap of an armed upgrade that is near its height. Null takes that back. */
+  async prepareSwap(binaryName: string, order: StagedCommand | null): Promise<void> {
+    const component = this.component(binaryName);
+    await this.inTurn(component, async () => {
+      // Cosmovisor switches by itself.
+      const command = order === null || order.cosmovisor ? null : await this.#commandIfArmed(order);
+      if (order === null || command === null) return this.#swaps.discard(component);
+      await this.#swaps.prepare(command, order.stagedAtMs);
+    });
+  }
+
+  /** Discards the component's prefetch if it has expired. */
+  async expirePrefetch(binaryName: string): Promise<void> {
+    const component = this.component(binaryName);
+    await this.inTurn(component, async () => this.#staging?.expire(component));
+  }
+
+  async #commandIfArmed(order: StagedCommand): Promise<AttemptCommand | null> {
+    if (this.#staging === null || !(await this.#staging.stillArmed(order))) return null;
+    const payload = await this.#staging.withLearned(fromJson(UpgradePayloadSchema, order.payload));
+    return {
+      commandId: randomUUID(),
+      deadlineAtMs: this.#environment.now() + ACTIVATION_MS,
+      request: readPayload(payload),
+      payload: toJson(UpgradePayloadSchema, payload),
+      component: this.component(order.binaryName),
+      wantedRunning: order.wantedRunning,
+      stagedFork: order.cosmovisor ?? null,
+    };
   }
 
   /** Resolves when nothing is queued any more, however it ended. */
@@ -216,7 +241,10 @@ export class UpgradeHandler {
     const component = this.#componentFor(request);
     const order = { commandId, deadlineAtMs, request, payload, component };
     const isStage = upgrade.operation === Operation.STAGE;
-    return this.inTurn(component, () => (isStage ? staging.stage(order) : staging.unstage(order)));
+    return this.inTurn(component, async () => {
+      if (!upgrade.prefetch) await this.#swaps.discard(component);
+      return isStage ? staging.stage(order, upgrade.prefetch) : staging.unstage(order);
+    });
   }
 
   #componentFor({ binaryName, artifactKind, hooks }: UpgradeRequest): Component {

@@ -16,6 +16,7 @@ const NEEDED_IF: Readonly<
   openpgp: usesOpenPgp,
   json_probes: ({ healthProbes }) => (healthProbes?.probes.length ?? 0) > 0,
   beacon_duties: ({ hooks }) => hooks.some(({ beacon }) => beacon !== undefined),
+  prefetch: ({ prefetch }) => prefetch,
   hook_exit_codes: ({ hooks }) => hooks.some(({ acceptedExitCodes }) => acceptedExitCodes.length > 0),
 };
 

@@ -77,6 +77,7 @@ const AGENT_ERROR_CLASSES = {
   observe_only: 'infrastructure',
   already_joined: 'infrastructure',
   already_begun: 'infrastructure',
+  already_staged: 'infrastructure',
   already_running: 'infrastructure',
   staging_unavailable: 'infrastructure',
   artifact_missing: 'infrastructure',

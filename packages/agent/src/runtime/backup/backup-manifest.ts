@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { attributesOf, type FileAttributes, replaceFile } from '../../host/atomic-file.ts';
+import { attributesOf, type FileAttributes, removeDurably, replaceFile } from '../../host/atomic-file.ts';
 import { type ExtendedAttributes, extendedAttributesOf } from '../../host/extended-attributes.ts';
 import { hashFileIfThere } from '../../host/file-hash.ts';
 import { HostError } from '../../host/host-error.ts';
@@ -49,6 +49,11 @@ export async function writeBackupManifest(backupDir: string, manifest: BackupMan
     mode: BACKUP_FILE_MODE,
     ...owner,
   });
+}
+
+/** Makes a backup incomplete, durably. */
+export function removeBackupManifest(backupDir: string): Promise<void> {
+  return removeDurably(join(backupDir, NAME));
 }
 
 /**

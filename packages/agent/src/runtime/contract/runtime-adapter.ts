@@ -43,6 +43,8 @@ export interface RuntimeAdapter {
 
   /** What the host shows now. Never cached. */
   status(): Promise<RuntimeStatus>;
+  /** `held` of the status, for a runtime that can tell it much faster. It is asked while the node is down. */
+  isHeld?(): Promise<boolean>;
 
   /**
    * Starts the service and resolves once its main process has run for `stableMs`, after at most `toleratedRestarts`
@@ -83,6 +85,13 @@ export interface RuntimeAdapter {
   backUpReplaced?(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void>;
   /** Reserves everything that restoring this backup and starting the service would write. Called before the stop. */
   reserveForRollback?(reserve: ReserveBuilder, attempt: ReservedAttempt): Promise<void>;
+  /**
+   * A text that changes with the acquired artifact and with anything that the attempt's backup has copied. It reads no
+   * large file, so it can show at a fork that an earlier verification and backup still hold. Null if that cannot be told.
+   */
+  fingerprint?(handle: ArtifactHandle, configPaths: readonly string[], backupDir: string): Promise<string | null>;
+  /** Does the slow preparations of `stop` ahead of it, or takes them back if the service runs. Idempotent. */
+  expectStop?(isExpected: boolean): Promise<void>;
   /** Deletes the files that an install has moved aside. It is called after the start, to keep it out of the downtime. */
   removeReplaced?(): Promise<void>;
 

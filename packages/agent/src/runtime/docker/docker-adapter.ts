@@ -2,6 +2,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { followLinks } from '../../host/atomic-file.ts';
 import type { ReserveBuilder } from '../../host/disk-reserve.ts';
+import { fingerprintOf } from '../../host/file-fingerprint.ts';
 import type { FileHashes } from '../../host/file-hash.ts';
 import { backupRoot } from '../backup/backup-root.ts';
 import { backUpFiles, requireBackupPossible } from '../backup/file-backup.ts';
@@ -176,11 +177,17 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
 
   async start(options: StartOptions): Promise<void> {
     await this.#installer.recreateIfRemoved(options.signal);
-    await this.#service.start(options);
+    try {
+      await this.#service.start(options);
+    } finally {
+      // One that stays is removed at the confirmation, and must not undo a good start.
+      await this.#swap.removePlaceholder().catch(() => undefined);
+    }
   }
 
-  stop(signal: AbortSignal): Promise<void> {
-    return this.#service.stop(signal);
+  async stop(signal: AbortSignal): Promise<void> {
+    await this.#installer.prepareSwap().catch(() => undefined);
+    await this.#service.stop(signal);
   }
 
   waitUntilGone(signal: AbortSignal): Promise<void> {
@@ -193,6 +200,7 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
 
   async release(): Promise<void> {
     await this.#installer.recreateIfRemoved();
+    await this.#swap.removePlaceholder();
     await this.#service.release();
   }
 
@@ -265,6 +273,13 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
     await reserveConfigs(reserve, backupDir);
     await reserveServiceFiles(reserve, this.#folder);
     await reserveContainer(reserve, this.#engine, signal);
+  }
+
+  async fingerprint(handle: ArtifactHandle, configPaths: readonly string[]): Promise<string> {
+    const [container, image] = await Promise.all([this.#container(), this.#engine.image(handle.location)]);
+    const { Id, Config, HostConfig, NetworkSettings } = container;
+    const networks = Object.keys(NetworkSettings.Networks ?? {});
+    return JSON.stringify([Id, Config, HostConfig, networks, image?.Id, fingerprintOf(configPaths)]);
   }
 
   override async removeBackup(dir: string): Promise<void> {

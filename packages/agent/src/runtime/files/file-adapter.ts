@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { attributesOf, removeDurably } from '../../host/atomic-file.ts';
 import type { ReserveBuilder } from '../../host/disk-reserve.ts';
+import { fingerprintOf, pathsBelow } from '../../host/file-fingerprint.ts';
 import { partBeside } from '../../host/part-file.ts';
 import { namesInFolder } from '../../host/read-if-there.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
@@ -143,6 +144,15 @@ export abstract class FileAdapter extends ConfigFileAdapter {
     await this.#kind((await readReleaseBackup(attempt.backupDir)) ?? {}).reserve(reserve, attempt);
     await reserveConfigs(reserve, attempt.backupDir);
     await this.reserveForService(reserve);
+  }
+
+  async fingerprint(handle: ArtifactHandle, configPaths: readonly string[], backupDir: string): Promise<string | null> {
+    const backup = await readReleaseBackup(backupDir);
+    if (backup?.kind === 'package') return null; // its state is in dpkg's database
+    const release = backup
+      ? [...backup.entries.map(({ path }) => join(backup.root, path)), ...backup.outgoing, ...backup.added]
+      : [];
+    return fingerprintOf([this.#settings.installPath, ...release, ...pathsBelow(handle.location), ...configPaths]);
   }
 
   /** Reserves what a hold, a stop and a start write. */

@@ -1,4 +1,5 @@
-import { open, stat } from 'node:fs/promises';
+import { statSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { applyAttributes, attributesOf } from '../../host/atomic-file.ts';
 import { copyAttributes, extendedAttributesOf, refuseSeals } from '../../host/extended-attributes.ts';
 import { requireSameAttributes } from '../backup/file-backup.ts';
@@ -37,6 +38,6 @@ export class ArtifactAttributes {
 /** A fingerprint of both files that changes with their content or attributes; null if nothing is installed. */
 async function look(installed: string, acquired: string): Promise<string | null> {
   if ((await attributesOf(installed)) === null) return null;
-  const looks = await Promise.all([installed, acquired].map((path) => stat(path, { bigint: true })));
+  const looks = [installed, acquired].map((path) => statSync(path, { bigint: true }));
   return looks.map(({ dev, ino, ctimeNs }) => `${dev}:${ino}:${ctimeNs}`).join(' ');
 }

@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { removeDurably, removeFolderIfEmpty, replaceFile, syncFolder } from '../../host/atomic-file.ts';
@@ -81,8 +82,9 @@ export class Hold {
     await Promise.all([start(), syncFolder(dirname(this.path))]);
   }
 
+  /** Does not use the thread pool, which would add to the downtime. */
   async isSet(): Promise<boolean> {
-    return (await readTextIfThere(this.path)) !== null;
+    return statSync(this.path, { throwIfNoEntry: false }) !== undefined;
   }
 
   /**

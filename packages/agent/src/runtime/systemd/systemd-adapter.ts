@@ -75,6 +75,10 @@ export class SystemdAdapter extends FileAdapter implements RuntimeAdapter {
     return this.#service.status();
   }
 
+  isHeld(): Promise<boolean> {
+    return this.#service.isHeld();
+  }
+
   protected override async serviceProcess(): Promise<number | null> {
     return (await this.status()).mainPid;
   }
@@ -89,6 +93,10 @@ export class SystemdAdapter extends FileAdapter implements RuntimeAdapter {
 
   stop(signal: AbortSignal): Promise<void> {
     return this.#service.stop(signal);
+  }
+
+  expectStop(isExpected: boolean): Promise<void> {
+    return this.#service.expectStop(isExpected);
   }
 
   waitUntilGone(signal: AbortSignal): Promise<void> {

@@ -128,6 +128,10 @@ export class SystemdService {
     };
   }
 
+  isHeld(): Promise<boolean> {
+    return this.#hold.isSet();
+  }
+
   async processes(): Promise<readonly ProcessIdentity[]> {
     return (await this.#looks.look()).processes;
   }
@@ -187,6 +191,11 @@ export class SystemdService {
     await this.#end.stop(found, signal);
   }
 
+  /** Raises the guard ahead of the stop, because it takes a daemon-reload. */
+  async expectStop(isExpected: boolean): Promise<void> {
+    await (isExpected ? this.#guard.raise(await this.#looks.settings()) : this.confirm());
+  }
+
   /** Lowers the guard of a unit that was still activating when its start was handed over. */
   async confirm(): Promise<void> {
     const { view, state } = await this.#looks.look();
@@ -217,8 +226,7 @@ export class SystemdService {
   async #launch(found: StatusSample, signal: AbortSignal): Promise<void> {
     await this.#requireFence(found);
     if (found.view.needsReload) await this.#systemctl.daemonReload();
-    await this.#neighbours.openSockets();
-    await this.#log.markStart();
+    await Promise.all([this.#neighbours.openSockets(), this.#log.markStart()]);
     await this.#hold.releaseFor(() => this.#order(signal));
   }
 
@@ -237,10 +245,11 @@ export class SystemdService {
 
   /** Refuses to start while another instance is running: two instances of a validator would double-sign. */
   async #requireFence({ state, processes }: StatusSample): Promise<void> {
-    const outside = this.#where.childrenStay
-      ? []
-      : await instancesOutside(this.#where, await this.#withSiblings(processes));
-    const left = (await this.#hold.livingProcesses()).concat(processes, outside);
+    const [held, outside] = await Promise.all([
+      this.#hold.livingProcesses(),
+      this.#where.childrenStay ? [] : instancesOutside(this.#where, await this.#withSiblings(processes)),
+    ]);
+    const left = held.concat(processes, outside);
     if (state !== 'stopping' && left.length === 0) return;
     const pids = [...new Set(left.map(({ pid }) => pid))].join(', ');
     throw new RuntimeError(

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -11,6 +11,7 @@ const now = () => unitFilesNow([folder, at('no-such-folder')]);
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'units-'));
   mkdirSync(at('app.service.d'));
+  mkdirSync(at('app.service.wants'));
   writeFileSync(at('app.service'), 'old');
   writeFileSync(at('app.service.d', 'limits.conf'), 'old');
 });
@@ -24,6 +25,7 @@ it.each([
   ['a drop-in is written', () => writeFileSync(at('app.service.d', 'limits.conf'), 'new')],
   ['a drop-in is added', () => writeFileSync(at('app.service.d', 'more.conf'), '')],
   ['a drop-in is removed', () => rmSync(at('app.service.d', 'limits.conf'))],
+  ['a dependency is added', () => symlinkSync(at('app.service'), at('app.service.wants', 'other.service'))],
   ['another unit is added', () => writeFileSync(at('other.service'), '')],
 ])('changes when %s', (_, change) => {
   const before = now();

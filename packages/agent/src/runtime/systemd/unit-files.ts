@@ -1,14 +1,19 @@
-import { readdirSync, statSync } from 'node:fs';
+import { type Dirent, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { errnoOf } from '../../errors/agent-error.ts';
 
 /** Unit directory, drop-in directory, file. systemd reads no deeper, and symlinks may form loops. */
 const LEVELS = 2;
 
+/** Only the package manager writes here, and it replaces files by a rename, which changes their directory. */
+const VENDOR_UNITS = '/usr/lib/systemd/';
+/** These hold only symlinks, whose targets are listed elsewhere. */
+const DEPENDENCIES = /\.(wants|requires|upholds)$/;
+
 /**
  * A fingerprint of all unit files and drop-ins: path, inode and ctime. It uses ctime because that cannot be set;
- * systemd's `NeedDaemonReload` uses mtime and misses an older file that was restored. It is synchronous because the
- * node is down meanwhile, and a few hundred stats of cached inodes take only milliseconds.
+ * systemd's `NeedDaemonReload` uses mtime and misses an older file that was restored. It is synchronous, and leaves out
+ * the hundreds of files for which their directory speaks, because the node is down meanwhile.
  */
 export function unitFilesNow(folders: readonly string[]): string {
   return folders.flatMap((folder) => describeTree(folder, LEVELS)).join('\n');
@@ -18,13 +23,16 @@ function describeTree(path: string, levels: number): string[] {
   const stat = statSync(path, { bigint: true, throwIfNoEntry: false });
   if (stat === undefined) return [];
   const self = `${path} ${stat.dev}:${stat.ino} ${stat.ctimeNs}`;
-  if (!stat.isDirectory() || levels === 0) return [self];
-  return [self, ...entriesOf(path).flatMap((entry) => describeTree(join(path, entry), levels - 1))];
+  if (!stat.isDirectory() || levels === 0 || DEPENDENCIES.test(path)) return [self];
+  const names = entriesOf(path)
+    .filter((entry) => entry.isDirectory() || !path.startsWith(VENDOR_UNITS))
+    .map(({ name }) => name);
+  return [self, ...names.sort().flatMap((name) => describeTree(join(path, name), levels - 1))];
 }
 
-function entriesOf(folder: string): string[] {
+function entriesOf(folder: string): Dirent[] {
   try {
-    return readdirSync(folder).sort();
+    return readdirSync(folder, { withFileTypes: true });
   } catch (error) {
     if (errnoOf(error) === 'ENOENT') return [];
     throw error;

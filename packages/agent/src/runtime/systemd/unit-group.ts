@@ -73,6 +73,10 @@ export class UnitGroup {
     return groupStatus(own, others);
   }
 
+  isHeld(): Promise<boolean> {
+    return this.#own.isHeld();
+  }
+
   /** The own unit is last here and in `release`, so that its hold shows whether an interrupted call had finished. */
   async hold(): Promise<void> {
     for (const service of [...this.#others, this.#own]) {
@@ -127,6 +131,10 @@ export class UnitGroup {
     // Last, because a unit that starts would pull in those that it `Wants=`.
     for (const service of leftStopped) await service.release();
     if (errors.length > 0) throw errors[0];
+  }
+
+  async expectStop(isExpected: boolean): Promise<void> {
+    for (const service of this.#all) await service.expectStop(isExpected);
   }
 
   async confirm(): Promise<void> {

@@ -166,6 +166,15 @@ export class FakeRuntime implements RuntimeAdapter {
     this.#host.backups.set(backupDir, { installed: this.#host.installed, configs });
   }
 
+  async fingerprint(_: ArtifactHandle, configPaths: readonly string[]): Promise<string> {
+    const { installed, acquired, configs } = this.#host;
+    return JSON.stringify([installed, acquired, configPaths.map((path) => configs.get(path))]);
+  }
+
+  async expectStop(isExpected: boolean): Promise<void> {
+    this.#beforeCall(`expectStop ${isExpected}`);
+  }
+
   async isBackedUp(backupDir: string): Promise<boolean> {
     this.#beforeCall('isBackedUp');
     const backup = this.#host.backups.get(backupDir);

@@ -16,3 +16,6 @@ const checkConfigs: UpgradeAction = {
 
 /** The actions that do not need a stopped node, in upgrade order. */
 export const STAGE_ACTIONS: readonly UpgradeAction[] = [withProbeCheck(checkConfigs), acquireArtifact, verifyOnly];
+
+/** A prefetch leaves the checks of the node to the upgrade, which follows soon. */
+export const PREFETCH_ACTIONS: readonly UpgradeAction[] = [acquireArtifact, verifyOnly];

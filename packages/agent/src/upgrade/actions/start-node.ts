@@ -9,6 +9,7 @@ export const startNode: UpgradeAction = {
   name: 'start_node',
   timeoutMs: ({ budgets }) => startTimeoutMs(budgets),
   isAlreadyDone: async (params) => {
+    if (await params.runtime.isHeld?.()) return false;
     const status = await params.runtime.status();
     if (!params.before.wantedRunning) return !status.held; // left stopped, and its operator can start it
     // After a crash it may not have been watched for long enough. Starting a running service only watches it.

@@ -9,7 +9,7 @@ import { withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.ts';
 import { wentAllTheWay } from '../executor/attempt-progress.ts';
 import type { Component } from '../executor/component.ts';
 import type { ExecutionProgress } from '../executor/executor.ts';
-import type { AttemptCommand } from '../record/attempt-command.ts';
+import type { AttemptCommand, PreparedSteps } from '../record/attempt-command.ts';
 import {
   type AttemptRecord,
   goBackFromHere,
@@ -25,6 +25,7 @@ import { backupDirOf, type RunEnvironment, runAttempt } from './attempt-run.ts';
 import { beginAttempt } from './begin-attempt.ts';
 import { forgetOld } from './forget-old.ts';
 import { rebuildLostRecord } from './lost-record.ts';
+import { removePrepared, unmarkPrepared } from './prepared-backup.ts';
 import { hasStaleReserve, reserveOf } from './rollback-reserve.ts';
 import { writtenConfigs } from './written-configs.ts';
 
@@ -58,6 +59,8 @@ export class AttemptOperations {
     if (this.#environment.now() >= order.deadlineAtMs) {
       throw new AgentError('expired', 'the command reached this host after its deadline: nothing was started');
     }
+    if (found === null && order.prepared) return this.#upgradePrepared(order, order.prepared);
+    await removePrepared(this.#environment, order.component, order.request.attemptId);
     switch (order.request.operation) {
       case 'UPGRADE':
         return this.#upgrade(order, found);
@@ -105,6 +108,15 @@ export class AttemptOperations {
       await this.#requireLatest(record);
       reopen(record); // the host no longer shows what was done
     }
+    return this.#run(record, order);
+  }
+
+  async #upgradePrepared(order: AttemptCommand, prepared: PreparedSteps): Promise<CommandResult> {
+    const { commandId, deadlineAtMs, component } = order;
+    const record = { ...(await beginAttempt(order, this.#environment.now())), ...prepared };
+    record.operations.UPGRADE = { commandId, deadlineAtMs, result: null, acknowledged: false };
+    await this.#environment.store.save(record);
+    await unmarkPrepared(component, record.attemptId);
     return this.#run(record, order);
   }
 

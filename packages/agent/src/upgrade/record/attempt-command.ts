@@ -1,7 +1,11 @@
 import type { JsonValue } from '@bufbuild/protobuf';
 import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
 import type { Component } from '../executor/component.ts';
+import type { AttemptRecord } from './attempt-record.ts';
 import type { UpgradeRequest } from './upgrade-request.ts';
+
+/** The steps before the stop, if they ran before the attempt began. */
+export type PreparedSteps = Pick<AttemptRecord, 'progress' | 'configDrifts'>;
 
 /** A command that passed its checks, with the component that it is for. */
 export interface AttemptCommand {
@@ -16,4 +20,5 @@ export interface AttemptCommand {
   readonly wantedRunning?: boolean;
   /** What staging found under Cosmovisor, which may have switched since. */
   readonly stagedFork?: CosmovisorFork | null;
+  readonly prepared?: PreparedSteps | null;
 }

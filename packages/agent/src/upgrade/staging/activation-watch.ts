@@ -8,12 +8,12 @@ import { type Activation, evaluateActivation, type NodeSight } from '../fork/act
 import { NodeObserver } from '../fork/node-observer.ts';
 import { hasCosmovisorSwitched } from './cosmovisor-staging.ts';
 import type { StagedCommand, StagedCommands } from './staged-commands.ts';
-import { activationOf } from './staging.ts';
+import { activationOf, hasExpired } from './staging.ts';
 
 const FAR_MS = 2_000;
 const UNKNOWN_MS = 250;
 const NEAR_MS = 100;
-/** Within this many blocks of the height, the node is polled at the fastest rate. */
+/** Within this many blocks of the height, the node is polled at the fastest rate, and its swap is prepared. */
 const NEAR_BLOCKS = 30;
 
 export interface ActivationWatchParts {
@@ -21,6 +21,9 @@ export interface ActivationWatchParts {
   readonly components: readonly Component[];
   /** Performs the staged upgrade, unless it was canceled in the meantime. */
   readonly activate: (order: StagedCommand) => Promise<void>;
+  /** Prepares the swap of a node that is near its height; null when it no longer is. */
+  readonly prepareSwap: (binaryName: string, order: StagedCommand | null) => Promise<void>;
+  readonly expirePrefetch: (binaryName: string) => Promise<void>;
   /** Reports to the control plane that the node has a different plan; once per plan. */
   readonly reportOtherPlan: (order: StagedCommand, message: string) => void;
   /** Reports that the height was reached but the swap could not start; once per cause. */
@@ -46,6 +49,8 @@ interface Remembered {
 export class ActivationWatch {
   readonly #parts: ActivationWatchParts;
   readonly #remembered = new Map<string, Remembered>();
+  /** By component: when its swap is prepared again. Absent while it is not near its height. */
+  readonly #prepareAtMs = new Map<string, number>();
 
   constructor(parts: ActivationWatchParts) {
     this.#parts = parts;
@@ -84,7 +89,11 @@ export class ActivationWatch {
     const { orders, reportOtherPlan, now, log } = this.#parts;
     const order = await orders.of(component.binaryName);
     const activation = order && activationOf(order);
-    if (!order || !activation) return FAR_MS;
+    if (order && hasExpired(order, now())) await this.#parts.expirePrefetch(component.binaryName);
+    if (!order || !activation) {
+      this.#prepare(component, null);
+      return FAR_MS;
+    }
     const memory = this.#memoryOf(component, order, activation);
     const observed = await memory.observer.observe(order.stagedAtMs, now);
     const switched = await hasCosmovisorSwitched(order, component.runtime);
@@ -97,10 +106,25 @@ export class ActivationWatch {
       log.error({ component: component.binaryName, attempt: order.attemptId }, verdict.message);
       reportOtherPlan(order, verdict.message);
     }
-    if (verdict.kind === 'lapsed') return FAR_MS;
-    if (verdict.kind !== 'swap') return pollDelay(activation, seen);
+    if (verdict.kind !== 'swap') {
+      const delayMs = verdict.kind === 'lapsed' ? FAR_MS : pollDelay(activation, seen);
+      this.#prepare(component, delayMs === NEAR_MS ? order : null);
+      return delayMs;
+    }
     await this.#swap(seen.haltMessage?.exitsCleanly ? { ...order, wantedRunning: true } : order, verdict.why, memory);
     return FAR_MS;
+  }
+
+  /** It is not awaited, because a node that exits at its height must be seen before that. The swap queues behind it. */
+  #prepare({ binaryName }: Component, order: StagedCommand | null): void {
+    const { prepareSwap, now, log } = this.#parts;
+    const dueAtMs = this.#prepareAtMs.get(binaryName);
+    if (order === null ? dueAtMs === undefined : now() < (dueAtMs ?? 0)) return;
+    this.#prepareAtMs.set(binaryName, Number.POSITIVE_INFINITY);
+    if (order === null) this.#prepareAtMs.delete(binaryName);
+    void prepareSwap(binaryName, order)
+      .catch((error: unknown) => log.warn({ err: error, component: binaryName }, 'could not prepare the swap'))
+      .then(() => this.#prepareAtMs.has(binaryName) && this.#prepareAtMs.set(binaryName, now() + FAR_MS));
   }
 
   /** After a permanent error, only a new request triggers another try. */

@@ -23,6 +23,8 @@ export interface StagedCommand {
   readonly swappedBefore?: boolean;
   /** Of an upgrade for a plan on a node under Cosmovisor. */
   readonly cosmovisor?: CosmovisorFork;
+  /** Set for a prefetch, which no UNSTAGE follows: when it is discarded, on the clock of `stagedAtMs`. */
+  readonly expiresAtMs?: number;
   /** Milliseconds since the epoch, the host's clock. */
   readonly stagedAtMs: number;
 }

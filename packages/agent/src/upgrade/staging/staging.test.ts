@@ -62,6 +62,8 @@ async function agent(probeConfig: ProbeConfig | null = null, at: () => number = 
     orders: await StagedCommands.open(folder),
     components: [{ ...component, probes: new ComponentProbes(probeConfig ?? {}) }],
     activate: (order) => handler.activate(order),
+    prepareSwap: (binaryName, order) => handler.prepareSwap(binaryName, order),
+    expirePrefetch: (binaryName) => handler.expirePrefetch(binaryName),
     reportOtherPlan: (order, message) => reports.onResult(otherPlan(order, message)),
     reportRefusal: (order, error) => reports.onResult(notSwapped(order, error)),
     now: at,
@@ -294,10 +296,12 @@ test.each([
   const asked = vi.fn();
   metrics.on('request', asked);
   await vi.waitFor(() => expect(asked.mock.calls.length).toBeGreaterThan(3), { timeout: 30_000 });
+  await vi.waitFor(() => expect(calls).toContain('backupState'), { timeout: 30_000 });
   expect(changes()).toEqual([]);
   height = 501;
   await vi.waitFor(() => expect(last()?.operation).toBe(Operation.UPGRADE), { timeout: 30_000 });
   expect(last()).toMatchObject({ outcome: Outcome.COMPLETED, runningChecksum: target });
+  expect(calls.filter((call) => call === 'backupState')).toHaveLength(1);
   ending.abort();
   await ended;
   metrics.close();

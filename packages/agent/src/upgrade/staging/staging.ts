@@ -12,9 +12,10 @@ import {
 import { AgentError, describeError } from '../../errors/agent-error.ts';
 import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
 import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
-import { STAGE_ACTIONS } from '../actions/stage-actions.ts';
+import { PREFETCH_ACTIONS, STAGE_ACTIONS } from '../actions/stage-actions.ts';
 import { paramsOfAttempt, type RunEnvironment } from '../attempt/attempt-run.ts';
 import { beginAttempt } from '../attempt/begin-attempt.ts';
+import { removePrepared } from '../attempt/prepared-backup.ts';
 import { artifactFor, withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.ts';
 import type { Component } from '../executor/component.ts';
 import { type ExecutionProgress, execute } from '../executor/executor.ts';
@@ -27,6 +28,9 @@ import { readPayload, type UpgradeRequest } from '../record/upgrade-request.ts';
 import { offerToCosmovisor, withdrawFromCosmovisor } from './cosmovisor-staging.ts';
 import { clearHaltHeight, resumeHaltHeight, setHaltHeight } from './halt-height.ts';
 import type { StagedCommand, StagedCommands } from './staged-commands.ts';
+
+/** Long enough for the observation of a batch. After a longer wait the upgrade downloads the release again. */
+const PREFETCH_KEPT_MS = 6 * 3_600_000;
 
 /** A STAGE or UNSTAGE that passed its checks. */
 export type StageCommand = Omit<AttemptCommand, 'undoes' | 'wantedRunning'>;
@@ -51,13 +55,17 @@ export class Staging {
   /**
    * Stages an upgrade, replacing one for another attempt. Repeating it only verifies again, which is cheap. On failure,
    * the result has the reason and nothing is left on disk.
-   * @throws AgentError `already_begun`, `host_unsettled`
+   * @param isPrefetch the release is only downloaded and verified, and expires
+   * @throws AgentError `already_begun`, `host_unsettled`, `already_staged`
    */
-  async stage(order: StageCommand): Promise<CommandResult> {
+  async stage(order: StageCommand, isPrefetch = false): Promise<CommandResult> {
     const { commandId, request, component, payload } = order;
     const { attemptId, binaryName } = request;
     await this.#refuseBegun(attemptId);
     const found = await this.#orders.of(binaryName);
+    if (isPrefetch && found !== null && found.expiresAtMs === undefined) {
+      throw new AgentError('already_staged', `attempt ${found.attemptId} is staged, and a prefetch would replace it`);
+    }
     const renewed = found?.attemptId === attemptId ? found : null;
     if (found !== null && renewed === null) await this.#discard(found, component);
     // Nothing counts as staged until it is verified again. Under Cosmovisor the request is kept, because only it
@@ -69,7 +77,7 @@ export class Staging {
     const atFork = request.isFork && renewed !== null;
     const params = { ...(await paramsOfAttempt(this.#environment, component, record, request)), atFork };
     const outcome = await execute({
-      actions: STAGE_ACTIONS,
+      actions: isPrefetch ? PREFETCH_ACTIONS : STAGE_ACTIONS,
       params,
       progress: record.progress,
       save: async () => undefined, // after a crash, staging starts over
@@ -95,6 +103,7 @@ export class Staging {
       installedChecksum,
       ...(await this.#history(record, renewed)),
       ...(cosmovisor && { cosmovisor }),
+      ...(isPrefetch && { expiresAtMs: stagedAtMs + PREFETCH_KEPT_MS }),
       stagedAtMs,
     };
     await this.#orders.keep(staged);
@@ -122,9 +131,17 @@ export class Staging {
     return create(CommandResultSchema, reported);
   }
 
+  /** Discards a prefetch whose upgrade has not come. */
+  async expire(component: Component): Promise<void> {
+    const staged = await this.#orders.of(component.binaryName);
+    if (staged !== null && hasExpired(staged, this.#environment.now())) await this.#discard(staged, component);
+  }
+
   /** Call when the agent starts. */
-  resume(component: Component): Promise<void> {
-    return resumeHaltHeight(this.#environment, component);
+  async resume(component: Component): Promise<void> {
+    await resumeHaltHeight(this.#environment, component);
+    const staged = await this.#orders.of(component.binaryName);
+    if (staged !== null) await removePrepared(this.#environment, component, staged.attemptId);
   }
 
   /** Adds the installed checksum from staging to an UPGRADE payload, so that an archive member is found again. */
@@ -198,6 +215,10 @@ function isSameRelease(one: Artifact, other: Artifact): boolean {
 
 function stagedArtifact({ payload, cosmovisor }: StagedCommand): WantedArtifact {
   return artifactFor(readPayload(fromJson(UpgradePayloadSchema, payload)).artifact, cosmovisor);
+}
+
+export function hasExpired({ expiresAtMs }: StagedCommand, nowMs: number): boolean {
+  return expiresAtMs !== undefined && nowMs >= expiresAtMs;
 }
 
 /** When the agent should perform a staged upgrade by itself; null if it waits for a command. */

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ArtifactServer, type Behaviour, tooManyRequests } from '@hoodcloud/testkit/artifact-server';
@@ -7,6 +7,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { checksumOf } from '../../../host/file-hash.ts';
 import { HostError } from '../../../host/host-error.ts';
 import { type Download, downloadArtifact } from './artifact-download.ts';
+import { DownloadCache } from './download-cache.ts';
 
 const CONTENT = randomBytes(300_000);
 let folder: string;
@@ -217,4 +218,32 @@ it('replaces what an earlier try had left half done', async () => {
   await expect(download(publish({ kind: 'cut_short', afterBytes: 10 }))).rejects.toThrow();
   await download(publish());
   expect(checksumOf(await readFile(target))).toBe(checksumOf(CONTENT));
+});
+
+describe('the nodes of one host', () => {
+  const checksumsOf = (names: string[]) =>
+    Promise.all(names.map(async (name) => checksumOf(await readFile(join(folder, name)))));
+
+  it('share one download, at the same time or later, and each verifies its own copy', async () => {
+    const [url, cache] = [publish(), await DownloadCache.open(folder)];
+    const verified: string[] = [];
+    const get = (name: string) =>
+      download(url, { cache, target: join(folder, name), verify: async (path) => void verified.push(path) });
+    await Promise.all([get('a'), get('b')]);
+    await rm(join(folder, 'a'));
+    await get('c');
+    expect(await checksumsOf(['b', 'c'])).toEqual([checksumOf(CONTENT), checksumOf(CONTENT)]);
+    expect([ranges().length, new Set(verified).size]).toEqual([1, 3]);
+  });
+
+  it('download again after a damaged copy, a failed verification or a restart', async () => {
+    const [url, cache] = [publish(), await DownloadCache.open(folder)];
+    await expect(download(url, { cache, verify: () => Promise.reject(new Error('unsigned')) })).rejects.toThrow();
+    await download(url, { cache });
+    await writeFile(cache.pathOf(checksumOf(CONTENT)), Buffer.concat([CONTENT, CONTENT]));
+    await download(url, { cache });
+    expect(await checksumsOf(['.download-node'])).toEqual([checksumOf(CONTENT)]);
+    await download(url, { cache: await DownloadCache.open(folder) });
+    expect(ranges()).toHaveLength(4);
+  });
 });

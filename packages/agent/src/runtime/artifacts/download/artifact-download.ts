@@ -1,5 +1,5 @@
 import { createHash, type Hash } from 'node:crypto';
-import type { FileHandle } from 'node:fs/promises';
+import { type FileHandle, open } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
@@ -46,15 +46,41 @@ interface Arrived {
  * @throws RuntimeError `download_refused` | `download_failed` | `checksum_mismatch`
  */
 export async function downloadArtifact(download: Download): Promise<void> {
-  await explainingHostErrors(`download to ${partBeside(download.target)}`, () =>
+  const { cache, checksum, signal } = download;
+  await (cache ? cache.inTurn(checksum, signal, () => fetchFile(download)) : fetchFile(download));
+}
+
+async function fetchFile(download: Download): Promise<void> {
+  const part = partBeside(download.target);
+  await explainingHostErrors(`download to ${part}`, () =>
     writePartFile(download.target, download.attributes, async (file) => {
-      let arrived = await receive(download, file);
+      const cached = await copyFromCache(download, file);
+      let arrived = cached ?? (await receive(download, file));
       // A proxy may resume with the right length but the wrong bytes, so try once more without resuming.
       if (arrived.joined && !isWanted(download, arrived)) arrived = await receive(download, file, false);
       requireChecksum(download, arrived);
-      await download.verify?.(partBeside(download.target));
+      await download.verify?.(part);
+      if (cached === null) await download.cache?.keep(download.checksum, part);
     }),
   );
+}
+
+/** Null if the host has no copy with the right checksum. */
+async function copyFromCache(download: Download, file: FileHandle): Promise<Arrived | null> {
+  const copy = download.cache && (await open(download.cache.pathOf(download.checksum), 'r').catch(() => null));
+  if (!copy) return null;
+  const arrived = nothingArrived();
+  try {
+    await download.requireSpace((await copy.stat()).size);
+    for await (const bytes of copy.createReadStream({ autoClose: false, highWaterMark: 1 << 20 })) {
+      await writeWhole(file, bytes, arrived.bytes);
+      arrived.hash.update(bytes);
+      arrived.bytes += bytes.length;
+    }
+  } finally {
+    await copy.close();
+  }
+  return isWanted(download, arrived) ? arrived : null;
 }
 
 /** @param mayJoin whether an interrupted transfer may resume; otherwise every try starts from the beginning */

@@ -6,6 +6,7 @@ import {
 } from '@hoodcloud/contracts/network/download-credentials';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 import { CommandCredentials } from './command-credentials.ts';
+import type { DownloadCache } from './download-cache.ts';
 
 /** What agent.yaml says about a component's downloads. */
 export interface DownloadPolicy {
@@ -15,6 +16,8 @@ export interface DownloadPolicy {
   readonly signedBy?: readonly string[] | undefined;
   readonly signatureThreshold?: number | undefined;
   readonly credentials?: CredentialSources | undefined;
+  /** Set if other nodes of the host are likely to download the same files. */
+  readonly cache?: DownloadCache | undefined;
 }
 
 interface CredentialSources {

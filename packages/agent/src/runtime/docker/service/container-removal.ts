@@ -20,6 +20,7 @@ export async function removeContainer(
     await engine.call(`remove the container ${nameOf(view)}`, null, (docker) =>
       docker.getContainer(view.Id).remove({ v: options.volumes, force: options.force ?? false }),
     );
+    return;
   } catch (error) {
     if (hasStatus(error, 404)) return;
     if (!hasStatus(error, 409) || !/removal .*in progress/i.test(saidBy(error))) throw error;

@@ -32,6 +32,15 @@ export class ContainerInstaller {
     await this.#parts.record.change({ source: { backupDir: dir, image: null } });
   }
 
+  /** Does what the swap needs and can be done before the stop. The swap repeats it, so a failure changes nothing. */
+  async prepareSwap(): Promise<void> {
+    const { engine, record, service, swap } = this.#parts;
+    const [{ source }, view] = await Promise.all([record.read(), engine.container(service.name)]);
+    if (source === undefined || !view?.State.Running) return;
+    const backup = await readableBackup(source.backupDir);
+    if (backup?.container.Id === view.Id) await swap.keepVolumesOf({ dir: source.backupDir, backup });
+  }
+
   /**
    * The new container is created without a restart policy. The record holds the one to apply later.
    * @param args null keeps the arguments

@@ -43,7 +43,8 @@ export class ContainerSwap {
   }
 
   /**
-   * Replaces the stopped container of the backup, or its absence, by a clone with another image.
+   * Replaces the stopped container of the backup, or its absence, by a clone with another image. The placeholder stays,
+   * so that the caller can remove it when the node is up.
    * @param image reference of the new image
    */
   async install(kept: KeptBackup, image: string, signal: AbortSignal): Promise<void> {
@@ -51,7 +52,7 @@ export class ContainerSwap {
     const attemptId = basename(dir);
     const here = await settledContainer(this.#engine, this.#instances.name);
     const isOurs = here !== null && attemptOf(here) === attemptId;
-    if (isOurs && here.Config.Image === image && isComplete(here)) return this.removePlaceholder();
+    if (isOurs && here.Config.Image === image && isComplete(here)) return;
     if (here !== null && !isOurs && here.Id !== backup.container.Id) throw changedByOthers(nameOf(here));
     if (here?.State.Running) {
       throw new RuntimeError(
@@ -64,7 +65,6 @@ export class ContainerSwap {
     signal.throwIfAborted();
     const container = await restoreNetworks(this.#engine, backup.container, dir);
     await this.#replace([original, isOurs ? here : null], this.#clone({ ...backup, container }, image, attemptId));
-    await this.removePlaceholder();
   }
 
   /**
@@ -94,6 +94,11 @@ export class ContainerSwap {
       await restoreLayer(this.#engine, id, dir);
     }
     await this.removePlaceholder();
+  }
+
+  /** Creates the placeholder for the container of the backup while that still runs, to keep it out of the downtime. */
+  keepVolumesOf({ backup }: KeptBackup): Promise<void> {
+    return this.#keepVolumes(this.#clone(backup, backup.container.Image, 'placeholder'));
   }
 
   /** Removes the node's stopped container, which cannot start any more, so that it can be created again. */

@@ -1283,6 +1283,14 @@ export declare type UpgradePayload = Message<"hoodcloud.agent.v1.UpgradePayload"
    * @generated from field: string undoes_attempt_id = 25;
    */
   undoesAttemptId: string;
+
+  /**
+   * For a STAGE: only download and verify the release, ahead of the node's batch. No UNSTAGE follows, so the agent
+   * discards it after some hours. It never replaces a staged upgrade.
+   *
+   * @generated from field: bool prefetch = 26;
+   */
+  prefetch: boolean;
 };
 
 /**

@@ -1,0 +1,38 @@
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { replaceFile } from '../../host/atomic-file.ts';
+import { readTextIfThere } from '../../host/read-if-there.ts';
+import { removeBackupManifest } from '../../runtime/backup/backup-manifest.ts';
+import type { Component } from '../executor/component.ts';
+import { backupDirOf, type RunEnvironment } from './attempt-run.ts';
+
+/**
+ * Marks a backup that was made before its attempt began. Without the mark, a backup that has no record means that the
+ * record was lost in the middle of the attempt.
+ */
+const MARK = 'prepared';
+
+/** Call before the backup is made. */
+export async function markPrepared(component: Component, attemptId: string): Promise<void> {
+  const backupDir = backupDirOf(component, attemptId);
+  await mkdir(backupDir, { recursive: true, mode: 0o700 });
+  await replaceFile(join(backupDir, MARK), '');
+}
+
+/** Call once the attempt's record is on disk. A mark that a power loss brings back is ignored, since there is a record. */
+export async function unmarkPrepared(component: Component, attemptId: string): Promise<void> {
+  await rm(join(backupDirOf(component, attemptId), MARK), { force: true });
+}
+
+/** Removes the backup of an attempt that was prepared and has not begun. The host may have changed since. */
+export async function removePrepared(
+  { store }: RunEnvironment,
+  component: Component,
+  attemptId: string,
+): Promise<void> {
+  const backupDir = backupDirOf(component, attemptId);
+  if ((await readTextIfThere(join(backupDir, MARK))) === null || (await store.load(attemptId)) !== null) return;
+  // The manifest goes first: a crash must not leave a complete backup without its mark.
+  await removeBackupManifest(backupDir);
+  await component.runtime.removeBackup(backupDir);
+}
