@@ -98,6 +98,14 @@ describe.skipIf(!hostsAvailable())('a live chain on four systemd hosts', () => {
 
       expect(rollout).toMatchObject({ status: 'completed', succeeded_nodes: 4, failed_nodes: 0 });
       expect(code).toBe(0);
+      const prefetches = await plane.db
+        .selectFrom('agent_commands')
+        .select('outcome')
+        .where('operation', '=', 'STAGE')
+        .execute();
+      expect(prefetches).toContainEqual({ outcome: 'completed' });
+      const requests = artifacts.requestsFor('cometbft-v0.38.21.tar.gz');
+      expect(requests.filter(({ method, range }) => method === 'GET' && !range)).toHaveLength(fleet.length);
       expect(seen.lastHeight - seen.firstHeight).toBeGreaterThan(10);
       expect(seen.longestPauseMs).toBeLessThanOrEqual(10_000);
       expect(seen.fewestUp).toBeGreaterThanOrEqual(3);

@@ -1,8 +1,9 @@
-import { acknowledgeCommands } from '@hoodcloud/controlplane/commands/command-store';
+import { acknowledgeCommands, takeDeliverable } from '@hoodcloud/controlplane/commands/command-store';
 import { openDatabase, openPool } from '@hoodcloud/controlplane/db/database';
 import { publishEvents } from '@hoodcloud/controlplane/events/event-relay';
+import { insertFleet } from '@hoodcloud/testkit/fleet-simulator/insert-fleet';
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
-import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
+import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 /** A fleet-wide release makes thousands of rows pending in tables whose statistics show none. */
@@ -71,5 +72,38 @@ it('acknowledging commands reads each a few times', async () => {
   const acknowledgements = rows.slice(0, 100).map(({ id }) => ({ nodeId, commandId: id }));
   const read = await rowsRead('agent_commands', () => acknowledgeCommands(db, acknowledgements));
   expect((await pool.query("select from agent_commands where status = 'acknowledged'")).rowCount).toBe(100);
+  expect(read).toBeLessThan(BURST);
+});
+
+it('delivering the commands of some nodes reads each a few times', async () => {
+  const fleet = {
+    chainProfileId: 'testchain',
+    nodeType: 'validator',
+    binaryName: 'node',
+    version: 'v1',
+    namePrefix: 'n',
+  };
+  const ids = (await insertFleet(pool, { ...fleet, nodes: BURST, running: checksumOf('a') })).map(
+    ({ nodeId }) => nodeId,
+  );
+  const rolloutId = await insertRollout(db, { chain_profile_id: 'other' });
+  const rowId = await insertRolloutNode(db, rolloutId, await insertNode(db));
+  await pool.query(
+    "update agent_commands set status = 'expired', ended_at = now(); analyze agent_commands, agent_sessions",
+  );
+  await pool.query(
+    `with sessions as (
+       insert into agent_sessions (node_id, gateway_id, instance_nonce, boot_id, agent_version, hostname, os, arch)
+       select unnest($1::uuid[]), 'gateway', '', '', '', '', '', '')
+     insert into agent_commands (node_id, rollout_id, rollout_node_id, attempt_id, operation, payload, workflow_id, deadline_at)
+     select unnest($1::uuid[]), $2, $3, gen_random_uuid(), 'UPGRADE', '', '', now() + interval '1 hour'`,
+    [ids, rolloutId, rowId],
+  );
+  const nodeIds = ids.slice(0, 100);
+  let delivered: string[] = [];
+  const read = await rowsRead('agent_commands', async () => {
+    delivered = (await takeDeliverable(db, 'gateway', { kind: 'nodes', nodeIds })).map(({ nodeId }) => nodeId);
+  });
+  expect(delivered.sort()).toEqual(nodeIds.toSorted());
   expect(read).toBeLessThan(BURST);
 });

@@ -15,13 +15,22 @@ export type AgentCommandRow = Selectable<AgentCommandsTable>;
 
 /** The command of an attempt for one operation; null when it was not sent. */
 export async function findCommand(db: Db, ref: AttemptRef, operation: AgentOperation): Promise<AgentCommandRow | null> {
-  const row = await db
+  return (await findCommands(db, [ref], operation)).get(ref.nodeId) ?? null;
+}
+
+/** By node id: the commands of attempts on different nodes for one operation. */
+export async function findCommands(
+  db: Db,
+  refs: readonly AttemptRef[],
+  operation: AgentOperation,
+): Promise<Map<string, AgentCommandRow>> {
+  const rows = await db
     .selectFrom('agent_commands')
     .selectAll()
-    .where('attempt_id', '=', attemptIdOf(ref))
+    .where('attempt_id', 'in', refs.map(attemptIdOf))
     .where('operation', '=', operation)
-    .executeTakeFirst();
-  return row ?? null;
+    .execute();
+  return new Map(rows.map((row) => [row.node_id, row]));
 }
 
 /** The agent's result as a protocol message; null until one has arrived. */
@@ -30,12 +39,16 @@ export function resultOf(command: Pick<AgentCommandRow, 'result'> | null): Comma
   return fromJson(CommandResultSchema, command.result as JsonValue, { ignoreUnknownFields: true });
 }
 
-/** Records that the workflow has read the results of the attempt's finished commands. It never reads a second one. */
-export async function takeCommandResults(db: Db, attemptId: string): Promise<void> {
+/** Records that workflows have read the results of their attempts' finished commands. They never read a second one. */
+export async function takeCommandResults(db: Db, attemptIds: readonly string[]): Promise<void> {
+  // `offset 0` keeps the other conditions out of the lookup. With stale statistics it would scan all unread results.
   await sql`
     update agent_commands set result_taken_at = clock_timestamp()
-     where attempt_id = ${attemptId} and operation in ('UPGRADE', 'COMPENSATE', 'CONFIRM')
-       and ended_at is not null and result_taken_at is null
+     where id = any(array(
+       select id from (select id, ended_at, result_taken_at from agent_commands
+                        where attempt_id = any(${attemptIds}::text[]) and operation in ('UPGRADE', 'COMPENSATE', 'CONFIRM')
+                       offset 0) c
+        where ended_at is not null and result_taken_at is null))
        and (outcome is distinct from 'failed_rollback' or late_result is null)`.execute(db);
 }
 

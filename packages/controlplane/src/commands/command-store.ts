@@ -1,5 +1,5 @@
 import type { AgentOperation, CommandStatus, StagingOperation } from '@hoodcloud/domain/state/agent-operation';
-import { type Selectable, sql } from 'kysely';
+import { type RawBuilder, type Selectable, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { AgentCommandsTable } from '../db/generated/tables.ts';
 import { heartbeatTimeoutMs } from '../temporal/heartbeat-timeout.ts';
@@ -34,12 +34,9 @@ export async function takeDeliverable(db: Db, gatewayId: string, scope: Delivery
   const result = await sql<DeliverableCommand>`
     update agent_commands c
        set status = case when c.status = 'pending' then 'delivered' else c.status end,
-           delivered_at = clock_timestamp(), delivered_session_id = s.id, deliveries = c.deliveries + 1
-      from agent_sessions s
-     where s.node_id = c.node_id and s.ended_at is null and s.gateway_id = ${gatewayId}
-       and c.status in ('pending', 'delivered', 'acknowledged') and c.deadline_at > clock_timestamp()
-       and ${scopeCondition(scope)}
-    returning c.id, c.node_id as "nodeId", s.id as "sessionId", c.payload,
+           delivered_at = clock_timestamp(), delivered_session_id = due.session_id, deliveries = c.deliveries + 1
+      from (${dueCommands(gatewayId, scope)}) due where c.id = due.id
+    returning c.id, c.node_id as "nodeId", due.session_id as "sessionId", c.payload,
               extract(epoch from c.deadline_at - clock_timestamp())::float8 * 1000 as "expiresInMs"`.execute(db);
   return result.rows;
 }
@@ -63,21 +60,22 @@ export async function findUnanswered(
   return result.rows;
 }
 
-function scopeCondition(scope: DeliveryScope) {
-  switch (scope.kind) {
-    case 'nodes':
-      return sql`${ofNodes(scope.nodeIds)} and c.status = 'pending'`;
-    case 'hello':
-      return ofNodes(scope.nodeIds);
-    case 'stale':
-      return sql`(c.status = 'pending' or (c.status = 'delivered'
-        and c.delivered_at < clock_timestamp() - make_interval(secs => ${scope.unacknowledgedForMs / 1000})))`;
+/** Selects and locks the commands to send, each with its session. */
+function dueCommands(gatewayId: string, scope: DeliveryScope): RawBuilder<unknown> {
+  const open = sql`
+    select c.id, s.id as session_id from agent_commands c, agent_sessions s
+     where s.ended_at is null and s.gateway_id = ${gatewayId}
+       and c.status in ('pending', 'delivered', 'acknowledged') and c.deadline_at > clock_timestamp()`;
+  if (scope.kind === 'stale') {
+    return sql`${open} and s.node_id = c.node_id and (c.status = 'pending' or (c.status = 'delivered'
+        and c.delivered_at < clock_timestamp() - make_interval(secs => ${scope.unacknowledgedForMs / 1000})))
+      for no key update of c skip locked`;
   }
-}
-
-/** Filters both tables. The planner assumes that a new gateway has one session, and would scan all its sessions. */
-function ofNodes(nodeIds: readonly string[]) {
-  return sql`c.node_id = any(${nodeIds}::uuid[]) and s.node_id = any(${nodeIds}::uuid[])`;
+  // One lookup for each node. Statistics show no open commands before a release, and a join would be quadratic.
+  return sql`
+    select due.* from unnest(${[...new Set(scope.nodeIds)].sort()}::uuid[]) as n(id),
+      lateral (${open} and s.node_id = n.id and c.node_id = n.id and (c.status = 'pending' or ${scope.kind === 'hello'})
+               for no key update of c) due`;
 }
 
 export interface Acknowledgement {
@@ -120,7 +118,7 @@ interface NewCommand {
 
 export type QueuedCommand = Pick<
   Selectable<AgentCommandsTable>,
-  'id' | 'created_at' | 'deadline_at' | 'heartbeat_timeout_ms'
+  'id' | 'node_id' | 'created_at' | 'deadline_at' | 'heartbeat_timeout_ms'
 >;
 
 /** Queues commands for the nodes' agents, in one statement. */
@@ -139,7 +137,7 @@ export async function insertCommands(
       from unnest(${all('nodeId')}::uuid[], ${all('rolloutNodeId')}::uuid[], ${all('attemptId')}::text[],
                   ${all('payload')}::bytea[], ${all('workflowId')}::text[], ${all('isWaitedFor')}::boolean[])
            as c(node_id, rollout_node_id, attempt_id, payload, workflow_id, is_waited_for)
-    returning id, created_at, deadline_at, heartbeat_timeout_ms`.execute(tx);
+    returning id, node_id, created_at, deadline_at, heartbeat_timeout_ms`.execute(tx);
   return rows;
 }
 

@@ -5,7 +5,9 @@ const LARGEST_BATCH = 250;
 
 export interface BatchOptions<Item> {
   /** Delay between batches. The first call after an idle period does not wait. */
-  readonly restMs?: number;
+  readonly restMs?: number | (() => number);
+  /** The most items in a batch, if not the default. */
+  readonly largest?: number;
   /** Items with the same key go into separate batches, in arrival order. */
   readonly keyOf?: (item: Item) => string;
 }
@@ -23,7 +25,7 @@ interface Call<Item, Answer> {
  */
 export function batched<Item, Answer = void>(
   work: (items: Item[]) => Promise<readonly Answer[]> | Promise<void>,
-  { restMs = 0, keyOf }: BatchOptions<Item> = {},
+  { restMs = 0, largest = LARGEST_BATCH, keyOf }: BatchOptions<Item> = {},
 ): (item: Item) => Promise<Answer> {
   const waiting = new Set<Call<Item, Answer>>();
   let running = false;
@@ -35,7 +37,7 @@ export function batched<Item, Answer = void>(
       if (batch.has(key)) continue;
       batch.set(key, call);
       waiting.delete(call);
-      if (batch.size === LARGEST_BATCH) break;
+      if (batch.size === largest) break;
     }
     return [...batch.values()];
   }
@@ -51,7 +53,7 @@ export function batched<Item, Answer = void>(
       } catch (error) {
         for (const { reject } of batch) reject(error);
       }
-      await sleep(restMs);
+      await sleep(typeof restMs === 'number' ? restMs : restMs());
     }
     running = false;
   }

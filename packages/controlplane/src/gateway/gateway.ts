@@ -141,6 +141,15 @@ function assemble(options: GatewayOptions): GatewayParts {
   const evaluators = new ChainEvaluators(options.chainHealth, log);
   const fleet = new FleetSize(db, log);
   const openPayload = options.openPayload ?? ((stored: Buffer) => stored);
+  const delivery = new CommandDelivery({
+    db,
+    log,
+    gatewayId,
+    streams,
+    redeliverAfterMs: options.redeliverAfterMs ?? 5_000,
+    openPayload,
+    downloadCredentials: options.downloadCredentials,
+  });
   return {
     gatewayId,
     db,
@@ -149,15 +158,7 @@ function assemble(options: GatewayOptions): GatewayParts {
     streams,
     fleet,
     sessions: sessionBatches(db, gatewayId),
-    delivery: new CommandDelivery({
-      db,
-      log,
-      gatewayId,
-      streams,
-      redeliverAfterMs: options.redeliverAfterMs ?? 5_000,
-      openPayload,
-      downloadCredentials: options.downloadCredentials,
-    }),
+    delivery,
     preflights: new PreflightRelay({ db, log, streams, openPayload }),
     governance: new GovernanceRelay({ db, log, streams }),
     heartbeats: new HeartbeatBuffer({
@@ -167,7 +168,7 @@ function assemble(options: GatewayOptions): GatewayParts {
       onClosedSession: (nodeId, sessionId) =>
         streams.ofSession(nodeId, sessionId)?.goAway(SUPERSEDED, fleet.reconnectWindowMs()),
     }),
-    progress: new ProgressBuffer(db, log),
+    progress: new ProgressBuffer(db, log, () => delivery.afterBacklog()),
     answers: commandAnswers(db, log),
     checksumSeen: options.checksumSeen ?? (() => Promise.resolve()),
     heartbeatIntervalMs: options.heartbeatIntervalMs ?? 5_000,

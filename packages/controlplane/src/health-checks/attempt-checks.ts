@@ -7,20 +7,28 @@ import type { HealthValidationsTable, Tables } from '../db/generated/tables.ts';
 import { json } from '../db/json.ts';
 import type { AttemptRef } from '../workflows/activity-types.ts';
 
-export async function findValidation(db: Db, ref: AttemptRef): Promise<Selectable<HealthValidationsTable> | null> {
-  const row = await db
-    .selectFrom('health_validations')
-    .selectAll()
-    .where('attempt_id', '=', attemptIdOf(ref))
-    .executeTakeFirst();
-  return row ?? null;
+export type ValidationRow = Selectable<HealthValidationsTable>;
+
+export async function findValidation(db: Db, ref: AttemptRef): Promise<ValidationRow | null> {
+  return (await findValidations(db, [ref])).get(ref.nodeId) ?? null;
 }
 
-/** Records that the workflow has read the result of the attempt's check, if it has finished. */
-export async function takeCheckResult(db: Db, attemptId: string): Promise<void> {
+/** By node id: the health checks of attempts on different nodes. */
+export async function findValidations(db: Db, refs: readonly AttemptRef[]): Promise<Map<string, ValidationRow>> {
+  if (refs.length === 0) return new Map();
+  const rows = await db
+    .selectFrom('health_validations')
+    .selectAll()
+    .where('attempt_id', 'in', refs.map(attemptIdOf))
+    .execute();
+  return new Map(rows.map((row) => [row.node_id, row]));
+}
+
+/** Records that workflows have read the results of their attempts' checks, if those have finished. */
+export async function takeCheckResults(db: Db, attemptIds: readonly string[]): Promise<void> {
   await sql`
     update health_validations set result_taken_at = clock_timestamp()
-     where attempt_id = ${attemptId} and ended_at is not null and result_taken_at is null`.execute(db);
+     where attempt_id = any(${attemptIds}::text[]) and ended_at is not null and result_taken_at is null`.execute(db);
 }
 
 /** The reason lets `resumeAttempt` distinguish this from a real health check failure. */
@@ -52,10 +60,10 @@ export async function reopenValidation(tx: Db, ref: AttemptRef): Promise<void> {
     .execute();
 }
 
-/** Opens the health check of an attempt. */
-export function insertValidation(
+/** Opens the health checks of attempts. */
+export async function insertValidations(
   tx: Db,
-  check: InsertObject<Tables, 'health_validations'>,
-): Promise<Selectable<HealthValidationsTable>> {
-  return tx.insertInto('health_validations').values(check).returningAll().executeTakeFirstOrThrow();
+  checks: readonly InsertObject<Tables, 'health_validations'>[],
+): Promise<ValidationRow[]> {
+  return checks.length === 0 ? [] : tx.insertInto('health_validations').values(checks).returningAll().execute();
 }

@@ -32,6 +32,9 @@ function eventsOf(nodeId: string) {
     .execute();
 }
 
+const enter = (nodeId: string, rolloutId: string) =>
+  enterMaintenance(database.db, { actor: why.actor, rolloutId }, new Map([[nodeId, why.reason]]));
+
 describe('transitionNode', () => {
   it('writes the state and its event together', async () => {
     const nodeId = await insertNode(database.db);
@@ -66,7 +69,7 @@ describe('transitionNode', () => {
 describe('maintenance', () => {
   it('records the prior state and the owner, and clears both when it ends', async () => {
     const nodeId = await insertNode(database.db, { state: 'degraded' });
-    expect(await enterMaintenance(database.db, { ...why, nodeId, rolloutId: MINE })).toBe(true);
+    expect(await enter(nodeId, MINE)).toBe(true);
     expect(await maintenanceOf(nodeId)).toEqual({
       state: 'maintenance',
       prior_state: 'degraded',
@@ -78,7 +81,7 @@ describe('maintenance', () => {
 
   it('changes nothing when it is entered or left a second time', async () => {
     const nodeId = await insertNode(database.db);
-    for (const _ of [1, 2]) expect(await enterMaintenance(database.db, { ...why, nodeId, rolloutId: MINE })).toBe(true);
+    for (const _ of [1, 2]) expect(await enter(nodeId, MINE)).toBe(true);
     expect(await leaveMaintenance(database.db, { ...why, nodeId, rolloutId: MINE, to: 'syncing' })).toBe(true);
     expect(await leaveMaintenance(database.db, { ...why, nodeId, rolloutId: MINE, to: 'syncing' })).toBe(false);
     expect(await eventsOf(nodeId)).toHaveLength(2);
@@ -86,14 +89,14 @@ describe('maintenance', () => {
 
   it('is neither entered nor left for a node that another rollout holds', async () => {
     const nodeId = await insertNode(database.db);
-    await enterMaintenance(database.db, { ...why, nodeId, rolloutId: OTHER });
-    expect(await enterMaintenance(database.db, { ...why, nodeId, rolloutId: MINE })).toBe(false);
+    await enter(nodeId, OTHER);
+    expect(await enter(nodeId, MINE)).toBe(false);
     expect(await leaveMaintenance(database.db, { ...why, nodeId, rolloutId: MINE, to: 'syncing' })).toBe(false);
     expect(await maintenanceOf(nodeId)).toMatchObject({ maintenance_owner: OTHER });
   });
 
   it('is not for a node that is being terminated', async () => {
     const nodeId = await insertNode(database.db, { state: 'terminating' });
-    expect(await enterMaintenance(database.db, { ...why, nodeId, rolloutId: MINE })).toBe(false);
+    expect(await enter(nodeId, MINE)).toBe(false);
   });
 });

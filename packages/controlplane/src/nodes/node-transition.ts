@@ -19,20 +19,21 @@ export interface NodeTransition {
  * `transitionNodes` for one node.
  * @returns false, without writing, when the node is in another state or in another rollout's maintenance
  */
-export async function transitionNode(db: Db, { nodeId, ...change }: NodeTransition): Promise<boolean> {
-  return (await transitionNodes(db, change, [nodeId])) === 1;
+export async function transitionNode(db: Db, { nodeId, reason, ...change }: NodeTransition): Promise<boolean> {
+  return (await transitionNodes(db, change, new Map([[nodeId, reason]]))) === 1;
 }
 
 /**
  * The only writer of `nodes.state`. Validates the transition, applies it if the state is still `from`, and appends the
  * event. Entering maintenance records the prior state and the owner, and only the owner can end it.
+ * @param reasons by node id, in lower case as Postgres returns it
  * @returns how many nodes changed
  * @throws IllegalTransitionError
  */
 async function transitionNodes(
   db: Db,
-  change: Omit<NodeTransition, 'nodeId'>,
-  nodeIds: readonly string[],
+  change: Omit<NodeTransition, 'nodeId' | 'reason'>,
+  reasons: ReadonlyMap<string, Reason>,
 ): Promise<number> {
   assertTransition('node', NODE_STATE_TRANSITIONS, change.from, change.to);
   if (change.to === 'maintenance' && !change.rolloutId) throw new Error('maintenance needs an owner');
@@ -44,7 +45,7 @@ async function transitionNodes(
       maintenance_owner: change.to === 'maintenance' ? (change.rolloutId ?? null) : null,
       updated_at: new Date(),
     })
-    .where('id', '=', sql<string>`any(${nodeIds}::uuid[])`)
+    .where('id', '=', sql<string>`any(${[...reasons.keys()]}::uuid[])`)
     .where('state', '=', change.from);
   if (change.from === 'maintenance') update = update.where('maintenance_owner', '=', change.rolloutId ?? null);
   const rows = await update.returning('id').execute();
@@ -56,7 +57,7 @@ async function transitionNodes(
       subjectId: id,
       rolloutId: change.rolloutId ?? null,
       nodeId: id,
-      reason: change.reason,
+      reason: reasons.get(id) ?? null,
       actor: change.actor,
       data: { from: change.from, to: change.to },
     })),
@@ -72,38 +73,22 @@ export interface MaintenanceChange {
 }
 
 /**
- * Puts a node into maintenance for this rollout, from any state that allows it. Idempotent.
- * @returns whether the node is now in maintenance for this rollout
- */
-export function enterMaintenance(db: Db, { nodeId, ...change }: MaintenanceChange): Promise<boolean> {
-  return enterMaintenanceTogether(db, change, [nodeId]);
-}
-
-/**
- * `enterMaintenance` for many nodes. They are locked in id order, as for a batch of heartbeats.
+ * Puts nodes into maintenance for this rollout, from any state that allows it. Idempotent.
  * @returns whether all of them are now in maintenance for this rollout
  */
-export async function enterMaintenanceTogether(
+export async function enterMaintenance(
   db: Db,
-  change: Omit<MaintenanceChange, 'nodeId'>,
-  nodeIds: readonly string[],
+  change: Omit<MaintenanceChange, 'nodeId' | 'reason'>,
+  reasons: ReadonlyMap<string, Reason>,
 ): Promise<boolean> {
-  const nodes = await db
-    .selectFrom('nodes')
-    .select(['id', 'state', 'maintenance_owner'])
-    .where('id', '=', sql<string>`any(${nodeIds}::uuid[])`)
-    .orderBy('id')
-    .forNoKeyUpdate()
-    .execute();
-  let owned = nodes.filter(
-    (node) => node.state === 'maintenance' && node.maintenance_owner === change.rolloutId,
-  ).length;
+  const nodes = await lockNodes(db, [...reasons.keys()]);
+  let owned = nodes.filter((node) => isOwnedBy(change.rolloutId, node)).length;
   for (const from of new Set(nodes.map(({ state }) => state))) {
     if (!canTransition(NODE_STATE_TRANSITIONS, from, 'maintenance')) continue;
-    const ids = nodes.filter(({ state }) => state === from).map(({ id }) => id);
-    owned += await transitionNodes(db, { ...change, from, to: 'maintenance' }, ids);
+    const alike = nodes.filter(({ state }) => state === from);
+    owned += await transitionNodes(db, { ...change, from, to: 'maintenance' }, reasonsOf(alike, reasons));
   }
-  return owned === nodeIds.length;
+  return owned === reasons.size;
 }
 
 /**
@@ -112,17 +97,43 @@ export async function enterMaintenanceTogether(
  */
 export async function leaveMaintenance(
   db: Db,
-  change: MaintenanceChange & { readonly to: NodeState },
+  { nodeId, reason, ...change }: MaintenanceChange & { readonly to: NodeState },
 ): Promise<boolean> {
-  const node = await stateOf(db, change.nodeId);
-  if (node?.state !== 'maintenance' || node.maintenance_owner !== change.rolloutId) return false;
-  return transitionNode(db, { ...change, from: 'maintenance' });
+  return (await leaveMaintenanceTogether(db, change, new Map([[nodeId, reason]]))) === 1;
 }
 
-function stateOf(db: Db, nodeId: string) {
+/** `leaveMaintenance` for many nodes. @returns how many left it */
+export async function leaveMaintenanceTogether(
+  db: Db,
+  change: Omit<MaintenanceChange, 'nodeId' | 'reason'> & { readonly to: NodeState },
+  reasons: ReadonlyMap<string, Reason>,
+): Promise<number> {
+  const owned = (await lockNodes(db, [...reasons.keys()])).filter((node) => isOwnedBy(change.rolloutId, node));
+  return owned.length === 0 ? 0 : transitionNodes(db, { ...change, from: 'maintenance' }, reasonsOf(owned, reasons));
+}
+
+interface LockedNode {
+  readonly id: string;
+  readonly state: NodeState;
+  readonly maintenance_owner: string | null;
+}
+
+/** In id order, as for a batch of heartbeats. */
+function lockNodes(db: Db, nodeIds: readonly string[]): Promise<LockedNode[]> {
   return db
     .selectFrom('nodes')
-    .select(['state', 'maintenance_owner', 'prior_state'])
-    .where('id', '=', nodeId)
-    .executeTakeFirst();
+    .select(['id', 'state', 'maintenance_owner'])
+    .where('id', '=', sql<string>`any(${nodeIds}::uuid[])`)
+    .orderBy('id')
+    .forNoKeyUpdate()
+    .execute();
+}
+
+function isOwnedBy(rolloutId: string, node: LockedNode): boolean {
+  return node.state === 'maintenance' && node.maintenance_owner === rolloutId;
+}
+
+function reasonsOf(nodes: readonly LockedNode[], reasons: ReadonlyMap<string, Reason>): Map<string, Reason> {
+  const ids = new Set(nodes.map(({ id }) => id));
+  return new Map([...reasons].filter(([id]) => ids.has(id)));
 }

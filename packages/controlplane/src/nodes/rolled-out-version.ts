@@ -10,25 +10,40 @@ interface ComponentKey {
 
 type Version = Updateable<NodeConfigStateTable>;
 
-/**
- * Records the version that a rollout installed. Checksums of config files that it did not write are kept.
- * @param unmanagedConfigs paths whose checksums are dropped, because they have the operator's own content again
- */
-export async function writeRolledOutVersion(
-  tx: Db,
-  component: ComponentKey,
-  version: Version,
-  configChecksums: Readonly<Record<string, string>>,
-  unmanagedConfigs: readonly string[],
-): Promise<void> {
-  const state = { ...version, version_source: 'rollout' as const, updated_at: new Date() };
+/** What a rollout installed on a node. */
+export interface RolledOutVersion extends ComponentKey {
+  readonly binary_version: string;
+  readonly binary_url: string | null;
+  readonly binary_checksum: string;
+  readonly artifact_member: string | null;
+  readonly artifact_contents: string | null;
+  readonly installed_checksum: string | null;
+  readonly config_hashes: Readonly<Record<string, string>>;
+  /** Paths whose checksums are dropped, because they have the operator's own content again. */
+  readonly unmanagedConfigs: readonly string[];
+}
+
+/** Records the versions that a rollout installed. Checksums of config files that it did not write are kept. */
+export async function writeRolledOutVersions(tx: Db, versions: readonly RolledOutVersion[]): Promise<void> {
+  const unmanaged = json(Object.fromEntries(versions.map((one) => [one.node_id, one.unmanagedConfigs])));
+  const rows = versions
+    .toSorted((one, other) => (one.node_id < other.node_id ? -1 : 1))
+    .map(({ unmanagedConfigs: _, config_hashes, ...version }) => ({
+      ...version,
+      rolled_out_checksum: version.installed_checksum,
+      config_hashes: json(config_hashes),
+      version_source: 'rollout' as const,
+      updated_at: new Date(),
+    }));
+  const replaced = Object.keys(rows[0] ?? {}).map((column) => [column, sql.ref(`excluded.${column}`)]);
   await tx
     .insertInto('node_config_state')
-    .values({ ...state, ...component, config_hashes: json(configChecksums) })
+    .values(rows)
     .onConflict((conflict) =>
       conflict.columns(['node_id', 'binary_name']).doUpdateSet({
-        ...state,
-        config_hashes: sql`(node_config_state.config_hashes - ${unmanagedConfigs}::text[]) || ${JSON.stringify(configChecksums)}::jsonb`,
+        ...Object.fromEntries(replaced.filter(([column]) => column !== 'node_id' && column !== 'binary_name')),
+        config_hashes: sql`(node_config_state.config_hashes
+          - array(select jsonb_array_elements_text(${unmanaged} -> excluded.node_id::text))) || excluded.config_hashes`,
       }),
     )
     .execute();

@@ -1,7 +1,7 @@
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { preCheckNode } from '../rollouts/attempt/pre-check-node.ts';
+import { preCheckNode } from '../testing/rollouts/single-steps.ts';
 import { loadQuorum } from './load-quorum.ts';
 
 let database: MigratedDatabase;

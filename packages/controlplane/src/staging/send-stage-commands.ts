@@ -1,6 +1,12 @@
 import { permanentStageError } from '@hoodcloud/domain/attempt/permanent-error';
 import { isRestarting, pacedGoal } from '@hoodcloud/domain/fork/restart-pace';
-import { ARMED_FOR_MS, goalToSend, type StagedRollout, type StageGoal } from '@hoodcloud/domain/fork/staging';
+import {
+  ARMED_FOR_MS,
+  goalToSend,
+  type StagedRollout,
+  type StageGoal,
+  stageGoal,
+} from '@hoodcloud/domain/fork/staging';
 import { artifactFor } from '@hoodcloud/domain/release/target-artifact';
 import { mayArm } from '@hoodcloud/domain/rollout/gates/start-gates';
 import { decisionContext } from '@hoodcloud/domain/rollout/snapshot/decision-context';
@@ -76,11 +82,12 @@ async function sendForRollout(
 ): Promise<number> {
   const rollout = await shareRollout(tx, rolloutId);
   if (!rollout) return 0;
-  const nodes = await stagedNodes(tx, rolloutId);
   const trusted = await isTrustedRelease(tx, sources.chains, rollout, now);
   const activatesOnHost = rollout.activation !== 'rollout';
   const status = await stagingStatus(tx, rollout);
   const facts: StagedRollout = { ...rollout, status, stage: rollout.stage && trusted, activatesOnHost };
+  const staysStaged = stageGoal(facts, { status: 'pending', stageGoal: 'staged', mayArm: true }) === 'staged';
+  const nodes = await stagedNodes(tx, rolloutId, staysStaged);
   const armable =
     activatesOnHost && facts.status === 'running' ? await armableNodes(tx, sources, rolloutId, now) : NONE;
   let downloading = nodes.filter((node) => node.has_open_command && node.stage_goal !== 'unstaged').length;
@@ -135,29 +142,36 @@ function factsOf(node: StagedNode, now: Date, armable: ReadonlySet<string>) {
   };
 }
 
-async function stagedNodes(tx: Db, rolloutId: string): Promise<StagedNode[]> {
-  return (
-    tx
-      .selectFrom('rollout_nodes as rn')
-      .innerJoin('nodes as n', 'n.id', 'rn.node_id')
-      .leftJoin('agent_commands as c', 'c.id', 'rn.stage_command_id')
-      .selectAll('rn')
-      .select(['n.last_heartbeat_at', 'n.platform'])
-      .select((eb) =>
-        eb
-          .and([eb('c.id', 'is not', null), eb('c.result_taken_at', 'is', null)])
-          .$castTo<boolean>()
-          .as('has_open_command'),
-      )
-      .where('rn.rollout_id', '=', rolloutId)
-      .where((eb) => eb.or([eb('rn.status', '=', 'pending'), eb('rn.stage_goal', 'is not', null)]))
-      // A node that has started gets no command, and matters only while it has one open.
-      .where(sql<boolean>`(rn.status in ('pending', 'skipped') or (c.id is not null and c.result_taken_at is null))`)
-      .orderBy('rn.batch_index')
-      .orderBy('rn.node_id')
-      .forUpdate('rn')
-      .execute()
-  );
+/**
+ * Locks the rows that may need a command, and returns them in the order in which they start.
+ * @param staysStaged a pending node that is staged needs nothing more. Thousands may wait like that for days
+ */
+async function stagedNodes(tx: Db, rolloutId: string, staysStaged: boolean): Promise<StagedNode[]> {
+  const nodes = await tx
+    .selectFrom('rollout_nodes as rn')
+    .innerJoin('nodes as n', 'n.id', 'rn.node_id')
+    .leftJoin('agent_commands as c', 'c.id', 'rn.stage_command_id')
+    .selectAll('rn')
+    .select(['n.last_heartbeat_at', 'n.platform'])
+    .select((eb) =>
+      eb
+        .and([eb('c.id', 'is not', null), eb('c.result_taken_at', 'is', null)])
+        .$castTo<boolean>()
+        .as('has_open_command'),
+    )
+    .where('rn.rollout_id', '=', rolloutId)
+    .where((eb) => eb.or([eb('rn.status', '=', 'pending'), eb('rn.stage_goal', 'is not', null)]))
+    // A node that has started gets no command, and matters only while it has one open.
+    .where(sql<boolean>`(rn.status in ('pending', 'skipped') or (c.id is not null and c.result_taken_at is null))`)
+    .$if(staysStaged, (query) =>
+      query.where(
+        sql<boolean>`(rn.status = 'pending' and rn.stage_goal = 'staged' and rn.stage_state = 'staged') is not true`,
+      ),
+    )
+    .orderBy('rn.id')
+    .forUpdate('rn')
+    .execute();
+  return nodes.sort((one, other) => one.batch_index - other.batch_index || (one.node_id < other.node_id ? -1 : 1));
 }
 
 interface StageTarget {

@@ -1,14 +1,15 @@
 import type { Database } from '../db/database.ts';
 import type { Logger, Reconciler } from '../feature/feature.ts';
 import type { NodeStepSources } from '../rollouts/attempt/write-commands.ts';
+import { prefetchNextBatches } from './prefetch-next-batch.ts';
 import { sendStageCommands } from './send-stage-commands.ts';
 import { takeStagingResults } from './staging-results.ts';
 
 const INTERVAL_MS = 1_000;
 
 /**
- * Stages nodes and unstages them when their rollout no longer needs it. All state is in the database, so work
- * interrupted by a crash is finished on the next run. No workflow waits for this loop.
+ * Stages nodes, unstages them when their rollout no longer needs it, and sends prefetches. All state is in the
+ * database, so work interrupted by a crash is finished on the next run. No workflow waits for this loop.
  */
 export function stagingLoop(db: Database, sources: NodeStepSources, log: Logger): Reconciler {
   return {
@@ -19,6 +20,7 @@ export function stagingLoop(db: Database, sources: NodeStepSources, log: Logger)
     run: async (now) => {
       await takeStagingResults(db);
       await sendStageCommands(db, sources, log, now);
+      await prefetchNextBatches(db, sources, now);
       return 0; // commands that were held back wait for a result, so running again at once would not help
     },
   };

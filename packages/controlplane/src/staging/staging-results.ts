@@ -30,12 +30,12 @@ interface StagingResult {
 export async function takeStagingResults(db: Database): Promise<number> {
   return db.transaction().execute(async (tx) => {
     const results = await untaken(tx);
-    for (const result of results.filter(({ isLatest }) => isLatest))
-      await writeStageResult(tx, result.rowId, stageResultOf(result));
+    const latest = results.filter(({ isLatest }) => isLatest);
+    for (const result of latest) await writeStageResult(tx, result.rowId, stageResultOf(result));
     const ids = results.map(({ id }) => id);
     if (ids.length === 0) return 0;
     await markResultsTaken(tx, ids);
-    for (const rolloutId of new Set(results.map((result) => result.waitingId))) await wakeRollout(tx, rolloutId);
+    for (const rolloutId of new Set(latest.map((result) => result.waitingId))) await wakeRollout(tx, rolloutId);
     return results.length;
   });
 }

@@ -55,6 +55,8 @@ export async function startTemporalWorker(options: TemporalWorkerOptions): Promi
       shutdownGraceTime: options.graceMs ?? 10_000,
       maxConcurrentActivityTaskExecutions: 200,
       maxConcurrentLocalActivityExecutions: 100,
+      // A workflow task stays open while its local activities wait for those of other nodes.
+      maxConcurrentWorkflowTaskExecutions: 100,
     });
     const stopped = worker.run().finally(() => connection.close());
     return {

@@ -29,6 +29,9 @@ import { recordResult } from './record-result.ts';
 /** The largest uint32. A later deadline is effectively none. */
 const MAX_EXPIRES_MS = 0xffff_ffff;
 
+/** The most commands that one query claims. */
+const LARGEST_DELIVERY = 1_000;
+
 export interface CommandDeliveryOptions {
   readonly db: Database;
   readonly log: Logger;
@@ -45,7 +48,11 @@ export interface CommandDeliveryOptions {
 /** Sends stored commands to the agents connected to this gateway. Concurrent wake-ups share one query. */
 export class CommandDelivery {
   readonly #options: CommandDeliveryOptions;
-  readonly #deliverDue = batched((nodeIds: string[]) => this.#tryToDeliver(nodeIds));
+  readonly #deliverDue = batched((nodeIds: string[]) => this.#tryToDeliver(nodeIds), { largest: LARGEST_DELIVERY });
+
+  /** Wake-ups whose commands are not sent yet, and the latest of them. */
+  #backlog = 0;
+  #latest: Promise<void> = Promise.resolve();
 
   constructor(options: CommandDeliveryOptions) {
     this.#options = options;
@@ -53,15 +60,25 @@ export class CommandDelivery {
 
   /** A command was written for the node; nothing happens when another gateway holds its stream. */
   wake(nodeId: string): void {
-    if (this.#options.streams.ofNode(nodeId)) void this.#deliverDue(nodeId);
+    if (!this.#options.streams.ofNode(nodeId)) return;
+    this.#backlog += 1;
+    this.#latest = this.#deliverDue(nodeId).then(() => {
+      this.#backlog -= 1;
+    });
+  }
+
+  /** Resolves at once, unless a large release is being delivered. Work that can wait should not slow that down. */
+  async afterBacklog(): Promise<void> {
+    if (this.#backlog > LARGEST_DELIVERY) await this.#latest;
   }
 
   /** Sends every unfinished command to a newly connected agent. */
   readonly deliverAll = batched((nodeIds: string[]) => this.#deliver({ kind: 'hello', nodeIds }));
 
   /** Sends unacknowledged commands and those whose notification was lost. */
-  deliverStale(): Promise<void> {
-    return this.#deliver({ kind: 'stale', unacknowledgedForMs: this.#options.redeliverAfterMs });
+  async deliverStale(): Promise<void> {
+    await this.afterBacklog();
+    await this.#deliver({ kind: 'stale', unacknowledgedForMs: this.#options.redeliverAfterMs });
   }
 
   async #tryToDeliver(nodeIds: readonly string[]): Promise<void> {

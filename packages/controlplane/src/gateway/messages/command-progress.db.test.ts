@@ -172,3 +172,21 @@ it('a result waits for progress that is being written, so it cannot overtake it'
   expect(await reportedPhasesOf(nodeId)).toEqual(['STOPPED']);
   expect(buffer.has(commandId)).toBe(false);
 });
+
+it('holds progress back while more urgent work runs, and loses none of it', async () => {
+  const { nodeId } = await fixture.joinedNode();
+  const { commandId, attemptId } = await fixture.command(nodeId);
+  let goOn: (() => void) | undefined;
+  const urgent = () =>
+    new Promise<void>((resolve) => {
+      goOn = resolve;
+    });
+  const buffer = new ProgressBuffer(fixture.db, fixture.log.log, urgent);
+  buffer.add(nodeId, create(CommandProgressSchema, { commandId, attemptId, phase: 'STOPPED' }));
+  await eventually(async () => expect(goOn).toBeDefined());
+  buffer.add(nodeId, create(CommandProgressSchema, { commandId, attemptId, phase: 'STARTING' }));
+  expect(await reportedPhasesOf(nodeId)).toEqual([]);
+  goOn?.();
+  await buffer.flush();
+  expect(await reportedPhasesOf(nodeId)).toEqual(['STOPPED', 'STARTING']);
+});

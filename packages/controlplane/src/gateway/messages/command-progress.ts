@@ -29,11 +29,14 @@ export function isLaterPhase(from: UpgradePhase, to: UpgradePhase): boolean {
 export class ProgressBuffer {
   readonly #db: Database;
   readonly #log: Logger;
+  readonly #beforeWrite: () => Promise<void>;
   readonly #writeInTurn = batched<void>(() => this.#write(), { restMs: REST_MS });
   #pending = new Map<string, PendingProgress>();
   #writing = new Map<string, PendingProgress>();
 
-  constructor(db: Database, log: Logger) {
+  /** @param beforeWrite holds back the writes for as long as more urgent work takes */
+  constructor(db: Database, log: Logger, beforeWrite: () => Promise<void> = async () => undefined) {
+    this.#beforeWrite = beforeWrite;
     this.#db = db;
     this.#log = log;
   }
@@ -62,6 +65,7 @@ export class ProgressBuffer {
   /** Progress is informational. It is dropped if the database is unavailable, and the next report replaces it. */
   async #write(): Promise<void> {
     if (this.#pending.size === 0) return;
+    await this.#beforeWrite();
     const batch = this.#pending;
     this.#writing = batch;
     this.#pending = new Map();

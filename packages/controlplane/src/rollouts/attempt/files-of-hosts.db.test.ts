@@ -8,11 +8,11 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { attemptIdOf } from '../../commands/attempt-id.ts';
 import { json } from '../../db/json.ts';
 import { PLAIN_PAYLOADS } from '../../db/payload-cipher.ts';
+import { sendUpgradeCommand, updateNodeBinaryVersion } from '../../testing/rollouts/single-steps.ts';
 import type { AttemptRef } from '../../workflows/activity-types.ts';
 import { listRolloutNodes } from '../read/rollout-node-read-model.ts';
 import { loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
 import { markNodeUpgradeFailed } from './mark-node-failed.ts';
-import { sendUpgradeCommand, updateNodeBinaryVersion } from './node-upgrade-steps.ts';
 
 let database: MigratedDatabase;
 beforeAll(async () => {

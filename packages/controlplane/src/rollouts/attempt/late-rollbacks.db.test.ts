@@ -7,9 +7,9 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { findCommand } from '../../commands/attempt-commands.ts';
 import { attemptIdOf } from '../../commands/attempt-id.ts';
 import { recordResult } from '../../gateway/messages/record-result.ts';
+import { sendUpgradeCommand } from '../../testing/rollouts/single-steps.ts';
 import { takeLateRollbacks } from './late-rollbacks.ts';
 import { markNodeUpgradeFailed } from './mark-node-failed.ts';
-import { sendUpgradeCommand } from './node-upgrade-steps.ts';
 
 let database: MigratedDatabase;
 beforeAll(async () => {

@@ -30,7 +30,7 @@ export async function markNodeUpgradeFailed(db: Database, ref: AttemptRef, error
     const row = await lockRolloutNode(tx, ref);
     if (row?.attempt_count !== ref.attempt) return;
     if (row.status !== 'in_progress' && row.status !== 'validating') return;
-    await takeResults(tx, ref);
+    await takeResults(tx, [ref]);
     const evidence = await loadEvidence(tx, ref, row, error ?? null);
     const end = evaluateAttemptEnd(evidence);
     const rollout = await tx

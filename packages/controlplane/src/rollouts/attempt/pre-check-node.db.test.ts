@@ -2,8 +2,8 @@ import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testki
 import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { appendEvent } from '../../events/append-event.ts';
+import { preCheckNode } from '../../testing/rollouts/single-steps.ts';
 import { lockRollout } from '../store/rollout-row.ts';
-import { preCheckNode } from './pre-check-node.ts';
 
 let database: MigratedDatabase;
 beforeAll(async () => {

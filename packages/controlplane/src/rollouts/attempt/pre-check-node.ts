@@ -15,13 +15,14 @@ import { nodeFacts, rolloutFacts } from '../snapshot/rollout-facts.ts';
 import { newerRolloutOfNode } from '../store/newer-rollouts.ts';
 import { withdrawOffer } from '../store/node-rows.ts';
 import { restateSkipped, skipNodes, transitionRolloutNode } from '../store/rollout-node-transition.ts';
-import { lockRolloutNode, type RolloutNodeRow, type RolloutRow, shareRollout } from '../store/rollout-row.ts';
-import { noteTakeover } from '../store/takeovers.ts';
+import { lockRolloutNodes, type RolloutNodeRow, type RolloutRow, shareRollout } from '../store/rollout-row.ts';
+import { noteTakeovers } from '../store/takeovers.ts';
 import { evaluateTargets, type TargetSources } from '../targets/evaluate-targets.ts';
 import { beginAttempts, isNodeTaken } from './begin-attempts.ts';
 import { failOfflineRollback, isOffline } from './offline-rollback.ts';
-import { reserveStart } from './reserve-start.ts';
+import { reserveStarts } from './reserve-start.ts';
 import { resumeAttempt } from './resume-attempt.ts';
+import { type Attempts, groupsOf } from './shared-step.ts';
 
 const ACTOR = 'system:rollout';
 
@@ -38,100 +39,129 @@ const HOPELESS: readonly Reason['code'][] = [
   'internal_error',
 ];
 
+/** An attempt that its row requests. */
+interface Start {
+  readonly ref: AttemptRef;
+  readonly row: RolloutNodeRow;
+  readonly why: Reason;
+}
+
+const NOTHING: PreCheck = { kind: 'nothing_to_do' };
+
 /**
- * Spec `PreCheckNode`: starts the attempt exactly once, if the row requests it and the node may still be changed. An
+ * Spec `PreCheckNode`: starts each attempt exactly once, if its row requests it and the node may still be changed. An
  * attempt already in progress continues; for one that is not requested, the workflow exits.
  */
-export async function preCheckNode(db: Database, sources: TargetSources, ref: AttemptRef): Promise<PreCheck> {
+export async function preCheckNode(db: Database, sources: TargetSources, attempts: Attempts): Promise<PreCheck[]> {
   try {
-    return await db.transaction().execute((tx) => checkAndBegin(tx, sources, ref));
+    return await db.transaction().execute((tx) => checkAndBegin(tx, sources, attempts));
   } catch (error) {
     // Another rollout has an attempt in progress on the node. This one is offered again later.
-    if (isNodeTaken(error)) return { kind: 'nothing_to_do' };
+    if (isNodeTaken(error) && attempts.refs.length === 1) return [NOTHING];
     throw error;
   }
 }
 
-async function checkAndBegin(tx: Db, sources: TargetSources, ref: AttemptRef): Promise<PreCheck> {
-  const rollout = await shareRollout(tx, ref.rolloutId);
-  const row = await lockRolloutNode(tx, ref);
-  if (!rollout || !row) return { kind: 'nothing_to_do' };
-  if (row.awaits_workflow && row.attempt_count === ref.attempt) await noteTakeover(tx, row.id);
-  const go: PreCheck = { kind: 'go', direction: row.attempt_direction, attemptId: attemptIdOf(ref) };
-  if (hasUnknownOutcome(nodeFacts(row))) return (await resumeAttempt(tx, ref, row)) ? go : { kind: 'nothing_to_do' };
-  const controls = await loadControls(tx, ref.rolloutId);
-  const start = evaluateAttemptStart({
+async function checkAndBegin(tx: Db, sources: TargetSources, { rolloutId, refs }: Attempts): Promise<PreCheck[]> {
+  const rollout = await shareRollout(tx, rolloutId);
+  if (!rollout) return refs.map(() => NOTHING);
+  const nodeIds = refs.map(({ nodeId }) => nodeId);
+  const rows = new Map((await lockRolloutNodes(tx, rolloutId, nodeIds)).map((row) => [row.node_id, row]));
+  const facts = {
     rollout: rolloutFacts(rollout),
-    controls,
-    row: nodeFacts(row),
-    attempt: ref.attempt,
+    controls: await loadControls(tx, rolloutId),
     now: await databaseNow(tx),
+  };
+  const [takenOver, starts, inFlight] = [[] as string[], [] as Start[], new Set<string>()];
+  for (const ref of refs) {
+    const row = rows.get(ref.nodeId);
+    if (!row) continue;
+    if (row.awaits_workflow && row.attempt_count === ref.attempt) takenOver.push(row.id);
+    if (hasUnknownOutcome(nodeFacts(row))) {
+      if (await resumeAttempt(tx, ref, row)) inFlight.add(ref.nodeId);
+      continue;
+    }
+    const { kind } = evaluateAttemptStart({ ...facts, row: nodeFacts(row), attempt: ref.attempt });
+    if (kind === 'under_way') inFlight.add(ref.nodeId);
+    if (kind === 'start') starts.push({ ref, row, why: startReason(row, facts.controls) });
+  }
+  await noteTakeovers(tx, takenOver);
+  const begun = await beginEligible(tx, sources, rollout, starts);
+  // For the others, the next evaluation records the failure, the skip, or what the node is waiting for.
+  if (begun.length < starts.length) await wakeRollout(tx, rolloutId);
+  for (const { ref } of begun) inFlight.add(ref.nodeId);
+  return refs.map((ref) => {
+    const row = inFlight.has(ref.nodeId) && rows.get(ref.nodeId);
+    return row ? { kind: 'go', direction: row.attempt_direction, attemptId: attemptIdOf(ref) } : NOTHING;
   });
-  if (start.kind === 'under_way') return go;
-  if (start.kind === 'refused') return { kind: 'nothing_to_do' };
-  return (await beginIfEligible(tx, sources, rollout, row, ref, startReason(row, controls)))
-    ? go
-    : { kind: 'nothing_to_do' };
 }
 
-/** @returns whether the attempt is in flight now; otherwise the row was skipped, failed or left as it was */
-async function beginIfEligible(
+/** @returns the attempts that are in flight now; the other rows were skipped, failed or left as they were */
+async function beginEligible(
   tx: Db,
   sources: TargetSources,
   rollout: RolloutRow,
-  row: RolloutNodeRow,
-  ref: AttemptRef,
-  why: Reason,
-): Promise<boolean> {
-  if (row.attempt_direction === 'rollback' && rollout.offline_policy === 'skip' && (await isOffline(tx, row.node_id))) {
-    await begin(tx, rollout, row, why);
-    await failOfflineRollback(tx, ref);
-    await wakeRollout(tx, ref.rolloutId);
-    return false;
+  starts: readonly Start[],
+): Promise<Start[]> {
+  const obstacles = await whyNot(tx, sources, rollout, starts);
+  const eligible: Start[] = [];
+  for (const start of starts) {
+    if (!(await endAtOnce(tx, rollout, start, obstacles.get(start.ref.nodeId) ?? null))) eligible.push(start);
   }
-  const held = await whyNot(tx, sources, rollout, row);
-  if (held && purposeOf(nodeFacts(row)) === 'first' && held.code !== 'internal_error') {
+  const rows = eligible.map(({ row }) => row);
+  const reserved = await reserveStarts(tx, sources.chains, rows);
+  for (const { ref } of eligible) if (!reserved.has(ref.nodeId)) await withdrawOffer(tx, ref);
+  const starting = eligible.filter(({ ref }) => reserved.has(ref.nodeId));
+  await begin(tx, rollout, starting);
+  return starting;
+}
+
+/** Skips the node or fails its attempt, if the attempt cannot go ahead. @returns whether it did */
+async function endAtOnce(tx: Db, rollout: RolloutRow, start: Start, held: Reason | null): Promise<boolean> {
+  const { ref, row } = start;
+  if (row.attempt_direction === 'rollback' && rollout.offline_policy === 'skip' && (await isOffline(tx, row.node_id))) {
+    await begin(tx, rollout, [start]);
+    await failOfflineRollback(tx, ref);
+    return true;
+  }
+  if (held === null) return false;
+  if (purposeOf(nodeFacts(row)) === 'first' && held.code !== 'internal_error') {
     if (row.status === 'skipped') await restateSkipped(tx, ref, held, ACTOR);
     else await skipNodes(tx, ref.rolloutId, new Map([[ref.nodeId, held]]));
-    await wakeRollout(tx, ref.rolloutId);
-    return false;
+    return true;
   }
-  const hopeless = held !== null && HOPELESS.includes(held.code);
-  if (!hopeless && !(await reserveStart(tx, sources.chains, row))) {
-    await giveUpOffer(tx, ref);
-    return false;
-  }
-  await begin(tx, rollout, row, why);
-  if (!hopeless) return true;
+  if (!HOPELESS.includes(held.code)) return false;
+  await begin(tx, rollout, [start]);
   const facts = { error_message: messageOf(held) };
   await transitionRolloutNode(tx, { ...ref, from: 'in_progress', to: 'failed', reason: held, actor: ACTOR, facts });
-  await wakeRollout(tx, ref.rolloutId);
-  return false;
+  return true;
 }
 
-/** Withdraws the offer and wakes the rollout, whose next evaluation records what the node is waiting for. */
-async function giveUpOffer(tx: Db, ref: AttemptRef): Promise<void> {
-  await withdrawOffer(tx, ref);
-  await wakeRollout(tx, ref.rolloutId);
-}
-
-/** Why the node may not be changed now, by the same eligibility rule that selected it. */
+/** By node id: why it may not be changed now, by the same eligibility rule that selected it. */
 async function whyNot(
   tx: Db,
   sources: TargetSources,
   rollout: RolloutRow,
-  row: RolloutNodeRow,
-): Promise<Reason | null> {
-  // A retry may have waited at a gate for so long that its version would now be a downgrade.
-  if (row.status === 'skipped' && (await newerRolloutOfNode(tx, rollout.id, row.node_id))) return reason('superseded');
-  try {
-    const evaluated = await evaluateTargets(tx, sources, rollout, [row.node_id], await databaseNow(tx));
-    return skipReasonOf(evaluated.get(row.node_id), row.stage_state);
-  } catch (error) {
-    // A node whose configs cannot be rendered counts as failed, not skipped.
-    if (error instanceof DomainError) return reason('internal_error', { error: error.message });
-    throw error;
+  starts: readonly Start[],
+): Promise<Map<string, Reason | null>> {
+  const obstacles = new Map<string, Reason | null>();
+  for (const { row } of starts) {
+    // A retry may have waited at a gate for so long that its version would now be a downgrade.
+    const isSuperseded = row.status === 'skipped' && (await newerRolloutOfNode(tx, rollout.id, row.node_id));
+    if (isSuperseded) obstacles.set(row.node_id, reason('superseded'));
   }
+  const rows = starts.map(({ row }) => row).filter(({ node_id }) => !obstacles.has(node_id));
+  if (rows[0] === undefined) return obstacles;
+  try {
+    const nodeIds = rows.map(({ node_id }) => node_id);
+    const evaluated = await evaluateTargets(tx, sources, rollout, nodeIds, await databaseNow(tx));
+    for (const row of rows) obstacles.set(row.node_id, skipReasonOf(evaluated.get(row.node_id), row.stage_state));
+  } catch (error) {
+    // A node whose configs cannot be rendered counts as failed, not skipped. Of several, it is not known which.
+    if (!(error instanceof DomainError) || rows.length > 1) throw error;
+    obstacles.set(rows[0].node_id, reason('internal_error', { error: error.message }));
+  }
+  return obstacles;
 }
 
 function startReason(row: RolloutNodeRow, controls: Awaited<ReturnType<typeof loadControls>>): Reason {
@@ -150,6 +180,10 @@ export function skipReasonOf(eligibility: Eligibility | undefined, stageState: S
   return eligibility.reason.code === 'already_at_target' && maySwapByItself(stageState) ? null : eligibility.reason;
 }
 
-function begin(tx: Db, rollout: RolloutRow, row: RolloutNodeRow, why: Reason): Promise<void> {
-  return beginAttempts(tx, rollout, [row.node_id], { ...row, reason: why, awaitsWorkflow: false });
+async function begin(tx: Db, rollout: RolloutRow, starts: readonly Start[]): Promise<void> {
+  for (const alike of groupsOf(starts, ({ row, why }) => JSON.stringify([row.status, row.attempt_direction, why]))) {
+    const [{ row, why }] = alike;
+    const nodeIds = alike.map(({ ref }) => ref.nodeId);
+    await beginAttempts(tx, rollout, nodeIds, { ...row, reason: why, awaitsWorkflow: false });
+  }
 }

@@ -1,8 +1,8 @@
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
 import { insertNode, insertPolicy, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { preCheckNode } from '../../testing/rollouts/single-steps.ts';
 import { updateRolloutProgress } from '../progress/rollout-progress.ts';
-import { preCheckNode } from './pre-check-node.ts';
 
 const CHAINS = {
   runtime: async () => null,

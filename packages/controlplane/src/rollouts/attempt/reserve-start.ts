@@ -1,7 +1,7 @@
 import { budgetGroupOf } from '@hoodcloud/domain/policy/disruption-budget-facts';
 import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
 import { purposeOf } from '@hoodcloud/domain/rollout/gates/start-gate';
-import { askGates } from '@hoodcloud/domain/rollout/gates/start-gates';
+import { selectStarts } from '@hoodcloud/domain/rollout/gates/start-gates';
 import { decisionContext } from '@hoodcloud/domain/rollout/snapshot/decision-context';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
@@ -12,13 +12,25 @@ import { nodeFacts } from '../snapshot/rollout-facts.ts';
 import type { RolloutNodeRow } from '../store/rollout-row.ts';
 
 /**
- * Whether the node may start now. Every start gate is re-evaluated with fresh facts, under the locks of the limits that
- * the node counts against. The calling transaction either starts the attempt or gives up the slot, so two rollouts
+ * The ids of those nodes of a rollout that may start now. Every start gate is re-evaluated with fresh facts, under the
+ * locks of the limits that they count against. The calling transaction either starts an attempt or gives up its slot,
+ * so two rollouts
  * never both take the last slot and nothing starts on a stale decision. An offer does not reserve a slot; the first
  * attempt to start gets it.
  */
-export async function reserveStart(db: Db, chains: ChainLimits, row: RolloutNodeRow): Promise<boolean> {
-  return (await lockLimits(db, chains, [row.node_id])) !== 'changed' && everyGateOpens(db, chains, row);
+export async function reserveStarts(
+  db: Db,
+  chains: ChainLimits,
+  rows: readonly RolloutNodeRow[],
+): Promise<Set<string>> {
+  const only = rows.map(({ node_id }) => node_id);
+  if (rows[0] === undefined || (await lockLimits(db, chains, only)) === 'changed') return new Set();
+  const now = await databaseNow(db);
+  const snapshot = await loadRolloutSnapshot(db, rows[0].rollout_id, chains, new Date(now), { only });
+  if (!snapshot) return new Set();
+  const candidates = rows.map(nodeFacts).map((row) => ({ row, purpose: purposeOf(row) }));
+  const { chosen } = selectStarts(candidates, { ...decisionContext(snapshot, now), offered: [] }, [], rows.length);
+  return new Set(chosen.map(({ nodeId }) => nodeId));
 }
 
 /**
@@ -37,17 +49,6 @@ export async function lockLimits(
   await sql`select pg_advisory_xact_lock(hashtextextended(name, 0)) from unnest(${names}::text[]) as name`.execute(db);
   const locked = new Set(names);
   return (await limitsOf(db, chains, nodes)).every((name) => locked.has(name)) ? 'locked' : 'changed';
-}
-
-async function everyGateOpens(db: Db, chains: ChainLimits, row: RolloutNodeRow): Promise<boolean> {
-  const now = await databaseNow(db);
-  const snapshot = await loadRolloutSnapshot(db, row.rollout_id, chains, new Date(now), { only: row.node_id });
-  if (!snapshot) return false;
-  const context = { ...decisionContext(snapshot, now), offered: [] };
-  const facts = nodeFacts(row);
-  const candidate = { row: facts, purpose: purposeOf(facts) };
-  const { holds, stop } = askGates(candidate, { ...context, underway: context.inFlight.length, chosen: [] });
-  return stop === null && holds.length === 0;
 }
 
 /** Names of all limits that the nodes' starts count against, sorted. */

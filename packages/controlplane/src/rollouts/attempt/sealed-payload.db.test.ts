@@ -4,7 +4,7 @@ import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testki
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { payloadCipher } from '../../db/payload-cipher.ts';
-import { sendUpgradeCommand } from './node-upgrade-steps.ts';
+import { sendUpgradeCommand } from '../../testing/rollouts/single-steps.ts';
 
 let database: MigratedDatabase;
 beforeAll(async () => {

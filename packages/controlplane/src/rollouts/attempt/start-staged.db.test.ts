@@ -12,11 +12,15 @@ import { recordResult } from '../../gateway/messages/record-result.ts';
 import { findValidation } from '../../health-checks/attempt-checks.ts';
 import { awaitedEnd } from '../../temporal/awaited-rows.ts';
 import { sweep } from '../../temporal/temporal-sweep.ts';
+import {
+  preCheckNode,
+  sendUpgradeCommand,
+  updateNodeBinaryVersion,
+  updateNodeState,
+} from '../../testing/rollouts/single-steps.ts';
 import type { AttemptRef } from '../../workflows/activity-types.ts';
 import { updateRolloutProgress } from '../progress/rollout-progress.ts';
 import type { TargetSources } from '../targets/evaluate-targets.ts';
-import { sendUpgradeCommand, updateNodeBinaryVersion, updateNodeState } from './node-upgrade-steps.ts';
-import { preCheckNode } from './pre-check-node.ts';
 
 const SOURCES: TargetSources = {
   chains: {
@@ -203,6 +207,17 @@ describe('the release of a staged all_at_once rollout', () => {
 });
 
 describe('attempts that began without their workflows', () => {
+  it.each([
+    ['are delivered', 'deliveries = 1'],
+    ['have waited long', "created_at = now() - interval '1 minute'"],
+  ])('get none until the commands of a large release %s', async (_, change) => {
+    const { id } = await staged(210);
+    await evaluate(id);
+    expect(await updateRolloutProgress(database.db, SOURCES, id, [])).toMatchObject({ kind: 'wait', forMs: 1_000 });
+    await query(`update agent_commands set ${change} where rollout_id = $1`, id);
+    expect(await evaluate(id)).toHaveLength(100);
+  });
+
   it('get them in waves, failed ones first, and again if an offer is lost', async () => {
     const { id, nodeIds, ref } = await staged(130);
     await evaluate(id);

@@ -7,7 +7,7 @@ import { DomainError } from '@hoodcloud/domain/state/errors';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { databaseNow } from '../../db/database-clock.ts';
-import { enterMaintenanceTogether } from '../../nodes/node-transition.ts';
+import { enterMaintenance } from '../../nodes/node-transition.ts';
 import { DECISION, loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
 import { lockRolloutNodes, type RolloutRow } from '../store/rollout-row.ts';
 import { evaluateTargets, type TargetSources } from '../targets/evaluate-targets.ts';
@@ -86,5 +86,9 @@ async function command(
   if (rows.some(({ status }) => status !== 'in_progress')) return false;
   await writeCommands(tx, sources, 'UPGRADE', rollout, rows);
   // Last, because heartbeats wait for the nodes' rows from here to the commit.
-  return enterMaintenanceTogether(tx, { rolloutId: rollout.id, reason: why, actor: 'system:rollout' }, nodeIds);
+  return enterMaintenance(
+    tx,
+    { rolloutId: rollout.id, actor: 'system:rollout' },
+    new Map(nodeIds.map((id) => [id, why])),
+  );
 }

@@ -11,10 +11,9 @@ import { appendEvents } from '../../events/append-event.ts';
 import { recordResult } from '../../gateway/messages/record-result.ts';
 import { ChainFiles } from '../../manifests/chain-files.ts';
 import { wakeRolloutWithOthers } from '../../temporal/temporal-outbox.ts';
+import { preCheckNode, sendUpgradeCommand, updateNodeBinaryVersion } from '../../testing/rollouts/single-steps.ts';
 import type { AttemptRef } from '../../workflows/activity-types.ts';
 import { takeDueHeartbeats } from '../attempt/activity-heartbeats.ts';
-import { sendUpgradeCommand, updateNodeBinaryVersion } from '../attempt/node-upgrade-steps.ts';
-import { preCheckNode } from '../attempt/pre-check-node.ts';
 import { loadFactsOfStart } from '../snapshot/load-node-facts.ts';
 import { updateRolloutProgress } from './rollout-progress.ts';
 
@@ -136,8 +135,8 @@ it.each([
 
 it('reads the nodes in flight to start one only when their number is limited', async () => {
   const { rolloutId: id, nodeId } = await begun(12);
-  expect((await loadFactsOfStart(database.db, { id, max_in_flight: null }, nodeId)).length).toBeLessThanOrEqual(2);
-  expect(await loadFactsOfStart(database.db, { id, max_in_flight: 20 }, nodeId)).toHaveLength(12);
+  expect((await loadFactsOfStart(database.db, { id, max_in_flight: null }, [nodeId])).length).toBeLessThanOrEqual(2);
+  expect(await loadFactsOfStart(database.db, { id, max_in_flight: 20 }, [nodeId])).toHaveLength(12);
 });
 
 it('keeps the events of 10,000 nodes that reach a phase at the same moment, in order', async () => {

@@ -197,6 +197,8 @@ interface CommandInput extends CommandSettings {
   readonly fork?: Fork | null;
   /** For STAGE: the condition on which the agent swaps the binary itself. */
   readonly activation?: Omit<Activation, keyof Message>;
+  /** For STAGE: the agent only downloads and verifies the release. */
+  readonly prefetch?: boolean;
   /** For a rollback: the attempt that it reverts. */
   readonly undoesAttemptId?: string | null;
 }
@@ -233,6 +235,7 @@ export function upgradePayload(input: CommandInput): Buffer {
       ? forNewVersion(rollout, input, input.lastWritten)
       : { undoesAttemptId: input.undoesAttemptId ?? '' }),
     ...(input.fork && isUpgrade && { fork: { height: BigInt(input.fork.height), planName: input.fork.plan ?? '' } }),
+    prefetch: input.prefetch ?? false,
     ...(input.activation && { activation: input.activation }),
     // A request may override the manifest's `drift`.
     refuseFirstWrite:

@@ -43,18 +43,18 @@ export async function loadNodeFacts(db: Db, rolloutId: string): Promise<RolloutN
 }
 
 /**
- * The rows that the gates need to start one node: its own, one node that has started, and, if `max_in_flight` is set,
+ * The rows that the gates need to start some nodes: their own, one node that has started, and, if `max_in_flight` is set,
  * those in flight. Without a limit, each of 10,000 starts could otherwise read 10,000 rows.
  */
 export async function loadFactsOfStart(
   db: Db,
   rollout: Pick<RolloutRow, 'id' | 'max_in_flight'>,
-  nodeId: string,
+  nodeIds: readonly string[],
 ): Promise<RolloutNodeFacts[]> {
   const rows = await selectNodeFacts(db, rollout.id)
     .where((where) =>
       where.or([
-        where('node_id', 'in', [nodeId, oneBegun(db, rollout.id)]),
+        where('node_id', 'in', [...nodeIds, oneBegun(db, rollout.id)]),
         ...(rollout.max_in_flight === null ? [] : [where('status', 'in', ['in_progress', 'validating'])]),
       ]),
     )

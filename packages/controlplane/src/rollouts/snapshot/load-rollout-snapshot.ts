@@ -48,8 +48,8 @@ export type SnapshotScope =
   | { readonly asked: readonly string[] }
   /** Every node of the rollout, for callers that evaluate the gates for each. */
   | 'whole'
-  /** Only the node that is about to start, and only the rows that its gates need. */
-  | { readonly only: string };
+  /** Only the nodes that are about to start, and only the rows that their gates need. */
+  | { readonly only: readonly string[] };
 
 /** The scope for callers that only run `decideNext` or `controlVerdict`. */
 export const DECISION: SnapshotScope = { asked: [] };
@@ -103,26 +103,30 @@ export async function loadRolloutSnapshot(
     trust: await loadTrustOf(db, rollout, chains),
     windows: await loadPolicies(db, 'maintenance_window'),
     freezes: await loadPolicies(db, 'freeze'),
-    budgets: await loadBudgets(db, chainId, now, only === null ? undefined : fleet.get(only)),
+    budgets: await loadBudgets(db, chainId, now, only?.length === 1 ? fleet.get(only[0] ?? '') : undefined),
     quorum: quorum && (await loadQuorum(db, chainId, quorum, now)),
     silenceCountsFrom: await silenceCountsFrom(db, now),
   };
 }
 
 /** A transaction bypasses the cache, so that its decision rests only on its own reads. */
-function loadRows(db: Db, rollout: Selectable<RolloutsTable>, only: string | null): Promise<RolloutSnapshot['nodes']> {
+function loadRows(
+  db: Db,
+  rollout: Selectable<RolloutsTable>,
+  only: readonly string[] | null,
+): Promise<RolloutSnapshot['nodes']> {
   if (only !== null) return loadFactsOfStart(db, rollout, only);
   return db.isTransaction ? loadNodeFacts(db, rollout.id) : watchedNodeFacts(db, rollout.id);
 }
 
-function onlyOf(scope: SnapshotScope): string | null {
+function onlyOf(scope: SnapshotScope): readonly string[] | null {
   return scope !== 'whole' && 'only' in scope ? scope.only : null;
 }
 
 /** Ids of the nodes to load fleet facts for. */
 function fleetOf(scope: SnapshotScope, own: FleetlessSnapshot, now: Date): readonly string[] {
   if (scope === 'whole') return own.nodes.map(({ nodeId }) => nodeId);
-  if ('only' in scope) return [scope.only];
+  if ('only' in scope) return scope.only;
   return [...new Set([...askedNodes(own, now.getTime()), ...scope.asked])];
 }
 

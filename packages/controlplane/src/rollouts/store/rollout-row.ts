@@ -29,13 +29,14 @@ export async function lockRolloutNode(
   return row ?? null;
 }
 
-/** Locks the rows of these nodes in a rollout. */
+/** Locks the rows of these nodes in a rollout. Everything that locks several rows does so in ID order. */
 export function lockRolloutNodes(db: Db, rolloutId: string, nodeIds: readonly string[]): Promise<RolloutNodeRow[]> {
   return db
     .selectFrom('rollout_nodes')
     .selectAll()
     .where('rollout_id', '=', rolloutId)
     .where('node_id', '=', sql<string>`any(${nodeIds}::uuid[])`)
+    .orderBy('id')
     .forUpdate()
     .execute();
 }

@@ -3,6 +3,10 @@ import { type NodeToRun, OFFER_AGAIN_AFTER_MS } from '@hoodcloud/domain/rollout/
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 
+/** Workflows wait for the delivery of a large release for at most this long, and not for its last few commands. */
+const DELIVERY_MS = 15_000;
+const FEW_UNDELIVERED = 200;
+
 export interface Takeovers {
   /** The attempts whose workflows are to be started now. */
   readonly offered: readonly NodeToRun[];
@@ -26,11 +30,11 @@ export async function offerTakeovers(db: Db, rolloutId: string): Promise<Takeove
       from rollout_nodes r where r.rollout_id = ${rolloutId}`.execute(db);
   const { due = 0, out = 0, taken = 0 } = counted.rows[0] ?? {};
   const room = Math.min(due - out, roomAtPace(taken, out));
-  if (room === 0) return { offered: [], areDue: due > 0 };
+  if (room === 0 || (await isDelivering(db, rolloutId))) return { offered: [], areDue: due > 0 };
   // Built once. With the stale statistics that follow a release, a join scans all commands for every row.
   const completedByRow = sql`(select jsonb_object_agg(rollout_node_id, status = 'completed') from agent_commands
     where rollout_id = ${rolloutId} and operation = 'UPGRADE' and ended_at is not null)`;
-  // Rows that are locked are having their progress written, by a gateway that locks many of them in its own order.
+  // Rows that are locked are being written by a gateway or a worker, which lock many of them in another order.
   const { rows } = await sql<NodeToRun>`
     update rollout_nodes set workflow_offered_at = clock_timestamp()
      where id = any(array(
@@ -42,7 +46,18 @@ export async function offerTakeovers(db: Db, rolloutId: string): Promise<Takeove
   return { offered: rows, areDue: true };
 }
 
-/** Records that the attempt has its workflow. */
-export async function noteTakeover(db: Db, rowId: string): Promise<void> {
-  await db.updateTable('rollout_nodes').set({ awaits_workflow: false }).where('id', '=', rowId).execute();
+/** Starting workflows would take the processors from the delivery. Commands for offline agents do not count for long. */
+async function isDelivering(db: Db, rolloutId: string): Promise<boolean> {
+  const { rows } = await sql`
+    select from agent_commands
+     where rollout_id = ${rolloutId} and operation = 'UPGRADE' and deliveries = 0
+       and created_at > now() - make_interval(secs => ${DELIVERY_MS / 1000})
+    offset ${sql.lit(FEW_UNDELIVERED)} limit 1`.execute(db);
+  return rows.length > 0;
+}
+
+/** Records that the attempts have their workflows. */
+export async function noteTakeovers(db: Db, rowIds: readonly string[]): Promise<void> {
+  if (rowIds.length === 0) return;
+  await db.updateTable('rollout_nodes').set({ awaits_workflow: false }).where('id', 'in', rowIds).execute();
 }
