@@ -1,45 +1,42 @@
-import { readFile } from 'node:fs/promises';
+import { createHash, randomBytes } from 'node:crypto';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { createApiKey } from '@hoodcloud/controlplane/auth/api-keys';
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import type { CometbftBinary } from '@hoodcloud/testkit/chains/cometbft-binaries';
-import { startTestPostgres } from '@hoodcloud/testkit/postgres';
-import { startTestTemporal } from '@hoodcloud/testkit/temporal';
 import { until } from '@hoodcloud/testkit/until';
 import { CHAIN } from '../e2e/cometbft-chain-files.ts';
 import { type LiveFleet, startLiveFleet } from '../e2e/live-fleet.ts';
 import { OperatorApi } from '../faults/operator-api.ts';
 import { Ansible } from './ansible/ansible.ts';
-import { type Figure, median, printFigures, spreadOf } from './figures.ts';
+import { type Figure, medianFigures, printFigures } from './figures.ts';
+import { withSharedStores } from './shared-stores.ts';
 
 /**
- * Total time to upgrade ten validators on ten systemd hosts, one at a time, compared with Ansible running the same
- * steps over SSH: without a stable time, and with ten seconds on both sides. The playbook has no health check, so our
- * rollout is also measured with `skip_validation`.
- * `npm run bench -- ansible [ROUNDS] [ROUNDS_WITH_10_S]`: both default to 5. Needs sshd and Python 3.
+ * Total time to upgrade ten validators on ten systemd hosts, one at a time, to a release of 100 MB. It is compared with
+ * Ansible running the same steps and the same health check, with pipelining over persistent SSH connections.
+ * `npm run bench -- ansible [ROUNDS]`: defaults to 5. Needs sshd and Python 3.
  */
 const ROUNDS = Number(process.argv[2] ?? 5);
-const SLOW_ROUNDS = Number(process.argv[3] ?? 5);
 const HOSTS = Array.from({ length: 10 }, (_, index) => `host-${index}`);
+const RELEASE_BYTES = 100_000_000;
 
-interface Times {
-  readonly oursS: number;
-  readonly ansibleS: number;
-}
-
-const postgres = await startTestPostgres();
-const temporal = await startTestTemporal();
-process.env.HOODCLOUD_TEST_DATABASE_URL = postgres.server.url();
-process.env.HOODCLOUD_TEST_TEMPORAL_ADDRESS = temporal.address;
-try {
-  const fleet = await startLiveFleet(HOSTS, { health: { health_wait_seconds: 0, stable_seconds: 0 } });
+await withSharedStores(async () => {
+  const fleet = await startLiveFleet(HOSTS, { health: { health_wait_seconds: 0, stable_seconds: 0 }, adapt: enlarge });
   try {
     printFigures(await compare(fleet));
   } finally {
     await fleet.dispose();
   }
-} finally {
-  await temporal.dispose();
-  await postgres.dispose();
+});
+
+/** The loader ignores what follows the program. */
+async function enlarge(binary: CometbftBinary, folder: string): Promise<CometbftBinary> {
+  const program = await readFile(binary.path);
+  const content = Buffer.concat([program, randomBytes(RELEASE_BYTES - program.length)]);
+  const path = join(folder, binary.release);
+  await writeFile(path, content, { mode: 0o755 });
+  return { ...binary, path, sha256: createHash('sha256').update(content).digest('hex') };
 }
 
 async function compare(fleet: LiveFleet): Promise<Figure[]> {
@@ -48,40 +45,30 @@ async function compare(fleet: LiveFleet): Promise<Figure[]> {
   const ansible = await Ansible.reach(fleet.nodes);
   const artifacts = await ArtifactServer.listen(fleet.plane.gateway.replace(/:\d+$/, ''));
   try {
-    const urlOf = async ({ release, path }: CometbftBinary) => artifacts.publish(release, await readFile(path));
-    const urls = { old: await urlOf(fleet.old), next: await urlOf(fleet.next) };
-    const round = async (stableS: number, proved: boolean): Promise<Times> => {
-      const oursS = await seconds(() =>
-        rollOut(fleet, api, { health_wait_ms: stableS * 1000, skip_validation: !proved }),
-      );
+    const url = artifacts.publish(fleet.old.release, await readFile(fleet.old.path));
+    const rounds: Figure[][] = [];
+    while (rounds.length < ROUNDS) {
+      const oursS = await seconds(() => rollOut(fleet, api));
       // Ansible switches the release back, so that every round starts from the same one.
-      const ansibleS = await seconds(() => ansible.upgrade({ url: urls.old, sha256: fleet.old.sha256, stableS }));
+      const ansibleS = await seconds(() => ansible.upgrade({ url, sha256: fleet.old.sha256 }));
       await untilAllRun(fleet, fleet.old.release);
-      console.log(`${stableS} s each: ours ${oursS.toFixed(1)} s, Ansible ${ansibleS.toFixed(1)} s`);
-      return { oursS, ansibleS };
-    };
-    const at = async (rounds: number, stableS: number, proved = true) => {
-      const times: Times[] = [];
-      for (let one = 0; one < rounds; one += 1) times.push(await round(stableS, proved));
-      return times;
-    };
-    const figures = [
-      figure('ten_hosts_unproved_ratio_to_ansible', await at(ROUNDS, 0, false), 0.2),
-      figure('ten_hosts_ratio_to_ansible', await at(ROUNDS, 0), 0.2),
-    ];
-    if (SLOW_ROUNDS > 0) {
-      figures.push(figure('ten_hosts_10s_stable_ratio_to_ansible', await at(SLOW_ROUNDS, 10), 0.85));
+      console.log(`ours ${oursS.toFixed(1)} s, Ansible ${ansibleS.toFixed(1)} s`);
+      rounds.push([
+        { name: 'ten_hosts', value: oursS, unit: 's', better: 'lower' },
+        { name: 'ten_hosts_by_ansible', value: ansibleS, unit: 's', better: 'lower' },
+        { name: 'ten_hosts_ratio_to_ansible', value: oursS / ansibleS, unit: '×', better: 'lower', goal: 0.5 },
+      ]);
     }
-    return figures;
+    return medianFigures(rounds);
   } finally {
     await artifacts.close();
     await ansible.dispose();
   }
 }
 
-async function rollOut({ plane, next }: LiveFleet, api: OperatorApi, proof: object): Promise<void> {
+async function rollOut({ plane, next }: LiveFleet, api: OperatorApi): Promise<void> {
   const wanted = { chain_profile_id: CHAIN, node_type: 'validator', upgrade_id: next.release, strategy: 'rolling' };
-  const { id } = await api.post<{ id: string }>('/rollouts', { ...wanted, ...proof });
+  const { id } = await api.post<{ id: string }>('/rollouts', { ...wanted, health_wait_ms: 0 });
   await api.post(`/rollouts/${id}/start`, {});
   await until('the rollout to end', async () => {
     const row = await plane.db.selectFrom('rollouts').select('status').where('id', '=', id).executeTakeFirstOrThrow();
@@ -108,21 +95,4 @@ async function seconds(work: () => Promise<void>): Promise<number> {
   const began = performance.now();
   await work();
   return (performance.now() - began) / 1000;
-}
-
-function figure(name: string, times: readonly Times[], goal: number): Figure {
-  const ratios = times.map(({ oursS, ansibleS }) => oursS / ansibleS);
-  const ansibleS = median(times.map((one) => one.ansibleS));
-  const oursS = median(times.map((one) => one.oursS));
-  const rival = `Ansible ${ansibleS.toFixed(1)} s, ours ${oursS.toFixed(1)} s`;
-  return {
-    name,
-    value: median(ratios),
-    spread: spreadOf(ratios),
-    unit: '×',
-    goal,
-    better: 'lower',
-    runs: times.length,
-    rival,
-  };
 }

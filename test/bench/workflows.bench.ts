@@ -1,25 +1,27 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { openPool } from '@hoodcloud/controlplane/db/database';
 import { runBareWorkflows } from '@hoodcloud/testkit/bare-engine/bare-engine';
+import type { MeasuredStores } from '@hoodcloud/testkit/bare-engine/temporal-on-postgres';
 import { type ControlPlane, ROLES } from '../e2e/stack/control-plane.ts';
 import { bundlePrograms } from '../e2e/stack/programs.ts';
-import type { OwnStores } from '../e2e/stack/stores.ts';
 import { printFigures } from './figures.ts';
 import { cpuSeconds, treeCpuSeconds } from './process-cost.ts';
 import { createRollout, onRolloutStand, type RolloutStand, untilCompleted } from './workflows/rollout-stand.ts';
 import { type Round, type Size, workflowFigures } from './workflows/workflow-figures.ts';
 
 /**
- * `all_at_once` over a simulated fleet, with all roles and databases on this machine. Measures the time until every
- * agent has its command and until every node has finished, alternating with bare Temporal workflows of the same steps.
- * Also measures a node's cost beyond its idle agent: CPU time, and rows and bytes in Postgres.
+ * `all_at_once` over a simulated fleet, with all roles and databases on this machine and Temporal on Postgres. Measures
+ * the time until every agent has its command and until every node has finished, followed by bare Temporal workflows of
+ * the same steps. Also measures a node's cost beyond its idle agent: CPU time, and rows and bytes in Postgres. Every
+ * round has fresh stores, warmed up by a small rollout.
  * `npm run bench -- workflows [ROUNDS] [NODES[:ROUNDS]…]`: defaults to 5 rounds of 100 and 1000 nodes and one of 10000.
- * The saved figures come from `5 100 1000 10000`, which takes over two hours.
  */
 const ROUNDS = Number(process.argv[2] ?? 5);
 const SIZES = process.argv.length > 3 ? process.argv.slice(3) : ['100', '1000', '10000:1'];
 /** Bare workflows per round. More would not change the measured rate. */
-const MOST_BARE = 1_000;
+const MOST_BARE = 500;
+const WARM_UP_NODES = 100;
+const IDLE_MS = 10_000;
 /** Rare enough for two cores to simulate 10,000 hosts too, and well within the 30 s after which a node is offline. */
 const HEARTBEAT_MS = 20_000;
 
@@ -35,17 +37,26 @@ try {
   programs.dispose();
 }
 
-function measure(nodes: number, rounds: number): Promise<Size> {
-  return onRolloutStand({ programs, nodes, rounds, heartbeatMs: HEARTBEAT_MS }, async (stand) => {
-    const idle = await idleCost(stand.plane, stand.stores);
-    const taken: Round[] = [];
-    for (let round = 1; round <= rounds; round += 1) {
-      const ours = await upgradeAll({ ...stand, idle }, nodes, round);
-      taken.push({ ours, bare: await atBareRate(stand.stores.temporalAddress, nodes) });
-      console.log(`${nodes} nodes, round ${round}: ${JSON.stringify(taken.at(-1))}`);
-    }
-    return { nodes, rounds: taken };
-  });
+async function measure(nodes: number, count: number): Promise<Size> {
+  const rounds: Round[] = [];
+  const options = { programs, nodes, rounds: 2, heartbeatMs: HEARTBEAT_MS, connectsPerSecond: 240 };
+  while (rounds.length < count) {
+    const round = await onRolloutStand(options, async (stand): Promise<Round> => {
+      await warmUp(stand);
+      const ours = await upgradeAll({ ...stand, idle: await idleCost(stand.plane, stand.stores) }, nodes, 2);
+      return { ours, bare: await atBareRate(stand.stores.temporalAddress, nodes) };
+    });
+    console.log(`${nodes} nodes, round ${rounds.push(round)}: ${JSON.stringify(round)}`);
+  }
+  return { nodes, rounds };
+}
+
+/** Without it, the first calls of every process would make a small fleet look expensive, and the growth small. */
+async function warmUp({ api, pool }: RolloutStand): Promise<void> {
+  const { rows } = await pool.query('select id from nodes limit $1', [WARM_UP_NODES]);
+  const id = await createRollout(api, 1, { skip_validation: true, node_ids: rows.map((row) => row.id) });
+  await api.post(`/rollouts/${id}/start`, {});
+  await untilCompleted(pool, id);
 }
 
 interface Stand extends RolloutStand {
@@ -53,10 +64,10 @@ interface Stand extends RolloutStand {
   readonly idle: { readonly roles: number; readonly stores: number };
 }
 
-async function idleCost(plane: ControlPlane, stores: OwnStores): Promise<Stand['idle']> {
-  await sleep(HEARTBEAT_MS); // every agent has sent its first heartbeat, and the roles have started
-  const [roles, ofStores, seconds] = [cpuOfRoles(plane), cpuOfStores(stores), HEARTBEAT_MS / 1000];
-  await sleep(HEARTBEAT_MS);
+async function idleCost(plane: ControlPlane, stores: MeasuredStores): Promise<Stand['idle']> {
+  await sleep(2_000); // the warm-up has settled
+  const [roles, ofStores, seconds] = [cpuOfRoles(plane), cpuOfStores(stores), IDLE_MS / 1000];
+  await sleep(IDLE_MS);
   const idle = { roles: (cpuOfRoles(plane) - roles) / seconds, stores: (cpuOfStores(stores) - ofStores) / seconds };
   console.log(`cores while idle: ${JSON.stringify(idle)}`);
   return idle;
@@ -104,8 +115,8 @@ function cpuOfRoles(plane: ControlPlane): number {
 }
 
 /** Postgres, with its connections' processes, and Temporal. */
-function cpuOfStores({ postgres, temporalPid }: OwnStores): number {
-  return treeCpuSeconds(postgres.pid) + treeCpuSeconds(temporalPid);
+function cpuOfStores({ pids }: MeasuredStores): number {
+  return pids.reduce((sum, pid) => sum + treeCpuSeconds(pid), 0);
 }
 
 /** Rows ever inserted, and bytes of all tables and indexes. Heartbeats are excluded: they arrive regardless. */

@@ -30,6 +30,8 @@ export interface LiveFleetOptions {
   readonly quorum?: RealChain['quorum'];
   /** Overrides for the profile's `health`. */
   readonly health?: RealChain['health'];
+  /** Changes the binaries of both releases. It may write to the folder. */
+  readonly adapt?: (release: CometbftBinary, folder: string) => Promise<CometbftBinary>;
   /** Done to each running validator before its agent joins. */
   readonly prepare?: (node: FleetNode) => Promise<void>;
 }
@@ -37,16 +39,17 @@ export interface LiveFleetOptions {
 /** Starts the fleet on v0.38.17, publishes that and v0.38.21, and waits until every node is healthy. */
 export async function startLiveFleet(
   names: readonly string[],
-  { quorum, health, prepare }: LiveFleetOptions = {},
+  { quorum, health, prepare, adapt = async (release) => release }: LiveFleetOptions = {},
 ): Promise<LiveFleet> {
   const undo: (() => unknown)[] = [];
   const dispose = async () => {
     for (const step of undo.reverse()) await step();
   };
   try {
-    const { 'v0.38.17': old, 'v0.38.21': next } = await ensureCometbftReleases(['v0.38.17', 'v0.38.21']);
+    const built = await ensureCometbftReleases(['v0.38.17', 'v0.38.21']);
     const folder = await mkdtemp(join(tmpdir(), 'live-fleet-'));
     undo.push(() => rm(folder, { recursive: true, force: true }));
+    const [old, next] = [await adapt(built['v0.38.17'], folder), await adapt(built['v0.38.21'], folder)];
     const lab = await createLab();
     undo.push(() => lab.clean());
     const nodes = await startFleet(lab, names, old.path, join(folder, 'network'));

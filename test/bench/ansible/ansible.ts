@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { COMETBFT_ON_HOST } from '@hoodcloud/testkit/chains/cometbft-host';
+import { DEFAULT_PORTS } from '@hoodcloud/testkit/chains/cometbft-network';
 import { defaultCacheDir } from '@hoodcloud/testkit/chains/go-binaries';
 import type { FleetNode } from '../../e2e/cometbft-fleet.ts';
 
@@ -20,20 +21,41 @@ id sshd >/dev/null 2>&1 || useradd --system --home-dir /run/sshd --shell /usr/sb
 ssh-keygen -A >/dev/null
 ${SSHD} -o PermitRootLogin=yes -o StrictModes=no`;
 
-/** A typical upgrade playbook, one host at a time. */
+/**
+ * The chain profile's health check: a peer, synced, signing, and a height that grows. It runs on the host, because an
+ * `until` loop would start a module for every reading.
+ */
+const HEALTH_CHECK = `first=
+for _ in $(seq 600); do
+  read -r height well < <(curl -s http://$1:${DEFAULT_PORTS.metricsPort}/metrics | awk '
+    /^cometbft_p2p_peers[{ ]/ { peers = $NF }
+    /^cometbft_blocksync_syncing[{ ]/ { syncing = $NF }
+    /^cometbft_consensus_latest_block_height[{ ]/ { height = $NF }
+    /^cometbft_consensus_validator_last_signed_height[{ ]/ { signed = $NF }
+    END { print height + 0, (peers >= 1 && syncing == "0" && signed != "" && height - signed <= 5) }')
+  (( height > 0 )) && first=\${first:-$height}
+  (( well && height > \${first:-0} )) && exit 0
+  sleep 0.25
+done
+exit 1
+`;
+
+/** Our steps. As we download ahead, so does the first play, on all hosts at once. */
 const PLAYBOOK = `- hosts: all
+  gather_facts: false
+  tasks:
+    - get_url: { url: '{{ url }}', checksum: 'sha256:{{ sha256 }}', dest: ${binary}.new, mode: '0755', force: true }
+    - command: ${binary}.new version
+- hosts: all
   serial: 1
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - get_url: { url: '{{ url }}', checksum: 'sha256:{{ sha256 }}', dest: ${binary}.new, mode: '0755', force: true }
     - command: cp -p ${binary} ${binary}.bak
     - systemd: { name: ${unit}, state: stopped }
     - command: mv -T ${binary}.new ${binary}
-    - systemd: { name: ${unit}, state: started, daemon_reload: true }
-    - wait_for: { port: 26657, host: '{{ ansible_host }}', timeout: 60 }
-    - wait_for: { timeout: '{{ stable }}' }
-      when: stable | int > 0
+    - systemd: { name: ${unit}, state: started }
+    - command: bash /opt/health-check.sh {{ ansible_host }}
 `;
 
 /** Ansible over ssh against hosts of the lab, each with its sshd. */
@@ -57,6 +79,7 @@ export class Ansible {
       await host.sh(SERVE_SSH);
       const home = (await host.sh('echo ~root')).trim();
       await host.writeFile(join(home, '.ssh/authorized_keys'), key, 0o600);
+      await host.writeFile('/opt/health-check.sh', HEALTH_CHECK);
     }
     const lines = nodes.map(({ host }) => `${host.name} ansible_host=${host.ip}`);
     const vars = ['[all:vars]', 'ansible_user=root', `ansible_ssh_private_key_file=${join(folder, 'key')}`];
@@ -69,14 +92,17 @@ export class Ansible {
   }
 
   /** Upgrades every host, one at a time. @throws with Ansible's output */
-  async upgrade(release: { readonly url: string; readonly sha256: string; readonly stableS: number }): Promise<void> {
-    const { url, sha256, stableS } = release;
+  async upgrade(release: { readonly url: string; readonly sha256: string }): Promise<void> {
+    const { url, sha256 } = release;
     const args = ['-i', join(this.#folder, 'hosts.ini'), join(this.#folder, 'upgrade.yaml')];
-    const vars = JSON.stringify({ url, sha256, stable: stableS });
+    const vars = JSON.stringify({ url, sha256 });
     const env = {
       ...process.env,
       ANSIBLE_HOST_KEY_CHECKING: 'False',
       ANSIBLE_LOCALHOST_WARNING: 'False',
+      ANSIBLE_PIPELINING: 'True',
+      ANSIBLE_FORKS: '10',
+      ANSIBLE_SSH_ARGS: '-o ControlMaster=auto -o ControlPersist=120s -o UserKnownHostsFile=/dev/null',
       LC_ALL: 'C.UTF-8',
     };
     await run(this.#program, [...args, '--extra-vars', vars], { env, maxBuffer: 16 << 20 }).catch((error) => {

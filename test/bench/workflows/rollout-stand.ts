@@ -1,5 +1,6 @@
 import { createApiKey } from '@hoodcloud/controlplane/auth/api-keys';
 import { openPool } from '@hoodcloud/controlplane/db/database';
+import { type MeasuredStores, startTemporalOnPostgres } from '@hoodcloud/testkit/bare-engine/temporal-on-postgres';
 import { FleetProcess } from '@hoodcloud/testkit/fleet-simulator/fleet-process';
 import { insertFleet } from '@hoodcloud/testkit/fleet-simulator/insert-fleet';
 import { ALL_GOOD } from '@hoodcloud/testkit/fleet-simulator/upgrade-script';
@@ -7,7 +8,6 @@ import { until } from '@hoodcloud/testkit/until';
 import { manifestFor, writeChain, writeManifest } from '../../e2e/stack/chain-folder.ts';
 import { ControlPlane } from '../../e2e/stack/control-plane.ts';
 import type { Programs } from '../../e2e/stack/programs.ts';
-import { OwnStores } from '../../e2e/stack/stores.ts';
 import { BINARY, NODE_TYPE } from '../../e2e/stack/tiny-host.ts';
 import { releaseOf } from '../../faults/fleet.ts';
 import { OperatorApi } from '../../faults/operator-api.ts';
@@ -17,7 +17,7 @@ const BEFORE = releaseOf(0);
 /** All roles and stores on this machine, and a simulated fleet that is connected. */
 export interface RolloutStand {
   readonly plane: ControlPlane;
-  readonly stores: OwnStores;
+  readonly stores: MeasuredStores;
   readonly pool: ReturnType<typeof openPool>;
   readonly api: OperatorApi;
   readonly fleet: FleetProcess;
@@ -37,7 +37,7 @@ export async function onRolloutStand<Result>(
   { programs, nodes, rounds, heartbeatMs, connectsPerSecond = 200 }: StandOptions,
   work: (stand: RolloutStand) => Promise<Result>,
 ): Promise<Result> {
-  const stores = await OwnStores.start();
+  const stores = await startTemporalOnPostgres();
   const { databaseUrl, temporalAddress } = stores;
   const env = { HOODCLOUD_API_REQUESTS_PER_MINUTE: '100000' };
   const plane = await ControlPlane.start({ programs, databaseUrl, temporalAddress, env });

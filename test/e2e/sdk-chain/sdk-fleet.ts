@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { NodeView } from '@hoodcloud/contracts/http/nodes';
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
+import type { ChainBinary } from '@hoodcloud/testkit/chains/go-binaries';
 import { ensureSdkReleases, type SdkBinary, type SdkRelease } from '@hoodcloud/testkit/chains/sdk-chain-binaries';
 import { FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
 import { appToml } from '@hoodcloud/testkit/chains/sdk-chain-network';
@@ -31,6 +32,8 @@ export interface SdkFleet {
   publish(release: SdkRelease): Promise<SdkBinary & { readonly url: string }>;
   /** Publishes a release and writes its manifest, with the release as `upgrade_id` and `fields` added. */
   offer(release: SdkRelease, fields?: object): Promise<SdkBinary>;
+  /** Like `offer`, for any binary. */
+  offerBinary(binary: ChainBinary, fields: object): Promise<void>;
   untilHealthy(version: string): Promise<void>;
   dispose(): Promise<void>;
 }
@@ -69,8 +72,13 @@ export async function startSdkFleet(prefix: string, profileFields: object = {}):
     const fleet: SdkFleet = {
       chain,
       plane,
-      publish: (release) => publish(artifacts, release),
-      offer: (release, fields = {}) => offer(plane.configDir, artifacts, release, fields),
+      publish: async (release) => publish(artifacts, (await ensureSdkReleases([release]))[release]),
+      offer: async (release, fields = {}) => {
+        const binary = (await ensureSdkReleases([release]))[release];
+        await fleet.offerBinary(binary, fields);
+        return binary;
+      },
+      offerBinary: (binary, fields) => offer(plane.configDir, artifacts, binary, fields),
       untilHealthy: (version) => untilHealthy(plane, version),
       dispose,
     };
@@ -108,18 +116,24 @@ components:
   await installAgent(host, config, token);
 }
 
-async function publish(artifacts: ArtifactServer, release: SdkRelease): Promise<SdkBinary & { readonly url: string }> {
-  const binary = (await ensureSdkReleases([release]))[release];
-  return { ...binary, url: artifacts.publish(`releases/download/${release}/forkd`, await readFile(binary.path)) };
+async function publish<Binary extends ChainBinary>(
+  artifacts: ArtifactServer,
+  binary: Binary,
+): Promise<Binary & { readonly url: string }> {
+  return {
+    ...binary,
+    url: artifacts.publish(`releases/download/${binary.release}/forkd`, await readFile(binary.path)),
+  };
 }
 
 async function offer(
   configDir: string,
   artifacts: ArtifactServer,
-  release: SdkRelease,
+  offered: ChainBinary,
   fields: object,
-): Promise<SdkBinary> {
-  const binary = await publish(artifacts, release);
+): Promise<void> {
+  const binary = await publish(artifacts, offered);
+  const { release } = binary;
   const manifest = {
     upgrade_id: release,
     chain_profile_id: CHAIN,
@@ -131,7 +145,6 @@ async function offer(
     ...fields,
   };
   await writeFile(join(configDir, 'upgrades', CHAIN, `${release}.yaml`), JSON.stringify(manifest, null, 2));
-  return binary;
 }
 
 async function untilHealthy({ hoodctl }: ControlPlane, version: string): Promise<void> {

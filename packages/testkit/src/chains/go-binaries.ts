@@ -16,6 +16,8 @@ export interface GoProgram {
   readonly module: string;
   /** How long one build takes on two cores with a cold Go cache. */
   readonly buildSeconds: number;
+  /** The argument that makes it print its version, if not `version`. */
+  readonly versionArgument?: string;
   /** Set for a program of this repository. Its releases differ only in their link flags. */
   readonly local?: { readonly dir: string; readonly linkFlags: (release: string) => readonly string[] };
 }
@@ -71,7 +73,7 @@ export async function ensureBinary<Release extends string>(
   const { cacheDir = defaultCacheDir() } = options;
   const path = join(cacheDir, await cachedName(program, release));
   const progress = progressReporter(program, release, options);
-  if (await succeeds(path, ['version'])) progress('cached');
+  if (await succeeds(path, [program.versionArgument ?? 'version'])) progress('cached');
   else {
     progress('building');
     const ticker = setInterval(() => progress('building'), 1000);
