@@ -1,4 +1,4 @@
-import { open } from 'node:fs/promises';
+import { closeSync, constants, openSync, readSync } from 'node:fs';
 
 /** What the kernel would run the file as; null if it is data. */
 export async function programType(path: string): Promise<'script' | 'elf' | null> {
@@ -7,12 +7,13 @@ export async function programType(path: string): Promise<'script' | 'elf' | null
   return start === '\x7fELF' ? 'elf' : null;
 }
 
+/** Synchronous, because it is called while a node is down. A pipe at the path must not block the agent. */
 export async function firstBytes(path: string, length: number): Promise<Buffer> {
-  const file = await open(path, 'r');
+  const file = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, 0);
-    return buffer.subarray(0, bytesRead);
+    const buffer = Buffer.alloc(length);
+    return buffer.subarray(0, readSync(file, buffer, 0, length, 0));
   } finally {
-    await file.close();
+    closeSync(file);
   }
 }

@@ -1,3 +1,4 @@
+import { readdirSync } from 'node:fs';
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { errnoOf } from '../../errors/agent-error.ts';
@@ -32,7 +33,9 @@ export async function instancesOutside(files: NodeFiles, own: readonly ProcessId
   const isInstance = async (pid: number) =>
     (await runsNode(pid, names, isScript ? files.installPath : null)) && (await writesIn(pid, folder));
   const known = new Set([process.pid, ...own.map(({ pid }) => pid)]);
-  const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name)).map(Number);
+  const pids = readdirSync('/proc')
+    .filter((name) => /^\d+$/.test(name))
+    .map(Number);
   const found = await Promise.all(
     pids.filter((pid) => !known.has(pid)).map(async (pid) => ((await isInstance(pid)) ? readProcess(pid) : null)),
   );

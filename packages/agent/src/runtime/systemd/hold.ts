@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs';
-import { mkdir, rm } from 'node:fs/promises';
+import { mkdir, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { errnoOf } from '../../errors/agent-error.ts';
 import { removeDurably, removeFolderIfEmpty, replaceFile, syncFolder } from '../../host/atomic-file.ts';
 import { bootId, isAlive, isSameProcess, type ProcessIdentity } from '../../host/process-table.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
@@ -78,7 +79,9 @@ export class Hold {
    * is safe: after a power loss the unit is held again and its attempt is still open.
    */
   async releaseFor(start: () => Promise<void>): Promise<void> {
-    await rm(this.path, { force: true });
+    await unlink(this.path).catch((error: unknown) => {
+      if (errnoOf(error) !== 'ENOENT') throw error;
+    });
     await Promise.all([start(), syncFolder(dirname(this.path))]);
   }
 

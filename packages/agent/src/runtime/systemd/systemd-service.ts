@@ -226,7 +226,8 @@ export class SystemdService {
   async #launch(found: StatusSample, signal: AbortSignal): Promise<void> {
     await this.#requireFence(found);
     if (found.view.needsReload) await this.#systemctl.daemonReload();
-    await Promise.all([this.#neighbours.openSockets(), this.#log.markStart()]);
+    await this.#neighbours.openSockets();
+    await this.#log.markStart();
     await this.#hold.releaseFor(() => this.#order(signal));
   }
 

@@ -1,4 +1,5 @@
-import { mkdir, stat, writeFile } from 'node:fs/promises';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { errnoOf } from '../../errors/agent-error.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
@@ -33,8 +34,9 @@ export class UnitLog {
 
   /** Records that the unit is about to start. The record survives a restart of the agent. */
   async markStart(): Promise<void> {
-    await mkdir(dirname(this.#mark), { recursive: true, mode: 0o755 });
-    await writeFile(this.#mark, '');
+    // Synchronous, because the node is down and /run is in memory.
+    mkdirSync(dirname(this.#mark), { recursive: true, mode: 0o755 });
+    writeFileSync(this.#mark, '');
   }
 
   /**
