@@ -5,6 +5,8 @@ import { errnoOf } from '../../errors/agent-error.ts';
 import { namesInFolder } from '../../host/read-if-there.ts';
 
 export const PLAN_FILE = 'upgrade-info.json';
+/** Where it may be, relative to a component's data directory, which is the node's home or its `data`. */
+export const PLAN_DIRECTORIES = ['data', '.'] as const;
 
 /** `upgrade-info.json` of a Cosmos node. The node writes it when it stops for a plan; tools may write it ahead. */
 export interface PlanFile {
@@ -33,12 +35,9 @@ export function isSamePlanName(one: string, other: string): boolean {
   return one.toLowerCase() === other.toLowerCase();
 }
 
-/**
- * The plan file of a node; null when it has none.
- * @param dataDir of the component: the node's home, or its `data`
- */
+/** The plan file of a node; null when it has none. */
 export async function readPlanFile(dataDir: string): Promise<PlanFile | null> {
-  for (const directory of ['data', '.']) {
+  for (const directory of PLAN_DIRECTORIES) {
     const plan = await readPlanAt(join(dataDir, directory, PLAN_FILE));
     if (plan !== null) return plan;
   }

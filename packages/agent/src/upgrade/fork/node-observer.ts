@@ -2,7 +2,13 @@ import { isAlive, type ProcessIdentity } from '../../host/process-table.ts';
 import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
 import { lastWriteBeside, type PlanFile, readPlanFile } from '../../runtime/cosmovisor/plan-file.ts';
 import type { Component } from '../executor/component.ts';
-import type { Activation, NodeExit, NodeSight, SeenPlan } from './activation-trigger.ts';
+import {
+  type Activation,
+  evaluateActivation,
+  type NodeExit,
+  type NodeSight,
+  type SeenPlan,
+} from './activation-trigger.ts';
 import { HaltLog } from './halt-notice.ts';
 import { readStoredHeight } from './stored-height.ts';
 
@@ -54,13 +60,17 @@ export class NodeObserver {
     const stillForMs = nowMs - this.#heightChangedAtMs;
     const isAtHeight = reading !== null && reading >= this.#activation.height - 1 && stillForMs > 0;
     const isHeightUnchanged = reading === null || isAtHeight || stillForMs >= LONG_STANDSTILL_MS;
-    return {
+    const seen = {
       height: this.#height,
       exit,
       plan: plan && (await this.#describe(plan, stagedAtMs, reading !== null)),
-      haltMessage: isHeightUnchanged ? await this.#log.search(nowMs) : null,
+      haltMessage: null,
       unappliedForMs: isAtHeight && this.#activation.planName === null ? await this.#unappliedFor(reading, nowMs) : 0,
     };
+    // Reading the log starts a program, and the swap of a running node that has reached its plan need not wait for that.
+    const { kind } = evaluateActivation(this.#activation, { ...seen, swappedBefore: false, switched: false }, nowMs);
+    if (!isHeightUnchanged || (reading !== null && kind === 'swap')) return seen;
+    return { ...seen, haltMessage: await this.#log.search(nowMs) };
   }
 
   /** The last applied block; null when the node does not say. */

@@ -6,6 +6,7 @@ import { describeError } from '../../errors/agent-error.ts';
 import type { Component } from '../executor/component.ts';
 import { type Activation, evaluateActivation, type NodeSight } from '../fork/activation-trigger.ts';
 import { NodeObserver } from '../fork/node-observer.ts';
+import { PlanFileWatch } from '../fork/plan-file-watch.ts';
 import { hasCosmovisorSwitched } from './cosmovisor-staging.ts';
 import type { StagedCommand, StagedCommands } from './staged-commands.ts';
 import { activationOf, hasExpired } from './staging.ts';
@@ -66,10 +67,16 @@ export class ActivationWatch {
 
   /** Each component has its own loop, so that one slow probe or swap delays no other. */
   async #watch(component: Component, signal: AbortSignal): Promise<void> {
+    const plans = new PlanFileWatch(component.dataDir);
     while (!signal.aborted) {
-      // Only the signal ends it early.
-      await sleep(await this.#lookSafely(component, signal), undefined, { signal }).catch(() => undefined);
+      const delayMs = await this.#lookSafely(component, signal);
+      if (delayMs === NEAR_MS) await plans.pause(delayMs);
+      else {
+        plans.close();
+        await sleep(delayMs, undefined, { signal }).catch(() => undefined); // only the signal ends it early
+      }
     }
+    plans.close();
   }
 
   async #lookSafely(component: Component, signal: AbortSignal): Promise<number> {
