@@ -9,26 +9,30 @@ goals:
     bench: downtime
     goal: ≤ 1.05 × the fastest script for systemd, otherwise ≤ 1.10
     figures:
-      systemd_downtime_product: systemd, before D-Bus
-      systemd_downtime_ratio_to_bare_steps_without_reload: systemd, before D-Bus, relative to a stop, rename and start script
+      systemd_downtime_product: systemd
+      systemd_downtime_ratio_to_bare_steps_without_reload: systemd, relative to a stop, rename and start script
       docker_host_network_downtime_product: Docker with host networking
       docker_host_network_downtime_ratio_to_made_beforehand_by_api: Docker, relative to stopping one container and starting a pre-created one
       process_downtime_product: supervised process
       process_downtime_ratio_to_bare_steps: supervised process, relative to a script with the same steps
     missed: |
-      The saved figures predate the D-Bus connection. At a load average above 20, the systemd ratio fell from 1.76 to 1.30.
-      The two `swap` goals below have the remaining causes.
+      Between stop and start remain two writes of the record and five fsyncs in all, and for systemd one state query.
+      Fix: write the intents of the install and the start during the stop, which needs the whole crash matrix. The `swap`
+      goal below has Docker's causes.
   - what: Downtime of a systemd service that starts instantly
     bench: swap
     goal: ≤ 1.25
     figures:
-      systemd_quick_daemon_downtime_ratio_to_shell: before D-Bus, relative to a stop, rename and start script
+      systemd_quick_daemon_downtime_ratio_to_shell: relative to a stop, rename and start script
+  - what: Fork on four Cosmos SDK validators, from the halt until all new processes run
+    bench: fork
+    goal: ≤ 1.2 × a script
+    figures:
+      fork_halt_to_start: time
+      fork_ratio_to_script: relative to a script that waits on each host
     missed: |
-      The saved figure predates the D-Bus connection. At a load average near 20, it fell from 4.7 to 1.9. No program runs
-      between stop and start any more. What remains there: the fingerprint of all unit files (370 `stat` calls, a quarter of
-      the time), two writes of the record, five fsyncs in all, two state queries and about 25 file operations in the thread
-      pool. Fix: fingerprint only the unit's own files, and write the install's intent during the stop, which needs the
-      whole crash matrix.
+      Before the stop the agent still reads the height, writes its record twice and the hold once, and runs `systemctl show`
+      for the unit's settings. The four hosts share two cores. Fix: read the settings when the swap is prepared.
   - what: Downtime for a release directory of 500 files and 300 MB, relative to one binary
     bench: directory
     goal: ≤ 1.2
@@ -42,29 +46,24 @@ goals:
       docker_host_network_swap_ratio_to_compose: host networking
       docker_published_port_swap_ratio_to_compose: published port
     missed: |
-      The saved figures predate the placeholder and the removal of the old container. Between stop and start the agent now
-      creates and removes the placeholder, removes the old container, creates the new one, sets its restart policy and writes
-      five records; Compose creates its container before the stop. Fix: create the placeholder before the stop and remove it
-      after the start, which needs the whole crash matrix.
+      Between stop and start the agent removes the old container, creates the new one, sets its restart policy, inspects a
+      dozen times and writes five records. Compose creates its container before the stop, which would leave two that can run.
+      Docker's own stop and start of a container with a published port take nearly half of Compose's time.
   - what: Upgrade time per node, excluding downtime
     bench: tool-time
     goal: ≤ 1.5 s
     figures:
       tool_time_per_node_systemd: systemd
       tool_time_per_node_docker: Docker
-  - what: "Ten hosts, one at a time, relative to Ansible with `serial: 1`"
+  - what: Ten hosts, one at a time, with a release of 100 MB
     bench: ansible
-    goal: ≤ 0.2 without a stable time, ≤ 0.85 with 10 s
+    goal: ≤ 0.5
     figures:
-      ten_hosts_ratio_to_ansible: with health checks, which the playbook lacks
-      ten_hosts_unproved_ratio_to_ansible: without health checks
-      ten_hosts_10s_stable_ratio_to_ansible: with a stable time of 10 s
+      ten_hosts_ratio_to_ansible: relative to Ansible with pipelining and the same health check
     missed: |
-      Profile of 4.4 s per host: agent steps 1.2 s (0.4 s of it the node's own stop), health check 2.9 s, control plane
-      0.3 s. The node reports its height 2 s after it starts, and the check needs two good readings. With
-      `skip_validation` a host still takes 2.9 s. Fix: also skip watching the start, and download and back up on the next
-      host in advance. The ratios depend on the machine: Ansible took 36 s in the profiled run (1.31 and 0.86) and 57 s in
-      the saved one.
+      Profile of 5.6 s per host: health check 3.0 s on both sides (the node's start and two blocks), backup 0.6 s, second
+      verification 0.5 s, stop and start 0.8 s, control plane 0.7 s. The download is done ahead. Ten validators nearly
+      saturate two cores. Fix for a fifth of it: back up and verify ahead, as for a fork.
   - what: Offline rollback from the local backup, excluding the node's startup
     bench: rollback
     goal: < 5 s
@@ -76,10 +75,10 @@ goals:
     goal: ≥ 0.85 × bare
     figures:
       nodes_per_second_1000: rate
-      node_workflows_ratio_to_bare_1000: relative to a Temporal workflow of eight empty steps
+      node_workflows_ratio_to_bare_1000: relative to a Temporal workflow of eight empty steps, Temporal on Postgres
     missed: |
-      A node costs 120 SQL statements and 180 ms of CPU: worker 63, Temporal 50, Postgres 46, gateway and reconciler 10
-      each. Fix: run the steps of many nodes in one transaction.
+      In percent of one core: Temporal and its databases 82, worker 55, our database 23, reconciler 11, gateway 10. At the
+      pace that Temporal sets, only three or four nodes share a transaction.
   - what: "Staged `all_at_once`, from its start time until 10,000 simulated agents have their command"
     bench: deadline
     goal: ≤ 10 s
@@ -87,10 +86,9 @@ goals:
       staged_all_commanded_10000: time
       staged_ratio_to_one_insert_10000: relative to one insert of the commands
     missed: |
-      The evaluation begins within a second, and its transaction takes about 4.5 s. Delivery takes the rest, on cores that
-      are busy with the answers of the first agents. The baseline has the same delivery. Fix: commit in parts, so that
-      delivery overlaps the transaction, and send commands before storing progress.
-  - what: "Unstaged `all_at_once` until 10,000 simulated agents have their command"
+      The evaluation begins within a second, its transaction takes about 4.3 s on one core, and delivery takes the rest.
+      Fix: a cheaper transaction. Most of it is index and foreign key work for 30,000 rows and 20,000 events.
+  - what: "Unstaged `all_at_once` until 10,000 simulated agents have their command, release 0.1.0"
     bench: workflows
     goal: ≤ 1.25 × bare
     figures:
@@ -99,7 +97,7 @@ goals:
     missed: |
       Same cause and fix as the throughput. Both cores are saturated; in percent of one core: worker 48, Temporal 47,
       Postgres 39, gateway 19, reconciler 8, simulated agents 8.
-  - what: Cost per node at 10,000 nodes relative to 100
+  - what: Cost per node at 10,000 nodes relative to 100, release 0.1.0 with Temporal on SQLite
     bench: workflows
     goal: ≤ 1.2
     figures:
@@ -108,10 +106,8 @@ goals:
       growth_of_rows_per_node: rows
       growth_of_bytes_per_node: bytes
     missed: |
-      The five rounds share their databases, and later rounds cost more: 101 to 142 ms per node. Bare workflows slowed
-      about as much (31% against 36%) while Temporal's SQLite file grew to 1.4 GB. The most frequent statement in the last
-      round, the staging loop's scan of past rollouts, got an index (migration 0033) after these figures were taken.
-      To separate fleet size from history, use fresh databases for each round, and Temporal on Postgres.
+      The rounds of the saved figures shared their databases, and later rounds cost more. The benchmark now uses fresh
+      stores and Temporal on Postgres; `workflows 5 100 10000` takes nearly two hours.
   - what: Gateway with 10,000 mTLS agents and a heartbeat every 30 s
     bench: gateway
     goal: RSS ≤ 1.35 × bare, round trip ≤ 25 ms, CPU ≤ 25% of a core
@@ -133,6 +129,8 @@ goals:
     figures:
       command_to_agent_p99: command to agent
       progress_to_row_p99: progress report to database
+    missed: |
+      The median is 25 ms, of which the buffer's rest is 10. The tail differs between machines and has not been profiled.
   - what: Latency from agent to event stream client, 1,000 nodes in flight
     bench: sse
     goal: p95 ≤ 250 ms, p99 ≤ 1 s
@@ -166,7 +164,8 @@ goals:
       first_page_unwatched_ratio_to_bare_10000: relative to bare SQL
     missed: |
       A repeated request reads only the changed rows, but still runs about thirty statements and two decisions over 10,000
-      rows. The first request in 30 s scans every row. Fix: a decision that reads only the current batch.
+      rows. The first request in 30 s scans every row. Grouping the rows by fewer columns gains nothing.
+      Fix: a decision that reads only the current batch.
   - what: 2,500 concurrent health checks
     bench: in-flight
     figures:
