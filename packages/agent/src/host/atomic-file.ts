@@ -94,8 +94,9 @@ export async function applyAttributes(
   const now = fstatSync(file.fd);
   const uid = wanted.uid ?? now.uid;
   const gid = wanted.gid ?? now.gid;
-  if (uid !== now.uid || gid !== now.gid) await file.chown(uid, gid);
-  if (uid !== now.uid || gid !== now.gid || wanted.mode !== (now.mode & 0o7777)) await file.chmod(wanted.mode);
+  const changesOwner = uid !== now.uid || gid !== now.gid;
+  if (changesOwner) await file.chown(uid, gid);
+  if (changesOwner || wanted.mode !== (now.mode & 0o7777)) await file.chmod(wanted.mode);
   if (wanted.mtimeMs !== undefined) await file.utimes(now.atimeMs / 1000, wanted.mtimeMs / 1000);
 }
 

@@ -35,7 +35,7 @@ export async function takeDeliverable(db: Db, gatewayId: string, scope: Delivery
     update agent_commands c
        set status = case when c.status = 'pending' then 'delivered' else c.status end,
            delivered_at = clock_timestamp(), delivered_session_id = due.session_id, deliveries = c.deliveries + 1
-      from (${dueCommands(gatewayId, scope)}) due where c.id = due.id
+      from (${selectDeliverable(gatewayId, scope)}) due where c.id = due.id
     returning c.id, c.node_id as "nodeId", due.session_id as "sessionId", c.payload,
               extract(epoch from c.deadline_at - clock_timestamp())::float8 * 1000 as "expiresInMs"`.execute(db);
   return result.rows;
@@ -61,7 +61,7 @@ export async function findUnanswered(
 }
 
 /** Selects and locks the commands to send, each with its session. */
-function dueCommands(gatewayId: string, scope: DeliveryScope): RawBuilder<unknown> {
+function selectDeliverable(gatewayId: string, scope: DeliveryScope): RawBuilder<unknown> {
   const open = sql`
     select c.id, s.id as session_id from agent_commands c, agent_sessions s
      where s.ended_at is null and s.gateway_id = ${gatewayId}

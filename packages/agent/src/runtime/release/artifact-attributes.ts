@@ -1,7 +1,7 @@
-import { statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { applyAttributes, attributesOf } from '../../host/atomic-file.ts';
 import { copyAttributes, extendedAttributesOf, refuseSeals } from '../../host/extended-attributes.ts';
+import { fingerprintOf } from '../../host/file-fingerprint.ts';
 import { requireSameAttributes } from '../backup/file-backup.ts';
 
 /**
@@ -37,7 +37,5 @@ export class ArtifactAttributes {
 
 /** A fingerprint of both files that changes with their content or attributes; null if nothing is installed. */
 async function look(installed: string, acquired: string): Promise<string | null> {
-  if ((await attributesOf(installed)) === null) return null;
-  const looks = [installed, acquired].map((path) => statSync(path, { bigint: true }));
-  return looks.map(({ dev, ino, ctimeNs }) => `${dev}:${ino}:${ctimeNs}`).join(' ');
+  return (await attributesOf(installed)) === null ? null : fingerprintOf([installed, acquired]);
 }

@@ -1,8 +1,8 @@
-import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { removeDurably, replaceFile } from '../../host/atomic-file.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
+import { lstatIfThere } from '../tree/tree-entry.ts';
 import type { Systemctl } from './systemctl.ts';
 import type { UnitSettings } from './unit-settings.ts';
 
@@ -111,7 +111,7 @@ export class UnitNeighbours {
   }
 
   async #remembered(): Promise<Around> {
-    if (!existsSync(this.#path)) return NOTHING; // the usual case, and faster than a read while the node is down
+    if (lstatIfThere(this.#path) === null) return NOTHING; // the usual case, and faster than a read while the node is down
     const text = await readTextIfThere(this.#path);
     return { ...NOTHING, ...(text === null ? null : parsed(text)) };
   }

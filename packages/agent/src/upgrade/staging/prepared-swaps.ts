@@ -104,16 +104,14 @@ export class PreparedSwaps {
     const ignore = async (): Promise<void> => undefined;
     const { progress } = record;
     await execute({
-      ...{
-        params,
-        progress,
-        faultPoint,
-        now,
-        save: ignore,
-        onSaveFailed: ignore,
-        beforeUndo: ignore,
-        onProgress: ignore,
-      },
+      params,
+      progress,
+      faultPoint,
+      now,
+      save: ignore,
+      onSaveFailed: ignore,
+      beforeUndo: ignore,
+      onProgress: ignore,
       actions: withReservation(BEFORE_THE_STOP, store, component, record),
       undo: [], // the download belongs to the staged upgrade
     });

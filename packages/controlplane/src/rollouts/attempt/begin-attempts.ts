@@ -7,6 +7,7 @@ import { targetArtifacts } from '../release/target-artifacts.ts';
 import { transitionRolloutNodes } from '../store/rollout-node-transition.ts';
 import type { RolloutNodeRow, RolloutRow } from '../store/rollout-row.ts';
 import { refreshPreviousVersions } from '../store/target-rows.ts';
+import { groupsOf } from './shared-step.ts';
 
 /** What the attempts that begin together have in common. */
 interface Beginning extends Pick<RolloutNodeRow, 'status' | 'attempt_direction'> {
@@ -60,14 +61,9 @@ async function byArtifact(
     .where('id', '=', sql<string>`any(${nodeIds}::uuid[])`)
     .execute();
   const targets = targetArtifacts(rollout);
-  const groups = new Map<TargetArtifact | null, string[]>();
-  for (const { id, platform } of nodes) {
-    const artifact = artifactFor(targets, platform);
-    const ids = groups.get(artifact) ?? [];
-    ids.push(id);
-    groups.set(artifact, ids);
-  }
-  return groups;
+  const chosen = nodes.map(({ id, platform }) => ({ id, artifact: artifactFor(targets, platform) }));
+  const groups = groupsOf(chosen, ({ artifact }) => artifact);
+  return new Map(groups.map((alike) => [alike[0].artifact, alike.map(({ id }) => id)]));
 }
 
 /** Whether Postgres refused a second attempt in progress on a node. */

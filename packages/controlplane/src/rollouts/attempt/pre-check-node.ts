@@ -72,7 +72,9 @@ async function checkAndBegin(tx: Db, sources: TargetSources, { rolloutId, refs }
     controls: await loadControls(tx, rolloutId),
     now: await databaseNow(tx),
   };
-  const [takenOver, starts, inFlight] = [[] as string[], [] as Start[], new Set<string>()];
+  const takenOver: string[] = [];
+  const starts: Start[] = [];
+  const inFlight = new Set<string>();
   for (const ref of refs) {
     const row = rows.get(ref.nodeId);
     if (!row) continue;

@@ -14,9 +14,8 @@ import type { RolloutNodeRow } from '../store/rollout-row.ts';
 /**
  * The ids of those nodes of a rollout that may start now. Every start gate is re-evaluated with fresh facts, under the
  * locks of the limits that they count against. The calling transaction either starts an attempt or gives up its slot,
- * so two rollouts
- * never both take the last slot and nothing starts on a stale decision. An offer does not reserve a slot; the first
- * attempt to start gets it.
+ * so two rollouts never both take the last slot and nothing starts on a stale decision. An offer does not reserve a
+ * slot; the first attempt to start gets it.
  */
 export async function reserveStarts(
   db: Db,
