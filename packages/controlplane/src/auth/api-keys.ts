@@ -79,28 +79,28 @@ export function apiKeyAuthenticator(db: Database): Authenticator {
   };
 }
 
+/** Once a minute is enough to see which keys are in use. */
+const IS_USE_UNNOTED = sql<boolean>`(last_used_at is null or last_used_at < now() - interval '1 minute')`;
+
 async function identityOf(db: Database, id: string, secret: string): Promise<Identity> {
   const row = UUID.test(id)
     ? await db
         .selectFrom('api_keys')
-        .select(['name', 'secret_hash', 'scopes', 'revoked_at'])
+        .select(['name', 'secret_hash', 'scopes', 'revoked_at', IS_USE_UNNOTED.as('is_use_unnoted')])
         .where('id', '=', id)
         .executeTakeFirst()
     : undefined;
   const same = timingSafeEqual(hashApiKeySecret(secret), row?.secret_hash ?? NO_HASH);
   if (!row || !same || row.revoked_at !== null) throw unauthorized('The API key is unknown or was revoked.');
-  await noteUse(db, id);
+  if (row.is_use_unnoted) await noteUse(db, id);
   return { actor: `key:${row.name}`, scopes: knownScopes(row.scopes) };
 }
 
-/** Once a minute is enough to see which keys are in use. */
 async function noteUse(db: Database, id: string): Promise<void> {
   await db
     .updateTable('api_keys')
     .set({ last_used_at: sql`now()` })
     .where('id', '=', id)
-    .where((where) =>
-      where.or([where('last_used_at', 'is', null), where('last_used_at', '<', sql<Date>`now() - interval '1 minute'`)]),
-    )
+    .where(IS_USE_UNNOTED)
     .execute();
 }

@@ -9,7 +9,7 @@ export const INVARIANTS = {
   no_upgrade_on_the_way_back: 'No upgrade starts during a rollback.',
   no_first_attempt_while_paused: 'No first attempt starts while the rollout is paused.',
   same_answer: 'The same rows and time give the same decision.',
-  asked_nodes_are_enough: 'Limiting the fleet to the nodes that a decision may read does not change it.',
+  asked_nodes_are_enough: 'Limiting the rows and the fleet to what a decision may read does not change it.',
   startable: 'Only a node that is not in flight starts, each once, and a skipped one only by a retry.',
   next_attempt: 'A start is the attempt after the last one.',
   max_failures: 'No batch continues beyond max_failures, unless forced or resumed.',

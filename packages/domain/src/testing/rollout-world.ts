@@ -20,6 +20,7 @@ import { isEndedRollout, ROLLOUT_TRANSITIONS, type RolloutStatus } from '../stat
 import { assertTransition } from '../state/transition.ts';
 import { Coverage } from './coverage.ts';
 import { aChain, aControl, aNode } from './snapshot-builder.ts';
+import { withoutOtherBatches } from './without-other-batches.ts';
 
 /** Controls that name a node. */
 const OF_A_NODE: readonly RolloutControlKind[] = ['retry', 'skip'];
@@ -101,9 +102,9 @@ export class RolloutWorld {
     return decideNext(this.snapshot(), this.now);
   }
 
-  /** The same decision, with the fleet limited to `askedNodes`. */
+  /** The same decision, with the rows and the fleet limited as the control plane loads them. */
   askKnowingOnlyTheAsked(): RolloutDecision {
-    const snapshot = this.snapshot();
+    const snapshot = withoutOtherBatches(this.snapshot(), this.now);
     const asked = askedNodes(snapshot, this.now);
     const fleet = new Map([...snapshot.fleet].filter(([nodeId]) => asked.has(nodeId)));
     return decideNext({ ...snapshot, fleet }, this.now);

@@ -197,7 +197,7 @@ function offersOf(rolloutId: string, nodes: readonly NodeToRun[]): NodeOffer[] {
   return nodes.map((node) => ({ ...node, attemptId: attemptId(rolloutId, node.nodeId, node.attempt) }));
 }
 
-/** An evaluation reads every row, so large rollouts are evaluated less often: at most every 2 s for 10,000 nodes. */
+/** An evaluation scans every row, so large rollouts are evaluated less often: at most every 2 s for 10,000 nodes. */
 function gatherTimeMs(nodes: number): number {
   return nodes < 50 ? 0 : Math.min(2_000, Math.ceil(nodes / 5));
 }

@@ -63,7 +63,7 @@ export async function findRollout(db: Db, sources: RolloutReadSources, id: strin
   if (!snapshot) return null;
   const newer = { rollout: await newerRolloutOf(db, id), node: null };
   const controls = effectiveControls(snapshot.controls);
-  const failures = countedFailures(snapshot.nodes, snapshot.rollout, controls.resume);
+  const failures = countedFailures(snapshot, controls.resume);
   const reported = storedReason(row.status_reason, row.status_reason_params);
   const stops = snapshot.nodes.some(({ phase }) => phase === 'ROLLBACKING') ? await overdueStops(db, id) : [];
   const why = await nameNodesIn(db, explainRollout(snapshot, reported, now.getTime()).reasons);

@@ -2,7 +2,7 @@ import type { RolloutNodeFacts } from '@hoodcloud/domain/rollout/snapshot/rollou
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';
-import { NODE_FACTS, nodeFacts } from './rollout-facts.ts';
+import { NODE_FACTS, type NodeFactsRow, nodeFacts } from './rollout-facts.ts';
 
 /** Selects the node rows that a decision needs, in batch order. */
 export function selectNodeFacts(db: Db, rolloutId: string) {
@@ -14,7 +14,9 @@ export function selectNodeFacts(db: Db, rolloutId: string) {
     .orderBy('node_id');
 }
 
-const ALL_BUT_THE_NODE = NODE_FACTS.filter((column) => column !== 'node_id');
+/** Rows that agree in these columns are read as one, with `NODE_IDS`. */
+export const ALL_BUT_THE_NODE = NODE_FACTS.filter((column) => column !== 'node_id');
+export const NODE_IDS = sql<string>`string_agg(node_id::text, ',')`.as('node_id');
 const HAS_TIMES = sql<boolean>`(coalesce(offered_at, started_at, ended_at) is not null)`;
 
 /**
@@ -28,14 +30,19 @@ export async function loadNodeFacts(db: Db, rolloutId: string): Promise<RolloutN
     .where(HAS_TIMES)
     .unionAll(
       rows
-        .select(sql<string>`string_agg(node_id::text, ',')`.as('node_id'))
+        .select(NODE_IDS)
         .where(({ not }) => not(HAS_TIMES))
         .groupBy(ALL_BUT_THE_NODE),
     )
     .orderBy('batch_index')
     .execute();
+  return factsOfGroups(found);
+}
+
+/** One entry for each node of these rows, in the order of `selectNodeFacts`. */
+export function factsOfGroups(groups: readonly NodeFactsRow[]): RolloutNodeFacts[] {
   const facts: RolloutNodeFacts[] = [];
-  for (const row of found) {
+  for (const row of groups) {
     const alike = nodeFacts(row);
     for (const nodeId of row.node_id.split(',')) facts.push({ ...alike, nodeId });
   }

@@ -8,6 +8,7 @@ import {
   type TrustRules,
 } from '@hoodcloud/domain/release/trust-rules';
 import { askedNodes, type FleetlessSnapshot } from '@hoodcloud/domain/rollout/decide/asked-nodes';
+import { decidesByBatch } from '@hoodcloud/domain/rollout/decide/decides-by-batch';
 import { isTrusted } from '@hoodcloud/domain/rollout/gates/trust';
 import type { FleetNodeFacts, RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import type { RolloutControl } from '@hoodcloud/domain/state/rollout-control';
@@ -22,6 +23,7 @@ import { loadBudgets } from '../../policies/load-budgets.ts';
 import { loadPolicies } from '../../policies/load-policies.ts';
 import { loadQuorum } from '../../policies/load-quorum.ts';
 import { loadTrust } from '../release/release-trust.ts';
+import { loadCurrentBatch } from './load-current-batch.ts';
 import { withForkPositions } from './load-fork-positions.ts';
 import { loadHealthHolds } from './load-health-holds.ts';
 import { loadLaterStaging } from './load-later-staging.ts';
@@ -42,7 +44,7 @@ export interface ChainLimits {
   quorum?(chainProfileId: string): Promise<QuorumRule | null>;
 }
 
-/** Which nodes the snapshot loads fleet facts for. */
+/** Which nodes the snapshot loads rows and fleet facts for. */
 export type SnapshotScope =
   /** The nodes that `decideNext` may need, plus these. */
   | { readonly asked: readonly string[] }
@@ -77,7 +79,7 @@ export async function loadRolloutSnapshot(
   const only = onlyOf(scope);
   const own = {
     rollout: { ...rolloutFacts(rollout), groupFailurePolicy: rollout.failure_policy },
-    nodes: await loadRows(db, rollout, only),
+    ...(await loadRows(db, rollout, scope, now)),
     controls: await loadControls(db, rolloutId),
   };
   const { chain_profile_id: chainId } = rollout;
@@ -110,13 +112,17 @@ export async function loadRolloutSnapshot(
 }
 
 /** A transaction bypasses the cache, so that its decision rests only on its own reads. */
-function loadRows(
+async function loadRows(
   db: Db,
   rollout: Selectable<RolloutsTable>,
-  only: readonly string[] | null,
-): Promise<RolloutSnapshot['nodes']> {
-  if (only !== null) return loadFactsOfStart(db, rollout, only);
-  return db.isTransaction ? loadNodeFacts(db, rollout.id) : watchedNodeFacts(db, rollout.id);
+  scope: SnapshotScope,
+  now: Date,
+): Promise<Pick<RolloutSnapshot, 'nodes' | 'succeededNotLoaded'>> {
+  if (scope !== 'whole') {
+    if ('only' in scope) return { nodes: await loadFactsOfStart(db, rollout, scope.only) };
+    if (decidesByBatch(rolloutFacts(rollout))) return loadCurrentBatch(db, rollout.id, scope.asked, now);
+  }
+  return { nodes: await (db.isTransaction ? loadNodeFacts(db, rollout.id) : watchedNodeFacts(db, rollout.id)) };
 }
 
 function onlyOf(scope: SnapshotScope): readonly string[] | null {

@@ -22,7 +22,7 @@ export const NODE_FACTS = [
   'duration_ms',
   'stage_state',
 ] as const satisfies readonly (keyof RolloutNodesTable)[];
-type NodeFactsRow = Pick<Selectable<RolloutNodesTable>, (typeof NODE_FACTS)[number]>;
+export type NodeFactsRow = Pick<Selectable<RolloutNodesTable>, (typeof NODE_FACTS)[number]>;
 
 /** A rollout's row as a decision knows it. */
 export function rolloutFacts(row: Selectable<RolloutsTable>): RolloutFacts {

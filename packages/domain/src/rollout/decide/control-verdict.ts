@@ -205,7 +205,8 @@ export function controlFacts(
     cancelPending: controls.cancel !== null,
     canaryBatchEnded: targetsResolved && canaryBatchEnded(snapshot),
     startApprovalDue: startApprovalDue(snapshot),
-    succeededNodes: snapshot.nodes.filter((node) => node.status === 'succeeded').length,
+    succeededNodes:
+      snapshot.nodes.filter((node) => node.status === 'succeeded').length + (snapshot.succeededNotLoaded ?? 0),
     checkStalled: (snapshot.stalledChecks ?? []).length > 0,
     inGroup: (snapshot.rollout.groupFailurePolicy ?? null) !== null,
     newerRolloutId: newer.rollout,

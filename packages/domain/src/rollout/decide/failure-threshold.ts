@@ -3,7 +3,7 @@ import { type Reason, reason } from '../../reasons/reasons.ts';
 import type { RolloutControl } from '../../state/rollout-control.ts';
 import { type DecisionContext, isForced } from '../snapshot/decision-context.ts';
 import { isFailure } from '../snapshot/rollout-rows.ts';
-import type { RolloutFacts, RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
+import type { RolloutFacts, RolloutNodeFacts, RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
 
 /** What the threshold compares. */
 export interface FailureCounts {
@@ -38,11 +38,11 @@ function countedRows(rows: readonly RolloutNodeFacts[], { failureClasses }: Pick
 
 /** What the threshold of this rollout compares now. */
 export function countedFailures(
-  rows: readonly RolloutNodeFacts[],
-  rollout: Pick<RolloutFacts, 'failureClasses'>,
+  { nodes, rollout, succeededNotLoaded = 0 }: RolloutSnapshot,
   resume: RolloutControl | null,
 ): FailureCounts {
-  return countFailures(countedRows(rows, rollout), resume);
+  const { attempted, failed } = countFailures(countedRows(nodes, rollout), resume);
+  return { attempted: attempted + succeededNotLoaded, failed };
 }
 
 /** Each failure class as a message fragment. */
@@ -78,13 +78,13 @@ export function classReason({ snapshot, controls }: DecisionContext): Reason | n
 
 /** The reason for exceeding the failure ratio, with the current counts. */
 export function ratioReason({ snapshot, controls }: DecisionContext): Reason {
-  const { attempted, failed } = countedFailures(snapshot.nodes, snapshot.rollout, controls.resume);
+  const { attempted, failed } = countedFailures(snapshot, controls.resume);
   return reason('failure_threshold_exceeded', { failed, attempted, threshold: snapshot.rollout.failureThreshold });
 }
 
 /** The reason for exceeding the absolute limit, with the current counts. */
 export function maxFailuresReason({ snapshot, controls }: DecisionContext): Reason {
-  const { failed } = countedFailures(snapshot.nodes, snapshot.rollout, controls.resume);
+  const { failed } = countedFailures(snapshot, controls.resume);
   return reason('max_failures_exceeded', { failed, limit: snapshot.rollout.maxFailures ?? 0 });
 }
 
@@ -98,7 +98,7 @@ export function thresholdBreach(context: DecisionContext): Reason | null {
   const ofClass = classReason(context);
   if (ofClass) return ofClass;
   const { snapshot, controls } = context;
-  const { attempted, failed } = countedFailures(snapshot.nodes, snapshot.rollout, controls.resume);
+  const { attempted, failed } = countedFailures(snapshot, controls.resume);
   if (failed === 0) return null;
   if (maxFailures !== null && failed > maxFailures) return maxFailuresReason(context);
   if (attempted >= minAttempted && failed / attempted > failureThreshold) return ratioReason(context);

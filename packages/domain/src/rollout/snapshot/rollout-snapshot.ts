@@ -23,7 +23,10 @@ import type { LateNodePolicy } from './late-node-policy.ts';
 /** Everything `decideNext` may know. Times are epoch milliseconds, durations milliseconds. */
 export interface RolloutSnapshot {
   readonly rollout: RolloutFacts;
+  /** If the rollout `decidesByBatch`, most rows of its other batches may be missing. */
   readonly nodes: readonly RolloutNodeFacts[];
+  /** How many succeeded rows are missing from `nodes`; none if omitted. */
+  readonly succeededNotLoaded?: number;
   /** All controls of the rollout, oldest first. */
   readonly controls: readonly RolloutControl[];
   readonly chain: ChainFacts;
