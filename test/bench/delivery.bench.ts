@@ -6,7 +6,7 @@ import { insertRolloutNodes, type RolloutNode, writeCommands } from './gateway/c
 import { GatewayStand } from './gateway/gateway-stand.ts';
 
 /**
- * Latency from a command's row to its agent, and from a progress report to its row, with 1,000 nodes in flight: 100
+ * Latency from a command's row to its agent, and from a progress report to its commit, with 1,000 nodes in flight: 100
  * commands and 1,000 reports a second through one gateway over mTLS.
  * `npm run bench -- delivery [SECONDS] [COMMANDS_PER_SECOND]`: defaults to five runs of 15 s at 100.
  */
@@ -16,12 +16,13 @@ const COMMANDS_PER_SECOND = Number(process.argv[3] ?? 100);
 /** Duration of an upgrade. At one report a second, there are ten reports for each command. */
 const UPGRADE_S = 10;
 const AGENTS = COMMANDS_PER_SECOND * UPGRADE_S;
-const POLL_MS = 5;
+/** Well below the time between two reports of a node, so that none is overwritten before it is seen. */
+const POLL_MS = 100;
 /** Time until the intended number of nodes is in flight. */
 const WARM_UP_S = UPGRADE_S;
 const GOAL_MS = 50;
 
-const stand = await GatewayStand.start();
+const stand = await GatewayStand.start({ commitTimes: true });
 try {
   const identities = await stand.insertFleet(AGENTS);
   const nodeIds = identities.map(({ nodeId }) => nodeId);
@@ -53,23 +54,26 @@ try {
   await stand.dispose();
 }
 
-/** Polls for new progress rows and records their latency. */
+/**
+ * Milliseconds from each report to the commit of its row, by Postgres's own record. Polling often enough to time it
+ * would take more CPU than the writes.
+ */
 async function watchProgress(forMs: number): Promise<number[]> {
   const took: number[] = [];
   const end = Date.now() + forMs;
   let since = new Date().toISOString(); // as text: a Date would lose the microseconds, and see rows twice
   while (Date.now() < end) {
-    const { rows } = await stand.pool.query<{ note: string; at: string }>(
-      `select progress_note as note, progress_at::text as at from agent_commands
+    await sleep(POLL_MS);
+    const { rows } = await stand.pool.query<{ note: string; at: string; committed: Date }>(
+      `select progress_note as note, progress_at::text as at, pg_xact_commit_timestamp(xmin) as committed
+         from agent_commands
         where status in ('pending', 'delivered', 'acknowledged') and progress_at > $1::timestamptz order by progress_at`,
       [since],
     );
-    const now = Date.now();
-    for (const { note, at } of rows) {
-      took.push(now - Number(/^said at (\d+)$/.exec(note)?.[1]));
+    for (const { note, at, committed } of rows) {
+      took.push(committed.getTime() - Number(/^said at (\d+)$/.exec(note)?.[1]));
       since = at;
     }
-    await sleep(POLL_MS);
   }
   return took;
 }

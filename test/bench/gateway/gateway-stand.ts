@@ -65,10 +65,12 @@ export class GatewayStand {
     this.files = parts.files;
   }
 
-  static async start(): Promise<GatewayStand> {
+  /** @param commitTimes whether Postgres records when each transaction commits */
+  static async start({ commitTimes = false } = {}): Promise<GatewayStand> {
     const programs = await bundlePrograms();
     const folder = mkdtempSync(join(tmpdir(), 'hoodcloud-gateway-stand-'));
     const postgres = await startTestPostgres();
+    if (commitTimes) await recordCommitTimes(postgres);
     const url = postgres.server.url();
     const pool = openPool(url, { max: 4, onIdleError: () => undefined });
     await migrate(openDatabase(pool));
@@ -158,4 +160,12 @@ export class GatewayStand {
     this.#programs.dispose();
     rmSync(this.folder, { recursive: true, force: true });
   }
+}
+
+/** The setting takes a restart. */
+async function recordCommitTimes({ server }: TestPostgres): Promise<void> {
+  const pool = openPool(server.url(), { max: 1, onIdleError: () => undefined });
+  await pool.query('alter system set track_commit_timestamp = on').finally(() => pool.end());
+  await server.stop();
+  await server.start();
 }

@@ -95,11 +95,17 @@ it('selects the rows that the simulation keeps, and they explain the rollout as 
       .updateTable('rollouts')
       .set({ strategy: pick(['rolling', 'canary'] as const) })
       .execute();
-    const share = pick([0, 0.5, 0.8, 1]);
+    const doneUpTo = pick([-2, 1, 2, 3, 4]);
     const rows = nodeIds.map((node_id) => ({ node_id, batch_index: pick([-1, 0, 1, 2, 3, 4]) }));
     await db
       .insertInto('rollout_nodes')
-      .values(rows.map((row) => ({ rollout_id: rolloutId, ...row, ...(random() < share ? done() : open()) })))
+      .values(
+        rows.map((row) => ({
+          rollout_id: rolloutId,
+          ...row,
+          ...(row.batch_index <= doneUpTo === random() < 0.95 ? done() : open()),
+        })),
+      )
       .execute();
     const [whole, part] = [await load('whole'), await load()];
     const { nodes, succeededNotLoaded = 0 } = withoutOtherBatches(whole, NOW.getTime());
