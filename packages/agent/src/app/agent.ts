@@ -20,7 +20,7 @@ import { LocalRollback } from '../local-cli/rollback/local-rollback.ts';
 import { SocketServer } from '../local-cli/rollback/socket-server.ts';
 import { ComponentProbes } from '../probes/component-probes.ts';
 import { CommandCredentials } from '../runtime/artifacts/download/command-credentials.ts';
-import { ownComponent } from '../self-upgrade/own-component.ts';
+import { isOwnComponent, ownComponent } from '../self-upgrade/own-component.ts';
 import type { RestartGate } from '../self-upgrade/restart-gate.ts';
 import { SelfUpgrade } from '../self-upgrade/self-upgrade.ts';
 import { markSession } from '../self-upgrade/session-mark.ts';
@@ -89,7 +89,8 @@ async function prepareComponents(config: AgentConfig, shared: SharedByAdapters, 
       binaryName: component.binary_name,
       needsPreparing: mayPrepare(config, component),
       probes: new ComponentProbes(component),
-      haltNotice: haltNoticeReader(node),
+      // The agent has no height, so its own log would be searched for as long as it runs.
+      ...(!isOwnComponent(component) && { haltNotice: haltNoticeReader(node) }),
     };
   });
   for (const { binaryName, runtime, needsPreparing } of components) {

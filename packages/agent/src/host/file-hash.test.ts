@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { mkdtemp, rename, rm, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -34,4 +35,11 @@ it('hashes a file again that was changed or replaced', async () => {
   await writeFile(join(folder, 'a'), 'abce');
   await utimes(join(folder, 'a'), 1, 1);
   expect(await hashes.of(join(folder, 'a'))).toBe(checksumOf('abce'));
+});
+
+it('hashes a file of several chunks, and stops when its signal aborts', async () => {
+  const content = randomBytes(2.5 * 2 ** 20);
+  await writeFile(join(folder, 'a'), content);
+  expect(await hashFile(join(folder, 'a'))).toBe(checksumOf(content));
+  await expect(hashFile(join(folder, 'a'), AbortSignal.abort(new Error('enough')))).rejects.toThrow('enough');
 });

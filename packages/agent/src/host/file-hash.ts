@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
-import { createReadStream, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { errnoOf } from '../errors/agent-error.ts';
 
 const CHUNK_BYTES = 1 << 20;
@@ -14,9 +15,19 @@ export function checksumOf(content: Uint8Array | string): string {
 /** `sha256:<hex>` of a file, always read from disk. */
 export async function hashFile(path: string, signal?: AbortSignal): Promise<string> {
   const hash = createHash('sha256');
-  const stream = createReadStream(path, { highWaterMark: CHUNK_BYTES, ...(signal ? { signal } : {}) });
-  for await (const chunk of stream) hash.update(chunk);
-  return `sha256:${hash.digest('hex')}`;
+  // One buffer for all chunks: with a stream's new one for each, page faults cost more than the hash.
+  const buffer = Buffer.allocUnsafeSlow(CHUNK_BYTES);
+  const file = await open(path);
+  try {
+    for (;;) {
+      signal?.throwIfAborted();
+      const { bytesRead } = await file.read(buffer);
+      if (bytesRead === 0) return `sha256:${hash.digest('hex')}`;
+      hash.update(buffer.subarray(0, bytesRead));
+    }
+  } finally {
+    await file.close();
+  }
 }
 
 /** Like `hashFile`; null when there is no such file. */
