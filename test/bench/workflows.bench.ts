@@ -21,9 +21,10 @@ const SIZES = process.argv.length > 3 ? process.argv.slice(3) : ['100', '1000', 
 /** Bare workflows per round. More would not change the measured rate. */
 const MOST_BARE = 500;
 const WARM_UP_NODES = 100;
-const IDLE_MS = 10_000;
-/** Rare enough for two cores to simulate 10,000 hosts too, and well within the 30 s after which a node is offline. */
-const HEARTBEAT_MS = 20_000;
+/** Rare enough for two cores to simulate 10,000 hosts too, and within the 30 s after which a node is offline. */
+const HEARTBEAT_MS = 24_000;
+/** Every agent sends one heartbeat in this time. */
+const IDLE_MS = HEARTBEAT_MS;
 
 const programs = await bundlePrograms();
 try {
@@ -84,7 +85,8 @@ async function upgradeAll(
   nodes: number,
   round: number,
 ): Promise<Round['ours']> {
-  const id = await createRollout(api, round, { skip_validation: true });
+  // A heartbeat that is late on the saturated machine must not take its node out of the round.
+  const id = await createRollout(api, round, { skip_validation: true, offline_policy: 'wait' });
   await fleet.takeSamples();
   const [cpuBefore, storesBefore, sizeBefore] = [cpuOfRoles(plane), cpuOfStores(stores), await sizeOf(pool)];
   const began = Date.now();
