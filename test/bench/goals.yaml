@@ -88,16 +88,16 @@ goals:
     missed: |
       The evaluation begins within a second, its transaction takes about 4.3 s on one core, and delivery takes the rest.
       Fix: a cheaper transaction. Most of it is index and foreign key work for 30,000 rows and 20,000 events.
-  - what: "Unstaged `all_at_once` until 10,000 simulated agents have their command, release 0.1.0"
+  - what: "Unstaged `all_at_once` until 10,000 simulated agents have their command"
     bench: workflows
     goal: ≤ 1.25 × bare
     figures:
       all_commanded_10000: time
       all_at_once_ratio_to_bare_10000: relative to empty Temporal workflows
     missed: |
-      Same cause and fix as the throughput. Both cores are saturated; in percent of one core: worker 48, Temporal 47,
-      Postgres 39, gateway 19, reconciler 8, simulated agents 8.
-  - what: Cost per node at 10,000 nodes relative to 100, release 0.1.0 with Temporal on SQLite
+      Same cause and fix as the throughput. Both cores are saturated; in percent of one core: Temporal and its databases 69,
+      worker 37, gateway 34 (mostly heartbeats), our database 24, simulated agents 10, reconciler 7.
+  - what: Cost per node at 10,000 nodes relative to 100, fresh stores, Temporal on Postgres
     bench: workflows
     goal: ≤ 1.2
     figures:
@@ -105,9 +105,6 @@ goals:
       growth_of_stores_cpu_ms_per_node: Postgres and Temporal CPU
       growth_of_rows_per_node: rows
       growth_of_bytes_per_node: bytes
-    missed: |
-      The rounds of the saved figures shared their databases, and later rounds cost more. The benchmark now uses fresh
-      stores and Temporal on Postgres; `workflows 5 100 10000` takes nearly two hours.
   - what: Gateway with 10,000 mTLS agents and a heartbeat every 30 s
     bench: gateway
     goal: RSS ≤ 1.35 × bare, round trip ≤ 25 ms, CPU ≤ 25% of a core
@@ -128,9 +125,7 @@ goals:
     goal: ≤ 50 ms
     figures:
       command_to_agent_p99: command to agent
-      progress_to_row_p99: progress report to database
-    missed: |
-      The median is 25 ms, of which the buffer's rest is 10. The tail differs between machines and has not been profiled.
+      progress_to_row_p99: progress report to its commit
   - what: Latency from agent to event stream client, 1,000 nodes in flight
     bench: sse
     goal: p95 ≤ 250 ms, p99 ≤ 1 s
@@ -163,9 +158,9 @@ goals:
       first_page_unwatched_10000: first request in 30 s
       first_page_unwatched_ratio_to_bare_10000: relative to bare SQL
     missed: |
-      A repeated request reads only the changed rows, but still runs about thirty statements and two decisions over 10,000
-      rows. The first request in 30 s scans every row. Grouping the rows by fewer columns gains nothing.
-      Fix: a decision that reads only the current batch.
+      The page is two requests with 33 statements. Each request still scans the rollout's rows once to find those that
+      its decision needs (8 ms alone, twice that side by side). Fix: a partial index of the rows that have changed, which
+      every status change would pay for.
   - what: 2,500 concurrent health checks
     bench: in-flight
     figures:
@@ -178,13 +173,13 @@ goals:
     figures:
       agent_rss: RSS
       agent_rss_ten_nodes: RSS with ten nodes
-      agent_idle_cpu: idle CPU, before D-Bus
+      agent_idle_cpu: idle CPU
       agent_first_report: time to the first heartbeat
       agent_program_size: binary size
       agent_deb_size: Debian package size
     missed: |
-      The saved figures predate the D-Bus connection, which replaced the `systemctl` calls that were more than half of the
-      idle CPU: one start on a busy machine took 0.36%. The time to the first heartbeat has not been profiled.
+      The figure is of the very first start, which also writes each unit's hold and reloads systemd. A later start takes
+      about 0.6 s: 0.4 s to load the program and prepare the components, and 0.2 s to hash its own 123 MB and connect.
   - what: Peak RSS with 1,000 idle agents for an hour
     bench: idle
     figures:
