@@ -15,6 +15,16 @@ export function checksumOf(content: Uint8Array | string): string {
 /** `sha256:<hex>` of a file, always read from disk. */
 export async function hashFile(path: string, signal?: AbortSignal): Promise<string> {
   const hash = createHash('sha256');
+  await feedFile(path, hash, signal);
+  return `sha256:${hash.digest('hex')}`;
+}
+
+/** Passes a whole file to a hash or a signature verifier, which must not keep the chunks. */
+export async function feedFile(
+  path: string,
+  sink: { update(chunk: Buffer): unknown },
+  signal?: AbortSignal,
+): Promise<void> {
   // One buffer for all chunks: with a stream's new one for each, page faults cost more than the hash.
   const buffer = Buffer.allocUnsafeSlow(CHUNK_BYTES);
   const file = await open(path);
@@ -22,8 +32,8 @@ export async function hashFile(path: string, signal?: AbortSignal): Promise<stri
     for (;;) {
       signal?.throwIfAborted();
       const { bytesRead } = await file.read(buffer);
-      if (bytesRead === 0) return `sha256:${hash.digest('hex')}`;
-      hash.update(buffer.subarray(0, bytesRead));
+      if (bytesRead === 0) return;
+      sink.update(buffer.subarray(0, bytesRead));
     }
   } finally {
     await file.close();

@@ -1,5 +1,5 @@
 import { createVerify } from 'node:crypto';
-import { createReadStream } from 'node:fs';
+import { feedFile } from '../../../host/file-hash.ts';
 import type { SigningKey } from './public-key.ts';
 
 /** The two forms of `cosign sign-blob --key … --bundle`: the older one, and the Sigstore bundle of today. */
@@ -23,7 +23,7 @@ export async function whyNotCosigned(
   for (const trusted of keys) {
     if (trusted.kind !== 'cosign') continue;
     const verifier = createVerify('SHA256');
-    for await (const chunk of createReadStream(path, { highWaterMark: 1 << 20 })) verifier.update(chunk);
+    await feedFile(path, verifier);
     if (verifier.verify(trusted.key, signature)) return null;
   }
   return 'its cosign bundle was not signed by a trusted key, or belongs to another file';

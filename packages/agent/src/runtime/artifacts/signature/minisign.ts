@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
 import { whyNotMinisigned } from '@hoodcloud/contracts/signature/minisign';
+import { feedFile } from '../../../host/file-hash.ts';
 import type { SigningKey } from './public-key.ts';
 
 /**
@@ -18,6 +18,6 @@ export async function whyFileNotMinisigned(
 
 async function blake2b(path: string): Promise<Buffer> {
   const hash = createHash('blake2b512');
-  for await (const chunk of createReadStream(path, { highWaterMark: 1 << 20 })) hash.update(chunk);
+  await feedFile(path, hash);
   return hash.digest();
 }
