@@ -24,6 +24,7 @@ it.each([
   ['its time is set back', () => utimesSync(at('binary'), 1, 1)],
   ['a file is replaced', () => renameSync(at('other'), at('binary'))],
   ['a file is removed', () => rmSync(at('binary'))],
+  ['a directory is removed', () => rmSync(at('release'), { recursive: true })],
   ['a missing file appears', () => writeFileSync(at('absent'), '')],
   ['a file deep in a directory is rewritten', () => writeFileSync(at('release/lib/one.so'), 'new')],
 ])('changes when %s, and not before', (_, change) => {

@@ -10,9 +10,9 @@ export function fingerprintOf(paths: readonly string[]): string {
   return paths.map(describe).join('\n');
 }
 
-/** The path and, for a directory, everything below it. */
+/** The path and, for a directory, everything below it. A missing path stands for itself. */
 export function pathsBelow(path: string): string[] {
-  if (!statSync(path).isDirectory()) return [path];
+  if (!statSync(path, { throwIfNoEntry: false })?.isDirectory()) return [path];
   const entries = readdirSync(path, { withFileTypes: true });
   return [
     path,

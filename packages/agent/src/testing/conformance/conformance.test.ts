@@ -283,6 +283,21 @@ const BREAKS: readonly (readonly [what: string, found: string, wrong: Wrong])[] 
       },
     }),
   ],
+  [
+    'the fingerprint has the pid',
+    'the fingerprint stays the same',
+    (_, right) => ({ fingerprint: async () => String((await right.status()).mainPid) }),
+  ],
+  [
+    'the fingerprint leaves out the configs',
+    'the fingerprint changes when a config',
+    (_, right) => ({ fingerprint: (handle) => right.fingerprint(handle, []) }),
+  ],
+  [
+    'the fingerprint has only the configs',
+    'the fingerprint changes when another artifact',
+    (host) => ({ fingerprint: async () => JSON.stringify([...host.configs]) }),
+  ],
 ];
 
 const everFound = new Set<string>();

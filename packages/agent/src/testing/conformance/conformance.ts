@@ -6,6 +6,7 @@ import { BACKUP_CASES } from './backup-cases.ts';
 import { CONFIG_CASES } from './config-cases.ts';
 import type { ConformanceService, ContractCase, ContractScene } from './contract-case.ts';
 import { setScene } from './contract-scene.ts';
+import { FINGERPRINT_CASES } from './fingerprint-cases.ts';
 import { HOLD_CASES } from './hold-cases.ts';
 import { SERVICE_CASES } from './service-cases.ts';
 
@@ -18,6 +19,7 @@ export const RUNTIME_CONTRACT: Readonly<Record<string, readonly ContractCase[]>>
   'the artifact': ARTIFACT_CASES,
   'the backup': BACKUP_CASES,
   'a config': CONFIG_CASES,
+  'the fingerprint': FINGERPRINT_CASES,
 };
 
 /** Defines a test for each requirement of the contract. Every adapter must pass all of them. */
