@@ -32,7 +32,8 @@ goals:
       fork_ratio_to_script: relative to a script that waits on each host
     missed: |
       Before the stop the agent still reads the height, writes its record twice and the hold once, and runs `systemctl show`
-      for the unit's settings. The four hosts share two cores. Fix: read the settings when the swap is prepared.
+      for the unit's settings. The four hosts share two cores. The settings cannot be read ahead, because they list the
+      dependent units that are loaded now. Fix: read them over D-Bus.
   - what: Downtime for a release directory of 500 files and 300 MB, relative to one binary
     bench: directory
     goal: ≤ 1.2
@@ -149,7 +150,7 @@ goals:
       Plan, creation and resolution each read the targets once. The insert of the target rows is the largest part, and
       foreign key checks are about half of it; omitting `on conflict` or sorting the rows gains nothing. Postgres sorts the
       targets to group them, probably because it overestimates the groups of columns that are always null. The bare statements
-      alone take 0.35 s and 4.8 s.
+      alone take 0.43 s and 4.7 s.
   - what: First API page of a 10,000-node rollout
     bench: plan
     goal: ≤ 50 ms
@@ -231,7 +232,7 @@ goals:
 # Published below the table.
 not_measured: |
   - Health checks of 10,000 nodes at once. The simulated agents of `workflows` reply immediately, skip validation and
-    report every 20 s, while real agents report at least every 10 s. `in-flight` covers 2,500 nodes with validation.
+    report every 24 s, while real agents report at least every 10 s. `in-flight` covers 2,500 nodes with validation.
   - Reconnects that resume TLS sessions. Agents always make a full handshake. The simulated ones use X25519; P-384
     costs twice as much.
   - Memory growth under an hour of continuous rollouts (`npm run bench -- soak 60 1 quiet`).

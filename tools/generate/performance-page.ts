@@ -33,7 +33,7 @@ export function performancePage(goals: readonly Goal[], results: Results, notMea
   const machines = [...new Set(all.map(({ machine }) => machine))].sort();
   const busy = Object.entries(results).flatMap(([bench, figures]) => {
     const load = Math.max(...figures.map(({ load_at_start }) => load_at_start));
-    return load > IDLE_LOAD ? [`${code(bench)} (${twoDigits(load)})`] : [];
+    return Number(load.toPrecision(2)) > IDLE_LOAD ? [`${code(bench)} (${twoDigits(load)})`] : [];
   });
   return [
     '# Performance',
