@@ -18,7 +18,7 @@ const binds = [
 const SAMPLES: Readonly<Record<string, RegExp>> = {
   contract: /adapter the (hold|backup) |is installed once|is refused when|is not started|never killed|says why/,
   trouble: /leaves one container|Docker itself was killed|data would be lost|requires credentials/,
-  backups: /after a prune/,
+  backups: /after a prune|power loss cut short/,
   steps: /runs hooks in the old image/,
   compose: /has one container after an upgrade/,
   status: /has crashed when it exited|names its copy/,

@@ -57,6 +57,27 @@ describe('the backup of a container', () => {
     expect(await node.containers()).toEqual(ALONE);
   });
 
+  it('does not make an image that ran before pass for a pull that a power loss cut short', async () => {
+    await node.run(v2.url);
+    expect(await node.agent.upgrade(v1)).toMatchObject(COMPLETED);
+    await node.agent.confirm(v1);
+    const saved = join(node.folder, 'v2.tar');
+    await sh(`docker save -o ${saved} "$(docker inspect -f '{{.Id}}' ${v2.url})"; docker rmi ${v2.url}`);
+    const killed = new AbortController();
+    const options = { signal: soon(), backupDirs: [], onProgress: () => undefined };
+    let cutShort: Promise<unknown> = Promise.resolve();
+    await withoutRegistry(async () => {
+      const first = node.agent.adapter().acquireArtifact(v2, { ...options, signal: killed.signal });
+      cutShort = first.catch(() => undefined);
+      await expect.poll(() => sh(`cat ${node.folder}/state/*/*/images.json`), { timeout: 30_000 }).toContain(v2.url);
+      await sh(`docker load -i ${saved}`); // Docker stores an image before it gives it its name
+      expect(await node.agent.adapter().findAcquiredArtifact(v2)).toBeNull();
+    });
+    expect(await node.agent.adapter().acquireArtifact(v2, options)).toMatchObject({ location: v2.url });
+    killed.abort();
+    await cutShort;
+  });
+
   it('restores the files that were in the container itself, and none of its volumes', async () => {
     await node.run(v1.url, '-v /srv/node/chain');
     const inside = (script: string) => sh(`docker exec ${NODE} sh -c '${script}'`);

@@ -1,7 +1,3 @@
-import { mkdir } from 'node:fs/promises';
-import { dirname } from 'node:path';
-import { replaceFile } from '../../../host/atomic-file.ts';
-import { readTextIfThere } from '../../../host/read-if-there.ts';
 import {
   type AcquireOptions,
   type ArtifactHandle,
@@ -15,6 +11,7 @@ import { readableBackup } from '../backup/container-backup.ts';
 import { loadImage } from '../backup/saved-image.ts';
 import type { ImageHistory } from './image-history.ts';
 import { DEFAULT_PULL_BACKOFF, type PullBackoff, pullImage } from './image-pull.ts';
+import { PullRecord } from './pull-record.ts';
 import { credentialsFor } from './registry-credentials.ts';
 
 export interface ImageStoreSettings {
@@ -30,9 +27,11 @@ export interface ImageStoreSettings {
 /** Manages images, the artifacts of a container runtime. `RuntimeAdapter` defines the methods' contracts. */
 export class ImageStore {
   readonly #settings: ImageStoreSettings;
+  readonly #record: PullRecord;
 
   constructor(settings: ImageStoreSettings) {
     this.#settings = settings;
+    this.#record = new PullRecord(settings.recordFile);
   }
 
   /** Pulls the image unless it is already on this host, under any name, or in a backup. */
@@ -50,8 +49,7 @@ export class ImageStore {
     const { engine, dockerConfig, backoff = DEFAULT_PULL_BACKOFF } = this.#settings;
     const credentials = await credentialsFor(registryOf(image.repository), dockerConfig);
     const reference = `${image.repository}@${image.digest}`;
-    await this.#note(reference); // recorded first, so that an interrupted pull is cleaned up too
-    await pullImage({ engine, image, credentials, backoff, options });
+    await this.#record.during(reference, () => pullImage({ engine, image, credentials, backoff, options }));
     const pulled = await this.find(artifact);
     if (pulled !== null) return pulled;
     throw new RuntimeError(
@@ -72,6 +70,8 @@ export class ImageStore {
     if (pinned !== null && pinned.digest === artifact.checksum) {
       const reference = `${pinned.repository}@${pinned.digest}`;
       if ((await this.#settings.engine.image(reference)) !== null) return handleOf(artifact, reference);
+      // Docker names an image last. If the node ran it before, it is known by its id, but a container should show the name.
+      if (await this.#record.isUnfinished(reference)) return null;
     }
     const reference = await this.#byDigest(artifact.checksum);
     return reference === null ? null : handleOf(artifact, reference);
@@ -95,16 +95,15 @@ export class ImageStore {
   /** Removes an image that the agent pulled, unless a container uses it. */
   async discard(artifact: WantedArtifact): Promise<void> {
     const found = await this.find(artifact);
-    const pulled = await this.#pulled();
-    const pinned = parsePinned(artifact.url);
-    const reference = found?.location ?? (pinned === null ? '' : `${pinned.repository}@${pinned.digest}`);
+    const pulled = await this.#record.pulled();
+    const reference = found?.location ?? referenceOf(artifact);
     if (!pulled.includes(reference)) return;
     await this.#remove(reference);
   }
 
   /** Removes what the agent has pulled and nothing needs any more. @param needed digests that stay */
   async prune(needed: ReadonlySet<string>): Promise<void> {
-    for (const reference of await this.#pulled()) {
+    for (const reference of await this.#record.pulled()) {
       const digest = parsePinned(reference)?.digest ?? reference;
       if (!needed.has(digest)) await this.#remove(reference);
     }
@@ -154,7 +153,9 @@ export class ImageStore {
       if (backup?.imageChecksum !== artifact.checksum) continue;
       await history.add(backup.container.Image, backup.imageChecksum);
       try {
-        if (await loadImage(engine, { dir, backup }, signal)) return await this.find(artifact);
+        if (!(await loadImage(engine, { dir, backup }, signal))) continue;
+        await this.#record.settle(referenceOf(artifact));
+        return await this.find(artifact);
       } catch (error) {
         if (artifact.url === '' || signal.aborted) throw error; // otherwise the registry may still have it
       }
@@ -172,24 +173,14 @@ export class ImageStore {
       if (hasStatus(error, 409)) return;
       if (!hasStatus(error, 404)) throw error;
     }
-    await this.#write((await this.#pulled()).filter((other) => other !== reference));
+    await this.#record.forget(reference);
   }
+}
 
-  async #note(reference: string): Promise<void> {
-    const pulled = await this.#pulled();
-    if (!pulled.includes(reference)) await this.#write([...pulled, reference]);
-  }
-
-  async #write(pulled: readonly string[]): Promise<void> {
-    const { recordFile } = this.#settings;
-    await mkdir(dirname(recordFile), { recursive: true, mode: 0o700 });
-    await replaceFile(recordFile, `${JSON.stringify(pulled)}\n`);
-  }
-
-  async #pulled(): Promise<string[]> {
-    const text = await readTextIfThere(this.#settings.recordFile);
-    return text === null ? [] : (JSON.parse(text) as string[]);
-  }
+/** The name that a pull gives the image; empty if the URL is not pinned. */
+function referenceOf({ url }: WantedArtifact): string {
+  const pinned = parsePinned(url);
+  return pinned === null ? '' : `${pinned.repository}@${pinned.digest}`;
 }
 
 function handleOf(artifact: WantedArtifact, location: string): ArtifactHandle {

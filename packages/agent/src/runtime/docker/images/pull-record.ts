@@ -1,0 +1,52 @@
+import { mkdir } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { removeDurably, replaceFile } from '../../../host/atomic-file.ts';
+import { readTextIfThere } from '../../../host/read-if-there.ts';
+
+/** The references that the agent itself has pulled, and the one whose pull has not ended. */
+export class PullRecord {
+  readonly #path: string;
+  readonly #unfinishedPath: string;
+
+  constructor(path: string) {
+    this.#path = path;
+    this.#unfinishedPath = `${path}.unfinished`;
+  }
+
+  async pulled(): Promise<string[]> {
+    const text = await readTextIfThere(this.#path);
+    return text === null ? [] : (JSON.parse(text) as string[]);
+  }
+
+  /** Records the reference first, so that an interrupted pull is finished or cleaned up. */
+  async during(reference: string, pull: () => Promise<void>): Promise<void> {
+    await mkdir(dirname(this.#path), { recursive: true, mode: 0o700 });
+    await replaceFile(this.#unfinishedPath, reference);
+    try {
+      const pulled = await this.pulled();
+      if (!pulled.includes(reference)) await this.#write([...pulled, reference]);
+      await pull();
+    } finally {
+      await this.settle(reference);
+    }
+  }
+
+  /** Whether a pull of it is running, or was when the agent died. */
+  async isUnfinished(reference: string): Promise<boolean> {
+    return (await readTextIfThere(this.#unfinishedPath)) === reference;
+  }
+
+  /** No pull of the reference is left to finish. */
+  async settle(reference: string): Promise<void> {
+    if (await this.isUnfinished(reference)) await removeDurably(this.#unfinishedPath);
+  }
+
+  async forget(reference: string): Promise<void> {
+    await this.settle(reference);
+    await this.#write((await this.pulled()).filter((other) => other !== reference));
+  }
+
+  #write(pulled: readonly string[]): Promise<void> {
+    return replaceFile(this.#path, `${JSON.stringify(pulled)}\n`);
+  }
+}
