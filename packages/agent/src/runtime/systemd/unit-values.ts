@@ -11,7 +11,8 @@ export function readProperties(output: string): ReadonlyMap<string, string> {
   return values;
 }
 
-/** A list of names as systemd prints it. */
+/** A list of names. `systemctl` quotes those with a backslash, such as `a\x2db.service`, and D-Bus does not. */
 export function namesIn(value: string): string[] {
-  return value.split(' ').filter((name) => name !== '');
+  const words = value.split(' ').filter((word) => word !== '');
+  return words.map((word) => /^"(.*)"$/.exec(word)?.[1]?.replace(/\\(.)/g, '$1') ?? word);
 }

@@ -148,10 +148,11 @@ it('brings back what systemd stopped with it, level by level, and nothing that a
   const text = (lines: string) => `[Unit]\n${lines}\n[Service]\nExecStart=/usr/bin/sleep infinity\n`;
   for (const how of dependents)
     await unit.writeUnit(`by-${how}.service`, text(`${how}=core.service\nAfter=core.service`));
-  await unit.writeUnit('second.service', text('BindsTo=by-PartOf.service\nAfter=by-PartOf.service'));
+  const second = 'relayer\\x2dhub.service'; // as systemd-escape writes it
+  await unit.writeUnit(second, text('BindsTo=by-PartOf.service\nAfter=by-PartOf.service'));
   await unit.writeUnit('aside.service', text('Wants=core.service'));
   await unit.writeUnit('left.service', text('PartOf=core.service'));
-  const all = [...dependents.map((how) => `by-${how}.service`), 'second.service'];
+  const all = [...dependents.map((how) => `by-${how}.service`), second];
   await unit.started();
   await systemctl('start', ...all, 'aside.service');
   const override = await unit.show('MainPID', 'aside.service');
