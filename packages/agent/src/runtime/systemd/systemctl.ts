@@ -15,6 +15,7 @@ const RELOAD_TIMEOUT_MS = 60_000;
 /** Timeout for queuing a job. systemd responds late during a reload. */
 const COMMAND_TIMEOUT_MS = 5_000;
 const COMMAND_RETRY_MS = 200;
+const WHOLE_UNIT = [...new Set([...UNIT_PROPERTIES, ...UNIT_SETTINGS])];
 const SUCCESS: Called = { code: 0, stdout: '', stderr: '' };
 
 type JobMode = 'replace' | 'ignore-dependencies';
@@ -24,7 +25,7 @@ type JobMode = 'replace' | 'ignore-dependencies';
  * serializes starts and daemon-reloads: systemd has been seen to hang a start that overlaps a reload, and to lose the
  * reply to its client. For the same reason a start is only queued, and its result is polled.
  *
- * What happens at each heartbeat or while a node is down goes over D-Bus, because running `systemctl` takes 5 to 10 ms.
+ * What happens at each heartbeat or from a stop to the start goes over D-Bus, because running `systemctl` takes 5 to 10 ms.
  * `systemctl` does the rest. It also takes over when there is no connection, and repeats a request that systemd refused,
  * so that operators get the error that they know.
  */
@@ -64,10 +65,11 @@ export class Systemctl {
     return parseUnit(this.#answerOf(await this.#looks.of(unit)));
   }
 
-  /** Reads a unit's state and settings with one `systemctl` call. */
+  /** Reads a unit's state and settings at one moment. For a message, take durations and commands from `settings`. */
   async showWhole(unit: string): Promise<{ view: UnitView; settings: UnitSettings }> {
-    const answer = await this.#ask([unit], [...new Set([...UNIT_PROPERTIES, ...UNIT_SETTINGS])]);
-    return { view: parseUnit(answer), settings: parseSettings(readProperties(answer)) };
+    const answer = await this.#inShowTime(async (signal) => this.#bus?.properties(unit, WHOLE_UNIT, signal));
+    const values = typeof answer === 'object' ? answer.value : readProperties(await this.#ask([unit], WHOLE_UNIT));
+    return { view: unitViewOf(values), settings: parseSettings(values) };
   }
 
   /** The settings and dependencies of units, in the order of the names. */

@@ -38,17 +38,33 @@ it('reads what systemctl shows, in every state of a unit', async () => {
   expect(overBus.ran).toEqual([]);
 });
 
+it.each([
+  ['the defaults', ''],
+  ['no timeouts', 'TimeoutSec=infinity\nKillMode=mixed\nSendSIGKILL=no'],
+  ['a command before the start', 'ExecStartPre=/bin/true "a b"\nType=exec\n[Unit]\nPropagatesStopTo=a\\x2db.service'],
+  ['drastic actions', '[Unit]\nJobTimeoutSec=90\nFailureAction=exit\nOnFailure=x.service'],
+])('reads the settings that systemctl shows, of a unit with %s', async (_, lines) => {
+  unit = await UnitUnderTest.write({ service: `${RUNS}\n${lines}` });
+  const overBus = new WatchedSystemctl();
+  const meaning = async (one: WatchedSystemctl) => {
+    const { startPre, startTimeout, stopTimeout, drastic, ...others } = (await one.showWhole(unit.name)).settings;
+    const infinite = [startTimeout, stopTimeout].map((timeout) => timeout === 'infinity');
+    return { ...others, infinite, hasStartPre: startPre !== '', drastic: drastic.map((line) => line.split('=')[0]) };
+  };
+  expect(await meaning(overBus)).toEqual(await meaning(new WatchedSystemctl(null)));
+  expect(overBus.ran).toEqual([]);
+});
+
 it('runs no program from the stop to the start, and needs no bus daemon', async () => {
   unit = await UnitUnderTest.write({ service: `${RUNS}\nTimeoutStopSec=infinity` });
   const watched = new WatchedSystemctl();
   const adapter = unit.adapter(watched);
   const { mainPid } = await (await unit.started()).status();
   await adapter.reloadDaemon();
+  watched.ran.length = 0;
   await adapter.hold();
   await systemctl('restart', 'dbus.service');
   await adapter.stop(soon());
-  // Only the settings are read by systemctl, while the node still runs.
-  expect(watched.ran.splice(0).map(([verb]) => verb)).toEqual(['daemon-reload', 'show']);
   await systemctl('stop', 'dbus.socket', 'dbus.service');
   onTestFinished(async () => void (await systemctl('start', 'dbus.socket', 'dbus.service')));
   expect(await adapter.status()).toMatchObject({ state: 'stopped', held: true });

@@ -7,6 +7,7 @@ const MANAGER = 'org.freedesktop.systemd1.Manager';
 /** How long systemd may be away after it closed the connection, as it does for `daemon-reexec`. */
 const RECONNECT_MS = 5_000;
 const RECONNECT_POLL_MS = 25;
+const INFINITE_USEC = 2n ** 64n - 1n;
 
 /** `unavailable`: there is no connection to be had, and nothing was sent on the last try. */
 export type BusAnswer<T> = Answer<T> | 'unavailable';
@@ -28,7 +29,7 @@ export class ManagerBus {
     this.#reconnectMs = reconnectMs;
   }
 
-  /** Properties of a unit at one moment, as `systemctl show` prints them. Not for durations, dates or commands. */
+  /** Properties of a unit at one moment, as `systemctl show` prints them, except for finite durations and commands. */
   properties(unit: string, names: readonly string[], signal: AbortSignal): Promise<BusAnswer<Map<string, string>>> {
     const call = { path: unitPath(unit), interface: 'org.freedesktop.DBus.Properties', member: 'GetAll', args: [''] };
     const wanted = new Set<BusValue>(names);
@@ -94,6 +95,7 @@ function unitPath(unit: string): string {
 
 function printed(name: BusValue, value: BusValue): string {
   if (typeof value === 'boolean') return value ? 'yes' : 'no';
+  if (value === INFINITE_USEC && String(name).endsWith('USec')) return 'infinity';
   if (typeof value !== 'object') return String(value);
   if (Buffer.isBuffer(value)) return value.toString('hex');
   // A job is its id and its object path.
