@@ -31,9 +31,9 @@ goals:
       fork_halt_to_start: time
       fork_ratio_to_script: relative to a script that waits on each host
     missed: |
-      Before the stop the agent still reads the height, writes its record twice and the hold once, and runs `systemctl show`
-      for the unit's settings. The four hosts share two cores. The settings cannot be read ahead, because they list the
-      dependent units that are loaded now. Fix: read them over D-Bus.
+      Before the stop the agent still reads the height and the unit's settings, and writes its record twice and the hold
+      once. The settings cannot be read ahead, because they list the dependent units that are loaded now. The four hosts
+      share two cores.
   - what: Downtime for a release directory of 500 files and 300 MB, relative to one binary
     bench: directory
     goal: ≤ 1.2

@@ -46,7 +46,7 @@ compares two measurements from the same run on the same machine; for time and me
     `Downtime is how long the node's port is closed, probed every millisecond from another process. The scripts that it is
 compared with do only what must happen while the node is down: no \`daemon-reload\` and no container creation. Host
 benchmarks use real agents, systemd and Docker. Fleet benchmarks use simulated agents that speak the real protocol.`,
-    'The results of `tool-time` and `rollback` are those of release 0.1.0, whose container upgrades did not export the old image. Each saved result has its date.',
+    'Each saved result has its date.',
     'Several results miss their targets. `test/bench/goals.yaml` has the targets and the causes.',
     '## Hardware',
     `Each benchmark ran on one virtual machine, together with its databases and agents. The load average beforehand was
