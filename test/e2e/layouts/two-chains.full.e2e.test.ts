@@ -1,5 +1,6 @@
 import { hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { tinyRelease } from '../stack/tiny-release.ts';
 import { agentCommand, LayoutLab } from './layout-lab.ts';
 import { offerTiny, startTinyService, tinyChain } from './tiny-service.ts';
 
@@ -44,5 +45,25 @@ describe.skipIf(!hostsAvailable())('nodes of two chains under one agent', () => 
     expect(await agentCommand(host, 'rollback', '--node', 'a', '--yes')).toMatchObject({ code: 0 });
     expect(alpha.starts()).toEqual(['v1 runs', 'v2 runs', 'v1 runs']);
     expect(beta.starts()).toEqual(['v1 runs', 'v1 runs']);
+  });
+
+  it('share the download of a release that both install', async () => {
+    const host = await lab.hosts.up('host2');
+    const nodes = [];
+    for (const name of ['mainnet', 'testnet']) {
+      const service = await startTinyService(lab, host, { name });
+      const components = [{ ...service.component, binary_name: 'noded' }];
+      nodes.push({ name, service, components, chain: lab.chain(name, tinyChain(['noded'])) });
+    }
+    await lab.joinNodes(host, nodes);
+    const { url, checksum } = lab.publish('shared/v2', tinyRelease('v2').content);
+
+    for (const { chain, service } of nodes) {
+      const upgradeId = chain.offer('v2', { binary_name: 'noded', target_url: url, target_checksum: checksum });
+      expect((await chain.upgrade(upgradeId)).summary).toMatch(/^succeeded/);
+      expect(service.starts()).toEqual(['v1 runs', 'v2 runs']);
+    }
+    const downloads = lab.artifacts.requestsFor('shared/v2').filter(({ method, range }) => method === 'GET' && !range);
+    expect(downloads).toHaveLength(1);
   });
 });
