@@ -30,7 +30,7 @@ export function installedMatchesLock(root = ROOT) {
   const wanted = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')).packages;
   const installed = JSON.parse(readFileSync(record, 'utf8')).packages;
   return Object.entries(wanted).every(([path, { version, optional }]) => {
-    if (path === '') return true;
+    if (!path.includes('node_modules/')) return true; // the project's own packages are linked, whatever their version
     return path in installed ? installed[path].version === version : optional === true;
   });
 }
