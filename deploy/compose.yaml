@@ -2,7 +2,7 @@
 name: hoodcloud
 
 x-role: &role
-  image: ${HOODCLOUD_IMAGE:-hoodcloud-controlplane:0.1.0}
+  image: ${HOODCLOUD_IMAGE:-hoodcloud-controlplane:0.3.0}
   restart: unless-stopped
   read_only: true
   tmpfs: [/tmp]

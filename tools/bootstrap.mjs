@@ -10,7 +10,7 @@ needNode();
 const VERBS = {
   test: ['./verbs/test.mjs', 'run the tests: test [unit|db|workflow|host|crash|e2e|web …] [vitest arguments]'],
   'test:full': ['./verbs/test-full.mjs', 'also run the long tests (*.full.*) and the mutants'],
-  'test:compat': ['./verbs/test-compat.mjs', 'test against the interfaces and stored data of 0.1.0'],
+  'test:compat': ['./verbs/test-compat.mjs', 'test against the interfaces and stored data of earlier releases'],
   crash: ['./verbs/crash.mjs', 'inject agent, host and network faults into upgrades: crash [--all]'],
   faults: ['./verbs/faults.mjs', 'run ten rollouts while Postgres, Temporal, NATS and the roles are killed'],
   'test:api': ['./verbs/test-api.mjs', 'run Schemathesis against the served OpenAPI document: test:api [--all]'],

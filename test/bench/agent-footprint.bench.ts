@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { AGENT_VERSION } from '@hoodcloud/agent/connection/agent-version';
 import type { JoinTokenView, NodeView } from '@hoodcloud/contracts/http/nodes';
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { createLab } from '@hoodcloud/testkit/host-lab/host-lab';
@@ -42,7 +43,7 @@ const plane = await ControlPlane.start({
 });
 try {
   const node = tinyRelease('v1');
-  const program = releaseOf('0.1.0', await builtFile('agent-program'));
+  const program = releaseOf(AGENT_VERSION, await builtFile('agent-program'));
   writePackagedChain(plane.configDir, [node], program);
   const hosts = [firstHost];
   for (let nth = 1; nth <= STARTS; nth++) {

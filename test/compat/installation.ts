@@ -42,7 +42,7 @@ export class Installation {
 
   async startRelease(): Promise<void> {
     chmodSync(this.#folder, 0o755); // Postgres runs as its own user
-    const { root, dispose } = await checkOutRelease();
+    const { root, dispose } = await checkOutRelease('0.1.0');
     this.#disposeRelease = dispose;
     const fixtures = ['chain-folder', 'tiny-host', 'tiny-release'].map(
       (name) => import(join(root, `test/e2e/stack/${name}.ts`)),

@@ -3,27 +3,24 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { longTest } from '@hoodcloud/testkit/long-test';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { ROOT } from '../../tools/bootstrap/paths.mjs';
-import { findBreaks } from '../../tools/compat/find-breaks.ts';
 import { readInterfaces } from '../../tools/compat/interfaces.ts';
-import { readReleaseInterfaces } from '../../tools/compat/release-interfaces.ts';
+import { breaksSince } from '../../tools/compat/release-interfaces.ts';
 import { droppedLibraries } from '../../tools/compat/release-libraries.ts';
-import { checkOutRelease } from '../../tools/compat/release-tree.ts';
+import { checkOutRelease, RELEASES } from '../../tools/compat/release-tree.ts';
 
 // `npm run check` makes the same comparison.
-longTest('today’s interfaces break no user of 0.1.0', async () => {
-  const release = await checkOutRelease();
-  onTestFinished(release.dispose);
-  const [before, now] = await Promise.all([readReleaseInterfaces(release), readInterfaces(ROOT)]);
-  expect(await findBreaks(before, now)).toEqual([]);
+longTest('today’s interfaces break no user of any release', async () => {
+  const now = await readInterfaces(ROOT);
+  for (const release of RELEASES) expect(await breaksSince(release, now), release).toEqual([]);
 });
 
 it('a shallow clone is told to fetch its history', async () => {
   const clone = mkdtempSync(join(tmpdir(), 'hoodcloud-shallow-'));
   try {
     execFileSync('git', ['clone', '--quiet', '--bare', '--depth', '1', `file://${ROOT}`, clone]);
-    await expect(checkOutRelease(clone)).rejects.toMatchObject({
+    await expect(checkOutRelease('0.1.0', clone)).rejects.toMatchObject({
       message: expect.stringContaining('the clone is shallow'),
       advice: expect.stringContaining('git fetch --unshallow'),
     });

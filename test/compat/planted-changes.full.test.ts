@@ -11,7 +11,7 @@ let release: Interfaces;
 
 /** Changes are planted in a copy of the release, so they never go stale as today's code changes. */
 async function releaseWith(edits: readonly Edit[]): Promise<Interfaces> {
-  const tree = await checkOutRelease();
+  const tree = await checkOutRelease('0.1.0');
   trees.push(tree);
   for (const edit of edits) edit(join(tree.root, 'packages'));
   return readInterfaces(tree.root);

@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import { AGENT_VERSION } from '@hoodcloud/agent/connection/agent-version';
 import type { NodeView } from '@hoodcloud/contracts/http/nodes';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
@@ -46,7 +47,7 @@ describe.skipIf(!hostsAvailable())('the agent as operators install it, on a fres
   let plane: ControlPlane;
 
   beforeAll(async () => {
-    shipped = releaseOf('0.1.0', await builtFile('agent-program'));
+    shipped = releaseOf(AGENT_VERSION, await builtFile('agent-program'));
     lab = await createLab();
     host = await lab.up('fresh', { ownUsr: true });
     await installTinyNode(host, first);
@@ -77,7 +78,7 @@ describe.skipIf(!hostsAvailable())('the agent as operators install it, on a fres
     await untilRuns('v2', shipped);
   });
 
-  const newer = () => releaseOf('0.2.0', Buffer.concat([shipped.content, Buffer.from('newer')]));
+  const newer = () => releaseOf('9.1.0', Buffer.concat([shipped.content, Buffer.from('newer')]));
 
   it('is upgraded itself by a rollout like any other, through a power loss in the middle', async () => {
     await host.writeFile(STAND_STILL.dropIn, STAND_STILL.content);
@@ -95,7 +96,7 @@ describe.skipIf(!hostsAvailable())('the agent as operators install it, on a fres
   it('is rolled back when the new agent starts but never reconnects to the control plane', async () => {
     const node = await nodeProcess();
     writePackagedChain(plane.configDir, [first, second], shipped, 20);
-    const { id } = await begin(AGENT, releaseOf('0.3.0', agentThatStaysAway(shipped.content)));
+    const { id } = await begin(AGENT, releaseOf('9.2.0', agentThatStaysAway(shipped.content)));
     await untilEnded(id);
     expect(await rowOf(id)).toMatchObject({
       status: 'rolled_back',
@@ -136,7 +137,7 @@ describe.skipIf(!hostsAvailable())('the agent as operators install it, on a fres
     const scripts = await bringScripts(host, shipped.content);
     await host.must(`${scripts}/install.sh`);
     await host.must(`${scripts}/install.sh`); // installing again is how a newer version arrives
-    expect(await host.must(AGENT, '--version')).toBe('0.1.0\n');
+    expect(await host.must(AGENT, '--version')).toBe(`${AGENT_VERSION}\n`);
     expect(await host.must('systemctl', 'is-enabled', AGENT, `${AGENT}-upgrade`)).toBe('enabled\nenabled\n');
     await host.must('/usr/lib/hoodcloud-agent/remove.sh');
     expect(differences(before, await filesOf(host))).toEqual([]);

@@ -48,7 +48,7 @@ export const CHECKS = [
   },
   {
     name: 'compatibility',
-    what: 'no breaking change since 0.1.0',
+    what: 'no breaking change since any release',
     find: program('tsx/dist/cli.mjs', 'tools/compat/check-compatibility.ts'),
   },
   { name: 'mutants', what: 'mutants still apply and their test files exist', find: findStaleMutants },

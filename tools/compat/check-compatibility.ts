@@ -1,25 +1,17 @@
-/** Prints every breaking change of the work tree since the release; exits with 1 if there is one. */
+/** Prints every breaking change of the work tree since each release; exits with 1 if there is one. */
 import { ROOT } from '../bootstrap/paths.mjs';
 import { SetupError } from '../bootstrap/setup-error.mjs';
-import { findBreaks } from './find-breaks.ts';
 import { readInterfaces } from './interfaces.ts';
-import { readReleaseInterfaces } from './release-interfaces.ts';
-import { checkOutRelease, RELEASE } from './release-tree.ts';
-
-async function breaksSinceRelease(): Promise<string[]> {
-  const release = await checkOutRelease();
-  try {
-    return await findBreaks(...(await Promise.all([readReleaseInterfaces(release), readInterfaces(ROOT)])));
-  } finally {
-    release.dispose();
-  }
-}
+import { breaksSince } from './release-interfaces.ts';
+import { RELEASES } from './release-tree.ts';
 
 try {
-  const breaks = await breaksSinceRelease();
-  if (breaks.length > 0) {
+  const current = await readInterfaces(ROOT);
+  for (const release of RELEASES) {
+    const breaks = await breaksSince(release, current);
+    if (breaks.length === 0) continue;
     console.error(
-      `${breaks.join('\n')}\n\nThese changes break users of ${RELEASE.version}. Only optional additions are allowed.`,
+      `${breaks.join('\n')}\n\nThese changes break users of ${release}. Only optional additions are allowed.\n`,
     );
     process.exitCode = 1;
   }

@@ -1,3 +1,4 @@
+import { AGENT_VERSION } from '@hoodcloud/agent/connection/agent-version';
 import { hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
 import { until } from '@hoodcloud/testkit/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -17,7 +18,7 @@ describe.skipIf(!hostsAvailable())('the packaged agent on a host with several no
 
   it('upgrades itself only after the upgrade of another node, and is removed with all of them', async () => {
     const { host } = lab;
-    const shipped = releaseOf('0.1.0', program);
+    const shipped = releaseOf(AGENT_VERSION, program);
     writePackagedChain(lab.plane.configDir, [V1], shipped);
     await installTinyNode(host, V1);
     await installPackage(host, lab.plane, lab.artifacts);
@@ -52,7 +53,7 @@ describe.skipIf(!hostsAvailable())('the packaged agent on a host with several no
     );
     const { url, checksum } = lab.publish('agent', Buffer.concat([program, Buffer.from('newer')]));
     const ofAgent = await ownerChain.start(
-      ownerChain.offer('0.2.0', { binary_name: AGENT, target_url: url, target_checksum: checksum }),
+      ownerChain.offer('9.1.0', { binary_name: AGENT, target_url: url, target_checksum: checksum }),
     );
     const journal = (): Promise<string> => host.must('journalctl', '-u', AGENT, '-o', 'cat');
     await until('the command to reach the agent', async () => /"owner".*command received/.test(await journal()));

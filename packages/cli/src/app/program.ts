@@ -29,7 +29,7 @@ import { addRolloutCommands } from '../rollouts/rollout-commands.ts';
 import { addUpcomingCommands } from '../upcoming/upcoming-commands.ts';
 import { addUpgradeCommand } from '../upgrade/upgrade-command.ts';
 
-const VERSION = '0.1.0';
+const VERSION = '0.3.0';
 
 const AFTER = `
 Examples:
