@@ -29,6 +29,8 @@ describe.skipIf(!hostsAvailable())('a fork of four Cosmos SDK validators, two of
       'the others to be disarmed',
       (_, rows) => rows.filter(({ staged }) => staged?.state === 'unstaged').length === 2,
     );
+    expect((await rollout.detail()).fork?.verdict.code, 'a skipped node of ours is not ready').toBe('not_ready');
+    for (const { host } of others) await plane.hoodctl.does('node', 'remove', host.name);
     expect((await rollout.detail()).fork).toMatchObject({
       phase: 'before',
       verdict: { code: 'ready' },

@@ -1,6 +1,6 @@
 import { createApiKey } from '@hoodcloud/controlplane/auth/api-keys';
 import { ApiFixture, TEST_PROFILE } from '@hoodcloud/controlplane/testing/http/api-fixture';
-import { insertArmedFork, insertObservedRollout, swapAtFork } from '@hoodcloud/testkit/rollout-history-rows';
+import { insertObservedRollout } from '@hoodcloud/testkit/rollout-history-rows';
 import { insertPolicy } from '@hoodcloud/testkit/rows';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -84,33 +84,4 @@ it('an override is given for a chosen time, and a waiting node is held and relea
     await confirm(action);
   }
   await tab.page.getByRole('button', { name: 'Hold cold-6' }).waitFor();
-});
-
-it('a fork counts down, stages a node again, and then follows the voting power without a reload', async () => {
-  const { page } = tab;
-  const { db } = api.database;
-  const { rolloutId, nodeIds } = await insertArmedFork(db, 'hub');
-  await db
-    .updateTable('rollout_nodes')
-    .where('node_id', '=', nodeIds[2] ?? '')
-    .set({ stage_state: 'not_ready', stage_error: 'the disk is full', stage_error_permanent: true })
-    .execute();
-  await open('hub', rolloutId);
-  await page.getByText('Not ready for the fork: 3 of 4 nodes armed. hub-3 could not stage the release.').waitFor();
-  await page.getByText(/in about 1[12] min.*, 120 blocks to go/).waitFor();
-  await page.getByRole('button', { name: 'Stage again hub-3' }).waitFor();
-  expect(await pageProblems(tab, 'fork-before', ['dark', 'phone'])).toEqual([]);
-
-  await page.getByRole('button', { name: 'Stage again hub-3' }).click();
-  // The halt comes now, so that the page reads it when the dialog closes and not after its slower poll.
-  await swapAtFork(db, 'hub', nodeIds.toSpliced(2, 1), 41);
-  await confirm('Stage again');
-  expect(await db.selectFrom('rollout_nodes').select('id').where('stage_error_permanent', '=', true).execute()).toEqual(
-    [],
-  );
-  await page.getByText(/^Your nodes need attention: hub-3 could not stage the release\. 41 %/).waitFor();
-
-  await swapAtFork(db, 'hub', nodeIds, 58);
-  await page.getByText(/^Your nodes are fine; the other validators are late\. 58 %/).waitFor();
-  expect(await pageProblems(tab, 'fork')).toEqual([]);
 });

@@ -61,8 +61,15 @@ async function insertHeartbeats(db: Database, nodeId: string, losesPeersAt: Date
       from generate_series(0, 180) as beat, lateral (select now() - beat * interval '10 s' as at) t`.execute(db);
 }
 
-/** A running rollout of plan `v2` at height 1,000, with the chain at height 880 and the armed nodes `NAME-1` to `NAME-4`. */
-export async function insertArmedFork(db: Database, name: string): Promise<{ rolloutId: string; nodeIds: string[] }> {
+/**
+ * A running rollout of plan `v2` at height 1,000, with the chain at height 880 and an armed node of each of the types,
+ * named `NAME-1` and so on.
+ */
+export async function insertArmedFork(
+  db: Database,
+  name: string,
+  types: readonly string[] = ['validator', 'sentry', 'sentry', 'rpc'],
+): Promise<{ rolloutId: string; nodeIds: string[] }> {
   const rolloutId = await insertRollout(db, {
     chain_profile_id: name,
     strategy: 'all_at_once',
@@ -73,16 +80,21 @@ export async function insertArmedFork(db: Database, name: string): Promise<{ rol
     start_at_height: 1000,
     started_at: secondsAgo(600),
     targets_resolved_at: secondsAgo(600),
-    total_nodes: 4,
-    pending_nodes: 4,
+    total_nodes: types.length,
+    pending_nodes: types.length,
   });
   const chain = { chain_profile_id: name, best_height: 880, grew_at: new Date(), block_interval_ms: 6000 };
   await db.insertInto('chain_heights').values(chain).execute();
   const nodeIds: string[] = [];
-  for (const number of [1, 2, 3, 4]) {
-    const nodeId = await insertNode(db, { name: `${name}-${number}`, chain_profile_id: name, height: 880 });
+  for (const [index, node_type] of types.entries()) {
+    const nodeId = await insertNode(db, {
+      name: `${name}-${index + 1}`,
+      chain_profile_id: name,
+      node_type,
+      height: 880,
+    });
     const armed = { stage_goal: 'armed', stage_state: 'armed', previous_installed_checksum: checksumOf('a') } as const;
-    await insertRolloutNode(db, rolloutId, nodeId, armed);
+    await insertRolloutNode(db, rolloutId, nodeId, { ...armed, previous_version: 'v1.0.0' });
     nodeIds.push(nodeId);
   }
   return { rolloutId, nodeIds };

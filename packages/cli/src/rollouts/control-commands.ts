@@ -40,7 +40,7 @@ const CONTROLS: readonly ControlCommand[] = [
   {
     name: 'pause',
     endpoint: 'pause',
-    what: 'stop starting nodes; upgrades in progress finish',
+    what: 'stop starting nodes, and disarm a fork; upgrades in progress finish',
     forNode: false,
     taken: (rollout) => rollout.status !== 'running' || says(rollout, 'pausing'),
   },

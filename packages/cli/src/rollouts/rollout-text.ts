@@ -1,9 +1,11 @@
+import type { ForkProgress } from '@hoodcloud/contracts/http/fork-progress';
 import type { RolloutBatchesView, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail, RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import {
   batchCountsText,
   batchRangeName,
   forkCountdownText,
+  forkReadinessText,
   messagesOf,
   nodeBatchName,
   progressOf,
@@ -15,6 +17,8 @@ import { renderAge, renderDuration } from '@hoodcloud/domain/time/duration-text'
 import { weeklyWindowText } from '@hoodcloud/domain/time/weekly-window-text';
 import { reasonLines } from '../output/reason-lines.ts';
 import { renderPairs, renderTable } from '../output/table.ts';
+
+const FORK_NODES_SHOWN = 25;
 
 /** One rollout in full, for people. */
 export function renderRollout(rollout: RolloutDetail, now: Date): string {
@@ -42,18 +46,37 @@ export function renderRollout(rollout: RolloutDetail, now: Date): string {
     ['Created', `${renderAge(rollout.created_at, now)} by ${rollout.created_by}`],
     ['Actions', rollout.legal_controls.length > 0 ? rollout.legal_controls.join(', ') : undefined],
   ]);
-  return text + reasonLines(rollout).join('');
+  return text + reasonLines(rollout).join('') + forkNodesText(rollout.fork);
 }
 
-/** An older control plane sends no `fork`. */
+/** A control plane of 0.1.0 sends no `fork`, and one of 0.2.0 no `readiness`. */
 function forkPairs(fork: RolloutDetail['fork'] | undefined, now: Date): [string, string | undefined][] {
   if (!fork) return [];
   const stages = fork.stages.filter(({ nodes }) => nodes > 0).map(({ stage, nodes }) => `${nodes} ${stage}`);
   return [
     ['Fork', `${forkText(fork)}: ${forkCountdownText(fork, now)}`],
-    ['Readiness', stages.join(', ') || undefined],
+    ['Readiness', fork.readiness ? readinessText(fork) : stages.join(', ') || undefined],
     ['Verdict', fork.verdict.sentence],
   ];
+}
+
+function readinessText(fork: ForkProgress): string {
+  const types = fork.readiness.node_types.map(({ node_type, ready, total }) => `${node_type} ${ready} of ${total}`);
+  return `${forkReadinessText(fork)}${types.length > 1 ? ` (${types.join(', ')})` : ''}`;
+}
+
+/** The nodes that are not ready come first, so a long list loses the ready ones. */
+function forkNodesText(fork: RolloutDetail['fork'] | undefined): string {
+  if (!fork?.readiness || fork.nodes.length === 0) return '';
+  const shown = fork.nodes.slice(0, FORK_NODES_SHOWN);
+  const rows = shown.map(({ node_name, node_type, version, height, ready, sentence, detail }) => {
+    return [node_name, node_type, version, height, ready ? 'yes' : 'no', detail ? `${sentence} ${detail}` : sentence];
+  });
+  const { ready, total } = fork.readiness;
+  const unready = total - ready - shown.filter((node) => !node.ready).length;
+  const rest = `And ${total - shown.length} more, ${unready === 0 ? 'all' : `${unready} of them not`} ready. See --output json.\n`;
+  const table = renderTable(['node', 'type', 'version', 'height', 'ready', 'state'], rows);
+  return `\n${table}${total > shown.length ? rest : ''}`;
 }
 
 function manifestOf({ upgrade_id, manifest_drift }: RolloutDetail): string {

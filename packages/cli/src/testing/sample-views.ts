@@ -68,6 +68,7 @@ export function rolloutView(differs: Partial<RolloutDetail> = {}): RolloutDetail
     threshold_ignored: false,
     legal_controls: ['pause', 'cancel'],
     manifest_drift: 'unchanged',
+    source_versions: [],
     fork: null,
     ...differs,
   };

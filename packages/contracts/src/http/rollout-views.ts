@@ -170,11 +170,14 @@ export const rolloutDetailSchema = rolloutSchema
       .enum(['unchanged', 'changed', 'missing'])
       .nullable()
       .describe('Whether the manifest has changed since the rollout was created; null in manual mode.'),
+    source_versions: z
+      .array(z.string())
+      .describe('The versions that its nodes ran before it, oldest first. Empty if none is known.'),
     fork: forkProgressSchema
       .nullable()
       .describe(
         'Where its fork stands. Null if it is not a fork, if it was canceled or rolled back, ' +
-          'and once it has finished and the chain has continued.',
+          'and once it has finished and every node of the chain has crossed.',
       ),
   })
   .meta({ id: 'RolloutDetail' });

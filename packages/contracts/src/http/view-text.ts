@@ -5,11 +5,15 @@ import type { ChainView } from './chains.ts';
 import type { EventView } from './events.ts';
 import type { ForkProgress } from './fork-progress.ts';
 import type { RolloutBatchesView, RolloutNodeView } from './rollout-node-views.ts';
-import type { RolloutView } from './rollout-views.ts';
+import type { RolloutDetail, RolloutView } from './rollout-views.ts';
 
-/** The version change, such as `v1 → v2`. A rollback returns each node to its previous version. */
-export function versionsOf(rollout: RolloutView): string {
-  const source = rollout.source_version ?? 'previous version';
+const NAMED_VERSIONS = 3;
+
+/** The version change, such as `v1 → v2` or `v1, v1.1 → v2`. A rollback returns each node to its previous version. */
+export function versionsOf(rollout: RolloutView & Partial<Pick<RolloutDetail, 'source_versions'>>): string {
+  const all = rollout.source_versions ?? [];
+  const named = all.length > NAMED_VERSIONS ? `${all[0]} … ${all.at(-1)}` : all.join(', ');
+  const source = named || (rollout.source_version ?? 'previous version');
   return rollout.direction === 'rollback'
     ? `${rollout.target_version} → ${source} (rollback)`
     : `${source} → ${rollout.target_version}`;
@@ -73,6 +77,12 @@ export function forkCountdownText({ phase, height, chain_height, expected_at }: 
   const toGo = `${blocks.toLocaleString('en')} ${blocks === 1 ? 'block' : 'blocks'} to go`;
   const ms = expected_at === null ? 0 : Date.parse(expected_at) - now.getTime();
   return ms > 0 ? `in about ${renderDuration(ms)}, ${toGo}` : toGo;
+}
+
+/** How many nodes are ready for what the fork needs of them now, e.g. `3 of 4 nodes ready`. */
+export function forkReadinessText({ phase, readiness: { ready, total } }: ForkProgress): string {
+  const word = { before: 'ready', halted: 'swapped', after: 'crossed' }[phase];
+  return `${ready.toLocaleString('en')} of ${total.toLocaleString('en')} ${total === 1 ? 'node' : 'nodes'} ${word}`;
 }
 
 /** The messages of the reasons, on one line. */

@@ -14,7 +14,8 @@ export const GROUP_CONTROL_WORDS: Readonly<
   },
   pause: {
     button: 'Pause',
-    consequence: 'No more nodes will start in any component. Upgrades in progress will finish.',
+    consequence:
+      'No more nodes will start in any component. Upgrades in progress will finish. Nodes that are armed for a fork are disarmed.',
   },
   resume: { button: 'Resume', consequence: 'The group continues where it paused. Earlier failures no longer count.' },
   cancel: {

@@ -1,5 +1,8 @@
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { versionsOf } from '@hoodcloud/contracts/http/view-text';
+import type { RolloutControlKind } from '@hoodcloud/domain/state/rollout-control';
+import { Button, Group } from '@mantine/core';
+import { useState } from 'react';
 import { useParams } from 'react-router';
 import { EventTimeline } from '../components/event-timeline.tsx';
 import { Loaded } from '../components/loaded.tsx';
@@ -38,17 +41,41 @@ export function RolloutPage() {
   );
 }
 
+/** The only actions that a fork puts at the top. The others are rarely what gets its nodes across. */
+const TOWARDS_THE_FORK: readonly RolloutControlKind[] = ['approve_canary', 'start', 'resume'];
+
 function Whole({ rollout }: { readonly rollout: RolloutDetail }) {
+  const [isOpen, setOpen] = useState(false);
+  const { fork } = rollout;
+  const main = fork && (TOWARDS_THE_FORK.find((kind) => rollout.legal_controls.includes(kind)) ?? null);
+  return (
+    <>
+      <PageHead title={`${rollout.chain_profile_id}: ${rollout.binary_name} ${versionsOf(rollout)}`}>
+        <RolloutControls rollout={rollout} wanted={main} offers={(kind) => !fork || kind === main} />
+      </PageHead>
+      {fork && (
+        <>
+          <ForkPanel rollout={rollout} fork={fork} />
+          <Group justify="space-between" gap="xs" mb={isOpen ? 'md' : 0}>
+            <Button variant="subtle" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+              {isOpen ? 'Hide' : 'Show'} progress, events and settings
+            </Button>
+            <RolloutControls rollout={rollout} offers={(kind) => kind !== main} />
+          </Group>
+        </>
+      )}
+      {(isOpen || !fork) && <Details rollout={rollout} />}
+    </>
+  );
+}
+
+function Details({ rollout }: { readonly rollout: RolloutDetail }) {
   const events = useNewestRolloutEvents(rollout.id);
   const hasStartedNodes = useRolloutBatches(rollout.id).data?.items.some(({ counts }) =>
     counts.some(({ status }) => status !== 'pending' && status !== 'skipped'),
   );
   return (
     <>
-      <PageHead title={`${rollout.chain_profile_id}: ${rollout.binary_name} ${versionsOf(rollout)}`}>
-        <RolloutControls rollout={rollout} />
-      </PageHead>
-      {rollout.fork && <ForkPanel rolloutId={rollout.id} fork={rollout.fork} />}
       <RolloutProgress rollout={rollout} />
       {!rollout.fork && <RolloutRules rollout={rollout} />}
       {hasStartedNodes && (

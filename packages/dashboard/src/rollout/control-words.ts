@@ -29,10 +29,37 @@ export const STAGE_AGAIN: ControlWords = {
 };
 
 /** The texts of an action in the rollout's current state. */
-export function wordsOf(kind: RolloutControlKind, { why }: Pick<RolloutDetail, 'why'>): ControlWords {
-  const isStart = kind === 'approve_canary' && why.some(({ code }) => code === 'start_approval_needed');
-  return isStart ? START_APPROVAL : CONTROL_WORDS[kind];
+export function wordsOf(kind: RolloutControlKind, rollout: RolloutDetail): ControlWords {
+  if (kind === 'approve_canary' && rollout.why.some(({ code }) => code === 'start_approval_needed'))
+    return START_APPROVAL;
+  const isArmedFork = rollout.fork !== null && rollout.activation !== 'rollout';
+  return { ...CONTROL_WORDS[kind], ...(isArmedFork && ARMED_FORK_WORDS[kind]) };
 }
+
+const atHeight = ({ start_at_height: height }: RolloutDetail) => `at height ${height?.toLocaleString('en')}`;
+
+/** Where agents swap by themselves, stopping the rollout is not the safe choice that it is otherwise. */
+const ARMED_FORK_WORDS: Partial<Record<RolloutControlKind, Partial<ControlWords>>> = {
+  start: {
+    consequence: (rollout) =>
+      `Nodes of ${rollout.chain_profile_id} download ${rollout.binary_name} ${rollout.target_version} now, and swap to it by themselves ${atHeight(rollout)}.`,
+  },
+  pause: {
+    button: 'Pause and disarm',
+    consequence: (rollout) =>
+      `A pause disarms the nodes. ${nodes(rollout.pending_nodes)} will stop ${atHeight(rollout)} on the old binary, and stay there until you resume.`,
+    grave: true,
+  },
+  resume: {
+    button: 'Resume and arm',
+    consequence: (rollout) =>
+      `${nodes(rollout.pending_nodes)} will be armed again to swap ${atHeight(rollout)}. Earlier failures (${rollout.counted_failures}) no longer count.`,
+  },
+  cancel: {
+    consequence: (rollout) =>
+      `The rollout stops permanently and disarms its nodes. If the fork takes place, ${nodes(rollout.pending_nodes)} will stop ${atHeight(rollout)} on the old binary.`,
+  },
+};
 
 const nodes = (count: number) => (count === 1 ? '1 node' : `${count} nodes`);
 

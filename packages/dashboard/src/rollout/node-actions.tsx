@@ -41,13 +41,15 @@ function controlsFor({ status, online, why, staged }: RolloutNodeView): ControlW
   return !online && isAwaited ? [skip] : [];
 }
 
-function NodeControl({
+export function NodeControl({
   rollout,
   node,
+  plain = true,
   words: { button, consequence, endpoint, grave = false },
 }: {
   readonly rollout: RolloutDetail;
-  readonly node: RolloutNodeView;
+  readonly node: Pick<RolloutNodeView, 'node_id' | 'node_name'>;
+  readonly plain?: boolean;
   readonly words: ControlWords;
 }) {
   const { api } = useSession();
@@ -59,7 +61,9 @@ function NodeControl({
     path: PATHS.rolloutNodeControl(rollout.id, node.node_id, endpoint),
     seen: api.seenAt(PATHS.rollout(rollout.id)),
   });
-  return <ControlButton small label={button} ariaLabel={`${button} ${node.node_name}`} question={question} />;
+  return (
+    <ControlButton small plain={plain} label={button} ariaLabel={`${button} ${node.node_name}`} question={question} />
+  );
 }
 
 function Release({ node: { node_id: id, node_name: name, status } }: { readonly node: RolloutNodeView }) {

@@ -11,15 +11,19 @@ export function RolloutControls({
   rollout,
   refusal = null,
   wanted = null,
+  offers = () => true,
 }: {
   readonly rollout: RolloutDetail;
   /** The action that the rollout is waiting for. It is shown first. */
   readonly wanted?: RolloutControlKind | null;
+  /** Chooses among the actions, where a page shows them in two places. */
+  readonly offers?: (kind: RolloutControlKind) => boolean;
   /** Why this user may not approve; null if they may. */
   readonly refusal?: string | null;
 }) {
   const { api } = useSession();
-  const legal = rollout.legal_controls.filter((kind) => kind !== 'retry' && kind !== 'skip');
+  const legal = rollout.legal_controls.filter((kind) => kind !== 'retry' && kind !== 'skip').filter(offers);
+  if (legal.length === 0) return null;
   const kinds = [...legal.filter((kind) => kind === wanted), ...legal.filter((kind) => kind !== wanted)];
   const question = (kind: (typeof kinds)[number]) => {
     const { button, consequence, endpoint, grave = false } = wordsOf(kind, rollout);
@@ -40,7 +44,7 @@ export function RolloutControls({
           label={wordsOf(kind, rollout).button}
           question={() => question(kind)}
           scope={kind === 'force' ? 'admin' : 'operate'}
-          plain={wanted === null ? wordsOf(kind, rollout).grave === true : kind !== wanted}
+          plain={wanted === null ? Boolean(rollout.fork) || wordsOf(kind, rollout).grave === true : kind !== wanted}
           barred={kind === 'approve_canary' && refusal !== null}
         />
       ))}

@@ -1,12 +1,15 @@
 import { isInFlight, type NodeUpgradeStatus } from '../state/node-upgrade-status.ts';
+import { isEndedRollout, type RolloutStatus } from '../state/rollout-status.ts';
 import type { ConsensusRound } from './consensus-round.ts';
 import type { Fork } from './fork.ts';
 import { type ForkPosition, hasHalted, hasStoodFor } from './fork-position.ts';
-import type { StageState } from './staging.ts';
+import type { StageGoal, StageState } from './staging.ts';
 
 /** How far a node has got through a fork, in order. */
 export const FORK_STAGES = ['waiting', 'staged', 'armed', 'halted', 'swapped'] as const;
 export type ForkStage = (typeof FORK_STAGES)[number];
+/** The stage that each node should reach before the height. */
+export type ForkGoal = Extract<ForkStage, 'waiting' | 'staged' | 'armed'>;
 
 /** What can be wrong with one of our own nodes at a fork. Each text follows the node's name. */
 export const FORK_PROBLEMS = {
@@ -18,15 +21,36 @@ export const FORK_PROBLEMS = {
   left_behind: 'is still at the fork although the chain has continued',
   no_peers: 'has no peers, so it receives no votes',
   not_voting: 'is running but not voting',
+  not_in_rollout: 'is not in this rollout',
+  skipped: 'is skipped by this rollout',
+  installed_early: 'runs the new binary before the fork height',
+  not_started: 'will not be swapped until the rollout is started',
+  paused: 'will not be swapped while the rollout is paused',
+  rollout_ended: 'will not be swapped, because the rollout has ended',
+  held: 'is held or pinned, so it will not be swapped',
+  armed_with_error: 'is armed but reports an error',
+  not_running: 'is not running, so it will not reach the fork height',
+  behind: 'is behind the chain, so it may not reach the fork height in time',
 } as const;
 export type ForkProblem = keyof typeof FORK_PROBLEMS;
 
-/** A node that a fork's rollout has not skipped. */
+/** A node of the chain that needs the fork's binary, whether or not the rollout covers it. */
 export interface ForkNodeFacts {
   readonly id: string;
   readonly name: string;
-  readonly status: NodeUpgradeStatus;
+  /** Its status in the rollout; null if it is not in it. */
+  readonly status: NodeUpgradeStatus | null;
   readonly stageState: StageState | null;
+  /** What its agent was last asked to prepare. */
+  readonly stageGoal?: StageGoal | null;
+  readonly stageError?: string | null;
+  /** The status of the rollout; `running` if omitted. */
+  readonly rolloutStatus?: RolloutStatus;
+  /** An operator has held it, or pinned it to another version. */
+  readonly isHeld?: boolean;
+  readonly isSyncing?: boolean;
+  /** Its checksum or version is that of the fork's release, however it got there. */
+  readonly runsTarget?: boolean;
   readonly online: boolean;
   readonly position: ForkPosition;
   /** What its last heartbeat showed; null if that was not read. */
@@ -54,36 +78,172 @@ export interface ForkMoment {
 
 /** Long enough for a swap and the heartbeats around it. */
 const STUCK_AFTER_MS = 60_000;
+/** A node whose height stands still is not yet behind by this many blocks. */
+const TOLERATED_LAG = 5;
 
 /** Whether a height proves that a block was agreed after the fork. A new binary may replay one more without any vote. */
 export function isBeyondFork(height: number | null, fork: Pick<Fork, 'height'>): boolean {
   return height !== null && height > fork.height + 1;
 }
 
+/** Whether the rollout leaves the node alone. */
+function isLeftOut(status: ForkNodeFacts['status']): status is 'skipped' | null {
+  return status === null || status === 'skipped';
+}
+
 /** Whether the new binary is known to run. An old binary that has halted still shows the votes for its last block. */
-export function runsNewBinary({ status, position }: Pick<ForkNodeFacts, 'status' | 'position'>): boolean {
+export function runsNewBinary(node: Pick<ForkNodeFacts, 'status' | 'position' | 'runsTarget'>): boolean {
+  const { status, position, runsTarget = false } = node;
+  if (isLeftOut(status)) return runsTarget;
   return status === 'validating' || status === 'succeeded' || position.binaryChanged === true;
 }
 
-export function forkStageOf(node: ForkNodeFacts, { fork, chainHeight }: ForkMoment): ForkStage {
+export function forkStageOf(node: ForkNodeFacts, moment: ForkMoment): ForkStage {
   const { status, stageState, position } = node;
+  const isHalted = hasHalted(position, moment.fork, moment.chainHeight);
+  if (isLeftOut(status)) {
+    // Only the new binary gets past a plan, whatever it calls itself.
+    if (moment.hasContinued && moment.fork.plan !== null && isBeyondFork(position.height, moment.fork))
+      return 'swapped';
+    if (runsNewBinary(node) && (isHalted || isDue(moment))) return 'swapped';
+    return isHalted ? 'halted' : 'waiting';
+  }
   if (runsNewBinary(node)) return 'swapped';
-  if (isInFlight(status) || stageState === 'activated' || hasHalted(position, fork, chainHeight)) return 'halted';
+  if (isInFlight(status) || stageState === 'activated' || isHalted) return 'halted';
   return status === 'pending' && (stageState === 'armed' || stageState === 'staged') ? stageState : 'waiting';
+}
+
+/** Whether the chain has come to the last block of the old binary. */
+function isDue({ fork, chainHeight }: ForkMoment): boolean {
+  return (chainHeight ?? 0) >= fork.height - 1;
+}
+
+/** Whether the node has the new binary and has followed the chain beyond the fork. */
+export function hasCrossed({ status, position }: ForkNodeFacts, stage: ForkStage, fork: Fork): boolean {
+  if (stage !== 'swapped') return false;
+  return position.height === null ? status === 'succeeded' : isBeyondFork(position.height, fork);
 }
 
 export function forkProblemOf(node: ForkNodeFacts, stage: ForkStage, moment: ForkMoment): ForkProblem | null {
   const { status, position, reading } = node;
-  if (status === 'failed' || status === 'rolled_back') return 'swap_failed';
+  const hasFailed = status === 'failed' || status === 'rolled_back';
+  // An operator may have repaired it outside the rollout.
+  if (hasFailed && !(node.runsTarget && hasCrossed(node, stage, moment.fork))) return 'swap_failed';
   if (!node.online) return 'offline';
-  if (stage !== 'swapped' && node.stageState === 'not_ready') return 'staging_failed';
-  if (stage === 'swapped' && position.down && status !== 'in_progress') return 'down';
   const isStuck = hasStoodFor(position, STUCK_AFTER_MS, moment.now);
-  if (stage === 'halted' && status === 'pending' && isStuck) return 'not_swapped';
+  if (stage !== 'swapped') {
+    const problem = obstacleToSwap(node) ?? troubleBeforeSwap(node, stage, moment, isStuck);
+    if (problem !== null) return problem;
+  }
+  if (stage === 'swapped' && position.down && status !== 'in_progress') return 'down';
   if (moment.hasContinued) {
     return isStuck && position.height !== null && !isBeyondFork(position.height, moment.fork) ? 'left_behind' : null;
   }
   if (stage !== 'swapped' || !reading?.answers) return null;
   if (reading.votes?.ownVote === false) return 'not_voting';
   return reading.peers === 0 ? 'no_peers' : null;
+}
+
+/** Why the rollout will not swap a node that still needs it. */
+function obstacleToSwap(node: ForkNodeFacts): ForkProblem | null {
+  const { status, stageState, rolloutStatus = 'running' } = node;
+  if (isLeftOut(status) && node.runsTarget) return 'installed_early';
+  if (isLeftOut(status)) return status === null ? 'not_in_rollout' : 'skipped';
+  if (stageState === 'not_ready') return 'staging_failed';
+  if (status !== 'pending' || stageState === 'activated') return null;
+  if (isEndedRollout(rolloutStatus)) return 'rollout_ended';
+  if (rolloutStatus !== 'running') return rolloutStatus === 'paused' ? 'paused' : 'not_started';
+  if (node.isHeld) return 'held';
+  return stageState === 'armed' && node.stageError ? 'armed_with_error' : null;
+}
+
+/** An armed node swaps only if it gets to the height. */
+function troubleBeforeSwap(
+  { status, position, isSyncing }: ForkNodeFacts,
+  stage: ForkStage,
+  moment: ForkMoment,
+  isStuck: boolean,
+): ForkProblem | null {
+  if (stage === 'halted') return status === 'pending' && isStuck ? 'not_swapped' : null;
+  // At the height, an old binary exits a moment before its agent reports why.
+  if (position.down) return isDue(moment) && !isStuck ? null : 'not_running';
+  const lag = Math.min(moment.chainHeight ?? 0, moment.fork.height) - (position.height ?? Number.POSITIVE_INFINITY);
+  return lag > TOLERATED_LAG && (isStuck || isSyncing) ? 'behind' : null;
+}
+
+/** A node with what the rules above say about it. */
+export interface JudgedForkNode extends ForkNodeFacts {
+  readonly stage: ForkStage;
+  readonly problem: ForkProblem | null;
+}
+
+/** Where a node without a problem stands, and whether that is all that it can do for now. */
+const STATES = {
+  staging: { isReady: false, text: 'is downloading and verifying the release' },
+  unarmed: { isReady: false, text: 'has the release but is not armed' },
+  disarming: { isReady: false, text: 'is being disarmed' },
+  online: { isReady: true, text: 'is online; the rollout upgrades it at the height' },
+  staged: { isReady: true, text: 'has the release; the rollout swaps it at the height' },
+  armed: { isReady: true, text: 'is armed and swaps by itself at the height' },
+  approaching: { isReady: false, text: 'has not halted for the fork yet' },
+  swapping: { isReady: false, text: 'has halted and is being swapped' },
+  ahead: { isReady: false, text: 'has the new binary, but the chain is not known to be at the fork' },
+  starting: { isReady: false, text: 'has the new binary and is starting or migrating' },
+  swapped: { isReady: true, text: 'runs the new binary and waits for the next block' },
+  catching_up: { isReady: false, text: 'runs the new binary and has not passed the fork yet' },
+  crossed: { isReady: true, text: 'has crossed the fork' },
+} as const;
+
+/** The fork as a whole, as far as a node's readiness depends on it. */
+export interface ForkSituation {
+  readonly fork: Fork;
+  readonly goal: ForkGoal;
+  readonly phase: 'before' | 'halted' | 'after';
+}
+
+export interface NodeReadiness {
+  readonly isReady: boolean;
+  /** Follows the node's name. */
+  readonly text: string;
+}
+
+/** Before the height, a ready node will swap. While the chain is halted, it has swapped. Afterwards, it has crossed. */
+export function nodeReadiness(node: JudgedForkNode, situation: ForkSituation): NodeReadiness {
+  if (node.problem !== null) return { isReady: false, text: FORK_PROBLEMS[node.problem] };
+  return STATES[stateOf(node, situation)];
+}
+
+function stateOf(node: JudgedForkNode, { fork, goal, phase }: ForkSituation): keyof typeof STATES {
+  const { stage } = node;
+  if (stage === 'halted') return 'swapping';
+  if (stage === 'swapped') {
+    if (node.position.down || node.reading?.answers === false) return 'starting';
+    if (phase !== 'after') return phase === 'halted' ? 'swapped' : 'ahead';
+    return hasCrossed(node, stage, fork) ? 'crossed' : 'catching_up';
+  }
+  if (stage === 'waiting' && goal !== 'waiting') return 'staging';
+  if (stage === 'staged' && goal === 'armed') return 'unarmed';
+  if (stage === 'armed' && (node.stageGoal ?? 'armed') !== 'armed') return 'disarming';
+  if (phase !== 'before') return 'approaching';
+  return stage === 'waiting' ? 'online' : stage;
+}
+
+const NAMED_NODES = 3;
+
+/** The nodes' problems as one sentence; empty if there is none. Of many, each problem is named with its first node. */
+export function problemsText(nodes: readonly JudgedForkNode[]): string {
+  const troubled = nodes.flatMap(({ name, problem }) => (problem === null ? [] : [{ name, problem }]));
+  if (troubled.length === 0) return '';
+  const groups =
+    troubled.length <= NAMED_NODES
+      ? troubled.map((one) => ({ ...one, count: 1 }))
+      : [...new Set(troubled.map(({ problem }) => problem))].slice(0, NAMED_NODES).map((problem) => {
+          const alike = troubled.filter((one) => one.problem === problem);
+          return { name: alike[0]?.name, problem, count: alike.length };
+        });
+  const texts = groups.map(({ name, problem, count }) => {
+    return `${name}${count > 1 ? ` (like ${count - 1} more)` : ''} ${FORK_PROBLEMS[problem]}`;
+  });
+  const rest = groups.reduce((left, { count }) => left - count, troubled.length);
+  return `${[...texts, ...(rest > 0 ? [`and ${rest} more`] : [])].join('; ')}.`;
 }

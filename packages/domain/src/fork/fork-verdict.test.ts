@@ -60,6 +60,13 @@ describe('before the height', () => {
     );
   });
 
+  it('names a problem once that many nodes have', () => {
+    const paused = Array.from({ length: 4 }, () => armed({ rolloutStatus: 'paused' }));
+    expect(evaluate([...paused, armed({ name: 'rpc-1', online: false })], 50).verdict.sentence).toContain(
+      'val-1 (like 3 more) will not be swapped while the rollout is paused; rpc-1 has an offline agent.',
+    );
+  });
+
   it('does not take a pause at the block before for the halt', () => {
     const paused = armed({ position: { height: 99, notice: null } });
     expect(evaluate([paused], 99)).toMatchObject({ phase: 'before', votes: null, nodes: [{ stage: 'armed' }] });

@@ -3,14 +3,15 @@ import { isHalted } from '../health/chain-height.ts';
 import { type ConsensusRound, hasQuorum, percentText, votedShare } from './consensus-round.ts';
 import type { Fork } from './fork.ts';
 import {
-  FORK_PROBLEMS,
+  type ForkGoal,
   type ForkMoment,
   type ForkNodeFacts,
-  type ForkProblem,
-  type ForkStage,
   forkProblemOf,
   forkStageOf,
   isBeyondFork,
+  type JudgedForkNode,
+  nodeReadiness,
+  problemsText,
   runsNewBinary,
 } from './fork-readiness.ts';
 
@@ -33,16 +34,12 @@ export interface ForkVerdict {
 
 export interface ForkFacts {
   readonly fork: Fork;
-  /** The stage that each node should reach before the height. */
-  readonly goal: Extract<ForkStage, 'waiting' | 'staged' | 'armed'>;
+  readonly goal: ForkGoal;
   readonly chain: ChainFacts;
   readonly nodes: readonly ForkNodeFacts[];
 }
 
-export interface ForkNode extends ForkNodeFacts {
-  readonly stage: ForkStage;
-  readonly problem: ForkProblem | null;
-}
+export type ForkNode = JudgedForkNode;
 
 export interface ForkState {
   readonly phase: 'before' | 'halted' | 'after';
@@ -52,8 +49,6 @@ export interface ForkState {
   readonly votes: { readonly round: ConsensusRound; readonly seenBy: string } | null;
   readonly verdict: ForkVerdict;
 }
-
-const NAMED_NODES = 3;
 
 /**
  * Where a fork stands, and whose turn it is: ours, or that of the other validators.
@@ -92,11 +87,10 @@ function fullestVotes(nodes: readonly ForkNode[], fork: Fork): ForkState['votes'
   return views[0] ?? null;
 }
 
-function verdictBefore(nodes: readonly ForkNode[], { goal }: ForkFacts): ForkVerdict {
-  if (nodes.length === 0) return warning('not_ready', 'No node is prepared for the fork: the rollout has none yet.');
-  const isReady = ({ stage, problem }: ForkNode) =>
-    problem === null && (goal === 'waiting' || stage === goal || stage === 'armed');
-  const late = nodes.filter((node) => !isReady(node)).length;
+function verdictBefore(nodes: readonly ForkNode[], { fork, goal }: ForkFacts): ForkVerdict {
+  if (nodes.length === 0)
+    return warning('not_ready', 'Not ready for the fork: no node of the chain runs this component.');
+  const late = nodes.filter((node) => !nodeReadiness(node, { fork, goal, phase: 'before' }).isReady).length;
   const word = goal === 'waiting' ? 'online' : goal;
   if (late === 0) return info('ready', `Ready for the fork: ${nodes.length} of ${count(nodes.length)} ${word}.`);
   const ready = `Not ready for the fork: ${nodes.length - late} of ${count(nodes.length)} ${word}.`;
@@ -133,13 +127,6 @@ function verdictWhileHalted(nodes: readonly ForkNode[], votes: ConsensusRound | 
 function shareText(votes: ConsensusRound): string {
   const percent = `${percentText(votedShare(votes))} of the voting power is back`;
   return hasQuorum(votes) ? `${percent}, enough for a block.` : `${percent}; a block needs more than two thirds.`;
-}
-
-/** Empty if no node has a problem. */
-function problemsText(nodes: readonly ForkNode[]): string {
-  const all = nodes.flatMap(({ name, problem }) => (problem === null ? [] : [`${name} ${FORK_PROBLEMS[problem]}`]));
-  const more = all.length > NAMED_NODES ? [`and ${all.length - NAMED_NODES} more`] : [];
-  return all.length === 0 ? '' : `${[...all.slice(0, NAMED_NODES), ...more].join('; ')}.`;
 }
 
 const count = (nodes: number): string => (nodes === 1 ? '1 node' : `${nodes} nodes`);

@@ -23,6 +23,7 @@ import { newerRolloutOf } from '../store/newer-rollouts.ts';
 import { overdueStops } from '../store/overdue-stops.ts';
 import { findForkProgress } from './fork-progress.ts';
 import { legalControls, oneSilentNode } from './legal-controls.ts';
+import { loadSourceVersions } from './source-versions.ts';
 
 export interface RolloutFilter extends PageQuery {
   readonly chain_profile_id?: string | undefined;
@@ -76,6 +77,7 @@ export async function findRollout(db: Db, sources: RolloutReadSources, id: strin
     threshold_ignored: isForced({ snapshot, controls }),
     legal_controls: legalControls(snapshot, newer),
     manifest_drift: await manifestDrift(sources, row),
+    source_versions: await loadSourceVersions(db, row),
     fork: await findForkProgress(db, row, snapshot, now),
   };
 }

@@ -1,13 +1,15 @@
 import type { ForkProgress } from '@hoodcloud/contracts/http/fork-progress';
-import { forkCountdownText } from '@hoodcloud/contracts/http/view-text';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
+import { forkCountdownText, forkReadinessText } from '@hoodcloud/contracts/http/view-text';
 import { forkText } from '@hoodcloud/domain/fork/fork';
 import { useQueryClient } from '@tanstack/react-query';
 import { useEffect } from 'react';
 import { localTime } from '../../api/local-time.ts';
-import { Panel } from '../../components/panel.tsx';
 import { useNow } from '../../components/use-now.ts';
-import { TOPICS } from '../../live/queries.ts';
-import { ForkReadiness } from './fork-readiness.tsx';
+import { Why } from '../../components/why.tsx';
+import { useLive } from '../../live/live.tsx';
+import { TOPICS, useRollout } from '../../live/queries.ts';
+import { ForkNodes } from './fork-nodes.tsx';
 import { VotingPower } from './voting-power.tsx';
 import './fork.css';
 
@@ -15,44 +17,76 @@ import './fork.css';
 const POLL_MS = { before: 10_000, halted: 3_000, after: 10_000 } as const;
 /** The server evaluates every node for each poll. */
 const POLL_MS_PER_NODE = 1;
+/** Reasons that repeat the countdown or the list of nodes. */
+const ALREADY_SHOWN: readonly string[] = ['waiting_for_height', 'staging_nodes', 'armed_for_height'];
 
-/** A fork at a glance: the verdict, the countdown, each node's readiness and the voting power that is back. */
-export function ForkPanel({ rolloutId, fork }: { readonly rolloutId: string; readonly fork: ForkProgress }) {
+/** A fork on one screen: whether every node is ready, the countdown or the voting power that is back, and each node. */
+export function ForkPanel({ rollout, fork }: { readonly rollout: RolloutDetail; readonly fork: ForkProgress }) {
   const client = useQueryClient();
-  const { phase, verdict } = fork;
-  const everyMs = Math.max(POLL_MS[phase], POLL_MS_PER_NODE * fork.stages.reduce((sum, { nodes }) => sum + nodes, 0));
+  const { phase, verdict, readiness } = fork;
+  const everyMs = Math.max(POLL_MS[phase], POLL_MS_PER_NODE * readiness.total);
   useEffect(() => {
     const timer = setInterval(() => {
       if (document.hidden) return;
-      void client.invalidateQueries({ queryKey: [TOPICS.rollout, rolloutId] }, { cancelRefetch: false });
+      void client.invalidateQueries({ queryKey: [TOPICS.rollout, rollout.id] }, { cancelRefetch: false });
     }, everyMs);
     return () => clearInterval(timer);
-  }, [client, rolloutId, everyMs]);
-  const isWell = verdict.code === 'ready' || verdict.code === 'continued';
+  }, [client, rollout.id, everyMs]);
+  const { isError } = useRollout(rollout.id);
+  const isLive = useLive().kind === 'live' && !isError;
+  const reasons = rollout.why.filter(({ severity }) => severity !== 'info' || !readiness.all_ready);
   return (
-    <Panel title={`Fork: ${forkText(fork)}`}>
-      <p className="fork-verdict" data-tone={isWell ? 'good' : verdict.severity} aria-live="polite">
-        {verdict.sentence}
-      </p>
+    <section className="surface fork" aria-label="Fork" data-live={isLive}>
+      <div className="fork-verdict" data-tone={isLive ? toneOf(fork) : 'quiet'} aria-live="polite">
+        <h2>
+          {forkReadinessText(fork)}
+          {!isLive && ' when last seen'}
+        </h2>
+        <p>{verdict.sentence}</p>
+      </div>
       <div className="fork-parts">
         <Countdown fork={fork} />
-        <ForkReadiness fork={fork} />
-        {phase !== 'after' && <VotingPower fork={fork} />}
+        {phase === 'halted' && <VotingPower fork={fork} />}
+        <NodeTypes fork={fork} />
       </div>
-    </Panel>
+      <ForkNodes rollout={rollout} fork={fork} />
+      <Why title="Rollout" reasons={reasons.filter(({ code }) => !ALREADY_SHOWN.includes(code))} />
+    </section>
   );
+}
+
+/** A halted chain is never green, however well our own nodes are doing. */
+function toneOf({ verdict: { code, severity }, readiness }: ForkProgress): string {
+  if (readiness.all_ready && (code === 'ready' || code === 'continued')) return 'good';
+  return { info: 'busy', warning: 'warn', critical: 'bad' }[severity];
 }
 
 function Countdown({ fork }: { readonly fork: ForkProgress }) {
   const { chain_height: height, expected_at: at } = fork;
   return (
     <div>
-      <h3 className="rollout-subtitle">{fork.phase === 'before' ? 'Countdown' : 'Chain'}</h3>
+      <h3>Fork: {forkText(fork)}</h3>
       <div className="fork-figure fork-countdown">{forkCountdownText(fork, useNow())}</div>
       <div className="batch-text">
-        {height !== null && `Height ${height.toLocaleString('en')}. `}
-        {at !== null && `Expected at ${localTime(at)}, from the observed block rate.`}
+        {height !== null && `The chain is at ${height.toLocaleString('en')}. `}
+        {at !== null && `Expected at ${localTime(at)}.`}
       </div>
+    </div>
+  );
+}
+
+function NodeTypes({ fork: { readiness } }: { readonly fork: ForkProgress }) {
+  if (readiness.node_types.length < 2) return null;
+  return (
+    <div>
+      <h3>By node type</h3>
+      <ul className="fork-types" aria-label="Ready nodes by type">
+        {readiness.node_types.map(({ node_type: type, ready, total }) => (
+          <li key={type} className="pill" data-tone={ready === total ? 'quiet' : 'warn'}>
+            {type} {ready.toLocaleString('en')} of {total.toLocaleString('en')}
+          </li>
+        ))}
+      </ul>
     </div>
   );
 }

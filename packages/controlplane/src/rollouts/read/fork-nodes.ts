@@ -1,0 +1,102 @@
+import type { ForkPosition } from '@hoodcloud/domain/fork/fork-position';
+import type { ForkNodeFacts } from '@hoodcloud/domain/fork/fork-readiness';
+import { compareVersions } from '@hoodcloud/domain/release/find/compare-versions';
+import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
+import { sql } from 'kysely';
+import type { Db } from '../../db/database.ts';
+import { storedReason } from '../../http/reason-view.ts';
+import { HEARTBEAT_MS, isOnline } from '../../nodes/liveness.ts';
+import { fieldsOf, targetArtifacts } from '../release/target-artifacts.ts';
+import { loadForkPositions } from '../snapshot/load-fork-positions.ts';
+import type { RolloutRow } from '../store/rollout-row.ts';
+import { targetNodeIds } from '../targets/evaluate-targets.ts';
+import { loadForkReadings } from './fork-readings.ts';
+
+/** Last heartbeats are read for this many nodes, validators first. Each node sees the votes of the whole chain. */
+const READ_NODES = 200;
+/** Of a node that has not reported its components. */
+const NO_POSITION: ForkPosition = { height: null, heightGrewAt: null, down: false, notice: null, swappedBefore: false };
+
+/** A node's facts, and what is only shown. */
+export interface ForkNodeRow extends ForkNodeFacts {
+  readonly type: string;
+  readonly version: string | null;
+  /** Why it was skipped, or the error of its staging or upgrade. */
+  readonly detail: string | null;
+}
+
+/** Every node of the rollout's chain that needs the fork's binary, validators first. */
+export async function loadForkNodes(
+  db: Db,
+  rollout: RolloutRow,
+  fleet: RolloutSnapshot['fleet'],
+  now: Date,
+): Promise<ForkNodeRow[]> {
+  const rows = await selectNodes(db, rollout, now).execute();
+  const ids = rows.map(({ id }) => id);
+  // The snapshot of a rollout that stages already has the positions of its own nodes.
+  const missing = ids.filter((id) => fleet.get(id)?.fork === undefined);
+  const positions = missing.length === 0 ? null : await loadForkPositions(db, rollout, missing);
+  const readings = await loadForkReadings(db, rollout.binary_name, ids.slice(0, READ_NODES));
+  const future = new Set(rollout.targets_resolved_at === null ? await targetNodeIds(db, rollout) : []);
+  const checksums = fieldsOf(targetArtifacts(rollout)).map(({ artifact }) => artifact.checksum);
+  const versions = [...new Set(rows.flatMap(({ version }) => version ?? []))];
+  const { target_version: target } = rollout;
+  const targetVersions = versions.filter((version) => {
+    const order = version === target ? 0 : (compareVersions(version, target) ?? -1);
+    return order === 0 || (order > 0 && rollout.ended_at !== null); // by then, a node may have gone on to a later one
+  });
+  return rows.map((row) => ({
+    id: row.id,
+    name: row.name,
+    type: row.node_type,
+    version: row.version,
+    status: row.status ?? (future.has(row.id) ? 'pending' : null),
+    stageState: row.stage_state,
+    stageGoal: row.stage_goal,
+    stageError: row.stage_error,
+    rolloutStatus: rollout.status,
+    isHeld: row.held,
+    isSyncing: row.sync_status === 'syncing',
+    runsTarget: checksums.includes(row.running_checksum ?? '') || targetVersions.includes(row.version ?? ''),
+    online: isOnline(row.seen_ms === null ? null : new Date(row.seen_ms), now),
+    position: fleet.get(row.id)?.fork ?? positions?.get(row.id) ?? NO_POSITION,
+    reading: readings.get(row.id) ?? null,
+    detail:
+      row.status === 'skipped'
+        ? (storedReason(row.status_reason, row.status_reason_params)?.sentence.replaceAll(row.id, row.name) ?? null)
+        : (row.error_message ?? row.stage_error),
+  }));
+}
+
+function selectNodes(db: Db, rollout: RolloutRow, now: Date) {
+  const { binary_name: binary, ended_at: endedAt } = rollout;
+  return (
+    db
+      .selectFrom('nodes as n')
+      .leftJoin('node_components as c', (join) => join.onRef('c.node_id', '=', 'n.id').on('c.binary_name', '=', binary))
+      .leftJoin('node_config_state as s', (join) =>
+        join.onRef('s.node_id', '=', 'n.id').on('s.binary_name', '=', binary),
+      )
+      .leftJoin('rollout_nodes as rn', (join) =>
+        join.onRef('rn.node_id', '=', 'n.id').on('rn.rollout_id', '=', rollout.id),
+      )
+      .select(['n.id', 'n.name', 'n.node_type', 'n.sync_status', HEARTBEAT_MS.as('seen_ms'), 'c.running_checksum'])
+      .select(['rn.status', 'rn.status_reason', 'rn.status_reason_params', 'rn.error_message'])
+      .select(['rn.stage_state', 'rn.stage_goal', 'rn.stage_error'])
+      .select(sql<string | null>`coalesce(s.binary_version, c.reported_version)`.as('version'))
+      .select(
+        sql<boolean>`n.id in (select node_id from node_holds where coalesce(expires_at > ${now}, true)
+          and (kind = 'hold' or (binary_name = ${binary} and version <> ${rollout.target_version})))`.as('held'),
+      )
+      .where('n.chain_profile_id', '=', rollout.chain_profile_id)
+      .where('n.removed_at', 'is', null)
+      .where('n.state', 'not in', ['terminating', 'terminated'])
+      // A node that has reported no component yet may well run this one.
+      .where(sql<boolean>`(c.node_id is not null or not exists (select 1 from node_components where node_id = n.id))`)
+      // A node that syncs from genesis months later does not bring the fork back.
+      .$if(endedAt !== null, (select) => select.where('n.created_at', '<=', endedAt ?? now))
+      .orderBy('n.voting_power', (order) => order.desc().nullsLast())
+      .orderBy('n.name')
+  );
+}

@@ -1,0 +1,101 @@
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
+import { versionsOf } from '@hoodcloud/contracts/http/view-text';
+import { insertArmedFork, swapAtFork } from '@hoodcloud/testkit/rollout-history-rows';
+import { insertNode } from '@hoodcloud/testkit/rows';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import type { Database } from '../../db/database.ts';
+import { ApiFixture } from '../../testing/http/api-fixture.ts';
+
+let api: ApiFixture;
+let db: Database;
+beforeAll(async () => {
+  api = await ApiFixture.create();
+  db = api.database.db;
+});
+afterAll(() => api.dispose());
+
+const read = async (id: string) => (await api.call<RolloutDetail>('GET', `/rollouts/${id}`)).body;
+const problems = async (id: string) => (await read(id)).fork?.nodes.map((node) => `${node.node_name} ${node.problem}`);
+
+it('counts every node of the chain that needs the upgrade, and no other', async () => {
+  const { rolloutId, nodeIds } = await insertArmedFork(db, 'all', ['sentry', 'sentry']);
+  const add = (name: string, row = {}) => insertNode(db, { name, chain_profile_id: 'all', height: 880, ...row });
+  await add('all-removed', { removed_at: new Date(), state: 'terminated' });
+  await add('elsewhere', { chain_profile_id: 'another' });
+  const relayer = await add('all-relayer');
+  await db.updateTable('node_components').set({ binary_name: 'hermes' }).where('node_id', '=', relayer).execute();
+  expect((await read(rolloutId)).fork?.readiness).toMatchObject({ all_ready: true, ready: 2, total: 2 });
+
+  await add('all-validator');
+  await add('all-unjoined', { runningChecksum: null, joined_at: null, last_heartbeat_at: null, height: null });
+  const skipped = { status: 'skipped', status_reason: 'never_joined' } as const;
+  await db.updateTable('rollout_nodes').set(skipped).where('node_id', 'in', nodeIds.slice(1)).execute();
+  const { fork } = await read(rolloutId);
+  expect(fork?.verdict.code).toBe('not_ready');
+  expect(fork?.readiness).toEqual({
+    ...{ all_ready: false, ready: 1, total: 4 },
+    node_types: [
+      { node_type: 'sentry', ready: 1, total: 2 },
+      { node_type: 'validator', ready: 0, total: 2 },
+    ],
+  });
+  expect(fork?.nodes).toMatchObject([
+    { node_name: 'all-2', problem: 'skipped', detail: expect.any(String) },
+    { node_name: 'all-unjoined', problem: 'offline', height: null },
+    { node_name: 'all-validator', problem: 'not_in_rollout', status: null, height: 880, version: 'v1.0.0' },
+    { node_name: 'all-1', ready: true, sentence: 'Is armed and swaps by itself at the height.' },
+  ]);
+});
+
+it('a chain without nodes is not ready', async () => {
+  const { rolloutId } = await insertArmedFork(db, 'none', []);
+  expect((await read(rolloutId)).fork).toMatchObject({
+    verdict: { code: 'not_ready' },
+    readiness: { all_ready: false },
+  });
+});
+
+it('a hold or a pause makes an armed node not ready, before its agent has answered', async () => {
+  const { rolloutId, nodeIds } = await insertArmedFork(db, 'held', ['validator', 'rpc']);
+  const holds = nodeIds.map((node_id, expired) => {
+    const expires_at = new Date(Date.now() + (expired ? -1000 : 3_600_000));
+    return { node_id, kind: 'hold', actor: 'ann', reason: 'disk swap', expires_at } as const;
+  });
+  await db.insertInto('node_holds').values(holds).execute();
+  expect(await problems(rolloutId)).toEqual(['held-1 held', 'held-2 null']);
+  await db.updateTable('rollouts').set({ status: 'paused' }).where('id', '=', rolloutId).execute();
+  expect(await problems(rolloutId)).toEqual(['held-1 paused', 'held-2 paused']);
+});
+
+it('a completed rollout shows its fork until the validator that it left out has crossed', async () => {
+  const { rolloutId, nodeIds } = await insertArmedFork(db, 'left', ['sentry']);
+  const validator = await insertNode(db, { name: 'left-validator', chain_profile_id: 'left', height: 1000 });
+  await swapAtFork(db, 'left', nodeIds, 80);
+  await db.updateTable('chain_heights').set({ best_height: 1330 }).where('chain_profile_id', '=', 'left').execute();
+  await db.updateTable('nodes').set({ height: 1330 }).where('id', 'in', nodeIds).execute();
+  await db.updateTable('rollout_nodes').set({ status: 'succeeded' }).where('rollout_id', '=', rolloutId).execute();
+  const ended = { status: 'completed', ended_at: new Date() } as const;
+  await db.updateTable('rollouts').set(ended).where('id', '=', rolloutId).execute();
+  expect((await read(rolloutId)).fork).toMatchObject({
+    verdict: { code: 'own_nodes_broken', sentence: expect.stringContaining('left-validator is not in this rollout') },
+    readiness: { ready: 1, total: 2 },
+  });
+
+  await db.updateTable('nodes').set({ height: 1329 }).where('id', '=', validator).execute();
+  await insertNode(db, { chain_profile_id: 'left', height: 5, created_at: new Date(Date.now() + 1000) });
+  expect((await read(rolloutId)).fork).toBeNull();
+});
+
+it('names the versions that the nodes come from, also before the rollout has nodes', async () => {
+  const { rolloutId, nodeIds } = await insertArmedFork(db, 'mixed', ['validator', 'validator', 'validator']);
+  const rollout = db.updateTable('rollouts').where('id', '=', rolloutId);
+  await rollout.set({ source_version: null }).execute();
+  const first = nodeIds.slice(0, 1);
+  await db.updateTable('rollout_nodes').set({ previous_version: 'v1.10.0' }).where('node_id', 'in', first).execute();
+  expect(versionsOf(await read(rolloutId))).toBe('v1.0.0, v1.10.0 → v2.0.0');
+
+  await db.deleteFrom('rollout_nodes').where('rollout_id', '=', rolloutId).execute();
+  await rollout.set({ status: 'pending', targets_resolved_at: null }).execute();
+  expect(versionsOf(await read(rolloutId))).toBe('v1.0.0 → v2.0.0');
+  expect(await problems(rolloutId)).toEqual([1, 2, 3].map((number) => `mixed-${number} not_started`));
+});

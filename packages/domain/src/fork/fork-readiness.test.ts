@@ -1,0 +1,130 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { NODE_UPGRADE_STATUSES } from '../state/node-upgrade-status.ts';
+import { ROLLOUT_STATUSES } from '../state/rollout-status.ts';
+import type { ForkPosition } from './fork-position.ts';
+import { type ForkNodeFacts, type ForkSituation, forkProblemOf, forkStageOf, nodeReadiness } from './fork-readiness.ts';
+import { STAGE_GOALS, STAGE_STATES } from './staging.ts';
+
+const NOW = 1_000_000;
+const LONG_AGO = NOW - 120_000;
+const fork = { height: 100, plan: 'v2' };
+const CHAIN_HEIGHTS = { before: 50, halted: 100, after: 330 } as const;
+
+type Changes = Partial<Omit<ForkNodeFacts, 'position'>> & { position?: Partial<ForkPosition> };
+
+/** An armed node at the chain's height, with these changes. */
+function judge(
+  phase: ForkSituation['phase'],
+  { position, ...changes }: Changes,
+  goal: ForkSituation['goal'] = 'armed',
+) {
+  const chainHeight = CHAIN_HEIGHTS[phase];
+  const node: ForkNodeFacts = {
+    ...{ id: 'id', name: 'val-1', status: 'pending', stageState: 'armed', online: true, reading: null },
+    position: { height: chainHeight, heightGrewAt: NOW, down: false, notice: null, swappedBefore: false, ...position },
+    ...changes,
+  };
+  const moment = { fork, chainHeight, hasContinued: phase === 'after', now: NOW };
+  const stage = forkStageOf(node, moment);
+  const problem = forkProblemOf(node, stage, moment);
+  return { stage, problem, ...nodeReadiness({ ...node, stage, problem }, { fork, goal, phase }) };
+}
+
+const OUTSIDE = { status: null, stageState: null } as const;
+
+describe('before the height', () => {
+  it('an armed node is ready, also a few blocks behind a slow chain', () => {
+    expect(judge('before', {}).isReady).toBe(true);
+    expect(judge('before', { position: { height: 49, heightGrewAt: LONG_AGO } }).isReady).toBe(true);
+  });
+
+  it.each<[string, Changes]>([
+    ['offline', { online: false }],
+    ['not_in_rollout', OUTSIDE],
+    ['skipped', { status: 'skipped' }],
+    ['installed_early', { ...OUTSIDE, runsTarget: true }],
+    ['staging_failed', { stageState: 'not_ready' }],
+    ['not_started', { rolloutStatus: 'pending', stageState: null }],
+    ['paused', { rolloutStatus: 'paused' }],
+    ['rollout_ended', { rolloutStatus: 'failed' }],
+    ['held', { isHeld: true }],
+    ['armed_with_error', { stageError: 'the node halted for another plan' }],
+    ['not_running', { position: { down: true } }],
+    ['behind', { position: { height: 20, heightGrewAt: LONG_AGO } }],
+    ['behind', { position: { height: 20 }, isSyncing: true }],
+  ])('a node is not ready with the problem %s', (problem, changes) => {
+    expect(judge('before', changes)).toMatchObject({ problem, isReady: false });
+  });
+
+  it.each<[string, Changes]>([
+    ['is downloading and verifying the release', { stageState: 'staging' }],
+    ['has the release but is not armed', { stageState: 'staged' }],
+    ['is being disarmed', { stageGoal: 'staged' }],
+  ])('a node is not ready while it %s', (text, changes) => {
+    expect(judge('before', changes)).toMatchObject({ problem: null, isReady: false, text });
+  });
+
+  it('a staged node is ready if the rollout swaps it, unless that is paused', () => {
+    expect(judge('before', { stageState: 'staged' }, 'staged').isReady).toBe(true);
+    expect(judge('before', { stageState: 'staged', rolloutStatus: 'paused' }, 'staged').isReady).toBe(false);
+  });
+
+  it('no node is ready unless it is online, running and armed by a running rollout', () => {
+    const facts = fc.record({
+      status: fc.constantFrom(null, ...NODE_UPGRADE_STATUSES),
+      stageState: fc.constantFrom('armed', 'armed', null, ...STAGE_STATES),
+      stageGoal: fc.constantFrom('armed', ...STAGE_GOALS),
+      rolloutStatus: fc.constantFrom('running', 'running', ...ROLLOUT_STATUSES),
+      online: fc.boolean(),
+      runsTarget: fc.boolean(),
+      position: fc.record({ down: fc.boolean() }),
+    });
+    fc.assert(
+      fc.property(facts, (node) => {
+        const isArmed = node.status === 'pending' && node.stageState === 'armed' && node.stageGoal === 'armed';
+        const willSwap = isArmed && node.rolloutStatus === 'running' && node.online && !node.position.down;
+        expect(judge('before', node).isReady).toBe(willSwap);
+      }),
+      { seed: 1, numRuns: 1500 },
+    );
+  });
+});
+
+describe('while the chain is halted', () => {
+  const silent = { answers: false, peers: null, votes: null, referenceHeight: null };
+
+  it('only a node whose new binary answers is ready', () => {
+    expect(judge('halted', { status: 'validating' }).isReady).toBe(true);
+    expect(judge('halted', { status: 'validating', reading: silent }).isReady).toBe(false);
+    expect(judge('halted', {}).isReady).toBe(false);
+  });
+
+  it('an old binary that has just exited is no problem yet', () => {
+    expect(judge('halted', { position: { down: true } }).problem).toBeNull();
+  });
+
+  it('a node outside the rollout is a problem until someone swaps it', () => {
+    expect(judge('halted', { ...OUTSIDE, position: { notice: fork } }).problem).toBe('not_in_rollout');
+    expect(judge('halted', { ...OUTSIDE, runsTarget: true })).toMatchObject({ stage: 'swapped', isReady: true });
+  });
+
+  it('a skipped node with some other new binary has not swapped', () => {
+    expect(judge('halted', { status: 'skipped', position: { binaryChanged: true } }).problem).toBe('skipped');
+  });
+});
+
+describe('after the fork', () => {
+  it('a node is ready once it has passed the height, whoever swapped it', () => {
+    expect(judge('after', { status: 'succeeded' }).text).toBe('has crossed the fork');
+    expect(judge('after', OUTSIDE).isReady).toBe(true);
+    expect(judge('after', { status: 'failed', runsTarget: true, position: { binaryChanged: true } }).isReady).toBe(
+      true,
+    );
+  });
+
+  it('a node that stands at the fork is not', () => {
+    expect(judge('after', { status: 'succeeded', position: { height: 100 } }).isReady).toBe(false);
+    expect(judge('after', { ...OUTSIDE, position: { height: 100 } }).problem).toBe('not_in_rollout');
+  });
+});
