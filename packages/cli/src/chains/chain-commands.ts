@@ -67,7 +67,8 @@ function renderChain(chain: ChainView, now: Date): string {
   return pairs + table + errors.map((error) => `✗ ${error}\n`).join('');
 }
 
-function heightOf({ best_height, height_grew_at, halted }: ChainView, now: Date): string | undefined {
+function heightOf({ best_height, height_confirmed, height_grew_at, halted }: ChainView, now: Date): string | undefined {
   if (best_height === null) return undefined;
-  return `${best_height}, advanced ${renderAge(height_grew_at, now)}${halted ? ' (halted)' : ''}`;
+  const doubt = height_confirmed === false ? ' (one node, unconfirmed)' : '';
+  return `${best_height}${doubt}, advanced ${renderAge(height_grew_at, now)}${halted ? ' (halted)' : ''}`;
 }

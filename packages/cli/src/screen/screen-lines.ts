@@ -1,6 +1,7 @@
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { messagesOf, nodeBatchName, progressOf, versionsOf } from '@hoodcloud/contracts/http/view-text';
+import { medianOf } from '@hoodcloud/domain/health/agreement';
 import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 
@@ -38,17 +39,15 @@ export function thresholdOf(rollout: RolloutDetail): Line {
   return line(text, failed === 0 ? 'plain' : 'bad');
 }
 
-/** The progress, and the highest block height that any node reports. */
+/** The progress, and the chain's height. */
 export function progressLine(rollout: RolloutDetail, nodes: readonly RolloutNodeView[]): string {
   const height = bestHeight(nodes);
   return `${progressOf(rollout)}${height === null ? '' : ` · chain height ${height}`}`;
 }
 
-/** The best height that any node of the rollout reports; null when none does. */
+/** The median height of the rollout's nodes; null when none reports one. */
 export function bestHeight(nodes: readonly RolloutNodeView[]): number | null {
-  let best: number | null = null;
-  for (const { height } of nodes) if (height !== null && (best === null || height > best)) best = height;
-  return best;
+  return medianOf(nodes.map(({ height }) => height));
 }
 
 function toneOf({ status }: RolloutNodeView): Tone {

@@ -83,7 +83,7 @@ export function renderSources(sources: readonly UpgradeSourceView[], now: Date):
       ? 'ok'
       : `failing for ${renderDuration(now.getTime() - Date.parse(source.failing_since))}`,
     source.last_success_at === null ? 'never' : renderAge(source.last_success_at, now),
-    source.error,
+    source.error ?? source.warning ?? null,
   ]);
   return renderTable(['chain', 'source', 'component', 'status', 'last success', 'error'], rows);
 }

@@ -81,7 +81,11 @@ export const chainSchema = z
       .number()
       .int()
       .nullable()
-      .describe("The highest block height among the chain's nodes; null if none was ever reported."),
+      .describe("The block height that the chain's nodes agree on; null if none was ever reported."),
+    height_confirmed: z
+      .boolean()
+      .optional()
+      .describe('False if `best_height` is the word of a single node, which nothing confirms. Absent if unknown.'),
     height_grew_at: timestampSchema
       .nullable()
       .describe('When `best_height` last increased; null if no height was ever reported.'),

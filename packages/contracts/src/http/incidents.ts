@@ -17,6 +17,7 @@ export const INCIDENT_CATEGORIES = [
   'config_invalid',
   ...CALENDAR_INCIDENTS,
   'automatic_upgrade',
+  'node_disagrees',
 ] as const;
 /** The default location of the runbooks, in the source tree. */
 export const DEFAULT_RUNBOOKS = 'docs/runbooks';

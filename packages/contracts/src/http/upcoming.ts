@@ -142,6 +142,10 @@ export const upgradeSourceSchema = z
     binary_name: z.string().nullable().describe('The component, if the source is read for each; otherwise null.'),
     status: z.enum(['ok', 'failing']).describe('Whether the last attempt succeeded.'),
     error: z.string().nullable().describe('Why the last attempt failed; null if it succeeded.'),
+    warning: z
+      .string()
+      .optional()
+      .describe('What is doubtful about a successful attempt, such as a plan that only one node reports.'),
     failing_since: timestampSchema.nullable().describe('The first of the failures in a row; null if it works.'),
     last_attempt_at: timestampSchema.describe('When it was last read.'),
     last_success_at: timestampSchema.nullable().describe('When it was last read successfully; null if never.'),

@@ -76,6 +76,7 @@ interface ChainRow {
   readonly online: number;
   readonly best_height: number | null;
   readonly grew_at: Date | null;
+  readonly confirmed: boolean | null;
   readonly owner_type: 'rollout' | 'rollout_group' | null;
   readonly owner_id: string | null;
   /** The control plane is just back from an outage, so an old height does not mean that the chain has halted. */
@@ -85,7 +86,7 @@ interface ChainRow {
 async function chainRows(db: Db): Promise<ReadonlyMap<string, ChainRow>> {
   const heardSince = new Date(Date.now() - OFFLINE_AFTER_MS);
   const { rows } = await sql<Omit<ChainRow, 'recovering'>>`
-    select n.*, h.best_height, h.grew_at, a.owner_type, a.owner_id
+    select n.*, h.best_height, h.grew_at, h.confirmed, a.owner_type, a.owner_id
       from (select chain_profile_id, count(*)::int as nodes,
                    (count(*) filter (where last_heartbeat_at > ${heardSince}))::int as online
               from nodes where removed_at is null group by chain_profile_id) n
@@ -169,6 +170,7 @@ function ofRow(chainProfileId: string, profile: ChainProfile | null, row: ChainR
     nodes: row?.nodes ?? 0,
     nodes_online: row?.online ?? 0,
     best_height: height.bestHeight,
+    ...(row?.confirmed != null && { height_confirmed: row.confirmed }),
     height_grew_at: timestampOrNull(row?.grew_at ?? null),
     halted: isHalted(height, Date.now()) && !row?.recovering,
     active: row?.owner_type && row.owner_id ? { type: row.owner_type, id: row.owner_id } : null,

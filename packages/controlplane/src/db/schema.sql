@@ -132,6 +132,7 @@ create table chain_heights (
   best_height bigint not null,
   grew_at timestamp with time zone not null,
   block_interval_ms double precision,
+  confirmed boolean,
   constraint chain_heights_pkey PRIMARY KEY (chain_profile_id)
 );
 
@@ -317,7 +318,7 @@ create table incidents (
   constraint incidents_pkey PRIMARY KEY (id),
   constraint incidents_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id),
   constraint incidents_rollout_id_fkey FOREIGN KEY (rollout_id) REFERENCES rollouts(id),
-  constraint incidents_category_check CHECK (((category)::text = ANY ((ARRAY['upgrade_failed'::character varying, 'upgrade_rollback_failed'::character varying, 'upgrade_stalled'::character varying, 'identity_cloned'::character varying, 'height_passed'::character varying, 'stop_timed_out'::character varying, 'duplicate_instance'::character varying, 'version_drift'::character varying, 'config_invalid'::character varying, 'upgrade_not_ready'::character varying, 'source_failing'::character varying, 'automatic_upgrade'::character varying])::text[]))),
+  constraint incidents_category_check CHECK (((category)::text = ANY ((ARRAY['upgrade_failed'::character varying, 'upgrade_rollback_failed'::character varying, 'upgrade_stalled'::character varying, 'identity_cloned'::character varying, 'height_passed'::character varying, 'stop_timed_out'::character varying, 'duplicate_instance'::character varying, 'version_drift'::character varying, 'config_invalid'::character varying, 'upgrade_not_ready'::character varying, 'source_failing'::character varying, 'automatic_upgrade'::character varying, 'node_disagrees'::character varying])::text[]))),
   constraint incidents_severity_check CHECK (((severity)::text = ANY ((ARRAY['info'::character varying, 'warning'::character varying, 'critical'::character varying])::text[]))),
   constraint incidents_status_check CHECK (((status)::text = ANY ((ARRAY['open'::character varying, 'acknowledged'::character varying, 'resolved'::character varying])::text[])))
 );
@@ -462,6 +463,8 @@ create table nodes (
   pending_approval boolean default false not null,
   observe_only boolean default false not null,
   removed_at timestamp with time zone,
+  reference_height bigint,
+  reference_grew_at timestamp with time zone,
   constraint nodes_name_key UNIQUE (name),
   constraint nodes_pkey PRIMARY KEY (id),
   constraint nodes_application_health_check CHECK (((application_health)::text = ANY ((ARRAY['ok'::character varying, 'degraded'::character varying, 'critical'::character varying, 'unknown'::character varying])::text[]))),
@@ -899,6 +902,7 @@ create table upgrade_sources (
   failures integer default 0 not null,
   next_poll_at timestamp with time zone,
   cursor jsonb,
+  warning text,
   constraint upgrade_sources_pkey PRIMARY KEY (chain_profile_id, source, component),
   constraint upgrade_sources_source_check CHECK ((source = ANY (ARRAY['governance'::text, 'api'::text, 'registry'::text, 'github'::text])))
 );

@@ -4,6 +4,7 @@ import { checksumOf } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { Notifications } from '../db/notifications.ts';
 import { READINGS_CHANNEL } from '../health/heartbeat-ingest.ts';
+import { heightDisagreements } from '../health/height-disagreements.ts';
 import { eventually } from '../testing/gateway/eventually.ts';
 import { GatewayFixture } from '../testing/gateway/gateway-fixture.ts';
 import { componentReport, type WireAgent } from '../testing/gateway/wire-agent.ts';
@@ -189,7 +190,7 @@ describe('heights', () => {
     await stored(nodeId, times);
   }
 
-  it('set the best height of the chain and when it grew, unless they are lower or equal', async () => {
+  it('raise the chain’s height, and when it grew, once a second node has reached it', async () => {
     const one = await connectedNode('heights');
     const two = await connectedNode('heights');
     await beat(one.nodeId, one.agent, 100, 1);
@@ -197,10 +198,33 @@ describe('heights', () => {
     await beat(two.nodeId, two.agent, 90, 1);
     await beat(one.nodeId, one.agent, 100, 2);
     expect(await bestOf('heights')).toEqual(first);
-    await beat(two.nodeId, two.agent, 101, 2);
+    await beat(two.nodeId, two.agent, 9000, 2);
+    expect(await bestOf('heights')).toMatchObject({ best_height: 100, confirmed: false });
+    await beat(one.nodeId, one.agent, 101, 3);
     const grown = await bestOf('heights');
-    expect(grown?.best_height).toBe(101);
+    expect(grown).toMatchObject({ best_height: 101, confirmed: true });
     expect(grown?.grew_at.getTime()).toBeGreaterThan(first?.grew_at.getTime() ?? 0);
+  });
+
+  it('of one node among three neither move the chain nor stall the others, and are reported', async () => {
+    const [a, b, liar] = [await connectedNode('liar'), await connectedNode('liar'), await connectedNode('liar')];
+    for (const { nodeId, agent } of [a, b, liar]) await beat(nodeId, agent, 100, 1);
+    const longAgo = { height_grew_at: new Date(Date.now() - 120_000) };
+    await fixture.db.updateTable('nodes').set(longAgo).where('chain_profile_id', '=', 'liar').execute();
+    await beat(liar.nodeId, liar.agent, 5000, 2);
+    await beat(a.nodeId, a.agent, 100, 2);
+    expect([(await bestOf('liar'))?.best_height, (await nodeRow(a.nodeId)).sync_status]).toEqual([100, 'synced']);
+
+    const loop = heightDisagreements(fixture);
+    const incidents = () => fixture.db.selectFrom('incidents').selectAll().where('node_id', '=', liar.nodeId).execute();
+    await loop.run(new Date(Date.now() - 61_000));
+    expect(await incidents()).toEqual([]);
+    await loop.run(new Date());
+    const summary = expect.stringContaining('reports height 5000 instead of 100');
+    expect(await incidents()).toMatchObject([{ category: 'node_disagrees', status: 'open', summary }]);
+    await beat(liar.nodeId, liar.agent, 100, 3);
+    await loop.run(new Date());
+    expect(await incidents()).toMatchObject([{ status: 'resolved' }]);
   });
 
   it('mark a node as stalled if its chain advances without it, but not if the chain has halted', async () => {

@@ -1,29 +1,44 @@
-import { sql } from 'kysely';
+import { RESTARTED_AFTER_MS, restartedAt } from '@hoodcloud/domain/health/height-witnesses';
 import type { Db } from '../db/database.ts';
 import type { Logger } from '../feature/feature.ts';
-
-/** A chain counts as restarted when its best height has not grown for this long and every node is below it. */
-const HALTED_AFTER_MS = 60_000;
-/** Only nodes seen within this time are considered. */
-const SEEN_WITHIN_MS = 30_000;
+import type { ChainEvaluators } from './chain-evaluators.ts';
+import { maxBlockIntervalMs } from './heartbeat-ingest.ts';
+import { loadWitnesses } from './load-witnesses.ts';
 
 /**
- * A restarted chain, such as a testnet, stays below its old best height and would count as halted forever. When every
- * live node has been below the best height for a while, this resets it to the highest node's. If the chain merely lost
- * its highest node, halt detection is delayed once, by one interval.
+ * A restarted chain, such as a testnet, stays below its old height and would count as halted forever. This resets the
+ * height to the one that its nodes agree on. If the chain merely lost its highest nodes, halt detection is delayed once.
  * @returns how many chains were reset
  */
-export async function rewindRestartedChains(db: Db, log: Logger, now: Date): Promise<number> {
-  const { rows } = await sql<{ chain: string; height: number }>`
-    update chain_heights c set best_height = fleet.height, grew_at = ${now}
-      from (select chain_profile_id, max(height) as height from nodes
-             where last_heartbeat_at > ${new Date(now.getTime() - SEEN_WITHIN_MS)} and height is not null
-             group by chain_profile_id) fleet
-     where fleet.chain_profile_id = c.chain_profile_id and fleet.height < c.best_height
-       and c.grew_at < ${new Date(now.getTime() - HALTED_AFTER_MS)}
-    returning c.chain_profile_id as chain, c.best_height as height`.execute(db);
-  for (const { chain, height } of rows) {
-    log.warn({ chain_profile_id: chain, height }, 'every node is below the best known height; resetting it');
+export async function rewindRestartedChains(
+  db: Db,
+  evaluators: ChainEvaluators,
+  log: Logger,
+  now: Date,
+): Promise<number> {
+  const standing = await db
+    .selectFrom('chain_heights')
+    .select(['chain_profile_id as chain', 'best_height as bestHeight', 'grew_at'])
+    .where('grew_at', '<', new Date(now.getTime() - RESTARTED_AFTER_MS))
+    .execute();
+  const witnesses = await loadWitnesses(
+    db,
+    standing.map(({ chain }) => chain),
+    now,
+  );
+  let reset = 0;
+  for (const { chain, bestHeight, grew_at } of standing) {
+    const nodes = [...(witnesses.get(chain)?.values() ?? [])];
+    const clock = { now: now.getTime(), maxBlockIntervalMs: maxBlockIntervalMs(await evaluators.of(chain)) };
+    const agreed = restartedAt({ bestHeight, grewAt: grew_at.getTime() }, nodes, clock);
+    if (agreed === null) continue;
+    await db
+      .updateTable('chain_heights')
+      .set({ best_height: agreed.height, confirmed: agreed.isConfirmed, grew_at: now })
+      .where((where) => where.and({ chain_profile_id: chain, best_height: bestHeight }))
+      .execute();
+    log.warn({ chain_profile_id: chain, height: agreed.height }, 'the nodes are below the known height; resetting it');
+    reset += 1;
   }
-  return rows.length;
+  return reset;
 }

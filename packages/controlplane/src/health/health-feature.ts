@@ -5,6 +5,7 @@ import type { ChainHealthSource } from './chain-health.ts';
 import { componentIncidents } from './component-incidents.ts';
 import { healthValidation } from './health-validation.ts';
 import { heartbeatEvaluator } from './heartbeat-evaluator.ts';
+import { heightDisagreements } from './height-disagreements.ts';
 
 /** Derives node states and health check results from heartbeats. */
 export function healthFeature(services: Services, chainHealth: ChainHealthSource): Feature {
@@ -16,6 +17,7 @@ export function healthFeature(services: Services, chainHealth: ChainHealthSource
       heartbeatEvaluator(services, evaluators),
       catchUpWatch(services),
       componentIncidents(services),
+      heightDisagreements(services),
     ],
   };
 }

@@ -9,7 +9,7 @@ import { silenceCountsFrom } from '../nodes/liveness.ts';
 import { loadControls } from '../rollouts/snapshot/load-rollout-snapshot.ts';
 import type { ChainEvaluators } from './chain-evaluators.ts';
 import { endValidation, markStalled } from './end-validation.ts';
-import { READINGS_CHANNEL } from './heartbeat-ingest.ts';
+import { maxBlockIntervalMs, READINGS_CHANNEL } from './heartbeat-ingest.ts';
 import { type OpenValidation, openValidations } from './open-validations.ts';
 import { loadPeerHeights } from './peer-heights.ts';
 import { recordBaselines } from './record-baselines.ts';
@@ -49,8 +49,9 @@ export function healthValidation({ db, log }: Services, evaluators: ChainEvaluat
       const peers = new Map<string, PeerHeights | null>();
       for await (const validation of openValidations(db, now)) {
         const { rolloutId } = validation;
-        if (!peers.has(rolloutId)) peers.set(rolloutId, await loadPeerHeights(db, rolloutId, now));
         const chain = await evaluators.of(validation.chainProfileId);
+        const clock = { now: shared.now, maxBlockIntervalMs: maxBlockIntervalMs(chain) };
+        if (!peers.has(rolloutId)) peers.set(rolloutId, await loadPeerHeights(db, validation, clock));
         const input = inputOf(validation, chain, { ...shared, peers: peers.get(rolloutId) ?? null });
         const verdict = await verdictOf(db, validation, evaluate(input, chain !== null));
         if (verdict.kind === 'wait' || verdict.kind === 'stalled') {

@@ -49,7 +49,7 @@ export function heartbeatEvaluator({ db, log }: Services, evaluators: ChainEvalu
         if (!isCertain(suspicions, node, next, offline)) continue;
         if (await move(db, node, next, offline)) changed += 1;
       }
-      if (!recovering) changed += await rewindRestartedChains(db, log, now);
+      if (!recovering) changed += await rewindRestartedChains(db, evaluators, log, now);
       return changed;
     },
   };

@@ -2,7 +2,8 @@ import { toJson } from '@bufbuild/protobuf';
 import { type ComponentReport, ComponentReportSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { STALL_TOLERANCE_MS } from '@hoodcloud/domain/health/baseline';
 import { blockIntervalAfter } from '@hoodcloud/domain/health/block-rate';
-import { advanceChainHeight, isStalled } from '@hoodcloud/domain/health/chain-height';
+import { advanceChainHeight, isStalled, type NodeHeight } from '@hoodcloud/domain/health/chain-height';
+import { agreedHeight } from '@hoodcloud/domain/health/height-witnesses';
 import { isStalledBehindReference } from '@hoodcloud/domain/health/reference-height';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
@@ -18,6 +19,7 @@ import {
   writeChainHeights,
   writeNodes,
 } from './heartbeat-rows.ts';
+import { loadWitnesses } from './load-witnesses.ts';
 
 /** A heartbeat as a gateway received it. */
 export interface ReceivedHeartbeat {
@@ -50,7 +52,9 @@ export async function storeHeartbeats(
     const chains = new Map<string, KnownChain | null>();
     for (const id of chainIds) chains.set(id, await evaluators.of(id));
     const heights = await lockChainHeights(tx, chainIds);
-    const judged = current.map((heartbeat) => evaluateOne(heartbeat, nodes, chains, heights));
+    const read = current.map((heartbeat) => readOne(heartbeat, nodes, chains));
+    await advanceHeights(tx, [...nodes.values()], chains, heights);
+    const judged = read.map((one) => judgeOne(one, chains, heights));
     await insertHeartbeats(tx, judged);
     await upsertComponents(
       tx,
@@ -67,33 +71,82 @@ export async function storeHeartbeats(
 
 type EvaluatedHeartbeat = ReceivedHeartbeat & { readonly evaluation: Evaluation };
 
-/** Evaluates one heartbeat and updates the heights of the node and its chain. */
-function evaluateOne(
-  heartbeat: ReceivedHeartbeat,
-  nodes: ReadonlyMap<string, NodeRow>,
-  chains: ReadonlyMap<string, KnownChain | null>,
-  heights: Map<string, ChainPace>,
-): EvaluatedHeartbeat {
+type Chains = ReadonlyMap<string, KnownChain | null>;
+
+/** A heartbeat before it is compared with its chain. */
+interface ReadHeartbeat {
+  readonly heartbeat: ReceivedHeartbeat;
+  readonly node: NodeRow;
+  readonly seen: Evaluation;
+  readonly own: NodeHeight;
+}
+
+const NO_HEIGHT: ChainPace = { bestHeight: null, grewAt: null, blockIntervalMs: null };
+
+/** Evaluates one heartbeat and applies it to its node. */
+function readOne(heartbeat: ReceivedHeartbeat, nodes: ReadonlyMap<string, NodeRow>, chains: Chains): ReadHeartbeat {
   const node = nodes.get(heartbeat.sessionId);
   if (!node) throw new Error(`session ${heartbeat.sessionId} is not among the locked sessions`);
   const chain = chains.get(node.chainProfileId) ?? null;
   const seen = chain?.evaluate.evaluate(heartbeat.components) ?? UNJUDGED;
   node.applyHeight(seen.height);
+  node.applyReference(referenceHeightOf(heartbeat, seen));
+  node.applyEvaluation(seen, heartbeat.clockSkewMs);
   node.power = chain?.evaluate.power(heartbeat.components) ?? node.power;
-  const before = heights.get(node.chainProfileId) ?? { bestHeight: null, grewAt: null, blockIntervalMs: null };
-  const grown = advanceChainHeight(before, [{ height: seen.height, receivedAt: node.now }]);
-  heights.set(node.chainProfileId, {
-    ...grown,
-    blockIntervalMs: blockIntervalAfter(before.blockIntervalMs, before, grown),
+  return { heartbeat, node, seen, own: { height: node.height, grewAt: node.heightGrewAt } };
+}
+
+/** Only that of the component that gives the node its height: another may count slots instead of blocks. */
+function referenceHeightOf({ components }: ReceivedHeartbeat, seen: Evaluation): number | null {
+  const { referenceHeight } =
+    components.find(({ referenceHeight }, index) => {
+      return referenceHeight && seen.height !== null && (seen.components?.[index] ?? seen).height === seen.height;
+    }) ?? {};
+  return referenceHeight ? Math.min(Number(referenceHeight), Number.MAX_SAFE_INTEGER) : null;
+}
+
+/** Asks the other nodes of each chain for which this batch reports something above its height. */
+async function advanceHeights(
+  tx: Db,
+  nodes: readonly NodeRow[],
+  chains: Chains,
+  heights: Map<string, ChainPace>,
+): Promise<void> {
+  const ahead = nodes.filter(({ chainProfileId, height, reference }) => {
+    return (
+      height !== null && Math.max(height, reference?.height ?? 0) > (heights.get(chainProfileId)?.bestHeight ?? -1)
+    );
   });
+  const now = ahead[0]?.now;
+  if (now === undefined) return;
+  const witnesses = await loadWitnesses(tx, [...new Set(ahead.map((node) => node.chainProfileId))], new Date(now));
+  for (const { id, chainProfileId, witness } of nodes) if (witness) witnesses.get(chainProfileId)?.set(id, witness);
+  for (const [chain, ofChain] of witnesses) {
+    const clock = { now, maxBlockIntervalMs: maxBlockIntervalMs(chains.get(chain) ?? null) };
+    const agreed = agreedHeight([...ofChain.values()], clock);
+    if (agreed === null) continue;
+    const before = heights.get(chain) ?? NO_HEIGHT;
+    const grown = advanceChainHeight(before, agreed.height, now);
+    if (grown === before) continue;
+    const blockIntervalMs = blockIntervalAfter(before.blockIntervalMs, before, grown);
+    heights.set(chain, { ...grown, blockIntervalMs, isConfirmed: agreed.isConfirmed });
+  }
+}
+
+/** Adds whether the node is stalled. */
+function judgeOne(
+  { heartbeat, node, seen, own }: ReadHeartbeat,
+  chains: Chains,
+  heights: ReadonlyMap<string, ChainPace>,
+): EvaluatedHeartbeat {
+  const { bestHeight, grewAt } = heights.get(node.chainProfileId) ?? NO_HEIGHT;
   const facts = {
     chainProfileId: node.chainProfileId,
-    bestHeight: grown.bestHeight,
-    heightGrewAt: grown.grewAt,
-    maxBlockIntervalMs: maxBlockIntervalMs(chain),
+    bestHeight,
+    heightGrewAt: grewAt,
+    maxBlockIntervalMs: maxBlockIntervalMs(chains.get(node.chainProfileId) ?? null),
   };
   const tolerance = Math.max(STALL_TOLERANCE_MS, facts.maxBlockIntervalMs ?? 0);
-  const own = { height: node.height, grewAt: node.heightGrewAt };
   const stalled =
     isStalled(own, facts, node.now, tolerance) || isStalledBehindReference(own, seen.behind ?? 0, node.now, tolerance);
   const evaluation: Evaluation = stalled ? asStalled(seen) : seen;

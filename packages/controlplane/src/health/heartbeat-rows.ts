@@ -1,4 +1,5 @@
 import type { ChainHeight } from '@hoodcloud/domain/health/chain-height';
+import type { HeightWitness, Sighting } from '@hoodcloud/domain/health/height-witnesses';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { storableJson } from '../db/storable-json.ts';
@@ -14,6 +15,8 @@ interface LockedNode {
   readonly inMaintenance: boolean;
   readonly height: number | null;
   readonly grewAt: number | null;
+  readonly referenceHeight: number | null;
+  readonly referenceGrewAt: number | null;
   readonly now: number;
 }
 
@@ -26,6 +29,7 @@ export class NodeRow {
   readonly inMaintenance: boolean;
   height: number | null;
   heightGrewAt: number | null;
+  reference: Sighting | null;
   evaluation: Evaluation | null = null;
   clockSkewMs: number | null = null;
   power: ReportedPower = { own: null, total: null };
@@ -35,6 +39,7 @@ export class NodeRow {
     this.chainProfileId = row.chainProfileId;
     this.height = row.height;
     this.heightGrewAt = row.grewAt;
+    this.reference = row.referenceHeight === null ? null : { height: row.referenceHeight, grewAt: row.referenceGrewAt };
     this.now = row.now;
     this.inMaintenance = row.inMaintenance;
   }
@@ -44,6 +49,19 @@ export class NodeRow {
     if (height === null) return;
     if (this.height === null || height > this.height) this.heightGrewAt = this.now;
     this.height = height;
+  }
+
+  applyReference(height: number | null): void {
+    const known = this.reference;
+    this.reference =
+      height === null ? null : { height, grewAt: known && height <= known.height ? known.grewAt : this.now };
+  }
+
+  /** Null until it has reported a height. */
+  get witness(): HeightWitness | null {
+    const { height, heightGrewAt: grewAt, inMaintenance, reference } = this;
+    const isSyncing = this.evaluation?.sync_status === 'syncing';
+    return height === null ? null : { height, grewAt, isSyncing, inMaintenance, reference };
   }
 
   applyEvaluation(evaluation: Evaluation, clockSkewMs: number | null): void {
@@ -57,6 +75,8 @@ export async function lockNodesOfSessions(tx: Db, sessionIds: readonly string[])
   const { rows } = await sql<LockedNode>`
     select s.id as session_id, n.id, n.chain_profile_id as "chainProfileId", n.height,
            n.state = 'maintenance' as "inMaintenance", extract(epoch from n.height_grew_at)::float8 * 1000 as "grewAt",
+           n.reference_height as "referenceHeight",
+           extract(epoch from n.reference_grew_at)::float8 * 1000 as "referenceGrewAt",
            extract(epoch from clock_timestamp())::float8 * 1000 as now
       from agent_sessions s join nodes n on n.id = s.node_id
      where s.id = any(${sessionIds}::uuid[]) and s.ended_at is null
@@ -68,6 +88,8 @@ export async function lockNodesOfSessions(tx: Db, sessionIds: readonly string[])
 /** A chain's best height and the average time between its blocks, in milliseconds; null: not known yet. */
 export interface ChainPace extends ChainHeight {
   readonly blockIntervalMs: number | null;
+  /** Present once the height has grown in this batch. */
+  readonly isConfirmed?: boolean;
 }
 
 /** Locks and returns the best heights of these chains, in id order. Chains without a reported height are absent. */
@@ -87,6 +109,8 @@ export async function writeNodes(tx: Db, nodes: readonly NodeRow[]): Promise<voi
     sync_status: node.evaluation?.sync_status ?? 'unknown',
     height: node.height,
     height_grew_at: node.heightGrewAt,
+    reference_height: node.reference?.height ?? null,
+    reference_grew_at: node.reference?.grewAt ?? null,
     clock_skew_ms: node.clockSkewMs,
     voting_power: node.power.own,
     chain_power: node.power.total,
@@ -97,21 +121,23 @@ export async function writeNodes(tx: Db, nodes: readonly NodeRow[]): Promise<voi
 /** Writes the best height of each chain, unless another gateway has already written a higher one. */
 export async function writeChainHeights(tx: Db, heights: ReadonlyMap<string, ChainPace>): Promise<void> {
   const rows = [...heights]
-    .filter(([, row]) => row.bestHeight !== null && row.grewAt !== null)
+    .filter(([, row]) => row.isConfirmed !== undefined)
     .map(([id, row]) => ({
       id,
       best_height: row.bestHeight,
       grew_at: row.grewAt,
       block_interval_ms: row.blockIntervalMs,
+      confirmed: row.isConfirmed,
     }));
   if (rows.length === 0) return;
   await sql`
-    insert into chain_heights (chain_profile_id, best_height, grew_at, block_interval_ms)
-    select h.id, h.best_height, to_timestamp(h.grew_at / 1000), h.block_interval_ms
+    insert into chain_heights (chain_profile_id, best_height, grew_at, block_interval_ms, confirmed)
+    select h.id, h.best_height, to_timestamp(h.grew_at / 1000), h.block_interval_ms, h.confirmed
       from jsonb_to_recordset(${storableJson(rows)}::jsonb)
-           as h(id text, best_height bigint, grew_at float8, block_interval_ms float8)
+           as h(id text, best_height bigint, grew_at float8, block_interval_ms float8, confirmed boolean)
      order by 1
     on conflict (chain_profile_id) do update
-       set best_height = excluded.best_height, grew_at = excluded.grew_at, block_interval_ms = excluded.block_interval_ms
+       set best_height = excluded.best_height, grew_at = excluded.grew_at, block_interval_ms = excluded.block_interval_ms,
+           confirmed = excluded.confirmed
      where chain_heights.best_height < excluded.best_height`.execute(tx);
 }

@@ -1,24 +1,31 @@
+import { medianOf } from '@hoodcloud/domain/health/agreement';
 import type { PeerHeights } from '@hoodcloud/domain/health/health-input';
+import { agreedHeight, type WitnessClock } from '@hoodcloud/domain/health/height-witnesses';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { OFFLINE_AFTER_MS } from '../nodes/liveness.ts';
+import { loadWitnesses } from './load-witnesses.ts';
 
 /**
- * The heights that the online nodes of a rollout's chain report; null when none does. Including the node being checked
- * is harmless: it cannot be ahead of itself and does not count as untouched.
+ * The heights that the online nodes of a rollout's chain agree on; null when none reports one. The untouched nodes are
+ * also asked apart, because a release that stalls every node that gets it must not outvote them.
  */
-export async function loadPeerHeights(db: Db, rolloutId: string, now: Date): Promise<PeerHeights | null> {
-  const { rows } = await sql<PeerHeights>`
-    select max(n.height) as "bestHeight", max(n.height) filter (where untouched) as "untouchedHeight",
-           extract(epoch from max(n.height_grew_at) filter (where untouched))::float8 * 1000 as "untouchedGrewAt"
-      from rollouts o
-      join nodes n on n.chain_profile_id = o.chain_profile_id
-      left join rollout_nodes rn on rn.rollout_id = o.id and rn.node_id = n.id
-     cross join lateral (
-        select coalesce(rn.attempt_count, 0) = 0 and n.application_health in ('ok', 'degraded') as untouched
-      ) u
-     where o.id = ${rolloutId} and n.height is not null
-       and n.last_heartbeat_at > ${new Date(now.getTime() - OFFLINE_AFTER_MS)}
-    having count(*) > 0`.execute(db);
-  return rows[0] ?? null;
+export async function loadPeerHeights(
+  db: Db,
+  { rolloutId, chainProfileId: chain }: { readonly rolloutId: string; readonly chainProfileId: string },
+  clock: WitnessClock,
+): Promise<PeerHeights | null> {
+  const load = async (only = sql`true`) => [
+    ...((await loadWitnesses(db, [chain], new Date(clock.now), only)).get(chain)?.values() ?? []),
+  ];
+  const ofAll = agreedHeight(await load(), clock);
+  if (ofAll === null) return null;
+  const untouched = await load(sql`n.application_health in ('ok', 'degraded') and not exists (
+    select from rollout_nodes rn where rn.rollout_id = ${rolloutId} and rn.node_id = n.id and rn.attempt_count > 0)`);
+  const untouchedHeight = agreedHeight(untouched, clock)?.height ?? null;
+  const atHead = untouched.filter(({ height }) => height >= (untouchedHeight ?? 0));
+  return {
+    bestHeight: Math.max(ofAll.height, untouchedHeight ?? 0),
+    untouchedHeight,
+    untouchedGrewAt: medianOf(atHead.map(({ grewAt }) => grewAt)),
+  };
 }

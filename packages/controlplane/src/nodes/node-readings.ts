@@ -9,6 +9,8 @@ interface NodeReading {
   readonly sync_status: string;
   readonly height: number | null;
   readonly height_grew_at: number | null;
+  readonly reference_height: number | null;
+  readonly reference_grew_at: number | null;
   readonly clock_skew_ms: number | null;
   readonly voting_power: number | string | null;
   readonly chain_power: number | string | null;
@@ -20,6 +22,7 @@ export async function writeNodeReadings(tx: Db, rows: readonly NodeReading[]): P
     update nodes n
        set last_heartbeat_at = clock_timestamp(), application_health = h.application_health,
            sync_status = h.sync_status, height = h.height, height_grew_at = to_timestamp(h.height_grew_at / 1000),
+           reference_height = h.reference_height, reference_grew_at = to_timestamp(h.reference_grew_at / 1000),
            clock_skew_ms = coalesce(h.clock_skew_ms, n.clock_skew_ms),
            -- keep the last reported power when a heartbeat has none, as just after a restart
            voting_power = coalesce(h.voting_power, n.voting_power), chain_power = coalesce(h.chain_power, n.chain_power),
@@ -27,6 +30,7 @@ export async function writeNodeReadings(tx: Db, rows: readonly NodeReading[]): P
                                   else clock_timestamp() end,
            updated_at = clock_timestamp()
       from jsonb_to_recordset(${storableJson(rows)}::jsonb) as h(id uuid, application_health text, sync_status text,
-           height bigint, height_grew_at float8, clock_skew_ms int, voting_power bigint, chain_power bigint)
+           height bigint, height_grew_at float8, clock_skew_ms int, voting_power bigint, chain_power bigint,
+           reference_height bigint, reference_grew_at float8)
      where n.id = h.id`.execute(tx);
 }

@@ -55,7 +55,7 @@ export function haltedChains(chains: readonly ChainSummary[]): Found {
         subject_id: chain_profile_id,
         chain_profile_id,
         title: chain_profile_id,
-        message: `No node has reported a block above ${best_height?.toLocaleString('en')}.`,
+        message: `The nodes have confirmed no block above ${best_height?.toLocaleString('en')}.`,
         since: height_grew_at,
       }),
     );

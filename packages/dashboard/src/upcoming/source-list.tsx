@@ -20,23 +20,26 @@ export function SourceList({ sources }: { readonly sources: readonly UpgradeSour
         <p className="section-note">No source has been read yet. Turn them on under watch in a chain’s profile.yaml.</p>
       )}
       <ul className="items">
-        {shown.map(({ chain_profile_id: chain, source, binary_name: binary, error, last_success_at: readAt }) => (
-          <li key={`${chain} ${source} ${binary}`}>
-            <div className="item-head">
-              <span className="item-title">
-                {chain}: {SOURCE_NAMES[source]}
-                {binary !== null && ` (${binary})`}
-              </span>
-              <span className="item-end">
-                <StatusMark status={error === null ? 'healthy' : 'failed'} text={error === null ? 'ok' : 'failing'} />
-              </span>
-            </div>
-            <p className="item-text">
-              {readAt === null ? 'Never read' : 'Last read '}
-              {readAt !== null && <Ago at={readAt} />}. {error !== null && <Untrusted text={error} />}
-            </p>
-          </li>
-        ))}
+        {shown.map(
+          ({ chain_profile_id: chain, source, binary_name: binary, error, warning, last_success_at: readAt }) => (
+            <li key={`${chain} ${source} ${binary}`}>
+              <div className="item-head">
+                <span className="item-title">
+                  {chain}: {SOURCE_NAMES[source]}
+                  {binary !== null && ` (${binary})`}
+                </span>
+                <span className="item-end">
+                  <StatusMark status={error === null ? 'healthy' : 'failed'} text={error === null ? 'ok' : 'failing'} />
+                </span>
+              </div>
+              <p className="item-text">
+                {readAt === null ? 'Never read' : 'Last read '}
+                {readAt !== null && <Ago at={readAt} />}. {error !== null && <Untrusted text={error} />}
+                {error === null && warning !== undefined && <Untrusted text={warning} />}
+              </p>
+            </li>
+          ),
+        )}
       </ul>
       {shown.length < sources.length && (
         <button type="button" className="section-more" onClick={() => setAll(true)}>

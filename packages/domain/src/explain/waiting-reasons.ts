@@ -300,6 +300,7 @@ export const HISTORY_ONLY: Readonly<Record<Exclude<ReasonCode, WaitingReasonCode
   health_observed: 'describes the state of a node',
   component_not_running: 'describes the state of a node',
   crash_looping: 'describes the state of a node',
+  node_disagrees: 'describes an incident',
   version_drift: 'describes an incident',
   config_invalid: 'describes an incident',
   upgrade_not_ready: 'describes an incident',

@@ -30,7 +30,12 @@ function decide(differs: Partial<ForkPosition>, { rollout, chain, row }: Scene =
   const fork = position(differs);
   const snapshot = aSnapshot({
     rollout: { strategy: 'all_at_once', startAtHeight: H, ...rollout },
-    chain: { bestHeight: fork.height, heightGrewAt: now, haltNoticeHeight: fork.notice?.height ?? null, ...chain },
+    chain: {
+      bestHeight: fork.height,
+      heightGrewAt: now,
+      haltNoticeHeights: fork.notice ? [fork.notice.height] : [],
+      ...chain,
+    },
     nodes: [aRow('a', { stageState: rollout?.stage ? 'not_ready' : null, ...row })],
     fleet: [aNode('a', { fork })],
   });
@@ -43,14 +48,17 @@ describe('a rollout with a height alone', () => {
     ['has its plan file and counts the height itself', { notice: plan, height: H }],
     ['logged its halt height', { notice: haltMessage }],
     ['exited at its plan between two heartbeats', { notice: plan, height: H - 9, down: true }],
-    ['logged its halt height and exited long after its last heartbeat', { notice: haltMessage, height: 7, down: true }],
-    ['logged its halt height and reports no height', { notice: haltMessage, height: null }],
+    ['logged its halt height and exited between two heartbeats', { notice: haltMessage, height: H - 9, down: true }],
   ])('starts a node that %s', (_, node) => {
     expect(decide(node)).toBe(STARTS);
   });
 
   test.each([
     ['merely pauses before the height', { heightGrewAt: LONG_AGO }],
+    [
+      'has the halt message in its log and is down far from the height',
+      { notice: haltMessage, height: 35, down: true },
+    ],
     ['crashed just before the height', { down: true }],
     ['has a plan file that was written ahead', { notice: plan, height: H - 2 }],
     ['has a plan file that was written ahead, and crashed early', { notice: plan, height: 100, down: true }],
@@ -62,7 +70,7 @@ describe('a rollout with a height alone', () => {
   });
 
   test('waits for a node that lags behind a fork, even if it is stuck', () => {
-    const chain = { bestHeight: 600, haltNoticeHeight: H };
+    const chain = { bestHeight: 600, haltNoticeHeights: [H, 9000] };
     expect(decide({ height: 400 }, { chain })).toBe('wait node_before_height (running)');
     expect(decide({ height: 400, heightGrewAt: LONG_AGO }, { chain })).toBe('wait node_before_height (running)');
     expect(decide({ notice: plan }, { chain })).toBe(STARTS);
@@ -84,7 +92,7 @@ describe('a rollout with a height alone', () => {
       swappedBefore: fc.boolean(),
     });
     const property = fc.property(node, rollouts, fc.nat(2 * H), (fork, rollout, ahead) => {
-      const chain = { bestHeight: fork.height + ahead, haltNoticeHeight: H };
+      const chain = { bestHeight: fork.height + ahead, haltNoticeHeights: [H] };
       expect(decide(fork, { rollout, chain })).toMatch(/^wait /);
     });
     fc.assert(property, { seed: 18, numRuns: 500 });
@@ -97,6 +105,11 @@ describe('a rollout that a plan activates', () => {
   test('swaps a halted node that was not armed, whatever the case of the name', () => {
     expect(decide({ notice: { height: H, plan: 'v2 lambda' } }, { rollout })).toBe(STARTS);
     expect(decide({ notice: { height: H, plan: 'v3' } }, { rollout })).toMatch(/^wait /);
+  });
+
+  test('does not believe a log without a height, or one that names the plan for the height at which the node is', () => {
+    expect(decide({ notice: haltMessage, height: null, down: true }, { rollout })).toMatch(/^wait /);
+    expect(decide({ notice: { ...plan, height: 36 }, height: 35 }, { rollout })).toMatch(/^wait /);
   });
 
   test('still works with the height of the block before', () => {

@@ -54,7 +54,14 @@ function proposalKey({ id }: UpgradeProposal): string {
   return `proposal/${id}`;
 }
 
-function announcementsOf({ plan, proposals }: GovernanceState, options: AnnouncementOptions): UpgradeAnnouncement[] {
+const UNCONFIRMED: UpgradeProblem = {
+  code: 'plan_unconfirmed',
+  message: 'Only one node could be asked for this plan, so nothing confirms it.',
+  stops: false,
+};
+
+function announcementsOf(state: GovernanceState, options: AnnouncementOptions): UpgradeAnnouncement[] {
+  const { plan, proposals, isConfirmed = true } = state;
   const proposed = proposals.filter(isAnnounced).flatMap((one): UpgradeAnnouncement[] => {
     if (one.plan === null) return [];
     const status = one.status === 'passed' ? 'scheduled' : 'proposed';
@@ -69,7 +76,7 @@ function announcementsOf({ plan, proposals }: GovernanceState, options: Announce
     currentPlan: true,
     ...fields,
     ...(origin && ofProposal(origin)),
-    problems: [...(fields.problems ?? []), ...proposals.flatMap(threatOf)],
+    problems: [...(fields.problems ?? []), ...proposals.flatMap(threatOf), ...(isConfirmed ? [] : [UNCONFIRMED])],
   };
   return [current, ...proposed];
 }

@@ -32,6 +32,10 @@ export interface GovernanceState {
   readonly proposals: readonly UpgradeProposal[];
   /** Proposals up to this number have been read. */
   readonly lastProposal: number | null;
+  /** When it was read, in epoch milliseconds. Absent in a reading, and in a state that 0.2.0 stored. */
+  readonly readAt?: number;
+  /** False if it is the word of a single node. */
+  readonly isConfirmed?: boolean;
 }
 
 /** One node's answer to a query that was made from the last state. Its proposals are those that are new or open. */

@@ -9,7 +9,7 @@ import {
   type UpgradeProposal,
 } from './governance-state.ts';
 import { failuresAfter, nodeToAsk } from './node-to-ask.ts';
-import { decidePoll } from './poll-decision.ts';
+import { nextPollStep, type PollMemory } from './poll-step.ts';
 
 const NOW = 1_800_000_000_000;
 const OPTIONS = { binary: 'noded', member: null, fetched: () => undefined };
@@ -97,29 +97,78 @@ describe('announcements', () => {
 
 describe('a poll', () => {
   const scheduled = nextState(null, at(200, { plan: V2 }));
-  const decide = (readings: GovernanceReading[], hasOtherNode = false, state: GovernanceState | null = scheduled) =>
-    decidePoll({
-      chain: 'chain',
-      state,
-      answers: readings.map((reading, index) => ({ node: 'abc'.charAt(index), reading })),
-      hasOtherNode,
-      now: NOW,
-    });
+  /** Nodes a, b, c… give these answers if they are asked; null is an offline node. */
+  function poll(given: (GovernanceReading | string | null)[], known: Partial<PollMemory> = {}, now = NOW) {
+    const node = { height: 200, isSyncing: false, isValidator: false };
+    const voters = given.map((answer, index) => ({
+      ...node,
+      name: 'abcdefgh'.charAt(index),
+      answer,
+      isAvailable: !!answer,
+    }));
+    const memory = { state: scheduled, failures: [], ...known };
+    for (const answers = []; ; ) {
+      const step = nextPollStep({ chain: 'chain', memory, voters, answers, now });
+      if (step.kind === 'end') return { ...step, asked: answers.map((one) => one.node).join('') };
+      const { name, answer } = step.node;
+      answers.push(typeof answer === 'string' ? { node: name, error: answer } : { node: name, reading: answer });
+    }
+  }
+  const kept = at(210, { plan: V2 });
 
-  it('asks one node while nothing changes, and a second one for a change', () => {
-    expect(decide([at(210, { plan: V2 })], true).kind).toBe('accept');
-    expect(decide([at(210)], true).kind).toBe('ask_another');
-    expect(decide([at(210), at(211)], true)).toMatchObject({ kind: 'accept', node: 'b' });
-    expect(decide([at(210)], false).kind).toBe('accept');
+  it('asks two nodes, also while nothing changes, and takes the lower height', () => {
+    expect(poll([at(9000, { plan: V2 }), kept, kept])).toMatchObject({ asked: 'ab', accepted: { height: 210 } });
+    expect(poll([at(210), at(211), kept])).toMatchObject({ asked: 'ab', accepted: { plan: null }, warning: null });
   });
 
-  it('does not let one node cancel the plan or change its binary against the others', () => {
-    for (const plan of [null, planOf('v2', 500, 'another binary')]) {
-      const two = [at(299, { plan }), at(210, { plan: V2 })];
-      expect(decide(two, true).kind).toBe('ask_another');
-      expect(decide(two)).toMatchObject({ error: 'Nodes disagree about the plan: a at height 299, b at height 210.' });
-      expect(decide([...two, at(211, { plan: V2 })], true)).toMatchObject({ node: 'c', failed: ['a'] });
+  it.each([null, planOf('v2', 500, 'another binary')])('does not let one node change the plan to %j', (plan) => {
+    const liar = at(299, { plan });
+    expect(poll([liar, kept, kept])).toMatchObject({
+      accepted: { plan: V2 },
+      warning: expect.stringMatching(/^Outvoted: a /),
+    });
+    expect(poll([liar, kept], { dissenters: ['a'] })).toMatchObject({
+      accepted: null,
+      error: expect.stringMatching(
+        /^Nodes disagree about the plan: a reports .*; b reports the plan "v2" at height 500/,
+      ),
+      disputes: [{ node: 'a' }],
+    });
+  });
+
+  it('believes one of two nodes after ten minutes alone, and one of three never', () => {
+    const { accepted, memory } = poll([at(210), null]);
+    expect(accepted).toBeNull();
+    const later = NOW + 600_000;
+    expect(poll([at(300, { blockTime: later }), null], memory, later).memory.state).toMatchObject({
+      plan: null,
+      isConfirmed: false,
+    });
+    expect(poll([at(300, { blockTime: later }), null, 'no answer'], memory, later)).toMatchObject({
+      accepted: null,
+      disputes: [{ node: 'a', claim: 'no plan' }],
+    });
+  });
+
+  it('does not wait for nodes that were set up without the endpoint', () => {
+    const none = 'noded has no endpoints.rpc in agent.yaml';
+    expect(poll([none, none, at(210)]).accepted).not.toBeNull();
+  });
+
+  it('lets the others correct a height or network that one node once gave alone', () => {
+    const later = NOW + 120_000;
+    const honest = at(210, { plan: V2, blockTime: later });
+    for (const wrong of [at(9000), at(200, { network: 'test-1' })]) {
+      const { memory } = poll([wrong], { state: null });
+      expect(poll([{ ...wrong, blockTime: later }, honest, honest], memory, later).memory.state?.plan).toEqual(V2);
     }
+  });
+
+  it('does not blame the first node across a fork, nor the last', () => {
+    const [halted, crossed] = [at(499, { plan: V2 }), at(505, { knownPlanApplied: true })];
+    expect(poll([crossed, halted, halted])).toMatchObject({ accepted: { plan: V2 }, memory: { dissenters: [] } });
+    const { memory } = poll([halted, crossed, crossed]);
+    expect(poll([halted, at(510), at(510)], memory)).toMatchObject({ accepted: { plan: null }, disputes: [] });
   });
 
   it.each([
@@ -128,16 +177,16 @@ describe('a poll', () => {
     [at(9000, { network: 'test-1' }), 'it is on network test-1, not n-1'],
     [at(500), 'it passed height 500 without applying the plan'],
   ])('refuses reading %#', (reading, error) => {
-    expect(decide([reading])).toEqual({ kind: 'fail', error: expect.stringContaining(`a: ${error}`), failed: ['a'] });
+    expect(poll([reading])).toMatchObject({ accepted: null, error: expect.stringContaining(`a: ${error}`) });
   });
 
   it('accepts a chain that has halted for its plan, or has a new ID after it', () => {
-    expect(decide([at(499, { plan: V2, blockTime: 0 })]).kind).toBe('accept');
-    expect(decide([at(520, { network: 'n-2', knownPlanApplied: true })]).kind).toBe('accept');
+    expect(poll([at(499, { plan: V2, blockTime: 0 })]).accepted).not.toBeNull();
+    expect(poll([at(520, { network: 'n-2', knownPlanApplied: true })]).accepted).not.toBeNull();
   });
 
-  it('gives up after three nodes', () => {
-    expect(decide([at(1), at(2), at(3)], true).kind).toBe('fail');
+  it('gives up after six nodes', () => {
+    expect(poll(Array(8).fill(at(1)))).toMatchObject({ asked: 'abcdef', accepted: null });
   });
 
   it('never cancels or revives a plan because nodes lag', () => {
@@ -148,17 +197,17 @@ describe('a poll', () => {
         const end = isCancelled ? 300 : 500;
         const accepted: GovernanceReading[] = [];
         let state: GovernanceState | null = null;
-        for (const poll of heights) {
-          const readings = poll.map((h) =>
+        for (const ofNodes of heights) {
+          const readings = ofNodes.map((h) =>
             at(h, {
               plan: h >= 200 && h < end ? V2 : null,
               knownPlanApplied: !isCancelled && h >= end && !!state?.plan,
             }),
           );
-          const decision = decide(readings, false, state);
-          if (decision.kind !== 'accept') continue;
-          accepted.push(decision.reading);
-          state = nextState(state, decision.reading);
+          const result = poll(readings, { state });
+          if (result.accepted === null) continue;
+          accepted.push(result.accepted);
+          state = result.memory.state;
           const status = statuses(...accepted)['plan/v2@500'];
           const isOver = isCancelled && accepted.some((one) => one.height >= end);
           if (status !== undefined) expect(status).toBe(isOver ? 'cancelled' : 'scheduled');

@@ -1,3 +1,5 @@
+import { medianOf } from '../health/agreement.ts';
+
 /** A node that has failed is asked last for this long. */
 const AVOID_MS = 60 * 60_000;
 const MAX_AVOIDED = 200;
@@ -18,7 +20,7 @@ export type NodeFailures = readonly (readonly [node: string, at: number])[];
 /** The best node to ask. Validators come after their equals, because a query delays consensus on the node. */
 export function nodeToAsk<Node extends CandidateNode>(nodes: readonly Node[], failures: NodeFailures): Node | null {
   const failedAt = new Map(failures);
-  const head = nodes.reduce((highest, { height }) => Math.max(highest, height ?? 0), 0);
+  const head = medianOf(nodes.map(({ height }) => height)) ?? 0;
   const ranks: readonly ((node: Node) => number)[] = [
     ({ name }) => failedAt.get(name) ?? 0,
     ({ isSyncing, height }) => Number(isSyncing || head - (height ?? 0) > NEAR_HEAD_BLOCKS),

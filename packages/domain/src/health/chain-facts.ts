@@ -1,6 +1,6 @@
 export interface ChainFacts {
   readonly chainProfileId: string;
-  /** Best height over the fleet; null when no node reports one. */
+  /** The height that the nodes agree on; null when no node reports one. */
   readonly bestHeight: number | null;
   /** When the best height last grew; null when unknown. */
   readonly heightGrewAt: number | null;
@@ -8,6 +8,6 @@ export interface ChainFacts {
   readonly maxBlockIntervalMs: number | null;
   /** The average block interval that the fleet has seen, in milliseconds; null or omitted if not known yet. */
   readonly blockIntervalMs?: number | null;
-  /** The fork height at which a node of the chain has announced a halt; null or omitted if none has. */
-  readonly haltNoticeHeight?: number | null;
+  /** The fork heights at which nodes of the chain have announced a halt. One node's word may only make others wait. */
+  readonly haltNoticeHeights?: readonly number[];
 }

@@ -2,29 +2,12 @@ import { describe, expect, test } from 'vitest';
 import { aChain } from '../testing/snapshot-builder.ts';
 import { advanceChainHeight, isHalted, isStalled } from './chain-height.ts';
 
-const none = { bestHeight: null, grewAt: null };
-
-describe('the best height of a chain', () => {
-  test('is the greatest that any node reported, and grew when that came in', () => {
-    const reports = [
-      { height: 5, receivedAt: 1_000 },
-      { height: 4, receivedAt: 2_000 },
-      { height: null, receivedAt: 3_000 },
-    ];
-    expect(advanceChainHeight(none, reports)).toEqual({ bestHeight: 5, grewAt: 1_000 });
-  });
-
-  test('does not grow by the same height again, nor by a node that fell back', () => {
-    const before = { bestHeight: 5, grewAt: 1_000 };
-    expect(advanceChainHeight(before, [{ height: 5, receivedAt: 9_000 }])).toBe(before);
-    expect(advanceChainHeight(before, [{ height: 1, receivedAt: 9_000 }])).toBe(before);
-    expect(advanceChainHeight(before, [{ height: 6, receivedAt: 9_000 }])).toEqual({ bestHeight: 6, grewAt: 9_000 });
-  });
-
-  test('never grew earlier than it did before, whatever the order of reports', () => {
-    const after = advanceChainHeight({ bestHeight: 5, grewAt: 4_000 }, [{ height: 6, receivedAt: 3_000 }]);
-    expect(after).toEqual({ bestHeight: 6, grewAt: 4_000 });
-  });
+test("a chain's height grows only by a greater one, and never earlier than before", () => {
+  const before = advanceChainHeight({ bestHeight: null, grewAt: null }, 5, 4_000);
+  expect(before).toEqual({ bestHeight: 5, grewAt: 4_000 });
+  expect([advanceChainHeight(before, 5, 9_000), advanceChainHeight(before, 1, 9_000)]).toEqual([before, before]);
+  expect(advanceChainHeight(before, 6, 9_000)).toEqual({ bestHeight: 6, grewAt: 9_000 });
+  expect(advanceChainHeight(before, 6, 3_000)).toEqual({ bestHeight: 6, grewAt: 4_000 });
 });
 
 describe('a halt', () => {

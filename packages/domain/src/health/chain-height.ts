@@ -1,27 +1,18 @@
 import type { ChainFacts } from './chain-facts.ts';
 
-/** Best height of a chain over its fleet and when it last grew, by the server's clock. */
+/** The height that a chain's nodes agree on, and when it last grew, by the server's clock. */
 export interface ChainHeight {
   readonly bestHeight: number | null;
   readonly grewAt: number | null;
 }
 
-/** The height that one node reported; null when its metrics had none. */
-export interface HeightReport {
-  readonly height: number | null;
-  /** Server receive time, epoch milliseconds. */
-  readonly receivedAt: number;
-}
-
 /** A node's own height and when it last grew. */
 export type NodeHeight = { readonly height: number | null; readonly grewAt: number | null };
 
-/** The chain's height after some reports; a height below the best changes nothing. */
-export function advanceChainHeight(before: ChainHeight, reports: readonly HeightReport[]): ChainHeight {
-  return reports.reduce<ChainHeight>((best, { height, receivedAt }) => {
-    if (height === null || (best.bestHeight !== null && height <= best.bestHeight)) return best;
-    return { bestHeight: height, grewAt: Math.max(receivedAt, best.grewAt ?? receivedAt) };
-  }, before);
+/** The chain's height once its nodes agree on `height`. One that is not above the last changes nothing. */
+export function advanceChainHeight(before: ChainHeight, height: number, now: number): ChainHeight {
+  if (before.bestHeight !== null && height <= before.bestHeight) return before;
+  return { bestHeight: height, grewAt: Math.max(now, before.grewAt ?? now) };
 }
 
 /** Whether the chain has made no block for longer than its longest normal interval. An unknown height is not a halt. */

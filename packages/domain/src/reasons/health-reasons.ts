@@ -61,5 +61,6 @@ export const HEALTH_REASONS = {
   catch_up_timed_out: { severity: 'warning', sentence: '{node} has not caught up in time after its upgrade.' },
   crash_looping: { severity: 'warning', sentence: 'A component of {node} keeps crashing and restarting.' },
   config_invalid: { severity: 'warning', sentence: 'Chain files could not be loaded: {error}' },
+  node_disagrees: { severity: 'warning', sentence: '{node} reports {claim}, which the other nodes do not confirm.' },
   version_drift: { severity: 'warning', sentence: '{binary} on {node} {what}.' },
 } as const satisfies Readonly<Record<string, ReasonDefinition>>;

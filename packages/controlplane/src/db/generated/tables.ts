@@ -98,6 +98,7 @@ export interface ChainHeightsTable {
   best_height: number;
   grew_at: Date;
   block_interval_ms: number | null;
+  confirmed: boolean | null;
 }
 
 export interface ChainSnapshotFilesTable {
@@ -221,7 +222,7 @@ export interface IdempotencyKeysTable {
 
 export interface IncidentsTable {
   id: Generated<string>;
-  category: 'upgrade_failed' | 'upgrade_rollback_failed' | 'upgrade_stalled' | 'identity_cloned' | 'height_passed' | 'stop_timed_out' | 'duplicate_instance' | 'version_drift' | 'config_invalid' | 'upgrade_not_ready' | 'source_failing' | 'automatic_upgrade';
+  category: 'upgrade_failed' | 'upgrade_rollback_failed' | 'upgrade_stalled' | 'identity_cloned' | 'height_passed' | 'stop_timed_out' | 'duplicate_instance' | 'version_drift' | 'config_invalid' | 'upgrade_not_ready' | 'source_failing' | 'automatic_upgrade' | 'node_disagrees';
   severity: 'info' | 'warning' | 'critical';
   status: Generated<'open' | 'acknowledged' | 'resolved'>;
   node_id: string | null;
@@ -349,6 +350,8 @@ export interface NodesTable {
   pending_approval: Generated<boolean>;
   observe_only: Generated<boolean>;
   removed_at: Date | null;
+  reference_height: number | null;
+  reference_grew_at: Date | null;
 }
 
 export interface NotificationChannelsTable {
@@ -670,6 +673,7 @@ export interface UpgradeSourcesTable {
   failures: Generated<number>;
   next_poll_at: Date | null;
   cursor: unknown;
+  warning: string | null;
 }
 
 export interface Tables {

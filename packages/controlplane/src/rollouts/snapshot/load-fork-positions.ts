@@ -55,10 +55,10 @@ export async function loadForkPositions(
 export async function withForkPositions(
   db: Db,
   rollout: Scheduled,
-  { bestHeight, haltNoticeHeight = null }: ChainFacts,
+  { bestHeight, haltNoticeHeights = [] }: ChainFacts,
   fleet: Map<string, FleetNodeFacts>,
 ): Promise<Map<string, FleetNodeFacts>> {
-  const isForkAhead = haltNoticeHeight !== null && (bestHeight ?? 0) <= haltNoticeHeight;
+  const isForkAhead = haltNoticeHeights.some((height) => (bestHeight ?? 0) <= height);
   if (fleet.size === 0 || (rollout.start_at_height === null && !isForkAhead)) return fleet;
   const positions = await loadForkPositions(db, rollout, [...fleet.keys()]);
   return new Map(

@@ -177,11 +177,11 @@ async function loadChain(db: Db, chainProfileId: string, chains: ChainLimits): P
     .select(({ selectFrom }) =>
       selectFrom('node_components as c')
         .innerJoin('nodes as n', 'n.id', 'c.node_id')
-        .select(({ fn }) => fn.max('c.halt_height').as('height'))
+        .select(({ fn }) => fn.agg<(number | string)[]>('array_agg', ['c.halt_height']).distinct().as('heights'))
         .where('c.halt_height', 'is not', null)
         .where('n.chain_profile_id', '=', chainProfileId)
         .where('n.state', 'not in', ['terminated', 'failed'])
-        .as('halt_height'),
+        .as('halt_heights'),
     )
     .where('chain_profile_id', '=', chainProfileId)
     .executeTakeFirst();
@@ -190,7 +190,7 @@ async function loadChain(db: Db, chainProfileId: string, chains: ChainLimits): P
     bestHeight: heights?.best_height ?? null,
     heightGrewAt: heights?.grew_at.getTime() ?? null,
     blockIntervalMs: heights?.block_interval_ms ?? null,
-    haltNoticeHeight: heights?.halt_height ?? null,
+    haltNoticeHeights: heights?.halt_heights?.map(Number) ?? [],
     maxBlockIntervalMs: await chains.maxBlockIntervalMs(chainProfileId),
   };
 }

@@ -13,6 +13,8 @@ export interface SourcePoll extends SourceId {
   readonly at: Date;
   /** Why the poll failed, for the operator; null if it succeeded. */
   readonly error: string | null;
+  /** What is doubtful about its result. */
+  readonly warning?: string | null;
   readonly nextPollAt?: Date | null;
   /** Any JSON that the next poll needs. If omitted, the stored one is kept. */
   readonly cursor?: unknown;
@@ -24,6 +26,7 @@ export async function recordSourcePoll(db: Db, poll: SourcePoll): Promise<void> 
   const row = {
     last_attempt_at: at,
     next_poll_at: nextPollAt,
+    warning: poll.warning ? storableText(poll.warning, 1000) : null,
     ...(cursor === undefined ? {} : { cursor: json(cursor) }),
     ...(error === null
       ? { last_success_at: at, error, failing_since: null, failures: 0 }

@@ -1,4 +1,5 @@
 import type { CandidateNode } from '@hoodcloud/domain/governance/node-to-ask';
+import type { Voter } from '@hoodcloud/domain/governance/poll-step';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import type { WatchedChain } from './watched-chain.ts';
@@ -8,6 +9,8 @@ export interface ChainNode extends CandidateNode {
   readonly isConnected: boolean;
   readonly isAble: boolean;
   readonly isRunning: boolean;
+  /** It has the component, and has not been silent for more than a day. */
+  readonly isPresent: boolean;
 }
 
 /** The chain's nodes that have joined, by name. */
@@ -17,15 +20,19 @@ export async function readChainNodes(db: Db, { chain, binary }: WatchedChain): P
            n.node_type = 'validator' or coalesce(n.voting_power, 0) > 0 as "isValidator",
            exists (select from agent_sessions s where s.node_id = n.id and s.ended_at is null) as "isConnected",
            'governance' = any(n.agent_capabilities) as "isAble",
-           coalesce(c.active, false) as "isRunning"
+           coalesce(c.active, false) as "isRunning",
+           c.node_id is not null and coalesce(n.last_heartbeat_at, n.joined_at) > now() - interval '1 day' as "isPresent"
       from nodes n left join node_components c on c.node_id = n.id and c.binary_name = ${binary}
      where n.chain_profile_id = ${chain} and n.removed_at is null and n.joined_at is not null
      order by n.name`.execute(db);
   return rows;
 }
 
-export function canBeAsked({ isConnected, isAble, isRunning }: ChainNode): boolean {
-  return isConnected && isAble && isRunning;
+/** The nodes that have a say about the plan, also while they cannot be asked. */
+export function votersOf(nodes: readonly ChainNode[]): (ChainNode & Voter)[] {
+  return nodes
+    .filter(({ isAble, isPresent, isConnected, isRunning }) => isAble && (isPresent || (isConnected && isRunning)))
+    .map((node) => ({ ...node, isAvailable: node.isConnected && node.isRunning }));
 }
 
 /** Why none of these nodes can be asked, for the operator. */

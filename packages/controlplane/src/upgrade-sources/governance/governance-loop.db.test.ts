@@ -75,35 +75,64 @@ class TestChain {
     return readAnnouncements(fleet.db, this.id);
   }
 
+  async source() {
+    return (await readSourceRows(fleet.db)).find((row) => row.chain_profile_id === this.id);
+  }
+
   async error() {
-    return (await readSourceRows(fleet.db)).find((row) => row.chain_profile_id === this.id)?.error;
+    return (await this.source())?.error;
   }
 }
 
 const isQuery = ({ message }) => message.case === 'governanceQuery';
 
-it('asks few nodes, fails over, and lets no lagging or silent node cancel the plan', async () => {
+it('asks two nodes, fails over, and lets no lagging or silent node cancel the plan', async () => {
   const chain = new TestChain('hub');
   await Promise.all([...'abcd'].map((name) => chain.join(name)));
   const proposals = [{ id: 7n, status: 'voting', title: 'A\0B', plan: PLAN }];
-  expect(await chain.poll({ a: { height: 100n, proposals, lastProposal: 9n } })).toEqual(['a']);
+  const voting = { height: 100n, proposals, lastProposal: 9n };
+  expect(await chain.poll({ a: voting, b: voting })).toEqual(['a', 'b']);
   expect(await chain.announcements()).toMatchObject([{ status: 'proposed', title: 'Proposal 7: A\uFFFDB' }]);
 
   const scheduled = { height: 200n, plan: PLAN, proposals: [{ ...proposals[0], status: 'passed' }] };
   expect(await chain.poll({ a: scheduled, b: scheduled })).toEqual(['a', 'b']);
   expect(chain.queries.at(-1)).toMatchObject({ binaryName: 'gaiad', lastProposal: 9n, openProposals: [7n] });
 
-  expect(await chain.poll({ a: { height: 150n }, b: { error: 'it is catching up' } })).toEqual(['a', 'b', 'c']);
+  const lagging = { height: 150n, blockTimeMs: BigInt(chain.now) };
+  expect(await chain.poll({ a: lagging, b: { error: 'it is catching up' }, d: { height: 210n } })).toEqual([...'abcd']);
   expect(await chain.error()).toMatch(
-    /hub-a: .*behind 200.*; hub-b: it is catching up; hub-c: its agent did not answer/,
+    /hub-d reports no plan, but no second.*hub-a: .*behind 200; hub-b: it is catching up; hub-c: its agent did not answer/,
   );
   expect(await chain.announcements()).toMatchObject([{ key: 'plan/v2@500', status: 'scheduled' }, {}]);
 
-  expect(await chain.poll({ d: { height: 210n, plan: PLAN } })).toEqual(['d']);
+  const gone = { height: 300n };
+  expect(await chain.poll({ a: gone, b: gone, d: gone })).toEqual(['a', 'b', 'd']);
   expect([await chain.error(), chain.queries.at(-1)?.knownPlan]).toEqual([null, 'v2']);
-
-  expect(await chain.poll({ d: { height: 300n }, a: { height: 301n } })).toEqual(['d', 'a']);
   expect(await chain.announcements()).toMatchObject([{ status: 'cancelled' }, { status: 'cancelled' }]);
+});
+
+it('outvotes a node that inflates its height and invents a plan, and reports it until it comes round', async () => {
+  const chain = new TestChain('liar');
+  await Promise.all([...'abc'].map((name) => chain.join(name)));
+  const honest = { b: { height: 100n }, c: { height: 100n } };
+  const incidents = () => fleet.db.selectFrom('incidents').selectAll().where('summary', 'like', 'liar-%').execute();
+  await chain.poll({ ...honest, a: { height: 1100n } });
+  await chain.poll({ ...honest, a: { height: 1100n, plan: PLAN } });
+  expect([await chain.announcements(), await incidents()]).toEqual([[], []]);
+  expect(await chain.poll({ ...honest, a: { height: 1100n, plan: PLAN } })).toEqual(['b', 'c', 'a']);
+  const claim = 'liar-a reports the plan "v2" at height 500';
+  expect(await chain.source()).toMatchObject({ error: null, warning: `Outvoted: ${claim}.` });
+  expect(await incidents()).toMatchObject([{ status: 'open', summary: expect.stringContaining(claim) }]);
+  await chain.poll({ ...honest, a: { height: 100n } });
+  expect([await chain.announcements(), await incidents()]).toMatchObject([[], [{ status: 'resolved' }]]);
+});
+
+it('believes the only node that can be asked, and says that nothing confirms it', async () => {
+  const chain = new TestChain('lone');
+  await Promise.all([chain.join('a'), chain.join('b', []), chain.join('c', [])]);
+  await chain.poll({ a: { height: 100n, plan: PLAN } });
+  expect((await chain.source())?.warning).toBe('Only lone-a could be asked, so nothing confirms what it reports.');
+  expect((await chain.announcements())[0]?.problems?.at(-1)).toMatchObject({ code: 'plan_unconfirmed', stops: false });
 });
 
 it('asks no agent that lacks the capability, and says so', async () => {
@@ -143,7 +172,7 @@ it("fetches a plan's info URL only when the profile allows it, and only once", a
     chain.profile = `watch: { governance: { info_url: ${policy} } }`;
     await chain.poll({ a: { height: 100n, plan: { ...PLAN, info: server.url + info } } });
     const [{ draft, problems }] = await chain.announcements();
-    return [draft?.files.length ?? 0, problems.map(({ code }) => code), server.requests.length];
+    return [draft?.files.length ?? 0, problems.slice(0, -1).map(({ code }) => code), server.requests.length];
   };
   const checked = `/info?checksum=sha256:${createHash('sha256').update(file).digest('hex')}`;
   expect(await read('ignore', checked)).toEqual([0, ['plan_info_not_read'], 0]);

@@ -2,15 +2,16 @@ import { randomUUID } from 'node:crypto';
 import { create } from '@bufbuild/protobuf';
 import { GovernanceQuerySchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { announcedPlans, governanceAnnouncements } from '@hoodcloud/domain/governance/governance-announcements';
-import { type GovernanceState, isOpen, nextState } from '@hoodcloud/domain/governance/governance-state';
-import { failuresAfter, type NodeFailures, nodeToAsk } from '@hoodcloud/domain/governance/node-to-ask';
-import { decidePoll, type NodeAnswer, type PollDecision } from '@hoodcloud/domain/governance/poll-decision';
+import { type GovernanceState, isOpen } from '@hoodcloud/domain/governance/governance-state';
+import { nextPollStep, type PollEnd, type PollMemory } from '@hoodcloud/domain/governance/poll-step';
+import type { NodeAnswer } from '@hoodcloud/domain/governance/poll-tally';
 import { askNode, endGovernancePoll } from '../../commands/governance-queries.ts';
 import type { Database } from '../../db/database.ts';
 import { storableJson } from '../../db/storable-json.ts';
+import { type Disagreement, reportDisagreements } from '../../incidents/disagreements.ts';
 import { recordAnnouncements } from '../../upcoming/store/announcements.ts';
 import { recordSourcePoll } from '../../upcoming/store/source-status.ts';
-import { canBeAsked, readChainNodes, whyNobody } from './candidate-nodes.ts';
+import { readChainNodes, votersOf, whyNobody } from './candidate-nodes.ts';
 import { type InfoFile, readInfoFiles } from './info-files.ts';
 import type { WatchedChain } from './watched-chain.ts';
 
@@ -18,9 +19,7 @@ import type { WatchedChain } from './watched-chain.ts';
 const SOON_MS = 5_000;
 
 /** What the source keeps between polls. */
-interface Cursor {
-  readonly state: GovernanceState | null;
-  readonly failures: NodeFailures;
+interface Cursor extends PollMemory {
   readonly infoFiles: readonly InfoFile[];
 }
 
@@ -41,20 +40,18 @@ export async function advancePoll(context: PollContext, answers: readonly NodeAn
   // A profile that no host uses yet is not a failure.
   if (nodes.length === 0 && stored === null && answers.length === 0) return;
   const cursor = stored ?? { state: null, failures: [], infoFiles: [] };
-  const asked = answers.map(({ node }) => node);
-  const others = nodes.filter((node) => canBeAsked(node) && !asked.includes(node.name));
-  const next = nodeToAsk(others, cursor.failures);
-  if (next === null && answers.length === 0) {
-    return endPoll(context, { error: whyNobody(nodes, watched.binary), cursor, soon: true });
+  const step = nextPollStep({ chain, memory: cursor, voters: votersOf(nodes), answers, now: now.getTime() });
+  if (step.kind === 'ask') return askNode(db, chain, step.node.id, queryOf(watched, cursor.state), now);
+  if (answers.length === 0) {
+    return endPoll(context, { error: whyNobody(nodes, watched.binary), cursor, disputes: [], soon: true });
   }
-  const decision = decidePoll({ chain, state: cursor.state, answers, hasOtherNode: next !== null, now: now.getTime() });
-  if (decision.kind === 'ask_another') {
-    if (next !== null) await askNode(db, chain, next.id, queryOf(watched, cursor.state), now);
-    return;
-  }
-  const failures = failuresAfter(cursor.failures, asked, decision.failed, now.getTime());
-  if (decision.kind === 'accept') return accept(context, { ...cursor, failures }, decision);
-  return endPoll(context, { error: decision.error, cursor: { ...cursor, failures }, soon: false });
+  const disputes = step.disputes.flatMap((one) =>
+    nodes.filter(({ name }) => name === one.node).map(({ id }) => ({ ...one, nodeId: id })),
+  );
+  const { infoFiles, ...announced } = await announce(context, cursor, step);
+  const { error, warning, memory, accepted } = step;
+  const soon = accepted?.moreProposals ?? false;
+  return endPoll(context, { ...announced, error, warning, disputes, cursor: { ...memory, infoFiles }, soon });
 }
 
 async function storedCursor(db: Database, chain: string): Promise<Cursor | null> {
@@ -77,40 +74,47 @@ function queryOf({ binary, endpoint }: WatchedChain, state: GovernanceState | nu
   });
 }
 
-async function accept(
+/** The announcements of an accepted reading, and the `info` files to keep. */
+async function announce(
   context: PollContext,
   cursor: Cursor,
-  { node, reading }: Extract<PollDecision, { kind: 'accept' }>,
-): Promise<void> {
+  { accepted: reading, memory: { state: after } }: PollEnd,
+): Promise<Pick<PollResult, 'announcements'> & Pick<Cursor, 'infoFiles'>> {
+  if (reading === null || after === null) return { infoFiles: cursor.infoFiles };
   const { binary, member, info_url: policy } = context.watched;
-  const after = nextState(cursor.state, reading);
   const request = { plans: announcedPlans(after), policy, known: cursor.infoFiles, now: context.now.getTime() };
   const infoFiles = await readInfoFiles(context.fetch, request);
   // A plan that has just ended keeps the draft that it had.
   const files = [...infoFiles, ...cursor.infoFiles.filter((file) => file.policy === policy)];
   const options = { binary, member, fetched: (info: string) => files.find((file) => file.info === info) };
-  await endPoll(context, {
-    announcements: governanceAnnouncements({ before: cursor.state, reading, after }, options),
-    error: reading.proposalsError && `The plan was read, but not every proposal. ${node}: ${reading.proposalsError}.`,
-    cursor: { state: after, failures: cursor.failures, infoFiles },
-    soon: reading.moreProposals,
-  });
+  return { announcements: governanceAnnouncements({ before: cursor.state, reading, after }, options), infoFiles };
 }
 
 interface PollResult {
   readonly announcements?: Parameters<typeof recordAnnouncements>[1]['announcements'];
   readonly error: string | null;
+  readonly warning?: string | null;
+  readonly disputes: readonly Disagreement[];
   readonly cursor: Cursor;
   readonly soon: boolean;
 }
 
-function endPoll({ db, watched, now }: PollContext, { announcements, error, cursor, soon }: PollResult): Promise<void> {
+function endPoll({ db, watched, now }: PollContext, result: PollResult): Promise<void> {
+  const { announcements, error, warning = null, disputes, cursor, soon } = result;
   const source = { chain: watched.chain, source: 'governance' } as const;
   const pauseMs = Math.min(watched.poll_seconds * 1000, soon ? SOON_MS : Number.POSITIVE_INFINITY);
   return db.transaction().execute(async (tx) => {
     await endGovernancePoll(tx, watched.chain);
     if (announcements) await recordAnnouncements(tx, { ...source, announcements });
+    await reportDisagreements(tx, `plan:${watched.chain}`, disputes);
     const nextPollAt = new Date(now.getTime() + pauseMs);
-    await recordSourcePoll(tx, { ...source, at: now, error, nextPollAt, cursor: JSON.parse(storableJson(cursor)) });
+    await recordSourcePoll(tx, {
+      ...source,
+      at: now,
+      error,
+      warning,
+      nextPollAt,
+      cursor: JSON.parse(storableJson(cursor)),
+    });
   });
 }

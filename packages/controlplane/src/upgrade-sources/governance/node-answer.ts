@@ -5,7 +5,7 @@ import {
   PROPOSAL_STATUSES,
   type UpgradeProposal,
 } from '@hoodcloud/domain/governance/governance-state';
-import type { NodeAnswer } from '@hoodcloud/domain/governance/poll-decision';
+import type { NodeAnswer } from '@hoodcloud/domain/governance/poll-tally';
 import type { AskedNode } from '../../commands/governance-queries.ts';
 import { storableText } from '../../db/storable-json.ts';
 

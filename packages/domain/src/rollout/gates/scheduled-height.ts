@@ -62,8 +62,8 @@ function untilNodeArrives(nodeId: string, height: number, { snapshot, now }: Gat
 }
 
 function pointsToFork({ rollout, chain }: RolloutSnapshot, height: number): boolean {
-  const announced = chain.haltNoticeHeight ?? null;
-  return (rollout.activation ?? 'rollout') !== 'rollout' || (announced !== null && isSameHeight(announced, height));
+  const isAnnounced = (chain.haltNoticeHeights ?? []).some((announced) => isSameHeight(announced, height));
+  return (rollout.activation ?? 'rollout') !== 'rollout' || isAnnounced;
 }
 
 /** Half of the time that is left: the rate may change meanwhile, and near the height every second counts. */

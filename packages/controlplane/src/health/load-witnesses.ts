@@ -1,0 +1,46 @@
+import type { HeightWitness } from '@hoodcloud/domain/health/height-witnesses';
+import { isRecovering } from '@hoodcloud/domain/node/silence';
+import { type RawBuilder, sql } from 'kysely';
+import type { Db } from '../db/database.ts';
+import { OFFLINE_AFTER_MS, silenceCountsFrom } from '../nodes/liveness.ts';
+
+/** Node IDs are random, so the first ones are a fair sample of a large fleet. */
+const SAMPLE = 101;
+
+interface Row extends Omit<HeightWitness, 'reference'> {
+  readonly chain: string;
+  readonly id: string;
+  readonly referenceHeight: number | null;
+  readonly referenceGrewAt: number | null;
+}
+
+/**
+ * By chain and node ID: what the online nodes last said about the height. After an outage, those that have yet to
+ * reconnect count too, so that the first one back does not decide alone.
+ * @param only a further condition on the node `n`
+ */
+export async function loadWitnesses(
+  db: Db,
+  chains: readonly string[],
+  now: Date,
+  only: RawBuilder<unknown> = sql`true`,
+): Promise<Map<string, Map<string, HeightWitness>>> {
+  const witnesses = new Map(chains.map((chain) => [chain, new Map<string, HeightWitness>()]));
+  if (chains.length === 0) return witnesses;
+  const recovering = isRecovering(await silenceCountsFrom(db, now), now.getTime());
+  const { rows } = await sql<Row>`
+    select c.chain, w.* from unnest(${[...chains]}::text[]) as c(chain), lateral (
+      select n.id, n.height, extract(epoch from n.height_grew_at)::float8 * 1000 as "grewAt",
+             n.sync_status = 'syncing' as "isSyncing", n.state = 'maintenance' as "inMaintenance",
+             n.reference_height as "referenceHeight",
+             extract(epoch from n.reference_grew_at)::float8 * 1000 as "referenceGrewAt"
+        from nodes n
+       where n.chain_profile_id = c.chain and n.height is not null and n.removed_at is null and ${only}
+         and (n.last_heartbeat_at > ${new Date(now.getTime() - OFFLINE_AFTER_MS)}
+              or (${recovering} and n.state not in ('down', 'failed', 'terminated')))
+       order by n.id limit ${SAMPLE}) w`.execute(db);
+  for (const { chain, id, referenceHeight: height, referenceGrewAt: grewAt, ...own } of rows) {
+    witnesses.get(chain)?.set(id, { ...own, reference: height === null ? null : { height, grewAt } });
+  }
+  return witnesses;
+}

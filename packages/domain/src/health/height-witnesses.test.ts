@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest';
+import { agreedHeight, type HeightWitness, restartedAt } from './height-witnesses.ts';
+
+const clock = { now: 1_000_000, maxBlockIntervalMs: 60_000 };
+const moving = (height: number, more: Partial<HeightWitness> = {}): HeightWitness => ({
+  ...{ height, grewAt: clock.now, isSyncing: false, inMaintenance: false, reference: null },
+  ...more,
+});
+const stuck = (height: number, more: Partial<HeightWitness> = {}) => moving(height, { grewAt: 0, ...more });
+const sees = (height: number, grewAt = clock.now) => ({ reference: { height, grewAt } });
+const [syncing, restarting] = [{ isSyncing: true }, { inMaintenance: true }];
+
+test.each<[string, HeightWitness[], number, boolean]>([
+  ['a single node', [moving(60)], 60, false],
+  ['a single node that its reference contradicts', [moving(9000, sees(60))], 60, true],
+  ['a single node with a stuck reference', [moving(60, sees(7, 0))], 60, false],
+  ['two nodes, one far ahead', [moving(60), moving(9000)], 60, true],
+  ['two nodes, one stuck', [stuck(60), moving(330)], 330, false],
+  ['three nodes, one far ahead', [moving(60), moving(61), moving(9000)], 61, true],
+  ['three nodes, one far behind', [moving(1), moving(60), moving(61)], 60, true],
+  ['two halted nodes and one that says it goes on', [stuck(60), stuck(60), moving(330)], 60, true],
+  ['the same, with a reference that only that one relays', [stuck(60), stuck(60), moving(330, sees(330))], 60, true],
+  ['the same, with a reference that two relay', [stuck(60, sees(330)), stuck(60), moving(330, sees(331))], 330, true],
+  ['three halted nodes and two that go on', [stuck(60), stuck(60), stuck(60), moving(330), moving(331)], 330, true],
+  ['two nodes that catch up and one at the head', [moving(5, syncing), moving(7, syncing), moving(330)], 330, false],
+  ['two nodes that a rollout restarts', [stuck(60, restarting), stuck(60, restarting), moving(70)], 70, false],
+  ['nodes that all catch up', [moving(5, syncing), moving(7, syncing)], 5, true],
+])('the height of a chain with %s', (_, nodes, height, isConfirmed) => {
+  expect(agreedHeight(nodes, clock)).toEqual({ height, isConfirmed });
+});
+
+test('a stored height that only one node ever had gives way to two that advance', () => {
+  const stored = { bestHeight: 9000, grewAt: 0 };
+  expect(restartedAt(stored, [moving(60), moving(60), moving(9001)], clock)?.height).toBe(60);
+  expect(restartedAt(stored, [stuck(9000), stuck(7)], clock)).toBeNull();
+  expect(restartedAt({ ...stored, grewAt: clock.now }, [moving(60), moving(60)], clock)).toBeNull();
+});

@@ -1,0 +1,90 @@
+import { median, medianOf } from './agreement.ts';
+import { STALL_TOLERANCE_MS } from './baseline.ts';
+import type { ChainFacts } from './chain-facts.ts';
+import type { ChainHeight } from './chain-height.ts';
+
+/** A height and when it last grew, in epoch milliseconds. */
+export interface Sighting {
+  readonly height: number;
+  readonly grewAt: number | null;
+}
+
+/** What one online node last said about the height. */
+export interface HeightWitness extends Sighting {
+  readonly isSyncing: boolean;
+  readonly inMaintenance: boolean;
+  /** What its agent read from the reference endpoint; null without one. */
+  readonly reference: Sighting | null;
+}
+
+export interface AgreedHeight {
+  readonly height: number;
+  /** At least two nodes, or a node and the reference, have reached it. */
+  readonly isConfirmed: boolean;
+}
+
+export interface WitnessClock extends Pick<ChainFacts, 'maxBlockIntervalMs'> {
+  readonly now: number;
+}
+
+/** A chain counts as restarted when its height has not grown for this long and its nodes are below it. */
+export const RESTARTED_AFTER_MS = 60_000;
+/** Heartbeats are seconds old, so a node may be ahead of the median by this much. */
+const AHEAD = { blocks: 10, ms: 60_000 } as const;
+
+/**
+ * The chain's height: the median of its nodes and its reference. Most of our nodes may stand still while the chain goes
+ * on, so two that advance are enough. One that advances alone is believed only if there is at most one other witness,
+ * or if no other has anything to say.
+ * @returns null without witnesses
+ */
+export function agreedHeight(nodes: readonly HeightWitness[], clock: WitnessClock): AgreedHeight | null {
+  // A node that catches up, or that we are restarting, knows nothing about the chain's head.
+  const informed = nodes.filter((node) => !(isMoving(node, clock) ? node.isSyncing : node.inMaintenance));
+  const reference = referenceOf(nodes);
+  const voters = [...(informed.length > 0 ? informed : nodes), ...reference];
+  const moving = voters.filter((one) => isMoving(one, clock));
+  const isEnough = moving.length >= 2 || nodes.length + reference.length <= 2;
+  const [ofAll = null, ofMoving] = [voters, isEnough ? moving : []].map((some) => medianOf(some.map(heightOf)));
+  if (ofAll === null) return null;
+  const height = Math.max(ofAll, ofMoving ?? 0);
+  return { height, isConfirmed: voters.filter((one) => one.height >= height).length >= 2 };
+}
+
+/** The reference as one more witness. Hosts relay it, so one host alone would have two votes against two others. */
+function referenceOf(nodes: readonly HeightWitness[]): Sighting[] {
+  const relayed = nodes.flatMap(({ reference }) => reference ?? []);
+  const middle = median(relayed, heightOf);
+  return middle !== null && (relayed.length >= 2 || nodes.length <= 2) ? [middle] : [];
+}
+
+/** Half of the longest pause, so that a stuck node is left out before it makes its chain look halted. */
+function isMoving({ grewAt }: Sighting, { now, maxBlockIntervalMs }: WitnessClock): boolean {
+  return grewAt !== null && now - grewAt <= (maxBlockIntervalMs ?? STALL_TOLERANCE_MS) / 2;
+}
+
+function heightOf({ height }: Sighting): number {
+  return height;
+}
+
+/**
+ * The lower height at which a chain goes on after a restart, as of a testnet, or after a wrong height was stored. Null
+ * while the stored one holds: it has grown lately, or a node is at it and no two advance below it.
+ */
+export function restartedAt(
+  stored: ChainHeight,
+  nodes: readonly HeightWitness[],
+  clock: WitnessClock,
+): AgreedHeight | null {
+  const { bestHeight, grewAt } = stored;
+  if (bestHeight === null || grewAt === null || clock.now - grewAt <= RESTARTED_AFTER_MS) return null;
+  const agreed = agreedHeight(nodes, clock);
+  if (agreed === null || agreed.height >= bestHeight) return null;
+  const advancing = nodes.filter((node) => !node.isSyncing && isMoving(node, clock));
+  return advancing.length >= 2 || nodes.every(({ height }) => height < bestHeight) ? agreed : null;
+}
+
+/** The greatest height that a node can report without contradicting the others. */
+export function plausibleHeight(chainHeight: number, blockIntervalMs: number | null): number {
+  return chainHeight + Math.max(AHEAD.blocks, Math.ceil(AHEAD.ms / (blockIntervalMs || AHEAD.ms)));
+}
