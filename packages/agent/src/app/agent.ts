@@ -90,7 +90,9 @@ async function prepareComponents(config: AgentConfig, shared: SharedByAdapters, 
       needsPreparing: mayPrepare(config, component),
       probes: new ComponentProbes(component),
       // The agent has no height, so its own log would be searched for as long as it runs.
-      ...(!isOwnComponent(component) && { haltNotice: haltNoticeReader(node) }),
+      ...(!isOwnComponent(component) && {
+        haltNotice: haltNoticeReader({ ...node, binaryName: component.binary_name }),
+      }),
     };
   });
   for (const { binaryName, runtime, needsPreparing } of components) {

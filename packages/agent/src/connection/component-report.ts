@@ -32,9 +32,9 @@ export interface ReportedComponent {
   readonly probes: ComponentProbes;
   /**
    * What the node has announced about stopping for a fork.
-   * @param isHeightUnchanged its height is the same as in the previous report, or can't be read
+   * @param height its height now; null if that can't be read
    */
-  readonly haltNotice?: (isHeightUnchanged: boolean) => Promise<{ height: number; planName: string } | null>;
+  readonly haltNotice?: (height: number | null) => Promise<{ height: number; planName: string } | null>;
 }
 
 /** The metrics that a session requests for a component. */
@@ -70,7 +70,7 @@ export async function reportOn(
   const [status, configChecksums, notice] = await Promise.all([
     runtime.status(),
     checksumsOf(runtime, configPaths),
-    component.haltNotice?.(height === null || height === lastHeight),
+    component.haltNotice?.(height),
   ]);
   const report = {
     binaryName,

@@ -27,7 +27,7 @@ export interface WantedFork {
 }
 
 /** A process that exits at the fork may have made this many blocks since its last heartbeat. */
-const UNREPORTED_BLOCKS = 30;
+export const UNREPORTED_BLOCKS = 30;
 
 /**
  * Whether there is positive evidence that the node's old binary has stopped for the wanted fork. A height alone is
@@ -37,7 +37,7 @@ const UNREPORTED_BLOCKS = 30;
 export function hasHalted(position: ForkPosition, wanted: WantedFork, chainHeight: number | null): boolean {
   const { notice, down, swappedBefore } = position;
   const height = position.height ?? chainHeight;
-  if (notice !== null && isWanted(notice, wanted) && hasReached(notice, height, position)) return true;
+  if (notice !== null && isWanted(notice, wanted, position) && hasReached(notice, height, position)) return true;
   // A failed swap can leave a node without a notice, for example when its log has been rotated.
   return swappedBefore && notice === null && wanted.height !== null && isAt(wanted.height, height, down);
 }
@@ -49,22 +49,26 @@ export function isSameHeight(announced: number, scheduled: number): boolean {
   return announced === scheduled || announced === scheduled + 1;
 }
 
-function isWanted(notice: Fork, { height, plan }: WantedFork): boolean {
-  if (plan !== null && notice.plan !== null) return notice.plan.toLowerCase() === plan.toLowerCase();
-  return height === null || isSameHeight(notice.height, height);
+function isWanted(notice: Fork, { height, plan }: WantedFork, { binaryChanged, swappedBefore }: ForkPosition): boolean {
+  const isThatHeight = height === null || isSameHeight(notice.height, height);
+  if (plan === null || notice.plan === null) return isThatHeight;
+  // A log can quote the plan's name with any height, so a moved plan counts only once the host has swapped for it.
+  return notice.plan.toLowerCase() === plan.toLowerCase() && (isThatHeight || binaryChanged || swappedBefore);
 }
 
 function hasReached(notice: Fork, height: number | null, { down, swappedBefore }: ForkPosition): boolean {
-  // Unlike a plan file, a halt message is never written ahead.
-  const isLogged = notice.plan === null;
-  if (height === null) return isLogged || down || swappedBefore;
-  if (down && (isLogged || swappedBefore)) return height <= notice.height;
-  return isAt(notice.height, height, down);
+  // Only a plan has a file. A halt height is known from the log alone, which proves nothing without a height.
+  if (height === null) return swappedBefore || (down && notice.plan !== null);
+  return down && swappedBefore ? height <= notice.height : isAt(notice.height, height, down);
 }
 
 function isAt(fork: number, height: number | null, down: boolean): boolean {
-  if (height === null) return down;
-  return height <= fork && height >= fork - (down ? UNREPORTED_BLOCKS : 1);
+  return height === null ? down : isCloseTo(fork, height, down ? UNREPORTED_BLOCKS : 1);
+}
+
+/** Whether a height is the fork's, or at most this many blocks before it. */
+export function isCloseTo(fork: number, height: number | null, blocks: number): boolean {
+  return height !== null && height <= fork && height >= fork - blocks;
 }
 
 /** Whether the node's height has not grown for at least this long. */

@@ -41,7 +41,13 @@ describe('a node without a plan is swapped', () => {
     ['not at the height while it runs: the block may not be applied yet', { height: 500 }, 'wait'],
     ['past the height', { height: 501 }, 'swap'],
     ['when it hangs with its halt message', { height: 499, ...logged(500) }, 'swap'],
-    ['by its halt message when no height is remembered', logged(500), 'swap'],
+    ['not by its halt message when no height was seen', logged(500), 'wait'],
+    ['not by that and an exit, which is reported', { ...logged(500), ...exit('looping') }, 'other_plan'],
+    [
+      'by its halt message when it exits between two polls',
+      { height: 497, ...logged(500), ...exit('stopped') },
+      'swap',
+    ],
     ['when the order gives the last block of the old version', { height: 500, ...logged(501) }, 'swap'],
     ['not by the message of an earlier halt', { height: 499, ...logged(300) }, 'wait'],
     ['not by a halt at another height, which is reported', { height: 449, ...logged(450) }, 'other_plan'],
@@ -73,7 +79,14 @@ describe('a node with a plan', () => {
     ['is swapped one block before the height of its file', { height: 499, ...plan() }, 'swap'],
     ['is swapped whatever the case of the name', { height: 499, ...plan({ name: 'v19' }) }, 'swap'],
     ['is swapped when the order gives the block before', { height: 500, ...plan({ height: 501 }) }, 'swap'],
-    ['is swapped by its log alone', logged(500, 'V19'), 'swap'],
+    ['is swapped by its log at the height', { height: 499, ...logged(500, 'V19') }, 'swap'],
+    [
+      'is swapped by its log and the file that it wrote',
+      { ...logged(500, 'V19'), ...plan({ isLastWrite: true }) },
+      'swap',
+    ],
+    ['is not swapped by its log alone', logged(500, 'V19'), 'wait'],
+    ['is not swapped by a log that names the height it is at', { height: 35, ...logged(36, 'V19') }, 'other_plan'],
     ['is swapped when it wrote the file and exited', { ...plan({ isLastWrite: true }), ...exit('final') }, 'swap'],
     ['is swapped when it is down after a failed fork', { swappedBefore: true, ...exit('final') }, 'swap'],
     ['is left alone while an earlier binary migrates', { swappedBefore: true, ...plan() }, 'wait'],
@@ -133,10 +146,21 @@ describe('for any fork', () => {
     fc.assert(property, SEEDED);
   });
 
+  test('nothing in the log swaps a node that is more than three blocks short', () => {
+    const quote = fc.record({ short: fc.integer({ min: 4, max: 90 }), named: fc.integer({ min: -1, max: 90 }) });
+    const property = fc.property(forks, quote, fc.option(exits), (fork, { short, named }, exit) => {
+      for (const at of [fork.height, fork.height - named, fork.height - short + 1]) {
+        const seen = { height: fork.height - short, exit, ...logged(at, fork.planName ?? '') };
+        expect(verdictOf({ ...halt, ...fork }, seen).kind).not.toBe('swap');
+      }
+    });
+    fc.assert(property, SEEDED);
+  });
+
   test('a node that logged its halt is swapped, whether it stops before or at the height, hangs or exits', () => {
-    const stops = fc.record({ short: fc.constantFrom(0, 1, null), exit: fc.option(exits), early: fc.nat(1) });
+    const stops = fc.record({ short: fc.constantFrom(0, 1), exit: fc.option(exits), early: fc.nat(1) });
     const property = fc.property(forks, stops, (fork, { short, exit, early }) => {
-      const height = short === null ? null : fork.height - short;
+      const height = fork.height - short;
       const order = { ...halt, ...fork, height: fork.height - early };
       expect(verdictOf(order, { height, exit, ...logged(fork.height, fork.planName ?? '') }).kind).toBe('swap');
     });

@@ -1,6 +1,7 @@
 import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
 import { isSamePlanName, type PlanFile } from '../../runtime/cosmovisor/plan-file.ts';
-import type { HaltMessage } from './halt-message.ts';
+import { type HaltMessage, isBacked } from './halt-message.ts';
+import type { RecalledHeights } from './recalled-heights.ts';
 
 /** A service that is not restarted within this time has exited permanently. */
 export const EXIT_GRACE_MS = 3_000;
@@ -8,6 +9,8 @@ export const EXIT_GRACE_MS = 3_000;
 export const UNAPPLIED_MS = 15_000;
 /** Without a height metric, how long a node must write nothing after its plan file. */
 export const QUIET_MS = 10_000;
+/** Near its fork a node is asked ten times a second, so it makes few blocks between its last answer and its exit. */
+const UNSEEN_BLOCKS = 3;
 
 /** A height at which the old version is to be swapped, as the host can see it. */
 export interface Activation {
@@ -31,6 +34,8 @@ export interface NodeSight {
   readonly exit: NodeExit | null;
   readonly plan: SeenPlan | null;
   readonly haltMessage: HaltMessage | null;
+  /** Only for a node that has logged a halt and does not answer. */
+  readonly recalled?: RecalledHeights;
   /** How long the block after `height` has been in the block store without being applied; 0: it is not. */
   readonly unappliedForMs: number;
   /** An earlier attempt has swapped this node for the same fork, so this request carries a fixed binary. */
@@ -92,10 +97,13 @@ function failedForkEvidence({ height }: Activation, seen: NodeSight): string | n
   return isThere ? `an earlier upgrade for height ${height} has failed on this node` : null;
 }
 
-/** The name identifies a plan. If the node stops for it at a different height, the request's height was wrong. */
+/**
+ * The name identifies a plan. If the node stops for it at a different height, the request's height was wrong. Only its
+ * plan file shows that, because a log can quote the name with whatever height the node is at.
+ */
 function planEvidence(planName: string, activation: Activation, seen: NodeSight, nowMs: number): string | null {
   const message = currentMessage(seen);
-  if (message !== null && isSamePlanName(message.planName, planName)) {
+  if (message !== null && isSamePlanName(message.planName, planName) && isHeightOf(activation, message.height)) {
     return `the node logged that it needs the upgrade ${message.planName} at height ${message.height}`;
   }
   const { plan } = seen;
@@ -134,9 +142,18 @@ function hasReached(plan: SeenPlan, { heightMetric }: Activation, seen: NodeSigh
   return heightMetric === null && nowMs - plan.writtenAtMs >= QUIET_MS;
 }
 
-/** The log may still hold the message of a halt that the node has passed since. */
-function currentMessage({ haltMessage, height }: NodeSight): HaltMessage | null {
-  return haltMessage !== null && (height === null || height <= haltMessage.height) ? haltMessage : null;
+/** The logged halt, if the node's height or its plan file bears it out. */
+function currentMessage({ haltMessage: message, height, exit, plan, recalled }: NodeSight): HaltMessage | null {
+  if (message === null || (height !== null && height > message.height)) return null;
+  if (plan?.isLastWrite && plan.height === message.height && plan.name === message.planName) return message;
+  const heights = { height, hasExited: exit !== null, unseenBlocks: UNSEEN_BLOCKS, recalled: recalled ?? null };
+  return isBacked(message, heights) ? message : null;
+}
+
+/** A node that may have halted unseen needs a person, who can tell. */
+function unbackedHalt(activation: Activation, { haltMessage: message, exit }: NodeSight): string | null {
+  if (message === null || exit === null || !isHeightOf(activation, message.height)) return null;
+  return `the node is down and its log names a halt at height ${message.height}, but it was not seen near that height: nothing was swapped`;
 }
 
 function mismatch(activation: Activation, seen: NodeSight): string | null {
@@ -150,7 +167,7 @@ function mismatch(activation: Activation, seen: NodeSight): string | null {
     }
   }
   const message = currentMessage(seen);
-  if (message === null) return null;
+  if (message === null) return unbackedHalt(activation, seen);
   const what = message.planName === '' ? 'by its halt height' : `for the plan "${message.planName}"`;
   return `the node halted ${what} at height ${message.height}, and this upgrade ${ours}: nothing was swapped`;
 }

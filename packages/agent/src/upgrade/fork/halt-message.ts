@@ -1,5 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
+import { isCloseTo, UNREPORTED_BLOCKS } from '@hoodcloud/domain/fork/fork-position';
 import type { RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
+import type { RecalledHeights } from './recalled-heights.ts';
 
 /** A hanging node goes on logging about its peers, and a Go stack trace follows the message. */
 const LOG_LINES = 2_000;
@@ -21,11 +23,35 @@ const HALT_ERROR = /halt per configuration height (\d{1,15})\b/;
 /** Before 0.50, in the plain and the JSON log format. */
 const HALT_AND_EXIT = /halting node per configuration/;
 const HEIGHT_FIELD = /\bheight"?[=:] ?"?(\d{1,15})\b/;
+/** The SDK logs the title of every proposal. A quote there must not push the node's own message aside. */
+const PROPOSAL_TITLE = /\btitle"?[=:].*/;
+
+/** What the host knows of a node's height, apart from its log. */
+export interface HostHeights {
+  /** The last one that the node gave this agent; null if none. */
+  readonly height: number | null;
+  readonly hasExited: boolean;
+  /** How many blocks a node that has exited may have made since it was last asked. */
+  readonly unseenBlocks: number;
+  /** Null while the node answers. */
+  readonly recalled: RecalledHeights | null;
+}
+
+/** Outsiders can write into a log, so a message counts only if the host has seen the node close to its height. */
+export function isBacked(
+  { height: halt }: HaltMessage,
+  { height, hasExited, unseenBlocks, recalled }: HostHeights,
+): boolean {
+  if (height !== null && height > halt) return false;
+  if (isCloseTo(halt, recalled?.signed ?? null, 1)) return true;
+  if (height !== null) return isCloseTo(halt, height, hasExited ? unseenBlocks : 1);
+  return isCloseTo(halt, recalled?.remembered ?? null, hasExited ? UNREPORTED_BLOCKS : 1);
+}
 
 /** The newest halt message in these log lines, which are oldest first. */
 export function findHaltMessage(lines: readonly string[]): HaltMessage | null {
   for (const line of lines.toReversed()) {
-    const message = parseLine(stripVTControlCharacters(line));
+    const message = parseLine(stripVTControlCharacters(line).replace(PROPOSAL_TITLE, ''));
     if (message !== null && message.height > 0) return message;
   }
   return null;

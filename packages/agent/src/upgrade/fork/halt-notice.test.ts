@@ -38,6 +38,12 @@ describe('the halt message', () => {
     expect(findHaltMessage(log)).toBeNull();
   });
 
+  test('is neither found in the title of a proposal nor hidden by one', () => {
+    const quote = 'INF proposal tallied proposal=2 status=REJECTED title="Mind UPGRADE \\"v2\\" NEEDED at height: 405"';
+    expect(findHaltMessage([quote, '{"title":"halt per configuration height 405"}'])).toBeNull();
+    expect(findHaltMessage(['halt per configuration height 9 time 0', quote])?.height).toBe(9);
+  });
+
   test('gives back any name and height', () => {
     const property = fc.property(fc.stringMatching(/^[\w .+/-]{1,60}$/), fc.integer({ min: 1 }), (planName, height) => {
       const found = findHaltMessage([`ERR UPGRADE "${planName}" NEEDED at height: ${height}: info`]);
@@ -83,12 +89,27 @@ test('a heartbeat reads the log only of a stalled node, and not every time', asy
   const host = new FakeHost(null);
   let reads = 0;
   const runtime = new FakeRuntime(host, () => reads++);
-  const notice = haltNoticeReader({ runtime, dataDir: home }, () => 0);
+  const notice = haltNoticeReader({ runtime, dataDir: home, binaryName: 'node' }, () => 0);
   await writeFile(join(home, 'upgrade-info.json'), '{"name":"v18","height":100}');
   host.log.push('halt per configuration height 500 time 0');
-  expect(await notice(false)).toEqual({ height: 100, planName: 'v18' });
+  expect(await notice(499)).toEqual({ height: 100, planName: 'v18' });
   expect(reads).toBe(0);
-  expect(await notice(true)).toEqual({ height: 500, planName: '' });
-  expect(await notice(true)).toEqual({ height: 500, planName: '' });
+  expect(await notice(499)).toEqual({ height: 500, planName: '' });
+  expect(await notice(499)).toEqual({ height: 500, planName: '' });
   expect(reads).toBe(1);
+});
+
+test.each([
+  ['stands still far from it', [35, 35], true, null],
+  ['does not answer for a moment', [480, null], true, null],
+  ['is down far from it', [35, null], false, null],
+  ['was never seen', [null], false, null],
+  ['has exited since a heartbeat shortly before it', [480, null], false, 500],
+])('a heartbeat and the logged halt of a node that %s', async (_, heights, runs, expected) => {
+  const host = new FakeHost('old');
+  if (runs) host.spawn();
+  host.log.push('halt per configuration height 500 time 0');
+  const notice = haltNoticeReader({ runtime: new FakeRuntime(host, () => 0), dataDir: home, binaryName: 'node' });
+  for (const height of heights.slice(0, -1)) await notice(height);
+  expect((await notice(heights.at(-1) ?? null))?.height ?? null).toBe(expected);
 });

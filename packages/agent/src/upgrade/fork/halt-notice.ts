@@ -1,6 +1,9 @@
+import { UNREPORTED_BLOCKS } from '@hoodcloud/domain/fork/fork-position';
 import { readPlanFile } from '../../runtime/cosmovisor/plan-file.ts';
 import type { Component } from '../executor/component.ts';
-import { type HaltMessage, readHaltMessage } from './halt-message.ts';
+import { type HaltMessage, isBacked, readHaltMessage } from './halt-message.ts';
+import { recallHeights } from './recalled-heights.ts';
+import { readStoredHeight } from './stored-height.ts';
 
 const SHORTEST_PAUSE_MS = 500;
 const LONGEST_PAUSE_MS = 30_000;
@@ -47,17 +50,36 @@ export class HaltLog {
  * stalled or down.
  */
 export function haltNoticeReader(
-  { runtime, dataDir }: Pick<Component, 'runtime' | 'dataDir'>,
+  component: Pick<Component, 'runtime' | 'dataDir' | 'binaryName'>,
   now: () => number = Date.now,
-): (isHeightUnchanged: boolean) => Promise<HaltNotice | null> {
+): (height: number | null) => Promise<HaltNotice | null> {
+  const { runtime, dataDir } = component;
   const log = new HaltLog(runtime);
-  return async (isHeightUnchanged) => {
+  let lastHeight: number | null = null;
+  const isBelieved = async (message: HaltMessage, answers: boolean): Promise<boolean> => {
+    const status = answers ? null : await runtime.status();
+    const hasExited = status !== null && (status.state !== 'running' || status.crashed === true);
+    const recalled = answers ? null : await recallHeights(component);
+    return isBacked(message, { height: lastHeight, hasExited, unseenBlocks: UNREPORTED_BLOCKS, recalled });
+  };
+  return async (reported) => {
+    const height = reported || null; // A gauge is 0 until the first block after a start.
+    const isHeightUnchanged = height === null || height === lastHeight;
+    lastHeight = height ?? lastHeight;
     if (!isHeightUnchanged) log.forget();
     const message = isHeightUnchanged ? await log.search(now()) : null;
     // An unreadable file must not fail the heartbeat.
     const plan = await readPlanFile(dataDir).catch(() => null);
     // The log wins: the file of the previous fork stays on disk, and that of the next one may be there already.
-    if (message !== null) return { height: message.height, planName: message.planName };
+    if (message !== null && (await isBelieved(message, height !== null))) {
+      return { height: message.height, planName: message.planName };
+    }
     return plan === null || plan.height === 0 ? null : { height: plan.height, planName: plan.name };
   };
+}
+
+/** Whether a node may have halted at this height: its log or plan file says so, and its block store does not deny it. */
+export async function mayHaveHalted({ runtime, dataDir }: Component, height: number): Promise<boolean> {
+  const notice = (await new HaltLog(runtime).search(Date.now())) ?? (await readPlanFile(dataDir).catch(() => null));
+  return notice?.height === height && ((await readStoredHeight(dataDir)) ?? height) >= height - 1;
 }

@@ -14,6 +14,7 @@ let home: string;
 let host: FakeHost;
 let server: Server;
 let nowMs: number;
+let isRpcDown: boolean;
 let node: { applied: number; stored: number };
 
 beforeEach(async () => {
@@ -22,9 +23,10 @@ beforeEach(async () => {
   host.wanted = true;
   host.spawn();
   nowMs = Date.now();
+  isRpcDown = false;
   node = { applied: 499, stored: 499 };
   server = createServer(({ url }, response) => {
-    if (host.process === null) response.destroy();
+    if (host.process === null || isRpcDown) response.destroy();
     else if (url === '/status') response.end(`{"sync_info":{"latest_block_height":"${node.stored}"}}`);
     else response.end(`height{status="best"} ${node.applied}\ncometbft_consensus_height ${node.applied + 1}\n`);
   });
@@ -124,4 +126,52 @@ test('a node that hangs without a readable log is swapped by the block that it s
   const poll = watch(null);
   node.stored = 500;
   expect([await poll(), await poll(), await poll(UNAPPLIED_MS)]).toEqual(['wait', 'wait', 'swap']);
+});
+
+const NEEDED = 'ERR UPGRADE "V2" NEEDED at height: 500: ';
+const HALTED = 'halt per configuration height 500 time 0';
+
+test.each([
+  ['V2', NEEDED, 35],
+  ['V2', NEEDED, 490],
+  [null, HALTED, 35],
+  [null, HALTED, 490],
+])(
+  'plan %s: %j and a failing RPC port swap nothing at %i, nor after a restart of the agent',
+  async (plan, line, at) => {
+    node.applied = at;
+    host.log.push(line);
+    const poll = watch(plan);
+    expect([await poll(), await poll(60_000)]).toEqual(['wait', 'wait']);
+    isRpcDown = true;
+    expect([await poll(60_000), await watch(plan)()]).toEqual(['wait', 'wait']);
+  },
+);
+
+test('a restarted agent swaps a halted node that no longer answers, by the height that it saw before', async () => {
+  node.applied = 490;
+  expect(await watch(null)()).toBe('wait');
+  host.log.push(HALTED);
+  host.process = null;
+  expect(await watch(null)()).toBe('swap');
+});
+
+test('an agent that was away all along goes by the last block that the validator voted on', async () => {
+  host.log.push(HALTED);
+  host.process = null;
+  await write('priv_validator_state.json', '{ "height": "490", "round": 0 }');
+  expect(await watch(null)()).toBe('other_plan');
+  await write('priv_validator_state.json', '{ "height": "500", "round": 0 }');
+  expect(await watch(null)()).toBe('swap');
+});
+
+test('a node whose RPC port failed long before its plan is swapped by its log and its plan file', async () => {
+  node.applied = 35;
+  const poll = watch('V2');
+  expect(await poll()).toBe('wait');
+  isRpcDown = true;
+  expect(await poll(3_600_000)).toBe('wait');
+  await writePlan();
+  host.log.push(NEEDED);
+  expect(await poll()).toBe('swap');
 });

@@ -1,3 +1,4 @@
+import { UNREPORTED_BLOCKS } from '@hoodcloud/domain/fork/fork-position';
 import { isAlive, type ProcessIdentity } from '../../host/process-table.ts';
 import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
 import { lastWriteBeside, type PlanFile, readPlanFile } from '../../runtime/cosmovisor/plan-file.ts';
@@ -10,6 +11,7 @@ import {
   type SeenPlan,
 } from './activation-trigger.ts';
 import { HaltLog } from './halt-notice.ts';
+import { recallHeights, rememberHeight } from './recalled-heights.ts';
 import { readStoredHeight } from './stored-height.ts';
 
 const PROBE_MS = 10_000;
@@ -70,7 +72,12 @@ export class NodeObserver {
     // Reading the log starts a program, and the swap of a running node that has reached its plan need not wait for that.
     const { kind } = evaluateActivation(this.#activation, { ...seen, swappedBefore: false, switched: false }, nowMs);
     if (!isHeightUnchanged || (reading !== null && kind === 'swap')) return seen;
-    return { ...seen, haltMessage: await this.#log.search(nowMs) };
+    const haltMessage = await this.#log.search(nowMs);
+    if (haltMessage === null || reading !== null) return { ...seen, haltMessage };
+    // With the log's word for it, the node has written the file itself, however long it has been silent.
+    const isOwn = plan !== null && plan.name === haltMessage.planName && (await this.#isLastWrite(plan));
+    const described = seen.plan && isOwn ? { ...seen.plan, isLastWrite: true } : seen.plan;
+    return { ...seen, haltMessage, plan: described, recalled: await recallHeights(this.#component) };
   }
 
   /** The last applied block; null when the node does not say. */
@@ -87,6 +94,7 @@ export class NodeObserver {
   async #noteAnswer(height: number, plan: PlanFile | null, nowMs: number): Promise<void> {
     if (height !== this.#height) {
       if (this.#height !== null) this.#blockTimeMs = nowMs - this.#heightChangedAtMs;
+      await this.#remember(height);
       this.#height = height;
       this.#heightChangedAtMs = nowMs;
       this.#stored = { sinceMs: null, askedAtMs: 0 };
@@ -102,6 +110,13 @@ export class NodeObserver {
     if (pid === null || startedAt === null) return;
     this.#restartsWhenWell = restarts;
     this.#wellProcess = { pid, startedAt };
+  }
+
+  /** A full disk must not stop the watch; it only leaves a restarted agent with less evidence. */
+  async #remember(height: number): Promise<void> {
+    const isNear = (one: number | null) => one !== null && Math.abs(this.#activation.height - one) <= UNREPORTED_BLOCKS;
+    if (!isNear(height) && this.#height !== null && !isNear(this.#height)) return;
+    await rememberHeight(this.#component, isNear(height) ? height : null).catch(() => undefined);
   }
 
   /**
@@ -135,14 +150,14 @@ export class NodeObserver {
   }
 
   async #describe(plan: PlanFile, stagedAtMs: number, answers: boolean): Promise<SeenPlan> {
-    const isLastWrite = !answers && (await this.#isLastWrite(plan));
+    // Somebody else wrote a file that appears long after the node last answered.
+    const isLate = this.#height !== null && plan.writtenAtMs > this.#answeredAtMs + SHUTDOWN_MS;
+    const isLastWrite = !answers && !isLate && (await this.#isLastWrite(plan));
     return { ...plan, isNew: plan.writtenAtMs > stagedAtMs, isLastWrite };
   }
 
   async #isLastWrite(plan: PlanFile): Promise<boolean> {
     if (plan.writtenAtMs === this.#planAheadAtMs) return false;
-    // Somebody else wrote a file that appears long after the node last answered.
-    if (this.#height !== null && plan.writtenAtMs > this.#answeredAtMs + SHUTDOWN_MS) return false;
     const otherAtMs = await lastWriteBeside(plan);
     if (otherAtMs === null) return true;
     return otherAtMs >= plan.writtenAtMs - LAST_BLOCK_MS && otherAtMs <= plan.writtenAtMs + SHUTDOWN_MS;

@@ -13,7 +13,7 @@ import { backupRoot } from '../../runtime/backup/backup-root.ts';
 import { readDocument, requireHaltKey } from '../actions/edited-configs.ts';
 import type { RunEnvironment } from '../attempt/attempt-run.ts';
 import type { Component } from '../executor/component.ts';
-import { haltNoticeReader } from '../fork/halt-notice.ts';
+import { mayHaveHalted } from '../fork/halt-notice.ts';
 import type { AttemptCommand } from '../record/attempt-command.ts';
 import { readConfigEdit } from '../record/read-config-edits.ts';
 import { beginRestart, type Restart, runRestart } from './restart-with-edit.ts';
@@ -71,7 +71,7 @@ export async function clearHaltHeight(environment: RunEnvironment, command: Comm
   const [setting, record] = [settingOf(payload), await readRecord(component)];
   if (setting === null || record?.attemptId !== request.attemptId) return;
   const { path, key, height } = setting;
-  if ((await haltNoticeReader(component)(true))?.height === height) {
+  if (await mayHaveHalted(component, height)) {
     return environment.log.warn({ path, height }, 'the node has halted, so its halt height stays set');
   }
   if (Number(await currentValue(component, setting)) !== height) return removeDurably(recordPath(component)); // the operator has changed it since

@@ -1,0 +1,44 @@
+import { constants } from 'node:fs';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { readTextIfThere } from '../../host/read-if-there.ts';
+import { backupRoot } from '../../runtime/backup/backup-root.ts';
+import { PLAN_DIRECTORIES } from '../../runtime/cosmovisor/plan-file.ts';
+import type { Component } from '../executor/component.ts';
+
+type Place = Pick<Component, 'dataDir' | 'binaryName'>;
+
+/** What the host's disk says about the height of a node that does not answer. */
+export interface RecalledHeights {
+  /** The last height that an armed agent saw shortly before a fork; it may have been away since. */
+  readonly remembered: number | null;
+  /** The block before the last one that a CometBFT validator voted on. */
+  readonly signed: number | null;
+}
+
+export async function recallHeights(place: Place): Promise<RecalledHeights> {
+  const signingStates = PLAN_DIRECTORIES.map((name) => join(place.dataDir, name, 'priv_validator_state.json'));
+  const [remembered = null, ...voted] = await Promise.all([pathOf(place), ...signingStates].map(heightIn));
+  const last = voted.find((height) => height !== null) ?? null;
+  return { remembered, signed: last === null ? null : last - 1 };
+}
+
+/** Keeps a height for the agent's next start, or forgets it. It is not synced, because the swap must not wait for that. */
+export async function rememberHeight(place: Place, height: number | null): Promise<void> {
+  const path = pathOf(place);
+  if (height === null) return rm(path, { force: true });
+  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+  const flag = constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW;
+  // Overwritten in place, so that a killed agent leaves the height before and not an empty file.
+  await writeFile(path, `${JSON.stringify({ height }).padEnd(32)}\n`, { flag, mode: 0o600 });
+}
+
+function pathOf({ dataDir, binaryName }: Place): string {
+  return join(backupRoot(dataDir), `seen-height.${encodeURIComponent(binaryName)}.json`);
+}
+
+/** An unreadable file is one source of evidence less. */
+async function heightIn(path: string): Promise<number | null> {
+  const text = await readTextIfThere(path).catch(() => null);
+  return Number(/"height":\s*"?(\d{1,15})\b/.exec(text ?? '')?.[1]) || null;
+}
