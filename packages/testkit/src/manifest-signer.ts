@@ -4,7 +4,7 @@ export interface ManifestSigner {
   /** The public key in base64, as minisign prints it. */
   readonly publicKey: string;
   /** @returns what minisign would write into the `.minisig` of a file with this text */
-  sign(text: string): string;
+  sign(text: string | Buffer): string;
 }
 
 /** A publisher with a key of its own, in minisign's formats (https://jedisct1.github.io/minisign). */

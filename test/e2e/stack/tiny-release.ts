@@ -27,7 +27,8 @@ export function releaseOf(version: string, content: Buffer): TinyRelease {
 /**
  * A node of an imaginary chain. Its arguments are its data folder and its config. It makes a block a second (`height`),
  * notes each of its starts and stops with the version that ran (`starts`, `stops`: the host's own journal), refuses a
- * config with the word `refused`, and, while a file `slow` lies there, stops only when a file `may-stop` does.
+ * config with the word `refused`, and, while a file `slow` lies there, stops only when a file `may-stop` does. A
+ * file `jump` sets its height.
  */
 export const TINY_NODE_SCRIPT = `
 data=$1
@@ -61,6 +62,7 @@ while :; do
     *stalls) ;;
     *) blocks=$((blocks + 1)); height=$((height + 1)) ;;
   esac
+  if [ -s "$data/jump" ]; then height=$(cat "$data/jump"); rm "$data/jump"; fi
   echo "$height" > "$data/.height" && mv "$data/.height" "$data/height"
   sleep 1
 done

@@ -11,6 +11,7 @@ import { AGENT_VERSION } from '../connection/agent-version.ts';
 import { CommandRouter } from '../connection/command-router.ts';
 import { openChannel, platform } from '../connection/gateway-channel.ts';
 import { GatewayClient } from '../connection/gateway-client.ts';
+import { gatewayFiles } from '../connection/gateway-files.ts';
 import { Heartbeat } from '../connection/heartbeat.ts';
 import { AgentError } from '../errors/agent-error.ts';
 import { readGovernance } from '../governance/read-governance.ts';
@@ -73,7 +74,7 @@ export async function openNode(config: AgentConfig, host: HostParts, log: Logger
   }
   try {
     if (config.observe) await requireNothingUnderWay(config);
-    const components = await prepareComponents(config, host.shared, log);
+    const components = await prepareComponents(config, { ...host.shared, gateway: gatewayFiles(config) }, log);
     return (signal) => serve({ config, credential, components }, host, log, signal).finally(() => lock.close());
   } catch (error) {
     lock.close();

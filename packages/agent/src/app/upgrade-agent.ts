@@ -3,6 +3,7 @@ import type { Logger } from 'pino';
 import { adapterFor, sharedByAdapters } from '../components/component-adapters.ts';
 import type { AgentConfig } from '../config/agent-config.ts';
 import { nodesOf } from '../config/host-nodes.ts';
+import { gatewayFiles } from '../connection/gateway-files.ts';
 import { AgentError } from '../errors/agent-error.ts';
 import { faultPointFromEnvironment } from '../host/fault-point.ts';
 import { lockProcess } from '../host/process-lock.ts';
@@ -34,7 +35,7 @@ export async function upgradeAgent(host: AgentConfig, log: Logger): Promise<void
     const store = await AttemptStore.open(config.state_dir, (path, error) =>
       log.error({ err: error, path }, 'could not read an attempt record; it was quarantined'),
     );
-    const runtime = adapterFor(config, own, sharedByAdapters());
+    const runtime = adapterFor(config, own, { ...sharedByAdapters(), gateway: gatewayFiles(config) });
     const component = { binaryName: own.binary_name, dataDir: own.data_dir, runtime };
     await carryOut(new Handovers(host.state_dir), store, component, log);
   } finally {

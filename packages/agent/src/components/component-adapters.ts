@@ -2,6 +2,7 @@ import type { AgentConfig, ComponentConfig, ContainerComponentConfig } from '../
 import { hostStateDir } from '../config/host-nodes.ts';
 import { FileHashes } from '../host/file-hash.ts';
 import type { DownloadCache } from '../runtime/artifacts/download/download-cache.ts';
+import type { GatewayFiles } from '../runtime/artifacts/download/download-policy.ts';
 import type { RuntimeAdapter } from '../runtime/contract/runtime-adapter.ts';
 import { DockerApi } from '../runtime/docker/api/docker-api.ts';
 import { DockerAdapter } from '../runtime/docker/docker-adapter.ts';
@@ -19,6 +20,8 @@ export interface SharedByAdapters {
   readonly systemctl: Systemctl;
   /** The cache for downloads of a binary; absent for one that a single node runs. */
   readonly cacheFor?: (binaryName: string) => DownloadCache | undefined;
+  /** Absent in local commands, which work without the control plane. */
+  readonly gateway?: GatewayFiles;
 }
 
 /** Call once per process. */
@@ -41,6 +44,7 @@ export function adapterFor(config: AgentConfig, component: ComponentConfig, shar
     signatureThreshold: component.signature_threshold,
     credentials: { configured: config.download_credentials ?? [], stateDir: config.state_dir },
     cache: shared.cacheFor?.(component.binary_name),
+    gateway: shared.gateway,
     keepFiles: component.keep_files ?? [],
     releaseFiles: component.release_files ?? [],
     allowPackages: component.allow_packages ?? false,

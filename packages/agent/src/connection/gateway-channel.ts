@@ -16,7 +16,7 @@ const JOIN_TIMEOUT_MS = 20_000;
 const ENROLL_TIMEOUT_MS = 120_000;
 
 /** Opens a channel to the gateway, which connects on the first call. The caller must close it. */
-export async function openChannel(controlPlane: ControlPlaneConfig): Promise<Client> {
+export async function openChannel(controlPlane: ControlPlaneConfig, further: ChannelOptions = {}): Promise<Client> {
   const options: ChannelOptions = {
     'grpc.keepalive_time_ms': 20_000,
     'grpc.keepalive_timeout_ms': 10_000,
@@ -24,6 +24,7 @@ export async function openChannel(controlPlane: ControlPlaneConfig): Promise<Cli
     'grpc.max_send_message_length': MAX_MESSAGE_BYTES,
     // The agent's own backoff decides when to reconnect after the stream ends.
     'grpc.enable_retries': 0,
+    ...further,
   };
   const name = controlPlane.tls?.server_name;
   if (name) options['grpc.ssl_target_name_override'] = name;

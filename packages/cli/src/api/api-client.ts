@@ -53,8 +53,20 @@ export class ApiClient {
   }
 
   /** @throws ApiError when the server refuses, CliError when it can't be reached */
-  async delete<Answer>(path: string): Promise<Answer> {
-    return this.#json<Answer>('DELETE', path);
+  async delete<Answer>(path: string, query: Query = {}): Promise<Answer> {
+    return this.#json<Answer>('DELETE', withQuery(path, query));
+  }
+
+  /** Streams a file as the body of a PUT, for as long as that takes. @throws as `post` */
+  async putFile<Answer>(
+    path: string,
+    { content, size }: { readonly content: AsyncIterable<Uint8Array>; readonly size: number },
+    query: Query = {},
+  ): Promise<Answer> {
+    const headers = { 'content-type': 'application/octet-stream', 'content-length': String(size) };
+    // A request that may be redirected keeps a copy of its whole body in memory.
+    const init = { headers, body: content, duplex: 'half', redirect: 'error', signal: this.#interrupted } as const;
+    return (await parsed(await this.#send('PUT', withQuery(path, query), init))) as Answer;
   }
 
   /** Reads a stream of server-sent events until it ends or `signal` aborts; `lastId` continues after that event. */

@@ -103,6 +103,10 @@ const COMMANDS: Readonly<Record<string, string>> = {
   dismissUpcomingUpgrade: `upcoming dismiss ${ID}`,
   restoreUpcomingUpgrade: `upcoming restore ${ID}`,
   getCalendarFeed: 'upcoming feed',
+  putUpload: `upload add demo ${POLICIES}`,
+  getUpload: `upload add demo ${POLICIES}`,
+  listUploads: 'upload list',
+  deleteUpload: 'upload remove 0a',
   listEvents: 'events',
   listNotificationChannels: 'notification list',
   testNotificationChannel: 'notification test on-call',
@@ -136,6 +140,8 @@ function answer({ method, path }: SentRequest): { status?: number; body: unknown
   if (/events$/.test(bare)) return { body: { items: [], next_after: 0 } };
   if (/rollout-plans(\/[^/]+)?$/.test(bare))
     return { body: method === 'GET' && bare.endsWith('plans') ? { items: [], next_cursor: null } : savedPlanView() };
+  if (/uploads$/.test(bare)) return { body: { items: [{ checksum: 'sha256:0a' }] } };
+  if (/uploads\//.test(bare) && method === 'GET') return { status: 404, body: {} };
   if (/policies$/.test(bare)) return { body: { items: [], next_cursor: null } };
   if (/overrides$/.test(bare)) return { body: { items: [], holding: [] } };
   if (/plan$/.test(bare)) return { body: planView() };

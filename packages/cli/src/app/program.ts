@@ -28,6 +28,7 @@ import { addPresetCommands } from '../presets/preset-commands.ts';
 import { addRolloutCommands } from '../rollouts/rollout-commands.ts';
 import { addUpcomingCommands } from '../upcoming/upcoming-commands.ts';
 import { addUpgradeCommand } from '../upgrade/upgrade-command.ts';
+import { addUploadCommands } from '../uploads/upload-commands.ts';
 
 const VERSION = '0.3.0';
 
@@ -85,6 +86,7 @@ export function buildProgram(context: CliContext, ended: (code: ExitCode) => voi
   addEventsCommand(program, act);
   addAuditCommand(program, act);
   addManifestCommands(program, act);
+  addUploadCommands(program, act);
   addImportCommands(program, act);
   addApiKeyCommands(program, act);
   addGrantCommands(program, act);

@@ -6,6 +6,7 @@ import type { Act, CommandIo } from '../command/command-io.ts';
 import { wholeNumber } from '../command/number-options.ts';
 import { pairs } from '../command/pairs-option.ts';
 import { UsageError } from '../core/cli-error.ts';
+import type { UploadedBuilds } from '../uploads/local-builds.ts';
 import { showUpgrade } from './show-upgrade.ts';
 
 const AFTER = `
@@ -13,7 +14,10 @@ For build pipelines. Repeating the command replaces the announcement. It only dr
 
   $ hoodctl upcoming announce gaia v19.0.0 --plan v19 \\
       --artifact linux/amd64=https://builds.example.org/gaiad --checksum linux/amd64=sha256:…
+  $ hoodctl upcoming announce gaia v19.0.0 --plan v19 --file ./build/gaiad
   $ hoodctl upcoming announce gaia v19.0.0 --plan v19 --status cancelled`;
+
+const repeated = (text: string, before: readonly string[] = []): string[] => [...before, text];
 
 type ByPlatform = Readonly<Record<string, string>>;
 
@@ -26,6 +30,8 @@ interface AnnounceFlags {
   readonly due?: string;
   readonly artifact?: ByPlatform;
   readonly checksum?: ByPlatform;
+  readonly file?: readonly string[];
+  readonly signature?: readonly string[];
   readonly member?: string;
   readonly title?: string;
   readonly notes?: string;
@@ -47,6 +53,12 @@ export function addAnnounceCommand(upcoming: Command, act: Act): void {
     .option('--due <time>', 'the deadline (RFC 3339), if there is no height')
     .option('--artifact <platform=url>', 'a download; repeat for each platform', pairs)
     .option('--checksum <platform=sha256>', 'the checksum of each download', pairs)
+    .addOption(
+      new Option('--file <[platform=]path>', 'upload this binary or archive instead; repeat for each platform')
+        .argParser(repeated)
+        .conflicts('artifact'),
+    )
+    .option('--signature <[platform=]path>', 'the signature of --file, unless it is beside the file', repeated)
     .option('--member <path>', 'the binary inside each download, if they are archives')
     .option('--title <text>', 'a title for the calendar')
     .option('--notes <text>', 'release notes')
@@ -64,7 +76,9 @@ async function announce(io: CommandIo, [chain = '', version]: readonly string[],
   const name = version ?? plan;
   if (name === undefined) throw new UsageError('Give a version, --plan or both.');
   const key = flags.key ?? (binary === undefined ? name : `${binary}-${name}`).replace(/[^\w.+-]/g, '_');
-  const artifacts = artifactsOf(flags);
+  const { artifacts, layout } = flags.file
+    ? await upload(io, chain, flags)
+    : { artifacts: artifactsOf(flags), layout: undefined };
   const body = {
     status,
     binary_name: binary,
@@ -73,6 +87,7 @@ async function announce(io: CommandIo, [chain = '', version]: readonly string[],
     height,
     due_at: due,
     artifacts,
+    layout,
     title,
     notes,
     link,
@@ -85,14 +100,27 @@ async function announce(io: CommandIo, [chain = '', version]: readonly string[],
   if (dryRun) io.remark('Dry run: nothing was changed.');
 }
 
-function artifactsOf({ artifact = {}, checksum = {}, member }: AnnounceFlags): object | undefined {
+/** A dry run uploads nothing, so its announcement cannot name the files. */
+async function upload(io: CommandIo, chain: string, flags: AnnounceFlags): Promise<Partial<UploadedBuilds>> {
+  // Loaded on demand, because the archive and signature code would slow every other command's start.
+  const { announcedBuilds } = await import('../uploads/announced-builds.ts');
+  const { file, signature, member, reason, dryRun } = flags;
+  const checksum = Object.entries(flags.checksum ?? {}).map((pair) => pair.join('='));
+  const given = { file, signature, checksum, member: member === undefined ? [] : [member], reason, dryRun };
+  const builds = await announcedBuilds(io, chain, flags.binary, given);
+  if (dryRun) io.remark('The files were checked. They are not uploaded, so the result has no draft.');
+  return dryRun ? {} : builds;
+}
+
+function artifactsOf({ artifact = {}, checksum = {}, member, signature }: AnnounceFlags): object | undefined {
+  if (signature !== undefined) throw new UsageError('--signature needs --file.');
   const platforms = Object.keys({ ...artifact, ...checksum });
   for (const platform of platforms) {
     if (!(platform in artifact)) throw new UsageError(`--checksum names ${platform}, but no --artifact does.`);
     if (!(platform in checksum))
       throw new UsageError(`--checksum ${platform}=SHA256 is missing. Get it with sha256sum.`);
   }
-  if (platforms.length === 0 && member !== undefined) throw new UsageError('--member needs --artifact.');
+  if (platforms.length === 0 && member !== undefined) throw new UsageError('--member needs --artifact or --file.');
   if (platforms.length === 0) return undefined;
   return Object.fromEntries(platforms.map((one) => [one, { url: artifact[one], checksum: checksum[one], member }]));
 }

@@ -8,6 +8,7 @@ import { releasedAt } from '@hoodcloud/domain/release/find/latest-release';
 import { DEFAULT_TAG, fillTemplate, typedVersion } from '@hoodcloud/domain/release/find/name-template';
 import type { CommandIo } from '../command/command-io.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';
+import { uploadBuilds } from '../uploads/local-builds.ts';
 import { inspectDownload } from './inspect-download.ts';
 import { flagFor, locateDownloads, type ReleaseSearch } from './locate-downloads.ts';
 import type { FoundArtifact, FoundRelease } from './manifest-text.ts';
@@ -18,6 +19,7 @@ type Search = Omit<ReleaseSearch, 'finder'>;
 
 /** Finds and verifies the release for every platform of the target. @throws CliError, ReleaseError */
 export async function findRelease(io: CommandIo, search: Search): Promise<FoundRelease> {
+  if (search.flags.file !== undefined) return uploadRelease(io, search);
   if (search.target.kind === 'image') return findImage(io, search);
   if (search.flags.image !== undefined) {
     throw new UsageError(`${search.target.binary} is installed as a file, not as an image.`, { next: 'use --url' });
@@ -108,4 +110,14 @@ async function findImage(io: CommandIo, { access, target, version: typed, flags 
     layout: undefined,
     releasedAt: null,
   };
+}
+
+async function uploadRelease(io: CommandIo, { target, flags }: Search): Promise<FoundRelease> {
+  const wanted = { ...target, chain: target.chain.chain_profile_id, exact: true };
+  const { artifacts, layout, ...notes } = await uploadBuilds(io, wanted, flags);
+  const found = Object.entries(artifacts).map(([platform, { files = [], ...main }]) => ({
+    ...{ ...main, ...notes, platform },
+    files: files.map((file) => ({ ...file, ...notes })),
+  }));
+  return { artifacts: found, layout, releasedAt: null };
 }

@@ -1,7 +1,7 @@
 import { upgradeManifestSchema } from '@hoodcloud/contracts/files/upgrade-manifest';
 import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
 import { bareVersion } from '@hoodcloud/domain/release/import/version-text';
-import type { ArtifactSignature, ReleaseLayout } from '@hoodcloud/domain/release/target-artifact';
+import type { ArtifactSignature, ReleaseFile, ReleaseLayout } from '@hoodcloud/domain/release/target-artifact';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import { stringify } from 'yaml';
 import { UsageError } from '../core/cli-error.ts';
@@ -19,7 +19,7 @@ interface FoundFile {
 export interface FoundArtifact extends FoundFile {
   readonly platform: string;
   readonly member: string | undefined;
-  readonly files: readonly (FoundFile & { readonly path: string })[];
+  readonly files: readonly (ReleaseFile & Pick<FoundFile, 'evidence' | 'waivers'>)[];
 }
 
 export interface FoundRelease {
@@ -53,13 +53,16 @@ export function manifestText(
   flags: ReleaseFlags,
 ): string {
   const upgradeId = upgradeIdOf(target, version);
-  const fileFields = ({ url, checksum, signature }: FoundFile) => ({ url, checksum, signature });
+  const fileFields = ({ url, checksum, signature }: Omit<ReleaseFile, 'path'>) => ({ url, checksum, signature });
   const artifacts = release.artifacts.map(({ platform, member, files, ...download }) => [
     platform,
     {
       ...fileFields(download),
       member,
-      files: files.length === 0 ? undefined : files.map((file) => ({ path: file.path, ...fileFields(file) })),
+      files:
+        files.length === 0
+          ? undefined
+          : files.map((file) => ({ path: file.path, ...fileFields(file), member: file.member })),
     },
   ]);
   const fields = {

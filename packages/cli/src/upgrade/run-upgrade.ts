@@ -28,8 +28,8 @@ export async function runUpgrade(
 ): Promise<ExitCode> {
   requirePairs(flags);
   if (!/^\w[\w.+/-]{0,49}$/.test(typed)) throw new UsageError(`"${typed}" is not a version, such as v1.2.3 or latest.`);
-  if (typed === 'latest' && (flags.releaseUrl || flags.image)) {
-    throw new UsageError('With --url or --image, name the version that it contains instead of "latest".');
+  if (typed === 'latest' && (flags.releaseUrl || flags.image || flags.file)) {
+    throw new UsageError('With --url, --file or --image, name the version that it contains instead of "latest".');
   }
   const api = await io.api();
   const target = await findTarget(io, api, chain, flags);
@@ -97,7 +97,8 @@ async function planAndStart(upgrade: Upgrade, manifest: ManifestView): Promise<E
   const isCareful = target.nodes.length > 1 || manifest.upgrade?.migration_type === 'breaking';
   const strategy = flags.strategy ?? (manifest.upgrade?.fork ? undefined : isCareful ? 'canary' : 'rolling');
   const names = { chain: manifest.chain_profile_id, type: target.nodeType, upgrade: manifest.upgrade_id };
-  const request = await rolloutRequest(api, { ...flags, ...names, ...(strategy && { strategy }) });
+  const { file: _build, ...options } = flags;
+  const request = await rolloutRequest(api, { ...options, ...names, ...(strategy && { strategy }) });
   const reason = flags.reason === undefined ? {} : { reason: flags.reason };
   // A saved plan starts exactly what was shown, however long the operator takes to answer.
   const saved = await api.post<SavedPlanDetail>(PATHS.savedPlans, { request, ...reason }).catch((error: unknown) => {

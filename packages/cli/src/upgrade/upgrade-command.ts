@@ -10,6 +10,7 @@ Without a terminal or --yes it stops after the plan, with exit code 4. GITHUB_TO
 
   $ hoodctl upgrade ethereum-hoodi v1.17.1 --component geth
   $ hoodctl upgrade cosmoshub-4 v25.1.0 --fork-height 26283000 --fork-plan v25.1.0
+  $ hoodctl upgrade mychain v2.0.0 --file ./build/mychaind
   $ hoodctl upgrade mychain latest --github example/mychain
   $ hoodctl upgrade mychain v2.0.0 --url https://example.org/v2.0.0/mychaind.tar.gz --yes`;
 

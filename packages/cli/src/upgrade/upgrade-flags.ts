@@ -9,6 +9,7 @@ import { type RequestFlags, withRolloutOptions } from '../rollouts/rollout-reque
 /** The flags that decide what the manifest says. */
 export interface ReleaseFlags {
   readonly releaseUrl?: readonly string[];
+  readonly file?: readonly string[];
   readonly image?: string;
   readonly github?: string;
   readonly asset?: readonly string[];
@@ -27,7 +28,7 @@ export interface ReleaseFlags {
   readonly haltConfig?: string;
 }
 
-export interface UpgradeFlags extends ReleaseFlags, RequestFlags {
+export interface UpgradeFlags extends ReleaseFlags, Omit<RequestFlags, 'file'> {
   readonly component?: string;
   readonly githubUrl?: string;
   readonly mirror?: string;
@@ -45,7 +46,7 @@ export interface UpgradeFlags extends ReleaseFlags, RequestFlags {
 
 const RELEASE_FLAGS = [
   ...['releaseUrl', 'image', 'github', 'asset', 'checksum', 'signature', 'key', 'member', 'platform', 'layout', 'link'],
-  ...['migration', 'recoveryPlan', 'forkHeight', 'forkPlan', 'haltHeight', 'haltConfig'],
+  ...['file', 'migration', 'recoveryPlan', 'forkHeight', 'forkPlan', 'haltHeight', 'haltConfig'],
 ] as const satisfies readonly (keyof ReleaseFlags)[];
 
 /** Whether the command line describes the release, so that an existing manifest cannot simply be used. */
@@ -69,6 +70,11 @@ export function withUpgradeOptions(command: Command): Command {
         .argParser(repeated)
         .conflicts(['image', 'github', 'asset']),
     )
+    .addOption(
+      new Option('--file <[platform=]path>', 'upload this binary or archive instead; repeat for each platform')
+        .argParser(repeated)
+        .conflicts(['releaseUrl', 'image', 'github', 'asset']),
+    )
     .option('--image <reference>', 'the image for Docker nodes; a tag is resolved to its digest')
     .option('--github <owner/name>', "find the release in this repository instead of the preset's place", repository)
     .option('--github-url <url>', "GitHub's API (default: GITHUB_API_URL, or https://api.github.com)")
@@ -77,7 +83,11 @@ export function withUpgradeOptions(command: Command): Command {
     .option('--platform <platform>', 'only nodes of this platform, e.g. linux/amd64; may be repeated', repeated)
     .option('--checksum <[platform=]sha256>', 'the checksum that the download must have', repeated)
     .option('--accept-checksum', 'if no checksum is published, accept that of the download; this is recorded')
-    .option('--signature <[platform=]url>', "the download's .asc, .sig, .minisig or .sigstore.json", repeated)
+    .option(
+      '--signature <[platform=]url>',
+      "the download's .asc, .sig, .minisig or .sigstore.json; a path with --file",
+      repeated,
+    )
     .option('--key <file>', "the publisher's public key, if the chain lists none; may be repeated", repeated)
     .addOption(new Option('--skip-signature', 'do not check the signature here; this is recorded').conflicts('key'))
     .option('--allow-prerelease', 'accept a release that GitHub marks as a pre-release')

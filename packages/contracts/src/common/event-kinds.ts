@@ -57,6 +57,8 @@ export const EVENT_KINDS = [
   'rule_overridden',
   'chain_file_stored',
   'chain_removed',
+  'upload_stored',
+  'upload_removed',
   'upgrade_announced',
   'upcoming_upgrade_changed',
   'download_hash_accepted',

@@ -11,6 +11,7 @@ import type { EventKind } from '../common/event-kinds.ts';
 import { keyScopeSchema, scopeSchema } from '../http/scopes.ts';
 import { INCIDENT_EVENT_DATA } from './incident-event-data.ts';
 import { UPCOMING_EVENT_DATA } from './upcoming-event-data.ts';
+import { UPLOAD_EVENT_DATA } from './upload-event-data.ts';
 
 const count = z.number().int().nonnegative();
 const phase = z.enum(UPGRADE_PHASES);
@@ -243,6 +244,7 @@ export const EVENT_DATA = {
     reason: why,
   }),
   ...UPCOMING_EVENT_DATA,
+  ...UPLOAD_EVENT_DATA,
 } as const satisfies Readonly<Record<EventKind, z.ZodType>>;
 
 export type EventData = { readonly [Kind in EventKind]: z.infer<(typeof EVENT_DATA)[Kind]> };

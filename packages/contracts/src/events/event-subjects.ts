@@ -62,6 +62,8 @@ export const EVENT_SUBJECTS = {
   rule_overridden: 'events.rollout.{rolloutID}.rule_overridden',
   chain_file_stored: 'events.chain.{chainID}.file_stored',
   chain_removed: 'events.chain.{chainID}.removed',
+  upload_stored: 'events.chain.{chainID}.upload_stored',
+  upload_removed: 'events.chain.{chainID}.upload_removed',
   upgrade_announced: 'events.chain.{chainID}.upgrade_announced',
   upcoming_upgrade_changed: 'events.chain.{chainID}.upcoming_upgrade_changed',
   download_hash_accepted: 'events.chain.{chainID}.download_hash_accepted',

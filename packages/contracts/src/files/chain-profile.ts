@@ -110,7 +110,7 @@ const chainTrustSchema = z.strictObject({
         .refine(
           (text) => parseAllowedOrigin(text) !== null,
           'must be a server and a path on it, such as https://github.com/cosmos/gaia, ' +
-            'or a registry such as ghcr.io/sigp',
+            'or a registry such as ghcr.io/sigp, or hoodcloud://uploads',
         ),
     )
     .min(1)

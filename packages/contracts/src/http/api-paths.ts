@@ -23,6 +23,10 @@ export const PATHS = {
   groupStatus: (id: string) => `/api/v1/rollout-groups/${id}/status`,
   groupEvents: (id: string) => `/api/v1/rollout-groups/${id}/events`,
   groupControl: (id: string, control: string) => `/api/v1/rollout-groups/${id}/${control}`,
+  uploads: '/api/v1/uploads',
+  upload: (sha256: string) => `/api/v1/uploads/${sha256}`,
+  chainUpload: (id: string, sha256: string, name: string) =>
+    `/api/v1/chains/${encodeURIComponent(id)}/uploads/${sha256}/${name}`,
   events: '/api/v1/events',
   audit: '/api/v1/audit',
   approvals: '/api/v1/approvals',

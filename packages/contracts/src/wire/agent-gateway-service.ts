@@ -25,9 +25,10 @@ function grpcMethod<M extends DescMethod>(method: M): GrpcMethod<M> {
   };
 }
 
-/** The agent gateway's service for grpc-js, on both sides: `{ join, enroll, connect }`. */
+/** The agent gateway's service for grpc-js, on both sides: `{ join, enroll, connect, download }`. */
 export const agentGatewayService = {
   join: grpcMethod(AgentGatewayService.method.join),
   enroll: grpcMethod(AgentGatewayService.method.enroll),
   connect: grpcMethod(AgentGatewayService.method.connect),
+  download: grpcMethod(AgentGatewayService.method.download),
 };

@@ -1,5 +1,7 @@
 import type { AgentCapability } from '@hoodcloud/domain/node/agent-capability';
+import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
 import { Operation, ReleaseLayout, SignatureFormat, type UpgradePayload } from './agent-v1.ts';
+import { urlsOf } from './artifact-urls.ts';
 
 /**
  * When a command needs each capability. A field needs one if an agent that ignores the field would do something other
@@ -17,6 +19,9 @@ const NEEDED_IF: Readonly<
   json_probes: ({ healthProbes }) => (healthProbes?.probes.length ?? 0) > 0,
   beacon_duties: ({ hooks }) => hooks.some(({ beacon }) => beacon !== undefined),
   prefetch: ({ prefetch }) => prefetch,
+  // A rollback looks in the host's backups first, which any agent can do.
+  uploads: ({ artifact, undoesAttemptId }) =>
+    artifact !== undefined && undoesAttemptId === '' && urlsOf(artifact).some(isUploadUrl),
   hook_exit_codes: ({ hooks }) => hooks.some(({ acceptedExitCodes }) => acceptedExitCodes.length > 0),
 };
 

@@ -28,7 +28,8 @@ export async function registerOpenApi(app: FastifyInstance): Promise<void> {
         },
       },
     },
-    transform: (route) => withScope(jsonSchemaTransform(route), route.route.config?.scope),
+    transform: (route) =>
+      withScope(withFile(jsonSchemaTransform(route), route.route.config?.takesFile), route.route.config?.scope),
     transformObject: (document) => polished(withProblems(jsonSchemaTransformObject(document))),
   });
   app.get('/openapi.json', { schema: { hide: true } }, async (_request, reply) =>
@@ -42,6 +43,7 @@ const TAGS = [
   { name: 'policies', description: 'Rules that restrict when and how nodes may be upgraded.' },
   { name: 'chains', description: 'Chain profiles and upgrade manifests from the config directory.' },
   { name: 'upcoming', description: 'Upgrades that are announced or scheduled, and the sources that announce them.' },
+  { name: 'uploads', description: 'Binaries that operators built, which the control plane serves to agents.' },
   { name: 'nodes', description: 'Hosts, what they run, and how their agents join.' },
   { name: 'overview', description: 'The whole installation at a glance.' },
   { name: 'approvals', description: 'Work that is waiting for an operator.' },
@@ -59,4 +61,14 @@ function withScope(
   if (scope === undefined) return transformed;
   const schema = { ...transformed.schema, security: [{ bearer: [scope] }, { apiKey: [scope] }], 'x-scope': scope };
   return { ...transformed, schema };
+}
+
+/** A streamed body has no schema that Fastify could validate, so it is only documented. */
+function withFile(
+  transformed: ReturnType<typeof jsonSchemaTransform>,
+  takesFile: boolean | undefined,
+): ReturnType<typeof jsonSchemaTransform> {
+  if (!takesFile) return transformed;
+  const body = { type: 'string', format: 'binary', description: 'The content of the file.' };
+  return { ...transformed, schema: { ...transformed.schema, consumes: ['application/octet-stream'], body } };
 }

@@ -24,6 +24,7 @@ const CONFLICTS: ReadonlySet<string> = new Set([
   'upcoming_closed',
   'upcoming_changed',
   'draft_changed',
+  'upload_needed',
 ]);
 
 /** Unique constraints that a request can violate, with their error codes and messages. */
@@ -68,6 +69,7 @@ export function toProblem(error: unknown): Problem {
     const errors = 'errors' in error ? { errors: error.errors as FieldError[] } : {};
     const more = { details: error.details, ...errors };
     if (error.code === 'invalid_request') return problem(400, error.code, error.message, errors);
+    if (error.code === 'file_too_large') return problem(413, error.code, error.message);
     return problem(CONFLICTS.has(error.code) ? 409 : 422, error.code, error.message, more);
   }
   if (error instanceof FileFormatError) {

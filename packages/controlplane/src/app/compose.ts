@@ -45,6 +45,7 @@ import { stopWatchdog } from '../rollouts/monitoring/stop-watchdog.ts';
 import { rolloutActivities } from '../rollouts/progress/rollout-activities.ts';
 import type { TargetSources } from '../rollouts/targets/evaluate-targets.ts';
 import { stagingLoop } from '../staging/staging-loop.ts';
+import { uploadRoutes } from '../stored-files/upload-routes.ts';
 import { queueMetrics } from '../telemetry/queue-metrics.ts';
 import { metrics } from '../telemetry/registry.ts';
 import { temporalRelay } from '../temporal/temporal-relay.ts';
@@ -83,6 +84,7 @@ export function composeFeatures(parts: Parts): Feature[] {
     { name: 'overrides', routes: overrideRoutes(db, chains) },
     { name: 'nodes', routes: nodeRoutes(db, chains) },
     { name: 'enrollment', routes: enrollmentRoutes(db, chainsFromPresets(chains)) },
+    { name: 'uploads', routes: uploadRoutes(db, chains) },
     { name: 'approvals', routes: approvalRoutes(db) },
     { name: 'overview', routes: overviewRoutes(db, chains) },
     chainsFeature(parts, parts.config.configPollMs, parts.config.manualRollouts),

@@ -33,6 +33,7 @@ export async function startGatewayRole(parts: ProcessParts): Promise<RunningRole
     heartbeatIntervalMs: config.heartbeatIntervalMs,
     openPayload: payloadCipher(config.payloadKeys).open,
     downloadCredentials: parts.downloadCredentials,
+    ...(config.sharedDownloads && { sharedDownloads: { privateOrigins: config.sources.privateOrigins } }),
     checksumSeen: async (nodeId, binaryName, runningChecksum) => {
       const component = { nodeId, binaryName, runningChecksum, installedChecksum: null };
       await nameRunningComponent(db, { chains, manifests }, component);

@@ -241,6 +241,12 @@ export const SETTINGS = z.object({
     .describe(
       'YAML file with credentials for [private release hosts](../guides/downloads.md#private-release-hosts). Set it for the api and gateway roles.',
     ),
+  HOODCLOUD_SHARED_DOWNLOADS: z
+    .enum(['on', 'off'])
+    .default('on')
+    .describe(
+      'With `on`, the gateway [fetches a release once](../guides/downloads.md#one-download-for-the-fleet) and serves it to the hosts. With `off`, each host downloads it from its origin.',
+    ),
   HOODCLOUD_GITHUB_API_URL: baseUrl
     .default(GITHUB_API_URL)
     .describe('The API that `watch.releases` reads. For GitHub Enterprise Server, `https://HOST/api/v3`.'),
@@ -258,7 +264,7 @@ export const SETTINGS = z.object({
   HOODCLOUD_SOURCE_PRIVATE_ORIGINS: origins
     .default([])
     .describe(
-      'Comma-separated origins that upgrade sources may read although they are plain http or inside a private network. The origins of the two URLs above are included. Anyone can put a URL into a proposal, so list only release servers.',
+      'Comma-separated origins that upgrade sources and shared downloads may read although they are plain http or inside a private network. The origins of the two URLs above are included. Anyone can put a URL into a proposal, so list only release servers.',
     ),
   HOODCLOUD_MANIFEST_KEYS: manifestKeys
     .default([])

@@ -99,6 +99,8 @@ export interface Config {
   readonly notificationsFile: string | null;
   readonly downloadCredentialsFile: string | null;
   readonly sources: SourceSettings;
+  /** The gateway fetches a release once for all hosts. */
+  readonly sharedDownloads: boolean;
   /** Names this process in logs. */
   readonly instance: string;
 }
@@ -150,6 +152,7 @@ export function readConfig(env: NodeJS.ProcessEnv): Config {
     downloadCredentialsFile: it.HOODCLOUD_DOWNLOAD_CREDENTIALS_FILE ?? null,
     notificationsFile: it.HOODCLOUD_NOTIFICATIONS_FILE ?? null,
     sources: sourceSettings(it),
+    sharedDownloads: it.HOODCLOUD_SHARED_DOWNLOADS === 'on',
     instance: `${hostname()}-${process.pid}`,
   };
 }

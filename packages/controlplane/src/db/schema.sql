@@ -845,6 +845,32 @@ create table stored_chain_files (
   constraint stored_chain_files_pkey PRIMARY KEY (path)
 );
 
+create table stored_file_chunks (
+  file_id uuid not null,
+  position integer not null,
+  content bytea not null,
+  constraint stored_file_chunks_pkey PRIMARY KEY (file_id, "position"),
+  constraint stored_file_chunks_file_id_fkey FOREIGN KEY (file_id) REFERENCES stored_files(id) ON DELETE CASCADE
+);
+
+create table stored_files (
+  id uuid default gen_random_uuid() not null,
+  checksum text not null,
+  origin text,
+  state text default 'receiving'::text not null,
+  size_bytes bigint,
+  error text,
+  name text,
+  chain_profile_id text,
+  created_by text,
+  created_at timestamp with time zone default now() not null,
+  kept_until timestamp with time zone not null,
+  constraint stored_files_pkey PRIMARY KEY (id),
+  constraint stored_files_state_check CHECK ((state = ANY (ARRAY['receiving'::text, 'complete'::text, 'failed'::text])))
+);
+CREATE UNIQUE INDEX one_fetch_per_origin ON public.stored_files USING btree (checksum, origin) WHERE (origin IS NOT NULL);
+CREATE UNIQUE INDEX one_upload_per_checksum ON public.stored_files USING btree (checksum) WHERE ((origin IS NULL) AND (state = 'complete'::text));
+
 create table upcoming_rollouts (
   rollout_id uuid not null,
   upcoming_id uuid not null,

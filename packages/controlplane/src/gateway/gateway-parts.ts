@@ -1,6 +1,7 @@
 import type { Database } from '../db/database.ts';
 import type { Logger } from '../feature/feature.ts';
 import type { ChainEvaluators } from '../health/chain-evaluators.ts';
+import type { FileService } from './downloads/file-service.ts';
 import type { CommandAnswers } from './messages/command-answers.ts';
 import type { CommandDelivery } from './messages/command-delivery.ts';
 import type { ProgressBuffer } from './messages/command-progress.ts';
@@ -25,6 +26,7 @@ export interface GatewayParts {
   readonly heartbeats: HeartbeatBuffer;
   readonly progress: ProgressBuffer;
   readonly answers: CommandAnswers;
+  readonly files: FileService;
   readonly fleet: FleetSize;
   readonly checksumSeen: ChecksumSeen;
   readonly heartbeatIntervalMs: number;

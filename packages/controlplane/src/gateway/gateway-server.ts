@@ -25,6 +25,7 @@ import { MAX_MESSAGE_BYTES } from '@hoodcloud/contracts/wire/message-limits';
 import { hostAndPort } from '../telemetry/status-server.ts';
 import { serveConnect } from './connect-handler.ts';
 import type { DownloadServer } from './downloads/download-server.ts';
+import type { DownloadCall } from './downloads/file-service.ts';
 import { peekOpening } from './downloads/first-bytes.ts';
 import type { GatewayParts } from './gateway-parts.ts';
 import { checkJoin } from './messages/message-checks.ts';
@@ -48,7 +49,7 @@ export interface Extras {
 }
 
 /**
- * The gRPC server for Join, Enroll and Connect. It accepts connections through our own listener, because the forced shutdown of
+ * The gRPC server for Join, Enroll, Connect and Download. It accepts connections through our own listener, because the forced shutdown of
  * grpc-js waits for the peer and would hang on a frozen host.
  */
 export class GatewayServer {
@@ -111,6 +112,7 @@ export class GatewayServer {
       connect: (call: ServerDuplexStream<ConnectRequest, ConnectResponse>) => {
         track(open, serveConnect(parts, admission, call));
       },
+      download: (call: DownloadCall) => track(open, parts.files.serve(call)),
     });
     const certificates = tls && new ServerCertificates(tls);
     const injector = server.createConnectionInjector(certificates?.credentials() ?? ServerCredentials.createInsecure());

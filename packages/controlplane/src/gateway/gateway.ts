@@ -7,10 +7,12 @@ import type { Notifications } from '../db/notifications.ts';
 import type { Logger } from '../feature/feature.ts';
 import { ChainEvaluators } from '../health/chain-evaluators.ts';
 import type { ChainHealthSource } from '../health/chain-health.ts';
-import type { FindCredential } from '../manifests/download-credentials.ts';
+import { type FindCredential, NO_CREDENTIALS } from '../manifests/download-credentials.ts';
 import { endSessionsOfGateway, SESSION_CHANNEL, type StreamsMustEnd } from '../nodes/agent-session-store.ts';
+import type { OriginAccess } from '../stored-files/shared-downloads.ts';
 import { AdvertisedIdentity, type EnrollmentOptions } from './advertised-identity.ts';
 import { DownloadServer } from './downloads/download-server.ts';
+import { FileService } from './downloads/file-service.ts';
 import type { GatewayParts } from './gateway-parts.ts';
 import { GatewayServer } from './gateway-server.ts';
 import { commandAnswers } from './messages/command-answers.ts';
@@ -42,6 +44,8 @@ export interface GatewayOptions {
   readonly openPayload?: (stored: Buffer) => Uint8Array;
   /** Credentials for private release hosts. */
   readonly downloadCredentials?: FindCredential;
+  /** Omitted: only uploads are served, and hosts download other releases themselves. */
+  readonly sharedDownloads?: Pick<OriginAccess, 'privateOrigins'>;
   readonly heartbeatIntervalMs?: number;
   readonly redeliverAfterMs?: number;
   /** Rate limit for new streams. */
@@ -125,7 +129,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     stop: async () => {
       for (const stopListening of unlisten) stopListening();
       streams.goAwayAll(SHUTTING_DOWN, fleet.reconnectWindowMs());
-      await server.stop();
+      await Promise.all([parts.files.stop(), server.stop()]);
       await Promise.all(timers.map((stopTimer) => stopTimer()));
       await heartbeats.flush();
       await progress.flush();
@@ -150,6 +154,9 @@ function assemble(options: GatewayOptions): GatewayParts {
     openPayload,
     downloadCredentials: options.downloadCredentials,
   });
+  const sessions = sessionBatches(db, gatewayId);
+  const { sharedDownloads, downloadCredentials: findCredential = NO_CREDENTIALS } = options;
+  const origins = sharedDownloads ? { ...sharedDownloads, findCredential } : null;
   return {
     gatewayId,
     db,
@@ -157,7 +164,8 @@ function assemble(options: GatewayOptions): GatewayParts {
     evaluators,
     streams,
     fleet,
-    sessions: sessionBatches(db, gatewayId),
+    sessions,
+    files: new FileService({ db, log, authenticate: sessions.authenticate, openPayload, origins }),
     delivery,
     preflights: new PreflightRelay({ db, log, streams, openPayload }),
     governance: new GovernanceRelay({ db, log, streams }),

@@ -7,6 +7,8 @@ declare module 'fastify' {
     scope?: Scope;
     /** Also accepts a key with the scope `calendar` in the query parameter `key`. */
     takesCalendarKey?: boolean;
+    /** The body is a file, which the handler streams. */
+    takesFile?: boolean;
   }
 }
 

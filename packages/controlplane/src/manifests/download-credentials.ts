@@ -7,6 +7,7 @@ import {
   downloadCredentialsSchema,
 } from '@hoodcloud/contracts/network/download-credentials';
 import { Operation, type UpgradePayload } from '@hoodcloud/contracts/wire/agent-v1';
+import { urlsOf } from '@hoodcloud/contracts/wire/artifact-urls';
 import { z } from 'zod';
 import { ConfigError } from '../config/config.ts';
 
@@ -40,11 +41,6 @@ export async function credentialsOfCommand(
   find: FindCredential,
 ): Promise<DownloadCredential[]> {
   if (artifact === undefined || (operation !== Operation.UPGRADE && operation !== Operation.STAGE)) return [];
-  const urls = [artifact, ...artifact.files].flatMap(({ url, signature }) => [
-    url,
-    signature?.url,
-    signature?.checksumsUrl,
-  ]);
-  const found = await Promise.all(urls.flatMap((url) => (url ? [find(url)] : [])));
+  const found = await Promise.all(urlsOf(artifact).map((url) => find(url)));
   return [...new Map(found.flatMap((one) => (one === null ? [] : [[one.urlPrefix, one]]))).values()];
 }

@@ -12,14 +12,19 @@ const REMEDY = 'add its origin to HOODCLOUD_SOURCE_PRIVATE_ORIGINS to permit thi
 /**
  * A `fetch` for GET requests to URLs that strangers may have chosen. Each request, also after a redirect, must use
  * https and a public address, unless its origin is allowed. Credentials do not follow a redirect to another origin.
+ * @param headersFor further headers, which are chosen anew for each request
  */
-export function guardedFetch(allowedOrigins: readonly string[]): typeof fetch {
+export function guardedFetch(
+  allowedOrigins: readonly string[],
+  headersFor?: (url: URL) => Promise<Record<string, string>>,
+): typeof fetch {
   return async (input, init) => {
     const headers = new Headers(init?.headers);
     if (!headers.has('user-agent')) headers.set('user-agent', 'hoodcloud-rollout');
     let url = new URL(String(input));
     for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects += 1) {
-      const answer = await get(url, headers, init?.signal ?? undefined, allowedOrigins.includes(url.origin));
+      const sent = new Headers({ ...Object.fromEntries(headers), ...(await headersFor?.(url)) });
+      const answer = await get(url, sent, init?.signal ?? undefined, allowedOrigins.includes(url.origin));
       const { location } = answer.headers;
       if (location === undefined || !REDIRECTS.includes(answer.statusCode ?? 0)) return responseOf(answer);
       answer.destroy();

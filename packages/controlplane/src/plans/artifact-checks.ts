@@ -1,7 +1,10 @@
 import type { PlannedArtifactView } from '@hoodcloud/contracts/http/rollout-plan';
+import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
+import type { Db } from '../db/database.ts';
 import type { RolloutDraft } from '../rollouts/create/rollout-draft.ts';
 import type { ArtifactProbe, ProbeArtifact } from '../rollouts/release/artifact-probe.ts';
 import { downloadsOf, targetArtifacts } from '../rollouts/release/target-artifacts.ts';
+import { lookUpUpload } from '../stored-files/upload-problems.ts';
 
 const notAsked = (remark: string): ArtifactProbe => ({ state: 'not_asked', size_bytes: null, remark });
 
@@ -11,6 +14,7 @@ const notAsked = (remark: string): ArtifactProbe => ({ state: 'not_asked', size_
  * read-only caller cannot make the control plane contact arbitrary addresses
  */
 export async function artifactChecks(
+  db: Db,
   probe: ProbeArtifact,
   { upgrade, request, artifactKind }: RolloutDraft,
   mayName: boolean,
@@ -19,6 +23,7 @@ export async function artifactChecks(
   const ask = async (url: string): Promise<ArtifactProbe> => {
     if (artifactKind === 'image')
       return notAsked('An image is pulled by the host from its registry; its digest pins it.');
+    if (isUploadUrl(url)) return probeUpload(db, url);
     if (request.upgrade_id === undefined && !mayName)
       return notAsked(
         'Not checked: a URL that does not come from a manifest is probed only for callers who may create rollouts.',
@@ -28,4 +33,11 @@ export async function artifactChecks(
   return Promise.all(
     artifacts.map(async ({ platform, url, checksum }) => ({ platform, url, checksum, ...(await ask(url)) })),
   );
+}
+
+async function probeUpload(db: Db, url: string): Promise<ArtifactProbe> {
+  const found = await lookUpUpload(db, url);
+  return 'file' in found
+    ? { state: 'reachable', size_bytes: found.file.size_bytes, remark: null }
+    : { state: 'refused', size_bytes: null, remark: 'The control plane does not have this file.' };
 }

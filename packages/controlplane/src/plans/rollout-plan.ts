@@ -53,7 +53,7 @@ export async function planView(
   const planned = batches(request, eligible, id ?? 'plan');
   const [hosts, checks, diffs, estimate, shares, schedule] = await Promise.all([
     checkHosts(db, sources, prepared, mayCreate),
-    artifactChecks(plans.probeArtifact, draft, mayCreate),
+    artifactChecks(db, plans.probeArtifact, draft, mayCreate),
     configDiffs(db, plans.renderer, prepared),
     estimateOf(db, prepared, planned),
     planShares(db, request, planned),

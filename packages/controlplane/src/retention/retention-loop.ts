@@ -1,6 +1,7 @@
 import { type Keep, retentionCutoffs } from '@hoodcloud/domain/policy/retention';
 import type { Database } from '../db/database.ts';
 import type { Reconciler } from '../feature/feature.ts';
+import { expireFiles } from '../stored-files/expire-files.ts';
 import { eventPrunings } from './event-pruning.ts';
 import { type EventConsumers, readEvents } from './event-readers.ts';
 import { PRUNE_LIMITS, type PruneLimits, pruneInTurn } from './prune.ts';
@@ -26,7 +27,11 @@ export function retention(
     run: async (now) => {
       const { upTo, oldestUnread } = await readEvents(db, consumers);
       const cutoffs = retentionCutoffs(now, keep, oldestUnread);
-      const due = [...prunings(cutoffs), ...eventPrunings(cutoffs, upTo)];
+      const due = [
+        ...prunings(cutoffs),
+        ...eventPrunings(cutoffs, upTo),
+        { table: 'stored_files', prune: expireFiles },
+      ];
       const { pruned, more } = await pruneInTurn(db, due, limits);
       // Rows that expired during this run wait for the next, or a busy fleet's heartbeats would keep the loop running.
       return more ? pruned : 0;

@@ -6,6 +6,7 @@ import type { Db } from '../db/database.ts';
 import { appendEvent } from '../events/append-event.ts';
 import type { ChainReaders } from '../manifests/chain-files.ts';
 import { chainSubject } from '../manifests/chain-subject.ts';
+import { uploadProblems } from '../stored-files/upload-problems.ts';
 import { requireUpcoming } from './read-upcoming.ts';
 import { refreshCalendar } from './refresh-calendar.ts';
 import { recordAnnouncements } from './store/announcements.ts';
@@ -19,7 +20,7 @@ export interface Announcing extends AnnounceRequest {
 /**
  * Records what an operator's pipeline announces, in the caller's transaction.
  * @returns the upcoming upgrade that it is part of
- * @throws DomainError `unknown_binary`
+ * @throws DomainError `unknown_binary`, or the code of an upload that cannot be used
  */
 export async function announce(tx: Db, files: ChainReaders, request: Announcing): Promise<UpcomingUpgradeView> {
   const { chain, key, status, actor, binary_name, artifacts = {}, reason = null } = request;
@@ -30,6 +31,12 @@ export async function announce(tx: Db, files: ChainReaders, request: Announcing)
       `binary_name is "${binary_name}", but ${chain} has only ${binaries.join(', ')}.`,
     );
   }
+  const downloads = Object.entries(artifacts).flatMap(([platform, { files = [], ...main }]) => [
+    { field: `artifacts.${platform}`, ...main },
+    ...files.map((file, index) => ({ field: `artifacts.${platform}.files.${index}`, ...file })),
+  ]);
+  const [problem] = status === 'cancelled' ? [] : await uploadProblems(tx, downloads);
+  if (problem) throw new DomainError(problem.code, `${problem.field}: ${problem.message}`);
   if ((await recordAnnouncements(tx, { chain, source: 'api', announcements: [announcementOf(request)] })) > 0) {
     const checksums = Object.values(artifacts).map(({ checksum }) => checksum);
     const data = { chain_profile_id: chain, key, status, checksums, reason };

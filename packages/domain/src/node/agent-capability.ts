@@ -11,6 +11,7 @@ const CAPABILITIES = {
   json_probes: 'HTTP JSON and JSON-RPC probes',
   beacon_duties: 'duty checks by the Beacon API',
   hook_exit_codes: 'accepted exit codes of hooks',
+  uploads: 'files that were uploaded to the control plane',
   prefetch: 'downloads ahead of a batch',
   governance: 'reading governance proposals and plans',
 } as const;

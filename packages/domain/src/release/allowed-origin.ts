@@ -1,3 +1,5 @@
+import { parseUploadUrl, UPLOADS_ORIGIN } from './stored-file.ts';
+
 /** Where artifacts may come from: a server, and the directory on it that they must be under. */
 interface AllowedOrigin {
   /**
@@ -12,13 +14,15 @@ interface AllowedOrigin {
 type Address = AllowedOrigin;
 
 const DOCKER_HUB = 'docker.io';
+const UPLOADS: Address = { server: UPLOADS_ORIGIN, folder: [] };
 
 /**
  * Reads an entry of `trust.allowed_origins`: `https://github.com/cosmos/gaia`, or without a scheme `ghcr.io/sigp`,
- * which is https for files and a registry for images. Null: it is neither.
+ * which is https for files and a registry for images, or `hoodcloud://uploads`. Null: it is none of these.
  */
 export function parseAllowedOrigin(text: string): readonly AllowedOrigin[] | null {
   if (/[\s?#@\\]/.test(text)) return null;
+  if (text.replace(/\/$/, '') === UPLOADS_ORIGIN) return [UPLOADS];
   if (text.includes('://')) {
     const address = fileAddress(text);
     return address && [address];
@@ -33,7 +37,7 @@ export function parseAllowedOrigin(text: string): readonly AllowedOrigin[] | nul
  * escapes its directory, is not allowed.
  */
 export function isAllowedOrigin(address: string, kind: 'file' | 'image', origins: readonly string[]): boolean {
-  const named = kind === 'image' ? imageAddress(address) : fileAddress(address);
+  const named = kind === 'image' ? imageAddress(address) : parseUploadUrl(address) ? UPLOADS : fileAddress(address);
   if (named === null) return false;
   return origins
     .flatMap((text) => parseAllowedOrigin(text) ?? [])

@@ -1,4 +1,5 @@
 import { isAllowedOrigin } from './allowed-origin.ts';
+import { isUploadUrl, UPLOADS_ORIGIN } from './stored-file.ts';
 
 /** What a chain's files require of a release before it is installed. */
 export interface TrustRules {
@@ -92,4 +93,12 @@ export function foreignArtifacts<Artifact extends TrustedArtifact>(
   const { allowedOrigins } = rules;
   if (allowedOrigins === null) return [];
   return artifacts.filter(({ url }) => !isAllowedOrigin(url, artifactKind, allowedOrigins));
+}
+
+/** Why an artifact that `foreignArtifacts` returned is refused. */
+export function originRefusal({ allowedOrigins }: TrustRules, url: string): string {
+  const refusal = `${url} is not from an origin that the chain allows (trust.allowed_origins: ${(allowedOrigins ?? []).join(', ')}).`;
+  return isUploadUrl(url)
+    ? `${refusal} To allow uploads, add ${UPLOADS_ORIGIN} to that list in profile.yaml.`
+    : refusal;
 }

@@ -1,3 +1,4 @@
+import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
 import { type Download, downloadArtifact } from './download/artifact-download.ts';
 import { type DownloadPolicy, findCredential } from './download/download-policy.ts';
 import { parseUrl, requireAllowedScheme, requireProxySetting } from './download/download-request.ts';
@@ -26,7 +27,8 @@ export interface DownloadSource {
   readonly signal: AbortSignal;
 }
 
-type VerifiedDownload = DownloadSource & Pick<Download, 'target' | 'attributes' | 'onProgress' | 'requireSpace'>;
+type VerifiedDownload = DownloadSource &
+  Pick<Download, 'target' | 'attributes' | 'onProgress' | 'requireSpace' | 'budgetMs'>;
 
 interface RequiredSignature {
   readonly source: SignatureSource;
@@ -48,7 +50,7 @@ export async function requireVerifiable({
   const demand = signatureDemand(chain, policy);
   const required = demand === null ? null : { source: requireSigned(download, demand), demand };
   for (const text of [download.url, required?.source.url, required?.source.checksumsUrl]) {
-    if (text === undefined) continue;
+    if (text === undefined || isUploadUrl(text)) continue;
     const url = parseUrl(text);
     requireAllowedScheme(url, policy.allowHttpHosts);
     requireProxySetting(url);
@@ -64,9 +66,9 @@ export async function requireVerifiable({
  * @throws RuntimeError `checksum_mismatch`, `signature_missing`, `signature_invalid`, and those of the download
  */
 export async function downloadVerified(wanted: VerifiedDownload): Promise<void> {
-  const { download, policy, signal, target, attributes, onProgress, requireSpace } = wanted;
+  const { download, policy, signal, target, attributes, onProgress, requireSpace, budgetMs } = wanted;
   const { url, checksum } = download;
-  const transfer = { ...policy, url, checksum, signal, target, attributes, onProgress, requireSpace };
+  const transfer = { ...policy, url, checksum, signal, target, attributes, onProgress, requireSpace, budgetMs };
   const required = await requireVerifiable(wanted);
   if (required === null) return downloadArtifact(transfer);
   // Fetched first, so that a missing signature or a wrong list fails before the large download.

@@ -265,6 +265,8 @@ export interface ReservedAttempt {
 
 export interface AcquireOptions {
   readonly signal: AbortSignal;
+  /** The time until the signal aborts, if known. */
+  readonly budgetMs?: number;
   /** Backups that may contain the artifact. They are searched before the network. */
   readonly backupDirs: readonly string[];
   readonly onProgress: (progress: { receivedBytes: number; totalBytes: number | null }) => void;

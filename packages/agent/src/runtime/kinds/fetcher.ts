@@ -18,6 +18,7 @@ export class Fetcher {
   readonly #policy: DownloadPolicy;
   readonly #attributes: FileAttributes;
   readonly #onProgress: AcquireOptions['onProgress'];
+  readonly #endsAt: number | undefined;
 
   constructor(artifact: WantedArtifact, policy: DownloadPolicy, attributes: FileAttributes, options: AcquireOptions) {
     this.signal = options.signal;
@@ -25,6 +26,7 @@ export class Fetcher {
     this.#policy = policy;
     this.#attributes = attributes;
     this.#onProgress = options.onProgress;
+    this.#endsAt = options.budgetMs && performance.now() + options.budgetMs;
   }
 
   download(download: DownloadSource['download'], target: string): Promise<void> {
@@ -32,6 +34,7 @@ export class Fetcher {
       ...{ download, target, chain: this.#chain, policy: this.#policy, signal: this.signal },
       attributes: this.#attributes,
       onProgress: this.#onProgress,
+      budgetMs: this.#endsAt && this.#endsAt - performance.now(),
       // Space for the download, and for restoring the old binary next to it.
       requireSpace: (bytes) => requireFreeSpace(dirname(target), 2 * bytes, 4),
     });

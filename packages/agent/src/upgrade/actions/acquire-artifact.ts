@@ -22,6 +22,7 @@ export const acquireArtifact: UpgradeAction = {
     await check(params);
     const handle = await runtime.acquireArtifact(artifact, {
       signal,
+      budgetMs: params.budgets.acquireMs,
       backupDirs: earlierBackupDirs,
       onProgress: ({ receivedBytes, totalBytes }) => {
         if (totalBytes === null) return onProgress(0, `downloaded ${Math.floor(receivedBytes / MB)} MB`);

@@ -626,6 +626,26 @@ export interface StoredChainFilesTable {
   created_at: Generated<Date>;
 }
 
+export interface StoredFileChunksTable {
+  file_id: string;
+  position: number;
+  content: Buffer;
+}
+
+export interface StoredFilesTable {
+  id: Generated<string>;
+  checksum: string;
+  origin: string | null;
+  state: Generated<'receiving' | 'complete' | 'failed'>;
+  size_bytes: number | null;
+  error: string | null;
+  name: string | null;
+  chain_profile_id: string | null;
+  created_by: string | null;
+  created_at: Generated<Date>;
+  kept_until: Date;
+}
+
 export interface UpcomingRolloutsTable {
   rollout_id: string;
   upcoming_id: string;
@@ -721,6 +741,8 @@ export interface Tables {
   scope_grants: ScopeGrantsTable;
   seen_artifacts: SeenArtifactsTable;
   stored_chain_files: StoredChainFilesTable;
+  stored_file_chunks: StoredFileChunksTable;
+  stored_files: StoredFilesTable;
   upcoming_rollouts: UpcomingRolloutsTable;
   upcoming_upgrades: UpcomingUpgradesTable;
   upgrade_announcements: UpgradeAnnouncementsTable;

@@ -8,8 +8,9 @@ import { certainRefusals } from '@hoodcloud/domain/rollout/validation/host-refus
 import type { RuledArtifact } from '@hoodcloud/domain/rollout/validation/rollout-rule-input';
 import { checkRolloutRules } from '@hoodcloud/domain/rollout/validation/rollout-rules';
 import type { Db } from '../../db/database.ts';
+import { uploadProblems } from '../../stored-files/upload-problems.ts';
 import { countHostEdits } from '../release/release-spec.ts';
-import { fieldsOf, targetArtifacts } from '../release/target-artifacts.ts';
+import { downloadsOf, fieldsOf, targetArtifacts } from '../release/target-artifacts.ts';
 import { loadForkPositions } from '../snapshot/load-fork-positions.ts';
 import { batchOrderOf } from '../store/batch-order-of.ts';
 import type { ChainOwner } from '../store/chain-owner.ts';
@@ -40,6 +41,7 @@ export async function findProblems(
       { artifacts: ruledArtifacts(draft), artifactKind: draft.artifactKind },
       draft.configChanges.map(({ path }) => path),
     ),
+    ...(await uploadProblems(db, downloadsOf(targetArtifacts(draft.upgrade)))),
     ...haltHeightProblems(draft, fleet.configs),
     ...(power === null ? [] : await quorumProblems(db, power, draft, eligible, id)),
   ];

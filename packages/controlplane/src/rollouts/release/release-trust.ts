@@ -2,6 +2,7 @@ import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import { bareSha256 } from '@hoodcloud/domain/release/checksum';
 import {
   foreignArtifacts,
+  originRefusal,
   type StartApproval,
   type TrustFacts,
   type TrustRules,
@@ -81,6 +82,6 @@ export function originProblems(rules: TrustRules, artifactKind: ArtifactKind, na
   return foreignArtifacts({ rules, artifactKind }, given).map(({ field, url }) => ({
     field,
     code: 'origin_not_allowed',
-    message: `${url} is not from an origin that the chain allows (trust.allowed_origins: ${(rules.allowedOrigins ?? []).join(', ')}).`,
+    message: originRefusal(rules, url),
   }));
 }

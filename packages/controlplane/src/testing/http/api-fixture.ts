@@ -37,6 +37,7 @@ import { planRoutes } from '../../plans/saved/plan-routes.ts';
 import { policyRoutes } from '../../policies/policy-routes.ts';
 import { groupRoutes } from '../../rollout-groups/group-routes.ts';
 import type { ArtifactProbe } from '../../rollouts/release/artifact-probe.ts';
+import { uploadRoutes } from '../../stored-files/upload-routes.ts';
 import { upcomingFeature } from '../../upcoming/upcoming-feature.ts';
 import { feedRoutes } from '../../upcoming-outputs/feed-routes.ts';
 import { internetSourcesFeature } from '../../upgrade-sources/internet-sources-feature.ts';
@@ -184,6 +185,7 @@ function featuresOf(
     { name: 'nodes', routes: nodeRoutes(db, chains) },
     { name: 'enrollment', routes: enrollmentRoutes(db, chainsFromPresets(chains)) },
     { name: 'upcoming-outputs', routes: feedRoutes(db) },
+    { name: 'uploads', routes: uploadRoutes(db, chains) },
     { name: 'approvals', routes: approvalRoutes(db) },
     { name: 'overview', routes: overviewRoutes(db, chains) },
     chainsFeature({ db, chains, snapshots }, 0, manualRollouts),

@@ -1,4 +1,5 @@
 import { plainPath } from '../../release/plain-path.ts';
+import { isUploadUrl } from '../../release/stored-file.ts';
 import type { RolloutRuleInput } from './rollout-rule-input.ts';
 
 /** A mistake that every host would refuse. */
@@ -13,7 +14,9 @@ export function certainRefusals(
   { artifacts, artifactKind }: Pick<RolloutRuleInput, 'artifacts' | 'artifactKind'>,
   configPaths: readonly string[],
 ): HostRefusal[] {
-  const badUrls = artifacts.filter(({ url }) => artifactKind === 'file' && url !== '' && !/^https?:\/\/\S/i.test(url));
+  const badUrls = artifacts.filter(
+    ({ url }) => artifactKind === 'file' && url !== '' && !/^https?:\/\/\S/i.test(url) && !isUploadUrl(url),
+  );
   const paths = configPaths.map(plainPath);
   return [
     ...badUrls.map(({ field, url }): HostRefusal => {

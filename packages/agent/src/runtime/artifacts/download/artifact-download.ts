@@ -3,6 +3,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
+import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
 import { AgentError } from '../../../errors/agent-error.ts';
 import type { FileAttributes } from '../../../host/atomic-file.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
@@ -10,7 +11,7 @@ import { partBeside, writePartFile } from '../../../host/part-file.ts';
 import { writeWhole } from '../../../host/write-whole.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 import { type Backoff, DEFAULT_BACKOFF, waitBeforeTry } from './download-backoff.ts';
-import type { DownloadPolicy } from './download-policy.ts';
+import type { DownloadAnswer, DownloadPolicy } from './download-policy.ts';
 import { openDownload, RangeRefused } from './download-request.ts';
 
 export interface Download extends DownloadPolicy {
@@ -27,7 +28,12 @@ export interface Download extends DownloadPolicy {
   /** A further check of the complete file, before it is renamed. */
   readonly verify?: (path: string) => Promise<void>;
   readonly backoff?: Backoff;
+  /** The time that the download has, if known. The control plane's copy gets half of it. */
+  readonly budgetMs?: number | undefined;
 }
+
+/** The origin is asked instead if the control plane sends nothing for this long. */
+const GATEWAY_SILENCE_MS = 15_000;
 
 /** What has arrived so far. */
 interface Arrived {
@@ -55,9 +61,10 @@ async function fetchFile(download: Download): Promise<void> {
   await explainingHostErrors(`download to ${part}`, () =>
     writePartFile(download.target, download.attributes, async (file) => {
       const cached = await copyFromCache(download, file);
-      let arrived = cached ?? (await receive(download, file));
+      let arrived = cached ?? (await receiveShared(download, file));
       // A proxy may resume with the right length but the wrong bytes, so try once more without resuming.
-      if (arrived.joined && !isWanted(download, arrived)) arrived = await receive(download, file, false);
+      if (arrived.joined && !isWanted(download, arrived))
+        arrived = await receive(download, file, nothingArrived(), false);
       requireChecksum(download, arrived);
       await download.verify?.(part);
       if (cached === null) await download.cache?.keep(download.checksum, part);
@@ -83,10 +90,41 @@ async function copyFromCache(download: Download, file: FileHandle): Promise<Arri
   return isWanted(download, arrived) ? arrived : null;
 }
 
+/**
+ * Takes a release from the control plane, which fetches it once for all hosts. Nothing depends on that: if it refuses,
+ * fails or is slow, the origin is asked for the rest.
+ */
+async function receiveShared(download: Download, file: FileHandle): Promise<Arrived> {
+  const { gateway, url, checksum, budgetMs } = download;
+  const arrived = nothingArrived();
+  if (gateway === undefined || isUploadUrl(url)) return receive(download, file, arrived);
+  const slow = new AbortController();
+  const silence = setTimeout(() => slow.abort(), GATEWAY_SILENCE_MS);
+  const deadline = budgetMs === undefined ? undefined : setTimeout(() => slow.abort(), budgetMs / 2);
+  const onProgress: Download['onProgress'] = (progress) => {
+    silence.refresh();
+    download.onProgress(progress);
+  };
+  try {
+    const signal = AbortSignal.any([download.signal, slow.signal]);
+    const answer = await gateway({ url, checksum, from: 0, signal }).catch(() => null);
+    if (answer !== null) await writeAnswer({ ...download, onProgress }, file, arrived, answer);
+    if (answer !== null && isWanted(download, arrived)) return arrived;
+    Object.assign(arrived, nothingArrived());
+  } catch (error) {
+    // Any other failure is the control plane's, which logs it.
+    if (error instanceof AgentError ? error.code !== 'download_refused' : isDiskError(error as Error)) throw error;
+  } finally {
+    clearTimeout(silence);
+    clearTimeout(deadline);
+  }
+  return receive(download, file, arrived);
+}
+
 /** @param mayJoin whether an interrupted transfer may resume; otherwise every try starts from the beginning */
-async function receive(download: Download, file: FileHandle, mayJoin = true): Promise<Arrived> {
+async function receive(download: Download, file: FileHandle, begun: Arrived, mayJoin = true): Promise<Arrived> {
   const backoff = download.backoff ?? DEFAULT_BACKOFF;
-  let arrived = nothingArrived();
+  let arrived = begun;
   let fruitless = 0;
   for (;;) {
     if (!mayJoin) arrived = nothingArrived();
@@ -113,6 +151,15 @@ async function transfer(download: Download, file: FileHandle, arrived: Arrived):
     total: arrived.total,
     etag: arrived.etag,
   });
+  return writeAnswer(download, file, arrived, answer);
+}
+
+async function writeAnswer(
+  download: Download,
+  file: FileHandle,
+  arrived: Arrived,
+  answer: DownloadAnswer,
+): Promise<Arrived> {
   try {
     if (answer.resumed) arrived.joined = true;
     else {
@@ -131,7 +178,7 @@ async function transfer(download: Download, file: FileHandle, arrived: Arrived):
       download.onProgress({ receivedBytes: arrived.bytes, totalBytes: arrived.total });
     }
   } finally {
-    answer.body.destroy();
+    answer.close();
   }
   if (arrived.total !== null && arrived.bytes < arrived.total) {
     throw new Error(`the connection ended after ${arrived.bytes} of ${arrived.total} bytes`);

@@ -1,3 +1,4 @@
+import type { Readable } from 'node:stream';
 import {
   credentialFor,
   type DownloadCredential,
@@ -18,7 +19,32 @@ export interface DownloadPolicy {
   readonly credentials?: CredentialSources | undefined;
   /** Set if other nodes of the host are likely to download the same files. */
   readonly cache?: DownloadCache | undefined;
+  /** Absent if the control plane is not to be asked. */
+  readonly gateway?: GatewayFiles | undefined;
 }
+
+/** The response to a request for a file, or for the rest of one. */
+export interface DownloadAnswer {
+  readonly body: Readable;
+  /** Ends the transfer. Must be called. */
+  readonly close: () => void;
+  /** The body continues at `from`. Otherwise it is the whole file. */
+  readonly resumed: boolean;
+  /** Size of the whole file, null when the server doesn't say. */
+  readonly total: number | null;
+  readonly etag: string | null;
+}
+
+/**
+ * Asks the control plane for a file that a command names, from the byte `from` on.
+ * @throws RuntimeError `download_refused` if it does not have the file and cannot get it; another error if it may later
+ */
+export type GatewayFiles = (wanted: {
+  readonly url: string;
+  readonly checksum?: string;
+  readonly from: number;
+  readonly signal: AbortSignal;
+}) => Promise<DownloadAnswer>;
 
 interface CredentialSources {
   readonly configured?: readonly DownloadCredentialConfig[] | undefined;

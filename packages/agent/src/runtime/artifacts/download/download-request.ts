@@ -1,5 +1,4 @@
 import type { IncomingMessage } from 'node:http';
-import type { Readable } from 'node:stream';
 import type { DownloadCredential } from '@hoodcloud/contracts/network/download-credentials';
 import { ProxyRefusedError, startRequest } from '@hoodcloud/contracts/network/proxied-request';
 import { ProxySettingError, proxyFor } from '@hoodcloud/contracts/network/proxy-settings';
@@ -7,8 +6,9 @@ import { isPermanentHttpStatus } from '@hoodcloud/domain/attempt/permanent-error
 import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import { assetHeaders, rateLimitOf } from '@hoodcloud/domain/network/release-hosts';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
+import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
-import { type DownloadPolicy, findCredential } from './download-policy.ts';
+import { type DownloadAnswer, type DownloadPolicy, findCredential } from './download-policy.ts';
 
 const MAX_REDIRECTS = 5;
 /** A transfer that receives nothing for this long is aborted and retried. */
@@ -19,15 +19,6 @@ interface DownloadRequest extends DownloadPolicy {
   readonly signal: AbortSignal;
   /** The bytes already received. `total` and `etag` come from the earlier response. */
   readonly from: number;
-  readonly total: number | null;
-  readonly etag: string | null;
-}
-
-interface DownloadAnswer {
-  readonly body: Readable;
-  /** The body continues at `from`. Otherwise it is the whole file. */
-  readonly resumed: boolean;
-  /** Size of the whole file, null when the server doesn't say. */
   readonly total: number | null;
   readonly etag: string | null;
 }
@@ -61,10 +52,14 @@ const MEANINGS: Readonly<Record<number, string>> = {
 
 /**
  * Asks for a file, or for the rest of one, following at most five redirects and checking the scheme at each. Each
- * request gets the credential for its own URL, so none is carried across a redirect.
+ * request gets the credential for its own URL, so none is carried across a redirect. Uploads come from the gateway.
  * @throws RuntimeError `download_refused` for a permanent error; DownloadRefused or a network error otherwise
  */
 export async function openDownload(wanted: DownloadRequest): Promise<DownloadAnswer> {
+  if (isUploadUrl(wanted.url)) {
+    if (wanted.gateway) return wanted.gateway(wanted);
+    throw refused(`${wanted.url} is on the control plane, which only the running agent can download from`);
+  }
   let url = parseUrl(wanted.url);
   for (let redirects = 0; ; redirects++) {
     requireAllowedScheme(url, wanted.allowHttpHosts);
@@ -126,17 +121,18 @@ function requestError(url: URL, proxy: URL | null, error: Error): Error {
 /** Accepts a resumed body only with status 206, the requested offset and the same total size. */
 function readAnswer(url: URL, response: IncomingMessage, wanted: DownloadRequest): DownloadAnswer {
   const etag = response.headers.etag ?? null;
+  const close = (): void => void response.destroy();
   if (response.statusCode === 206) {
     const [, start, total] = /^bytes (\d+)-\d+\/(\d+)$/.exec(response.headers['content-range'] ?? '') ?? [];
     const sameFile = wanted.etag === null || etag === null || etag === wanted.etag;
     if (Number(start) === wanted.from && Number(total) === wanted.total && sameFile) {
-      return { body: response, resumed: true, total: wanted.total, etag };
+      return { body: response, close, resumed: true, total: wanted.total, etag };
     }
     response.destroy();
     throw new RangeRefused(`${url.host} sent a different byte range than requested`);
   }
   const length = response.headers['content-length'];
-  return { body: response, resumed: false, total: length === undefined ? null : Number(length), etag };
+  return { body: response, close, resumed: false, total: length === undefined ? null : Number(length), etag };
 }
 
 function statusError(url: URL, response: IncomingMessage, credential: DownloadCredential | null): Error {

@@ -35,7 +35,7 @@ export async function downloadSmallFile(download: SmallDownload): Promise<Buffer
 }
 
 async function transfer(download: SmallDownload): Promise<Buffer> {
-  const { body, total } = await openDownload({ ...download, from: 0, total: null, etag: null });
+  const { body, close, total } = await openDownload({ ...download, from: 0, total: null, etag: null });
   const chunks: Buffer[] = [];
   let bytes = 0;
   try {
@@ -49,7 +49,7 @@ async function transfer(download: SmallDownload): Promise<Buffer> {
       chunks.push(chunk as Buffer);
     }
   } finally {
-    body.destroy();
+    close();
   }
   if (total !== null && bytes < total) throw new Error(`the connection ended after ${bytes} of ${total} bytes`);
   return Buffer.concat(chunks);

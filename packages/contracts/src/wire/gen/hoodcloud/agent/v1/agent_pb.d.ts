@@ -12,6 +12,61 @@ import type { Timestamp } from "@bufbuild/protobuf/wkt";
 export declare const file_hoodcloud_agent_v1_agent: GenFile;
 
 /**
+ * @generated from message hoodcloud.agent.v1.DownloadRequest
+ */
+export declare type DownloadRequest = Message<"hoodcloud.agent.v1.DownloadRequest"> & {
+  /**
+   * Exactly as in the command.
+   *
+   * @generated from field: string url = 1;
+   */
+  url: string;
+
+  /**
+   * `sha256:<hex>` as in the command. Not needed for an upload, whose URL contains it.
+   *
+   * @generated from field: string checksum = 2;
+   */
+  checksum: string;
+
+  /**
+   * The first byte to send.
+   *
+   * @generated from field: uint64 offset = 3;
+   */
+  offset: bigint;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.DownloadRequest.
+ * Use `create(DownloadRequestSchema)` to create a new message.
+ */
+export declare const DownloadRequestSchema: GenMessage<DownloadRequest>;
+
+/**
+ * @generated from message hoodcloud.agent.v1.DownloadResponse
+ */
+export declare type DownloadResponse = Message<"hoodcloud.agent.v1.DownloadResponse"> & {
+  /**
+   * @generated from field: bytes data = 1;
+   */
+  data: Uint8Array;
+
+  /**
+   * The size of the whole file; 0 if it is not known yet.
+   *
+   * @generated from field: uint64 size = 2;
+   */
+  size: bigint;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.DownloadResponse.
+ * Use `create(DownloadResponseSchema)` to create a new message.
+ */
+export declare const DownloadResponseSchema: GenMessage<DownloadResponse>;
+
+/**
  * @generated from message hoodcloud.agent.v1.JoinRequest
  */
 export declare type JoinRequest = Message<"hoodcloud.agent.v1.JoinRequest"> & {
@@ -2942,7 +2997,7 @@ export enum Outcome {
 export declare const OutcomeSchema: GenEnum<Outcome>;
 
 /**
- * The protocol between an agent and the gateway. The agent opens the stream, which is its only connection.
+ * The protocol between an agent and the gateway. The agent opens every connection.
  *
  * @generated from service hoodcloud.agent.v1.AgentGatewayService
  */
@@ -2976,6 +3031,17 @@ export declare const AgentGatewayService: GenService<{
     methodKind: "bidi_streaming";
     input: typeof ConnectRequestSchema;
     output: typeof ConnectResponseSchema;
+  },
+  /**
+   * A file that one of the node's commands names: an upload, or a release that the control plane fetches once for all
+   * hosts. Metadata as for Connect. NOT_FOUND: the control plane does not have it and cannot get it.
+   *
+   * @generated from rpc hoodcloud.agent.v1.AgentGatewayService.Download
+   */
+  download: {
+    methodKind: "server_streaming";
+    input: typeof DownloadRequestSchema;
+    output: typeof DownloadResponseSchema;
   },
 }>;
 

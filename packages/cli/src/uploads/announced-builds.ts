@@ -1,0 +1,34 @@
+import { PATHS } from '@hoodcloud/contracts/http/api-paths';
+import type { ChainView } from '@hoodcloud/contracts/http/chains';
+import type { NodeView } from '@hoodcloud/contracts/http/nodes';
+import type { ReleaseSettingsView } from '@hoodcloud/contracts/http/stored-manifests';
+import { allPages } from '../api/all-pages.ts';
+import type { CommandIo } from '../command/command-io.ts';
+import { UsageError } from '../core/cli-error.ts';
+import { type BuildFlags, type UploadedBuilds, uploadBuilds } from './local-builds.ts';
+
+/** The files of `hoodctl upcoming announce --file`, for the named component or else the chain's first. */
+export async function announcedBuilds(
+  io: CommandIo,
+  chain: string,
+  named: string | undefined,
+  flags: BuildFlags,
+): Promise<UploadedBuilds> {
+  const api = await io.api();
+  const { binaries } = await api.get<ChainView>(PATHS.chain(chain));
+  const component = binaries.find(({ name }) => name === (named ?? name));
+  if (component === undefined) {
+    throw new UsageError(`${chain} has no component ${named ?? 'that can be read'}.`, {
+      next: `hoodctl chain show ${chain}`,
+    });
+  }
+  const { name: binary, artifact_kind: kind } = component;
+  const nodes = await allPages<NodeView>(api, PATHS.nodes, { chain_profile_id: chain });
+  const running = nodes.filter(({ components }) => components.some(({ binary_name }) => binary_name === binary));
+  const platforms = [...new Set(running.flatMap(({ platform }) => platform ?? []))].sort();
+  const settings = await api.get<ReleaseSettingsView>(PATHS.releaseSettings(chain, binary));
+  const builds = await uploadBuilds(io, { chain, binary, kind, platforms, exact: false, settings }, flags);
+  const missing = platforms.filter((platform) => !(platform in builds.artifacts));
+  if (missing.length > 0) io.remark(`Some nodes run on ${missing.join(' and ')}, and no --file is built for that.`);
+  return builds;
+}
