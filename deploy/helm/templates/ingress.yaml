@@ -6,7 +6,9 @@ kind: Ingress
 metadata:
   name: {{ include "hoodcloud.name" $ }}-api
   labels: {{- include "hoodcloud.labels" $ | nindent 4 }}
-  annotations: {{ toJson .annotations }}
+  {{- /* By default ingress-nginx refuses a body above 1 MB, and with it every uploaded binary. */}}
+  {{- $uploads := dict "nginx.ingress.kubernetes.io/proxy-body-size" "1g" "nginx.ingress.kubernetes.io/proxy-request-buffering" "off" }}
+  annotations: {{ merge (deepCopy .annotations) $uploads | toJson }}
 spec:
   {{- with .className }}
   ingressClassName: {{ quote . }}

@@ -63,6 +63,7 @@ spec:
         - { name: tmp, emptyDir: { sizeLimit: 64Mi } }
 ---
 # Terminate TLS in front of this Service, at an Ingress or load balancer that streams responses (server-sent events).
+# For uploaded binaries it must also accept request bodies of up to 1 GiB.
 apiVersion: v1
 kind: Service
 metadata: { name: hoodcloud-api }

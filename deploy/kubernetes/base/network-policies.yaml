@@ -55,3 +55,12 @@ spec:
       - { key: app.kubernetes.io/name, operator: In, values: [hoodcloud-api, hoodcloud-reconciler, hoodcloud-worker] }
   policyTypes: [Egress]
   egress: [{ ports: [{ port: 443 }, { port: 465 }, { port: 587 }, { port: 4318 }] }]
+---
+# The gateway fetches a release once for all hosts. Without this policy, each host downloads it from its origin.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: { name: hoodcloud-releases }
+spec:
+  podSelector: { matchLabels: { app.kubernetes.io/name: hoodcloud-gateway } }
+  policyTypes: [Egress]
+  egress: [{ ports: [{ port: 443 }] }]

@@ -22,7 +22,7 @@ import type { AuthenticateAgent } from '../sessions/authenticate-agent.ts';
 import { GatewayError } from '../sessions/gateway-error.ts';
 
 /** Each transfer holds about two chunks, so this bounds the memory. Further ones wait. */
-const MOST_TRANSFERS = 64;
+const MOST_TRANSFERS = 128;
 /** Leaves most of the connection pool to heartbeats and commands. */
 const MOST_QUERIES = 2;
 /** The hosts of a batch read the same chunks at about the same time. */
