@@ -75,18 +75,49 @@ describe('hoodctl upgrade', () => {
     expect(run).toMatchObject({ code: 4, out: expect.stringContaining('Batch 0: new') });
   });
 
-  it('asks for the node type and for consent, and takes the end of input as no', async () => {
+  it('covers every node type, asks for consent, and takes the end of input as no', async () => {
     const chain = await released({ nodes: [{}, { node_type: 'full' }] });
-    expect(await upgrade(chain, '--yes')).toMatchObject({
-      code: 2,
-      err: expect.stringMatching(/full, validator.*--type/s),
-    });
     const argv = ['upgrade', chain, 'latest', '--no-watch'];
-    expect((await rig.hoodctl(argv, ['7', '1'])).code).toBe(4);
-    expect((await rig.hoodctl(argv, ['full', 'y'])).code).toBe(0);
-    expect(await rig.rollouts(chain)).toMatchObject([
-      { node_type: 'full', target_version: 'v2.0.0', strategy: 'rolling' },
-    ]);
+    const asked = await rig.hoodctl(argv, []);
+    expect(asked).toMatchObject({
+      code: 4,
+      out: expect.stringMatching(/\(canary\) \[type=full\].*\[type=validator\]/s),
+    });
+    expect((await rig.hoodctl(argv, ['y'])).code).toBe(0);
+    expect(await rig.rollouts(chain)).toMatchObject([{ node_type: '*', target_version: 'v2.0.0', strategy: 'canary' }]);
+  });
+
+  it('with --type covers that type, and names the others', async () => {
+    const chain = await released({ nodes: [{}, { node_type: 'full' }] });
+    const run = await upgrade(chain, '--yes', '--type', 'full');
+    expect(run).toMatchObject({ code: 0, err: expect.stringContaining('Nodes of type validator also run') });
+    expect(await rig.rollouts(chain)).toMatchObject([{ node_type: 'full', strategy: 'rolling' }]);
+  });
+
+  describe('before a fork in the calendar', () => {
+    const ARMED = [{ node_type: '*', activation: 'plan', start_at_height: 500 }];
+    async function announced(...words: string[]): Promise<string> {
+      const chain = await released({ nodes: [{}, { node_type: 'full' }] });
+      const run = await rig.hoodctl(['upcoming', 'announce', chain, ...words, '--plan', 'Lambda', '--height', '500']);
+      expect(run.code, run.err).toBe(0);
+      return chain;
+    }
+
+    it('arms every node for it if the version is its release', async () => {
+      const chain = await announced('v2.0.0');
+      expect((await upgrade(chain, '--yes')).code).toBe(0);
+      expect(await rig.rollouts(chain)).toMatchObject(ARMED);
+    });
+
+    it('does not guess if nothing names its release, but asks or takes --fork-plan', async () => {
+      const [refused, asked] = [await announced(), await announced()];
+      const run = await upgrade(refused, '--yes');
+      expect(run).toMatchObject({ code: 1, err: expect.stringContaining('may be the release for plan "Lambda"') });
+      expect((await upgrade(refused, '--yes', '--fork-plan', 'Lamda')).err).toContain('It has plan "Lambda" at');
+      expect((await upgrade(refused, '--yes', '--fork-plan', 'lambda')).code).toBe(0);
+      expect((await rig.hoodctl(['upgrade', asked, 'v2.0.0', '--no-watch'], ['y', 'y'])).code).toBe(0);
+      for (const chain of [refused, asked]) expect(await rig.rollouts(chain)).toMatchObject(ARMED);
+    });
   });
 
   it('takes the hash of one download only with consent of its own, and records that', async () => {

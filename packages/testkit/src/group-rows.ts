@@ -26,7 +26,7 @@ function aComponent(
     component_index: componentIndex,
     binary_name: binaryName,
     draft: {
-      request: { ...whole, strategy: 'rolling', ...request },
+      request: { ...whole, strategy: 'rolling', ...request, node_type: request.node_type ?? 'validator' },
       upgrade: {
         binary_name: binaryName,
         target_version: 'v2.0.0',

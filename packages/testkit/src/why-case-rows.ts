@@ -173,6 +173,7 @@ async function placeRollout(placing: Placing, it: RolloutWhyCase): Promise<Place
   }
   await placeHealthHolds(db, rolloutId, it.snapshot, (nodeId) => names.get(nodeId)?.id ?? nodeId);
   await placePolicies(placing, it.snapshot);
+  for (const { awaitedFork } of fleet.values()) if (awaitedFork) await placeFork(placing, awaitedFork);
   for (const budget of it.snapshot.budgets) names.set(budget.name, await placeBudget(placing, budget));
   await placeEarlierRun(placing, it.earlier);
   const asked = it.node === null ? undefined : names.get(it.node);
@@ -180,6 +181,17 @@ async function placeRollout(placing: Placing, it: RolloutWhyCase): Promise<Place
     ? { kind: 'node' as const, ...asked }
     : { kind: 'rollout' as const, id: rolloutId, name: rolloutId };
   return placed(placing, ask, rolloutId, names);
+}
+
+/** A fork in the calendar whose release is that of the case's rollout. */
+async function placeFork({ db, chain, now }: Placing, fork: NonNullable<FleetNodeFacts['awaitedFork']>): Promise<void> {
+  const fork_release = { authority: 'governance', versions: ['v2.0.0'], checksums: [] };
+  const details = json({ binary_name: 'cometbft', plan: fork.plan, height: fork.height, fork_release });
+  const times = { created_at: new Date(now), updated_at: new Date(now), state_changed_at: new Date(now) };
+  await db
+    .insertInto('upcoming_upgrades')
+    .values({ chain_profile_id: chain, key: 'fork', members: [], state: 'ready', details, ...times })
+    .execute();
 }
 
 /** Windows and freezes of the case, for its chain alone. */

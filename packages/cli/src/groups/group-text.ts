@@ -6,6 +6,7 @@ import type {
   RolloutGroupStatusView,
   RolloutGroupView,
 } from '@hoodcloud/contracts/http/rollout-groups';
+import { nodeTypesText } from '@hoodcloud/domain/node/node-types';
 import { renderAge, renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { reasonLines } from '../output/reason-lines.ts';
@@ -16,7 +17,7 @@ import { renderPlan } from '../rollouts/plan-text.ts';
 export function renderGroup(group: RolloutGroupDetail, now: Date): string {
   const pairs = renderPairs([
     ['Group', group.id],
-    ['Chain', `${group.chain_profile_id} (${group.node_type})`],
+    ['Chain', `${group.chain_profile_id} (${nodeTypesText(group)})`],
     ['Policy', group.failure_policy],
     ['Strategy', group.strategy],
     ['Gate', `the next component waits up to ${renderDuration(group.gate_timeout_ms)} for healthy nodes`],

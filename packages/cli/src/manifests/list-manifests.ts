@@ -1,6 +1,7 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { ManifestView } from '@hoodcloud/contracts/http/chains';
 import { forkText } from '@hoodcloud/domain/fork/fork';
+import { nodeTypesText } from '@hoodcloud/domain/node/node-types';
 import type { CommandIo } from '../command/command-io.ts';
 import { renderTable } from '../output/table.ts';
 
@@ -14,7 +15,7 @@ export async function listManifests(io: CommandIo, [chain = '']: readonly string
 function renderManifests(manifests: readonly ManifestView[]): string {
   const rows = manifests.map(({ upgrade_id, upgrade, signature, content_hash, problems }) => [
     upgrade_id,
-    upgrade?.node_type,
+    upgrade && nodeTypesText(upgrade),
     upgrade && `${upgrade.binary_name} ${upgrade.target_version}${upgrade.fork ? ` (${forkText(upgrade.fork)})` : ''}`,
     upgrade?.migration_type,
     signature.replace('_', ' '),

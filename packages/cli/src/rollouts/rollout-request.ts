@@ -3,6 +3,7 @@ import { FileFormatError, parseYamlInput } from '@hoodcloud/contracts/files/yaml
 import { type CreateRolloutInput, createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
 import { forkText } from '@hoodcloud/domain/fork/fork';
 import { ACTIVATION_MODES } from '@hoodcloud/domain/fork/staging';
+import { nodeTypeFields } from '@hoodcloud/domain/node/node-types';
 import { isoTime } from '@hoodcloud/domain/time/iso-time';
 import type { WeeklyWindow } from '@hoodcloud/domain/time/weekly-window';
 import { parseWeeklyWindow } from '@hoodcloud/domain/time/weekly-window-text';
@@ -47,7 +48,7 @@ export function withRequestOptions(command: Command): Command {
   command
     .option('-f, --file <file>', 'a YAML file with the fields of POST /api/v1/rollouts; flags take precedence')
     .option('--chain <id>', 'chain_profile_id')
-    .option('--type <type>', 'node_type')
+    .option('--type <type>', "the node type, or several as rpc,sentry (default: the manifest's, or all)")
     .option('--upgrade <id>', 'upgrade_id of the manifest (auto mode)');
   return withRolloutOptions(command);
 }
@@ -125,11 +126,9 @@ export async function rolloutRequest(api: ApiClient, flags: RequestFlags): Promi
       },
     );
   }
-  const missing = [
-    ['chain_profile_id', '--chain'],
-    ['node_type', '--type'],
-    ...(fork ? [] : [['strategy', '--strategy']]),
-  ].filter(([field]) => !(String(field) in request));
+  const missing = [['chain_profile_id', '--chain'], ...(fork ? [] : [['strategy', '--strategy']])].filter(
+    ([field]) => !(String(field) in request),
+  );
   if (missing.length === 0) return request as CreateRolloutInput;
   throw new UsageError(`The rollout needs ${missing.map(([, flag]) => flag).join(', ')}.`, {
     next: 'hoodctl rollout create --help',
@@ -150,7 +149,7 @@ export async function fieldsOfFlags(api: ApiClient, flags: RequestFlags): Promis
 function fromFlags(flags: RequestFlags): Partial<CreateRolloutInput> {
   const fields: { [Field in keyof CreateRolloutInput]?: CreateRolloutInput[Field] | undefined } = {
     chain_profile_id: flags.chain,
-    node_type: flags.type,
+    ...(flags.type !== undefined && nodeTypeFields(typesOfFlag(flags.type))),
     upgrade_id: flags.upgrade,
     strategy: flags.strategy,
     ...optionsFromFlags(flags),
@@ -169,6 +168,11 @@ function fromFlags(flags: RequestFlags): Partial<CreateRolloutInput> {
     acknowledge_quorum_share: flags.acknowledgeQuorumShare,
   };
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
+}
+
+/** The node types that `--type` lists. */
+export function typesOfFlag(text: string): string[] {
+  return text.split(',').map((type) => type.trim());
 }
 
 async function readRequestFile(file: string): Promise<Partial<CreateRolloutInput>> {

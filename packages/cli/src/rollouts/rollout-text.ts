@@ -13,6 +13,7 @@ import {
   versionsOf,
 } from '@hoodcloud/contracts/http/view-text';
 import { forkText } from '@hoodcloud/domain/fork/fork';
+import { nodeTypesText } from '@hoodcloud/domain/node/node-types';
 import { renderAge, renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { weeklyWindowText } from '@hoodcloud/domain/time/weekly-window-text';
 import { reasonLines } from '../output/reason-lines.ts';
@@ -26,7 +27,7 @@ export function renderRollout(rollout: RolloutDetail, now: Date): string {
   const health = `observed for ${renderDuration(rollout.health_wait_ms)} each`;
   const text = renderPairs([
     ['Rollout', rollout.id],
-    ['Chain', `${rollout.chain_profile_id} (${rollout.node_type})`],
+    ['Chain', `${rollout.chain_profile_id} (${nodeTypesText(rollout)})`],
     ['Upgrade', `${rollout.binary_name} ${versionsOf(rollout)}`],
     ['Strategy', `${rollout.strategy}, ${rollout.batch_size} at a time${canary}, ${health}`],
     ['Starts at', rollout.start_at ?? undefined],

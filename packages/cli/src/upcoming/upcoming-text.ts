@@ -1,4 +1,6 @@
 import type { UpcomingUpgradeView, UpgradeSourceView } from '@hoodcloud/contracts/http/upcoming';
+import { listedManifests } from '@hoodcloud/contracts/http/upcoming-manifests';
+import { ANY_NODE_TYPE, hasNodeType, nodeTypesOf, nodeTypesText } from '@hoodcloud/domain/node/node-types';
 import { oneLine, oneLineIn, printable } from '@hoodcloud/domain/text/printable';
 import { renderAge, renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { isClosed } from '@hoodcloud/domain/upcoming/upcoming-state';
@@ -25,7 +27,8 @@ export function renderUpgrade(given: UpcomingUpgradeView, now: Date): string {
   const upgrade = oneLineIn(given);
   const at = (time: string | null) => (time === null ? undefined : `${time} (${fromNow(time, now)})`);
   const lines = (all: readonly string[]) => (all.length === 0 ? undefined : all.join('\n'));
-  const { draft, problems, manifests, rollouts, announcements } = upgrade;
+  const { draft, problems, rollouts, announcements } = upgrade;
+  const manifests = listedManifests(upgrade);
   const pairs = renderPairs([
     ['Upgrade', upgrade.name],
     ['ID', `${upgrade.id} (revision ${upgrade.revision})`],
@@ -48,9 +51,9 @@ export function renderUpgrade(given: UpcomingUpgradeView, now: Date): string {
     ['Problems', lines(problems.map(({ message, stops }) => `${stops ? 'error' : 'warning'}: ${message}`))],
     [
       'Manifests',
-      lines(manifests.map((one) => `${one.upgrade_id} for ${one.node_type}${one.adopted ? ' (adopted)' : ''}`)),
+      lines(manifests.map((one) => `${one.upgrade_id} for ${nodeTypesText(one)}${one.adopted ? ' (adopted)' : ''}`)),
     ],
-    ['Rollouts', lines(rollouts.map(({ id, node_type, status }) => `${id} for ${node_type}: ${status}`))],
+    ['Rollouts', lines(rollouts.map((one) => `${one.id} for ${nodeTypesText(one)}: ${one.status}`))],
   ]);
   // Quoted, so that no line of the notes can pass for one of ours.
   const notes = given.notes === null ? '' : `\nNotes:\n${printable(given.notes).trimEnd().replace(/^/gm, '  | ')}\n`;
@@ -59,14 +62,17 @@ export function renderUpgrade(given: UpcomingUpgradeView, now: Date): string {
 
 /** The command that brings the upgrade closer to being ready; null if there is nothing to do. */
 export function nextCommand(upgrade: UpcomingUpgradeView): string | null {
-  const { chain_profile_id: chain, state, prepared, draft, manifests, rollouts } = upgrade;
+  const { chain_profile_id: chain, state, prepared, draft, rollouts } = upgrade;
   const id = upgrade.id.slice(0, 8);
   if (prepared || isClosed(state) || state === 'proposed') return null;
   const live = rollouts.filter(({ status }) => status !== 'canceled' && status !== 'failed');
-  const uncovered = manifests.find(({ node_type }) => !live.some((rollout) => rollout.node_type === node_type));
+  const isCovered = (type: string): boolean => live.some((rollout) => hasNodeType(nodeTypesOf(rollout), type));
+  const uncovered = listedManifests(upgrade).find(({ node_types }) => !node_types.every(isCovered));
   // Only a plain ID is offered for copying into a shell.
   if (uncovered && /^[\w.+-]+$/.test(uncovered.upgrade_id)) {
-    return `hoodctl rollout plan --chain ${chain} --type ${uncovered.node_type} --upgrade ${uncovered.upgrade_id}`;
+    const types = uncovered.node_types.filter((type) => !isCovered(type));
+    const isWhole = types.length === uncovered.node_types.length && (types.length > 1 || types[0] === ANY_NODE_TYPE);
+    return `hoodctl rollout plan --chain ${chain}${isWhole ? '' : ` --type ${types.join(',')}`} --upgrade ${uncovered.upgrade_id}`;
   }
   const rollout = live.at(-1);
   if (rollout) return `hoodctl rollout status ${rollout.id}`;

@@ -30,7 +30,9 @@ export interface FoundRelease {
 
 /** The same for `1.2.3` and `v1.2.3`, so that both find the manifest again. */
 export function upgradeIdOf({ binary, nodeType }: UpgradeTarget, version: string): string {
-  return `${binary}-${bareVersion(version)}-${nodeType}`
+  return [binary, bareVersion(version), nodeType ?? []]
+    .flat()
+    .join('-')
     .replace(/[^A-Za-z0-9._-]+/g, '-')
     .replace(/^\W+/, '')
     .slice(0, 100);
@@ -68,7 +70,7 @@ export function manifestText(
   const fields = {
     upgrade_id: upgradeId,
     chain_profile_id: target.chain.chain_profile_id,
-    node_type: target.nodeType,
+    node_type: target.nodeType ?? undefined,
     binary_name: target.binary,
     target_version: version,
     released_at: release.releasedAt ?? undefined,

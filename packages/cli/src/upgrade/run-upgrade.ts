@@ -4,6 +4,7 @@ import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { SavedPlanDetail } from '@hoodcloud/contracts/http/rollout-plans';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { latestVersion } from '@hoodcloud/contracts/releases/release-location';
+import { ANY_NODE_TYPE, hasNodeType, nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { bareVersion } from '@hoodcloud/domain/release/import/version-text';
 import { ApiError } from '../api/problem.ts';
 import type { CommandIo } from '../command/command-io.ts';
@@ -14,11 +15,12 @@ import { renderPlan } from '../rollouts/plan-text.ts';
 import { rolloutRequest } from '../rollouts/rollout-request.ts';
 import { endLines, type WatchEnd } from '../watch/rollout-views.ts';
 import { watchRollout } from '../watch/watch-rollout.ts';
+import { calendarFork } from './calendar-fork.ts';
 import { confirm } from './questions.ts';
 import { asCliError, releaseAccess } from './release-access.ts';
 import { requirePairs, type UpgradeFlags } from './upgrade-flags.ts';
 import { draftManifest, ensureManifest, type Upgrade } from './upgrade-manifest.ts';
-import { findTarget } from './upgrade-target.ts';
+import { findTarget, typesBehind } from './upgrade-target.ts';
 
 /** `hoodctl upgrade CHAIN VERSION`. Each step first looks for what an earlier run left, so it can be repeated. */
 export async function runUpgrade(
@@ -36,15 +38,9 @@ export async function runUpgrade(
   const access = releaseAccess(io, target, flags);
   try {
     const version = typed === 'latest' ? await latestVersion(access.github, access.source) : typed;
-    const upgrade = { io, api, access, target, version, flags };
-    if (flags.out !== undefined) return await writeManifest(upgrade, flags.out);
-    const code = await roll(upgrade);
-    if (code === EXIT.done && target.otherTypes.length > 0) {
-      io.remark(
-        `Nodes of type ${target.otherTypes.join(', ')} also run ${target.binary}; each type is upgraded on its own.`,
-      );
-    }
-    return code;
+    const asked = { io, api, access, target, version, flags };
+    const upgrade = { ...asked, fork: await calendarFork(asked) };
+    return await (flags.out === undefined ? roll(upgrade) : writeManifest(upgrade, flags.out));
   } catch (error) {
     throw asCliError(error);
   }
@@ -59,18 +55,11 @@ async function writeManifest(upgrade: Upgrade, file: string): Promise<ExitCode> 
 async function roll(upgrade: Upgrade): Promise<ExitCode> {
   const { target, version, flags } = upgrade;
   if (target.chain.active !== null) return continueActive(upgrade, target.chain.active);
-  if (!flags.replace && runsEverywhere(upgrade)) {
-    const sentence = `Nothing to do: every ${target.nodeType} node already runs ${target.binary} ${version}.`;
+  if (!flags.replace && typesBehind(target, version).length === 0) {
+    const sentence = `Nothing to do: every ${target.nodeTypes.join(', ')} node already runs ${target.binary} ${version}.`;
     return end(upgrade, { exitCode: EXIT.done, sentence, next: null });
   }
   return planAndStart(upgrade, await ensureManifest(upgrade));
-}
-
-function runsEverywhere({ target: { nodes, binary }, version }: Upgrade): boolean {
-  return nodes.every(({ components }) => {
-    const component = components.find(({ binary_name }) => binary_name === binary);
-    return component?.drift === null && bareVersion(component.binary_version ?? '') === bareVersion(version);
-  });
 }
 
 async function continueActive(upgrade: Upgrade, { type, id }: { type: string; id: string }): Promise<ExitCode> {
@@ -79,7 +68,7 @@ async function continueActive(upgrade: Upgrade, { type, id }: { type: string; id
   const isThis =
     active?.direction === 'upgrade' &&
     active.binary_name === target.binary &&
-    active.node_type === target.nodeType &&
+    typesBehind(target, version).every((type) => hasNodeType(nodeTypesOf(active), type)) &&
     bareVersion(active.target_version) === bareVersion(version);
   const height = flags.forkHeight ?? flags.haltHeight ?? flags.atHeight;
   if (!isThis || flags.replace || (height !== undefined && height !== active.start_at_height)) {
@@ -96,7 +85,7 @@ async function planAndStart(upgrade: Upgrade, manifest: ManifestView): Promise<E
   const { io, api, target, flags } = upgrade;
   const isCareful = target.nodes.length > 1 || manifest.upgrade?.migration_type === 'breaking';
   const strategy = flags.strategy ?? (manifest.upgrade?.fork ? undefined : isCareful ? 'canary' : 'rolling');
-  const names = { chain: manifest.chain_profile_id, type: target.nodeType, upgrade: manifest.upgrade_id };
+  const names = { chain: manifest.chain_profile_id, type: typeOf(upgrade, manifest), upgrade: manifest.upgrade_id };
   const { file: _build, ...options } = flags;
   const request = await rolloutRequest(api, { ...options, ...names, ...(strategy && { strategy }) });
   const reason = flags.reason === undefined ? {} : { reason: flags.reason };
@@ -121,12 +110,25 @@ async function planAndStart(upgrade: Upgrade, manifest: ManifestView): Promise<E
     if (plan.violations.length === 0) throw saved;
     return end(upgrade, { exitCode: EXIT.failed, sentence: 'Not started.', next: 'hoodctl upgrade --help' });
   }
-  const question = `Upgrade ${target.binary} to ${plan.target_version} on ${count} ${count === 1 ? 'node' : 'nodes'}?`;
+  const when = plan.fork === undefined ? '' : ` at height ${plan.fork.height}`;
+  const question = `Upgrade ${target.binary} to ${plan.target_version} on ${count} ${count === 1 ? 'node' : 'nodes'}${when}?`;
   if (!flags.yes && !(await confirm(io, question))) {
     const next = `add --yes, or: hoodctl plan start ${saved.id} --watch`;
     return end(upgrade, { exitCode: EXIT.planWouldChange, sentence: 'Not started.', next });
   }
   return follow(upgrade, await api.post<RolloutDetail>(PATHS.savedPlanStart(saved.id), reason));
+}
+
+/** The value of `--type` for the rollout. Any types that it leaves out are pointed out. */
+function typeOf({ io, target, version, flags }: Upgrade, { upgrade, file }: ManifestView): string {
+  const own = upgrade?.fork === undefined ? nodeTypesOf(upgrade ?? {}) : null;
+  const left = typesBehind(target, version).filter((type) => !hasNodeType(own, type));
+  if (left.length > 0) io.remark(`${file} is only for ${own} nodes. Run this command again for ${left.join(', ')}.`);
+  if (target.otherTypes.length > 0) {
+    io.remark(`Nodes of type ${target.otherTypes.join(', ')} also run ${target.binary}, and are left out.`);
+  }
+  const isWhole = flags.type === undefined && target.nodeType === null && upgrade?.node_type === ANY_NODE_TYPE;
+  return isWhole ? ANY_NODE_TYPE : (own ?? target.nodeTypes).join(',');
 }
 
 async function follow(upgrade: Upgrade, rollout: RolloutDetail): Promise<ExitCode> {

@@ -5,11 +5,12 @@ import { type UpgradeFlags, withUpgradeOptions } from './upgrade-flags.ts';
 
 const AFTER = `
 Finds the release for each platform of the chain's nodes, verifies it, stores the manifest, shows the plan, asks, and
-watches the rollout: a canary first, then one node at a time. Running it again uses the same manifest and rollout.
+watches the rollout: a canary first, then one node at a time, validators last. The release of a fork in the calendar is
+staged on every node now and installed at the height. Running it again uses the same manifest and rollout.
 Without a terminal or --yes it stops after the plan, with exit code 4. GITHUB_TOKEN raises GitHub's rate limit.
 
   $ hoodctl upgrade ethereum-hoodi v1.17.1 --component geth
-  $ hoodctl upgrade cosmoshub-4 v25.1.0 --fork-height 26283000 --fork-plan v25.1.0
+  $ hoodctl upgrade cosmoshub-4 v25.1.0 --fork-plan v25.1.0
   $ hoodctl upgrade mychain v2.0.0 --file ./build/mychaind
   $ hoodctl upgrade mychain latest --github example/mychain
   $ hoodctl upgrade mychain v2.0.0 --url https://example.org/v2.0.0/mychaind.tar.gz --yes`;

@@ -64,7 +64,7 @@ function repository(text: string): string {
 export function withUpgradeOptions(command: Command): Command {
   command
     .option('--component <name>', 'the component to upgrade, if the nodes have several')
-    .option('--type <type>', 'the type of node to upgrade, if the chain has nodes of several')
+    .option('--type <type>', 'only nodes of this type, or of several as rpc,sentry (default: all)')
     .addOption(
       new Option('--release-url <[platform=]url>', 'download this instead; after "upgrade", --url means the same')
         .argParser(repeated)
@@ -97,8 +97,12 @@ export function withUpgradeOptions(command: Command): Command {
     .addOption(new Option('--link <policy>', 'what to do with a symlink to the binary').choices(['follow', 'replace']))
     .addOption(new Option('--migration <type>', "what the release does to the node's data").choices(MIGRATION_TYPES))
     .option('--recovery-plan <text>', 'how to recover a node; required for a breaking migration')
-    .option('--fork-height <height>', 'a fork by governance plan: its height as announced', wholeNumber)
-    .option('--fork-plan <name>', 'with --fork-height: the name of the plan, exactly as in the proposal')
+    .option(
+      '--fork-height <height>',
+      'with --fork-plan: the height as announced, if the calendar lacks it',
+      wholeNumber,
+    )
+    .option('--fork-plan <name>', 'the name of the governance plan; the calendar supplies its height')
     .addOption(
       new Option('--halt-height <height>', 'a fork by halt height, as announced')
         .argParser(wholeNumber)
@@ -117,7 +121,7 @@ export function withUpgradeOptions(command: Command): Command {
 /** @throws UsageError for a flag that lacks its partner */
 export function requirePairs({ forkHeight, forkPlan, haltHeight, haltConfig }: ReleaseFlags): void {
   const next = 'hoodctl upgrade --help';
-  if ((forkHeight === undefined) !== (forkPlan === undefined)) {
+  if (forkHeight !== undefined && forkPlan === undefined) {
     const message =
       'A fork by governance plan needs both --fork-height and --fork-plan. Without a plan, use --halt-height.';
     throw new UsageError(message, { next });

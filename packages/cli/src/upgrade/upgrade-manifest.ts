@@ -1,16 +1,18 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { ManifestView } from '@hoodcloud/contracts/http/chains';
 import type { PutManifestInput } from '@hoodcloud/contracts/http/stored-manifests';
+import { ANY_NODE_TYPE, VALIDATOR } from '@hoodcloud/domain/node/node-types';
 import { bareVersion } from '@hoodcloud/domain/release/import/version-text';
 import type { ApiClient } from '../api/api-client.ts';
 import { ApiError } from '../api/problem.ts';
 import type { CommandIo } from '../command/command-io.ts';
 import { CliError } from '../core/cli-error.ts';
+import type { CalendarFork } from './calendar-fork.ts';
 import { manifestText, upgradeIdOf, waiversOf } from './manifest-text.ts';
 import { choose } from './questions.ts';
 import type { ReleaseAccess } from './release-access.ts';
 import { describesRelease, type UpgradeFlags } from './upgrade-flags.ts';
-import type { UpgradeTarget } from './upgrade-target.ts';
+import { typesBehind, type UpgradeTarget } from './upgrade-target.ts';
 
 /** One run of `hoodctl upgrade`. */
 export interface Upgrade {
@@ -20,17 +22,25 @@ export interface Upgrade {
   readonly target: UpgradeTarget;
   readonly version: string;
   readonly flags: UpgradeFlags;
+  /** The fork that the calendar supplies, where the flags give none. */
+  readonly fork?: CalendarFork | null;
 }
 
 /** The length of an audit reason. The manifest's comments have every waiver in full. */
 const MAX_REASON = 1000;
 
 /** Finds and verifies the release. */
-export async function draftManifest({ io, ...search }: Upgrade): Promise<{ content: string; waivers: string[] }> {
+export async function draftManifest({ io, fork, ...search }: Upgrade): Promise<{ content: string; waivers: string[] }> {
   // Loaded on demand, because the archive and signature code would slow every other command's start.
   const { findRelease } = await import('./find-release.ts');
   const release = await findRelease(io, search);
-  return { content: manifestText(search.target, search.version, release, search.flags), waivers: waiversOf(release) };
+  const flags = { ...search.flags, ...forkFlags(fork ?? null) };
+  return { content: manifestText(search.target, search.version, release, flags), waivers: waiversOf(release) };
+}
+
+function forkFlags(fork: CalendarFork | null): Partial<UpgradeFlags> {
+  if (fork === null) return {};
+  return fork.plan === null ? { haltHeight: fork.height } : { forkPlan: fork.plan, forkHeight: fork.height };
 }
 
 /** The manifest that the chain already has for this version, or else a new one, which is stored. */
@@ -45,7 +55,7 @@ export async function ensureManifest(upgrade: Upgrade): Promise<ManifestView> {
     });
   }
   const existing = describesRelease(flags) ? undefined : await usableManifest(upgrade, matching);
-  const manifest = existing ?? (await storeManifest(upgrade));
+  const manifest = existing ?? (await adoptedDraft(upgrade)) ?? (await storeManifest(upgrade));
   io.remark(existing ? `Using the existing manifest ${manifest.file}` : `Stored the manifest ${manifest.file}`);
   io.report({ type: 'manifest', reused: existing !== undefined, manifest });
   return manifest;
@@ -53,14 +63,33 @@ export async function ensureManifest(upgrade: Upgrade): Promise<ManifestView> {
 
 async function matchingManifests({ api, target, version }: Upgrade): Promise<ManifestView[]> {
   const { items } = await api.get<{ items: ManifestView[] }>(PATHS.chainManifests(target.chain.chain_profile_id));
-  return items.filter(({ upgrade, upgrade_id }) =>
+  const ofVersion = items.filter(({ upgrade, upgrade_id }) =>
     // One that cannot be read may still be meant for this version, with hooks or a fork that must not be lost.
     upgrade === null
       ? bareVersion(upgrade_id) === bareVersion(version) || upgrade_id === upgradeIdOf(target, version)
-      : upgrade.binary_name === target.binary &&
-        upgrade.node_type === target.nodeType &&
-        bareVersion(upgrade.target_version) === bareVersion(version),
+      : upgrade.binary_name === target.binary && bareVersion(upgrade.target_version) === bareVersion(version),
   );
+  const ofType = (type: string): ManifestView[] => ofVersion.filter(({ upgrade }) => upgrade?.node_type === type);
+  // A fork goes to all types at once with the validators' manifest. Any other release goes to the next type.
+  const isFork = ofVersion.some(({ upgrade }) => upgrade?.fork !== undefined);
+  const behind = typesBehind(target, version);
+  const types = isFork && behind.includes(VALIDATOR) ? [VALIDATOR, ...behind] : behind;
+  const preferred = target.nodeType === null ? [ANY_NODE_TYPE, ...types] : [target.nodeType, ANY_NODE_TYPE];
+  const best = preferred.map(ofType).find((manifests) => manifests.length > 0) ?? [];
+  return [...best, ...ofVersion.filter(({ upgrade }) => upgrade === null)];
+}
+
+/** The files that the chain's plan names, for a component that has no other place to look for releases. */
+async function adoptedDraft(upgrade: Upgrade): Promise<ManifestView | undefined> {
+  const { api, access, fork, flags } = upgrade;
+  const { github, base_url } = access.source;
+  if (!fork?.upcoming.draft?.usable || describesRelease(flags) || flags.replace || (github ?? base_url) !== undefined) {
+    return undefined;
+  }
+  const { id, revision, version } = fork.upcoming;
+  if (bareVersion(version ?? '') !== bareVersion(upgrade.version)) return undefined;
+  await api.post(PATHS.upcomingControl(id, 'adopt'), { revision, reason: flags.reason });
+  return usableManifest(upgrade, await matchingManifests(upgrade));
 }
 
 async function usableManifest(

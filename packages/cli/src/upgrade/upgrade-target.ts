@@ -3,22 +3,28 @@ import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { ChainView } from '@hoodcloud/contracts/http/chains';
 import type { NodeView } from '@hoodcloud/contracts/http/nodes';
 import type { ReleaseSettingsView } from '@hoodcloud/contracts/http/stored-manifests';
+import { inUpgradeOrder } from '@hoodcloud/domain/node/node-types';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
+import { bareVersion } from '@hoodcloud/domain/release/import/version-text';
 import { allPages } from '../api/all-pages.ts';
 import type { ApiClient } from '../api/api-client.ts';
 import { resolveNodeId } from '../api/resolve-id.ts';
 import type { CommandIo } from '../command/command-io.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';
+import { typesOfFlag } from '../rollouts/rollout-request.ts';
 import { choose } from './questions.ts';
 import type { UpgradeFlags } from './upgrade-flags.ts';
 
-/** What an upgrade changes: one component, on the nodes of one type. */
+/** What an upgrade changes: one component, on the nodes of some or all types. */
 export interface UpgradeTarget {
   readonly chain: ChainView;
   readonly binary: string;
   readonly kind: 'file' | 'image';
-  readonly nodeType: string;
-  /** Other types of node that have the component. Each needs a rollout of its own. */
+  /** In the order in which they are upgraded. */
+  readonly nodeTypes: readonly string[];
+  /** The `node_type` of a manifest for them; null if there are several. */
+  readonly nodeType: string | null;
+  /** The types that have the component and that `--type` leaves out. */
   readonly otherTypes: readonly string[];
   readonly nodes: readonly NodeView[];
   readonly platforms: readonly string[];
@@ -27,7 +33,7 @@ export interface UpgradeTarget {
 
 const distinct = (values: readonly string[]): string[] => [...new Set(values)].sort();
 
-/** Takes the component and node type from the flags or the fleet, and asks if that leaves a choice. */
+/** Takes the component from the flags or the fleet, and asks if that leaves a choice. The default is every node type. */
 export async function findTarget(
   io: CommandIo,
   api: ApiClient,
@@ -52,18 +58,19 @@ export async function findTarget(
     among(flags.component, running, `No node of ${id} has the component`) ??
     (await choose(io, `${id} has several components:`, clients.length > 0 ? clients : running, '--component'));
   const types = distinct(considered.filter((node) => has(node, binary)).map(({ node_type }) => node_type));
-  const nodeType =
-    among(flags.type, types, `No node with ${binary} has the type`) ??
-    (await choose(io, `${binary} runs on several types of node:`, types, '--type'));
-  const nodes = considered.filter((node) => has(node, binary) && node.node_type === nodeType);
+  const listed = flags.type === undefined ? null : typesOfFlag(flags.type);
+  for (const type of listed ?? []) among(type, types, `No node with ${binary} has the type`);
+  const nodeTypes = inUpgradeOrder(listed ?? types, listed);
+  const nodes = considered.filter((node) => has(node, binary) && nodeTypes.includes(node.node_type));
   const present = distinct(nodes.flatMap(({ platform }) => platform ?? []));
   for (const platform of flags.platform ?? []) among(platform, present, 'No node has the platform');
   return {
     chain,
     binary,
     kind: chain.binaries.find(({ name }) => name === binary)?.artifact_kind ?? 'file',
-    nodeType,
-    otherTypes: types.filter((type) => type !== nodeType),
+    nodeTypes,
+    nodeType: nodeTypes.length === 1 ? (nodeTypes[0] ?? null) : null,
+    otherTypes: types.filter((type) => !nodeTypes.includes(type)),
     nodes,
     platforms: distinct(flags.platform ?? present),
     settings: await api.get<ReleaseSettingsView>(PATHS.releaseSettings(id, binary)),
@@ -102,4 +109,20 @@ async function findChain(api: ApiClient, id: string): Promise<ChainView> {
 function among(given: string | undefined, known: readonly string[], refusal: string): string | undefined {
   if (given === undefined || known.includes(given)) return given;
   throw new UsageError(`${refusal} ${given}.`, { next: `use one of ${known.join(', ')}` });
+}
+
+/** The versions that the target's nodes run; null for an unknown one. */
+export function runningVersions({ nodes, binary }: UpgradeTarget): (string | null)[] {
+  const versionOf = ({ components }: NodeView): string | null =>
+    components.find(({ binary_name }) => binary_name === binary)?.binary_version ?? null;
+  return [...new Set(nodes.map(versionOf))];
+}
+
+/** The node types on which some node does not run the version yet. */
+export function typesBehind({ nodes, nodeTypes, binary }: UpgradeTarget, version: string): string[] {
+  const behind = nodes.filter(({ components }) => {
+    const component = components.find(({ binary_name }) => binary_name === binary);
+    return component?.drift !== null || bareVersion(component.binary_version ?? '') !== bareVersion(version);
+  });
+  return nodeTypes.filter((type) => behind.some(({ node_type }) => node_type === type));
 }

@@ -49,3 +49,8 @@ export function forkOf({ plan, height, halt_height }: z.infer<typeof forkFields>
   if (announced === undefined) throw new Error('a fork without a height passed its schema');
   return { height: announced, plan: plan ?? null };
 }
+
+/** The `fork` field that describes a fork. */
+export function forkField({ plan, height }: Fork): z.infer<typeof forkFields> {
+  return plan === null ? { halt_height: height } : { plan, height };
+}

@@ -42,7 +42,14 @@ const manifestFields = z.strictObject({
     .regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/)
     .describe('The ID that rollouts use for this upgrade. Also the name of the file, without `.yaml`.'),
   chain_profile_id: z.string().min(1).max(100).describe('The chain that the upgrade is for.'),
-  node_type: z.string().min(1).max(50).describe("The type of node to upgrade, one of the profile's `node_types`."),
+  node_type: z
+    .string()
+    .min(1)
+    .max(50)
+    .optional()
+    .describe(
+      "The type of node to upgrade, one of the profile's `node_types`. Omit it to upgrade every node that runs the component.",
+    ),
   binary_name: z.string().min(1).max(100).describe("The component to upgrade, one of the profile's `binaries`."),
   target_version: z.string().min(1).max(50).describe('The version that nodes run after the upgrade.'),
   released_at: z.iso

@@ -157,7 +157,7 @@ export const manifestSchema = z
     problems: z.array(z.string()).describe('Why no rollout can use the manifest. Empty if it is usable.'),
     upgrade: z
       .object({
-        node_type: z.string().describe("The type of node, one of the chain's `node_types`, such as `validator`."),
+        node_type: z.string().describe('The type of node, such as `validator`, or `*` for every type.'),
         binary_name: z.string().describe('The component, by its name in the chain profile.'),
         target_version: z.string().describe('The version that nodes are upgraded to.'),
         migration_type: z

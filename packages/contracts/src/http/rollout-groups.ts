@@ -73,9 +73,9 @@ const groupComponentRequestSchema = z.strictObject({
 export const createRolloutGroupSchema = z
   .strictObject({
     chain_profile_id: shape.chain_profile_id,
-    node_type: shape.node_type
-      .optional()
-      .describe("The type of node. Default: that of the manifests, or the chain's only type."),
+    node_type: shape.node_type.describe(
+      "The type of node, or `*` for every type. Default: that of the manifests, or the chain's only type.",
+    ),
     failure_policy: z
       .enum(FAILURE_POLICIES)
       .optional()
@@ -196,7 +196,7 @@ export const rolloutGroupSchema = z
   .object({
     id: uuidSchema.describe('The ID of the group.'),
     chain_profile_id: z.string().describe('The ID of the chain, as in its `profile.yaml`.'),
-    node_type: z.string().describe("The type of node, one of the chain's `node_types`, such as `validator`."),
+    node_type: z.string().describe('The type of node, such as `validator`, or `*` for every type.'),
     status: z
       .enum(ROLLOUT_GROUP_STATUSES)
       .describe("The group's lifecycle status. `partial` means that only some components were upgraded."),

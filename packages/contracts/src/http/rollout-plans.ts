@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { auditReasonSchema, pageQuerySchema, pageSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
+import { nodeTypeViewFields } from './node-type-fields.ts';
 import { fieldErrorSchema } from './problem.ts';
 import { rolloutPlanSchema } from './rollout-plan.ts';
 import { createRolloutSchema } from './rollout-requests.ts';
@@ -45,7 +46,7 @@ export const savedPlanSchema = z
       .enum(SAVED_PLAN_STATES)
       .describe('Whether the plan is waiting to be started (`saved`), was `started`, or has `expired`.'),
     chain_profile_id: z.string().describe('The ID of the chain, as in its `profile.yaml`.'),
-    node_type: z.string().describe("The type of node, one of the chain's `node_types`, such as `validator`."),
+    ...nodeTypeViewFields,
     binary_name: z.string().nullable().describe('The component to upgrade; null if the plan does not specify one.'),
     target_version: z
       .string()

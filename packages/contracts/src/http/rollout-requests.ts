@@ -38,7 +38,17 @@ export const createRolloutSchema = z
       .string()
       .min(1)
       .max(50)
-      .describe("The type of node, one of the chain's `node_types`, such as `validator`."),
+      .optional()
+      .describe(
+        "One of the chain's `node_types`, such as `validator`, or `*` for every type. " +
+          "Default: the manifest's `node_type`, or else every type.",
+      ),
+    node_types: z
+      .array(z.string().min(1).max(50))
+      .min(1)
+      .max(50)
+      .optional()
+      .describe('Several node types, in the order in which they are upgraded. Replaces `node_type`.'),
     upgrade_id: z
       .string()
       .min(1)
@@ -207,7 +217,7 @@ export const createRolloutSchema = z
       .min(1)
       .max(100_000)
       .optional()
-      .describe('Upgrade only these nodes. Default: every node of the chain and type.'),
+      .describe('Upgrade only these nodes. Default: every node of the chain and its selected types.'),
   })
   .meta({
     id: 'CreateRollout',
@@ -228,8 +238,8 @@ export const createRolloutSchema = z
     ],
   });
 export type CreateRolloutBody = z.infer<typeof createRolloutSchema>;
-/** The body after the manifest's `fork`, if any, has filled in what it implies. */
-export type CreateRolloutRequest = CreateRolloutBody & { strategy: RolloutStrategyName };
+/** The body after the manifest has filled in its node type and what its `fork` implies. */
+export type CreateRolloutRequest = CreateRolloutBody & { strategy: RolloutStrategyName; node_type: string };
 /** What a caller may send: fields with a default are optional. */
 export type CreateRolloutInput = z.input<typeof createRolloutSchema>;
 

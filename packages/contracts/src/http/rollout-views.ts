@@ -9,6 +9,7 @@ import { weeklyWindowSchema } from '../policies/maintenance-window.ts';
 import { batchOrderSchema } from './batch-order.ts';
 import { failureClassesSchema } from './failure-classes.ts';
 import { forkProgressSchema } from './fork-progress.ts';
+import { nodeTypeViewFields } from './node-type-fields.ts';
 import { optionViewFields } from './rollout-options.ts';
 
 /** The latest decision of `decideNext`. */
@@ -33,7 +34,7 @@ export const rolloutSchema = z
       .int()
       .describe('The position of the rollout in its group, starting at 0. Also 0 without a group.'),
     chain_profile_id: z.string().describe('The ID of the chain, as in its `profile.yaml`.'),
-    node_type: z.string().describe("The type of node, one of the chain's `node_types`, such as `validator`."),
+    ...nodeTypeViewFields,
     upgrade_id: z
       .string()
       .nullable()

@@ -74,7 +74,9 @@ export const adoptDraftSchema = z
       .min(1)
       .max(50)
       .optional()
-      .describe('The node types to store a manifest for. Default: each that runs the component and has none.'),
+      .describe(
+        'Stores a manifest for each of these node types. Default: one manifest for all nodes that run the component.',
+      ),
     migration_type: z
       .enum(MIGRATION_TYPES)
       .optional()

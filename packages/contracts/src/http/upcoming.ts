@@ -1,9 +1,11 @@
+import { FORK_AUTHORITIES } from '@hoodcloud/domain/fork/known-fork';
 import { RELEASE_LAYOUTS } from '@hoodcloud/domain/release/target-artifact';
 import { ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
 import { CANCEL_CAUSES, UPCOMING_STATES } from '@hoodcloud/domain/upcoming/upcoming-state';
 import { ANNOUNCEMENT_STATUSES, UPGRADE_SOURCES } from '@hoodcloud/domain/upcoming/upgrade-announcement';
 import { z } from 'zod';
 import { pageQuerySchema, reasonSchema, timestampSchema } from '../common/fields.ts';
+import { nodeTypeViewFields } from './node-type-fields.ts';
 
 export const upcomingStateSchema = z.enum(UPCOMING_STATES);
 const sourceSchema = z.enum(UPGRADE_SOURCES);
@@ -89,12 +91,22 @@ export const upcomingUpgradeSchema = z
     link: z.string().nullable().describe('An HTTP or HTTPS page about it; null if there is none.'),
     announcements: z.array(announcementSchema).describe('What was merged. Empty if only you have scheduled it.'),
     draft: draftSchema.nullable().describe('The files that a source names; null if none does.'),
+    fork_release: z
+      .object({
+        authority: z.enum(FORK_AUTHORITIES).describe('The most authoritative of those that say there is a fork.'),
+        versions: z.array(z.string()).describe('The versions that its sources and manifests name.'),
+        checksums: z.array(z.string()).describe('The checksums that its draft and manifests name.'),
+      })
+      .optional()
+      .describe('Present for a fork at a height. No rollout installs this release, or a later one, before the height.'),
     problems: z.array(problemSchema).describe('What is wrong with the draft or the manifests.'),
     manifests: z
       .array(
         z.object({
           upgrade_id: z.string().describe('The ID to create a rollout with.'),
-          node_type: z.string().describe('The type of node that it upgrades.'),
+          node_type: z
+            .string()
+            .describe('The type of node that it upgrades. A manifest for several is listed once for each.'),
           adopted: z.boolean().describe('True if it was made from the draft, false if an operator wrote it.'),
         }),
       )
@@ -103,7 +115,8 @@ export const upcomingUpgradeSchema = z
       .array(
         z.object({
           id: z.uuid().describe('The ID of the rollout.'),
-          node_type: z.string().describe('The type of node that it upgrades.'),
+          node_type: nodeTypeViewFields.node_type,
+          node_types: nodeTypeViewFields.node_types,
           status: z.enum(ROLLOUT_STATUSES).describe('The status of the rollout.'),
           created_by: z.string().describe('Who created the rollout.'),
         }),

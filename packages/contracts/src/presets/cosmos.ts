@@ -110,6 +110,7 @@ export const celestiaApp: Preset = {
   ...cosmosSdk,
   title: 'celestia-app',
   binary: 'celestia-appd',
+  switches_by_itself: true,
   tested_with: [],
   releases: {
     github: 'celestiaorg/celestia-app',

@@ -25,6 +25,8 @@ export interface Preset {
   readonly releases: ReleaseSource;
   /** The client is a Cosmos SDK application, so `watch.governance` is on by default. */
   readonly has_governance?: true;
+  /** One release runs both the old and the new rules, so it is installed before an upgrade's height. */
+  readonly switches_by_itself?: true;
   /** What an operator should know before any upgrade of this client. Plans show it. */
   readonly hazards: readonly string[];
 }

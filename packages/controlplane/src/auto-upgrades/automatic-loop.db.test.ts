@@ -267,13 +267,13 @@ describe('a proposal', () => {
     expect([await chain.rollouts(), await chain.reason('v2')]).toEqual([[], 'automatic_unsigned']);
   });
 
-  it("without a binary is staged from an operator's manifest, and reports the node type that must wait", async () => {
+  it("without a binary is staged from an operator's manifest, and reports a node type that its hooks are not for", async () => {
     const chain = await AutomaticChain.create(api, forks);
     await insertNode(api.database.db, { chain_profile_id: chain.id, node_type: 'full', platform: 'linux/amd64' });
     await chain.announce('governance', plan('v2', 500, { draft: null }));
     await chain.run();
     expect(await chain.reason('v2')).toBe('automatic_no_binary');
-    await chain.writeManifest('fork: { plan: v2, height: 500 }');
+    await chain.writeManifest('fork: { plan: v2, height: 500 }\nhooks: [{ name: a, at: after_health, command: [/bin/true], undo: [/bin/true] }]');
     await chain.run();
     expect(await chain.rollouts()).toMatchObject([{ upgrade_id: 'own', node_type: 'validator' }]);
     await chain.announce('governance', plan('v2', 500));

@@ -1,3 +1,4 @@
+import { changesOf } from '@hoodcloud/contracts/files/manifest-changes';
 import { forkOf } from '@hoodcloud/contracts/files/manifest-fork';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import type {
@@ -8,6 +9,7 @@ import type {
 } from '@hoodcloud/domain/automatic/automatic-facts';
 import { type AutomaticDecision, coversComponent, decideAutomatic } from '@hoodcloud/domain/automatic/decide-automatic';
 import { forkAheadOf } from '@hoodcloud/domain/automatic/fork-signs';
+import { compareVersions } from '@hoodcloud/domain/release/find/compare-versions';
 import type { FleetComponent } from '@hoodcloud/domain/upcoming/calendar-facts';
 import type { UpgradeAnnouncement } from '@hoodcloud/domain/upcoming/upgrade-announcement';
 import type { Db } from '../db/database.ts';
@@ -113,13 +115,26 @@ async function ownManifest(
   upgrade: UpcomingUpgradeView,
   nodeType: string,
 ): Promise<OwnManifest | null> {
-  const upgradeId = upgrade.manifests.find(({ node_type, adopted }) => node_type === nodeType && !adopted)?.upgrade_id;
-  if (upgradeId === undefined) return null;
-  const { manifest, signedBy } = await manifests.get(upgrade.chain_profile_id, upgradeId);
+  const written = await Promise.all(
+    upgrade.manifests
+      .filter(({ node_type, adopted }) => node_type === nodeType && !adopted)
+      .map(({ upgrade_id }) => manifests.get(upgrade.chain_profile_id, upgrade_id)),
+  );
+  // A fix is a later version. Of two manifests for one version, the one that names the type is the more specific.
+  const [chosen] = written.sort(
+    ({ manifest: one }, { manifest: other }) =>
+      (compareVersions(other.target_version, one.target_version) ?? 0) ||
+      Number(other.node_type === nodeType) - Number(one.node_type === nodeType),
+  );
+  if (chosen === undefined) return null;
+  const { manifest, signedBy } = chosen;
   const { fork, artifacts, target_signature } = manifest;
   const signatures = artifacts ? Object.values(artifacts).map(({ signature }) => signature) : [target_signature];
   return {
-    upgradeId,
+    upgradeId: manifest.upgrade_id,
+    version: manifest.target_version,
+    changes: changesOf(manifest),
+    forEveryType: manifest.node_type !== nodeType,
     fork: fork ? forkOf(fork) : null,
     artifactsSigned: signatures.every(Boolean),
     verified: signedBy !== null,

@@ -2,6 +2,7 @@ import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import type { EarlierRollout, ForkSign, Precedent } from '@hoodcloud/domain/automatic/automatic-facts';
 import { forkWarningIn } from '@hoodcloud/domain/automatic/fork-signs';
 import { isSameHeight } from '@hoodcloud/domain/fork/fork-position';
+import { nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { isSameVersion } from '@hoodcloud/domain/upcoming/merge-claims';
 import type { UpgradeAnnouncement } from '@hoodcloud/domain/upcoming/upgrade-announcement';
 import { sql } from 'kysely';
@@ -27,15 +28,15 @@ export async function loadEarlierRollouts(db: Db, upgrade: UpcomingUpgradeView):
   const ids = upgrade.rollouts.map(({ id }) => id);
   const rows = await db
     .selectFrom('rollouts')
-    .select(['id', 'node_type', 'status', 'created_by', 'start_at_height'])
+    .select(['id', 'node_type', 'node_types', 'status', 'created_by', 'start_at_height'])
     .where('id', 'in', ids)
     .orderBy('created_at')
     .execute();
   const rollouts: EarlierRollout[] = [];
-  for (const { id, node_type, status, created_by, start_at_height } of rows) {
+  for (const { id, status, created_by, start_at_height, ...types } of rows) {
     if (upgrade.height !== null && !isSameHeight(upgrade.height, start_at_height ?? -1)) continue;
     if (await wasWithdrawn(db, id)) continue;
-    rollouts.push({ id, nodeType: node_type, status, automatic: policyAuthorOf(created_by) !== null });
+    rollouts.push({ id, nodeTypes: nodeTypesOf(types), status, automatic: policyAuthorOf(created_by) !== null });
   }
   return rollouts;
 }
@@ -79,7 +80,7 @@ export async function loadPrecedents(
 ): Promise<Map<string, Precedent>> {
   if (chains.length === 0) return new Map();
   const { rows } = await sql<PrecedentRow>`
-    select distinct on (r.chain_profile_id, r.target_version, r.node_type)
+    select distinct on (r.chain_profile_id, r.target_version, r.node_type, r.node_types)
            r.chain_profile_id as chain, r.target_version as version,
            case when r.status = 'completed' then r.ended_at end as "completedAt",
            r.direction = 'rollback' or r.status = 'failed' or r.failed_nodes > 0
@@ -89,7 +90,7 @@ export async function loadPrecedents(
       from rollouts r
      where r.chain_profile_id = any(${[...chains]}::text[]) and r.binary_name = ${component}
        and (r.ended_at is null or r.direction = 'rollback' or r.succeeded_nodes + r.failed_nodes > 0)
-     order by r.chain_profile_id, r.target_version, r.node_type, r.created_at desc`.execute(db);
+     order by r.chain_profile_id, r.target_version, r.node_type, r.node_types, r.created_at desc`.execute(db);
   return new Map(
     chains.map((chain) => {
       const own = rows.filter((row) => row.chain === chain && isSameVersion(row.version, version));

@@ -1,6 +1,7 @@
 import { type CreateRolloutBody, createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
-import type { NodeTypeFacts } from '@hoodcloud/domain/automatic/automatic-facts';
+import type { RolloutNodes } from '@hoodcloud/domain/automatic/next-rollout';
+import { nodeTypeFields } from '@hoodcloud/domain/node/node-types';
 import type { Database, Db } from '../db/database.ts';
 import { requestControl } from '../rollouts/control/request-control.ts';
 import { createRollout } from '../rollouts/create/create-rollout.ts';
@@ -19,7 +20,7 @@ export interface AutomaticSources extends RolloutSources {
 interface Start {
   readonly upgrade: UpcomingUpgradeView;
   readonly policy: ActingPolicy;
-  readonly nodes: NodeTypeFacts;
+  readonly nodes: RolloutNodes;
   /** With the chain's files as they are now. */
   readonly sources: AutomaticSources;
 }
@@ -49,14 +50,17 @@ export async function startUpgrade(
 }
 
 async function adopt(tx: Db, { upgrade, policy, nodes, sources }: Start): Promise<void> {
+  if (nodes.manifest !== null) return;
   // The rule lets a changed draft through only if the chain's own plan names its new checksums.
-  const request = { actor: policy.actor, node_types: [nodes.nodeType], accept_changed: true };
-  await adoptDraft(tx, sources.files, upgrade.id, request);
+  const request = { actor: policy.actor, accept_changed: true };
+  await adoptDraft(tx, sources.files, upgrade.id, request, nodes.types);
 }
 
 async function create(tx: Db, start: Start): Promise<void> {
   const { upgrade, policy, nodes, sources } = start;
-  const adopted = upgrade.manifests.find(({ node_type }) => node_type === nodes.nodeType);
+  const serves = (id: string, type: string): boolean =>
+    upgrade.manifests.some(({ upgrade_id, node_type }) => upgrade_id === id && node_type === type);
+  const adopted = upgrade.manifests.find(({ upgrade_id }) => nodes.types.every((type) => serves(upgrade_id, type)));
   const upgradeId = nodes.manifest?.upgradeId ?? adopted?.upgrade_id;
   if (upgradeId === undefined) return; // the draft has changed since it was adopted
   const rolloutId = await createRollout(tx, sources, requestOf(start, upgradeId), policy.actor);
@@ -69,5 +73,10 @@ function requestOf({ upgrade, policy: { spec }, nodes }: Start, upgradeId: strin
   // A node that is skipped for being offline would halt at the fork with nothing staged.
   const options = upgrade.height === null ? spec.releases?.rollout : { ...spec.forks, offline_policy: 'wait' };
   const { chain_profile_id } = upgrade;
-  return createRolloutSchema.parse({ ...options, chain_profile_id, node_type: nodes.nodeType, upgrade_id: upgradeId });
+  return createRolloutSchema.parse({
+    ...options,
+    chain_profile_id,
+    ...nodeTypeFields(nodes.types),
+    upgrade_id: upgradeId,
+  });
 }

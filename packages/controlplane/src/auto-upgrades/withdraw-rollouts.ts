@@ -3,6 +3,7 @@ import { coversComponent } from '@hoodcloud/domain/automatic/decide-automatic';
 import { decideWithdrawal, type Withdrawal, type WithdrawalFacts } from '@hoodcloud/domain/automatic/decide-withdrawal';
 import { forkAheadOf } from '@hoodcloud/domain/automatic/fork-signs';
 import { isSameHeight } from '@hoodcloud/domain/fork/fork-position';
+import { hasNodeType, nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { messageOf, reason } from '@hoodcloud/domain/reasons/reasons';
 import { bareSha256 } from '@hoodcloud/domain/release/checksum';
 import { ACTIVE_ROLLOUT_STATUSES, isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
@@ -55,7 +56,7 @@ export function withdrawRollout(
         (policy) =>
           policy.spec.forks !== undefined &&
           coversComponent(policy, chain, rollout.binary_name) &&
-          (policy.spec.scope.node_types?.includes(rollout.node_type) ?? true),
+          (policy.spec.scope.node_types?.some((type) => hasNodeType(nodeTypesOf(rollout), type)) ?? true),
       ),
     });
     if (withdrawal === null || (await wasRequested(tx, rollout, upgrade, withdrawal))) return;
@@ -124,7 +125,7 @@ async function haveFilesChanged(
     .where('content_hash', '=', rollout.manifest_content_hash)
     .executeTakeFirst();
   if (adopted === undefined) return false;
-  if (manifests.some(({ node_type, adopted }) => node_type === rollout.node_type && !adopted)) return true;
+  if (manifests.some(({ node_type, adopted }) => hasNodeType(nodeTypesOf(rollout), node_type) && !adopted)) return true;
   const checksums = draft?.files.flatMap(({ checksum }) => (checksum === null ? [] : bareSha256(checksum))) ?? [];
   const installed = fieldsOf(targetArtifacts(rollout)).map(({ artifact }) => bareSha256(artifact.checksum));
   return checksums.length > 0 && installed.some((checksum) => !checksums.includes(checksum));

@@ -3,6 +3,7 @@ import { forkOf } from '@hoodcloud/contracts/files/manifest-fork';
 import type { ChainFileView, ChainView, ManifestView } from '@hoodcloud/contracts/http/chains';
 import { isDefinition, isSafeName } from '@hoodcloud/domain/chain-config/chain-paths';
 import { isHalted } from '@hoodcloud/domain/health/chain-height';
+import { ANY_NODE_TYPE } from '@hoodcloud/domain/node/node-types';
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
@@ -188,7 +189,7 @@ export function manifestView(chainProfileId: string, inspected: InspectedManifes
     signature,
     problems: [...problems],
     upgrade: manifest && {
-      node_type: manifest.node_type,
+      node_type: manifest.node_type ?? ANY_NODE_TYPE,
       binary_name: manifest.binary_name,
       target_version: manifest.target_version,
       migration_type: manifest.state_compatibility.migration_type,

@@ -772,6 +772,7 @@ create table rollouts (
   late_nodes character varying(10) default 'ignore'::character varying not null,
   plan_name text,
   release_spec jsonb,
+  node_types text[],
   constraint rollouts_name_key UNIQUE (name),
   constraint rollouts_pkey PRIMARY KEY (id),
   constraint rollouts_group_id_fkey FOREIGN KEY (group_id) REFERENCES rollout_groups(id),

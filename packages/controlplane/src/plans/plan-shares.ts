@@ -1,8 +1,8 @@
 import type { PlanShareView, RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
-import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
 import { largestShares, ZONE_LABEL } from '@hoodcloud/domain/plan/plan-share';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
+import type { RolloutDraft } from '../rollouts/create/rollout-draft.ts';
 import { selectTargets } from '../rollouts/targets/target-groups.ts';
 
 const ZONE = sql<string | null>`n.labels ->> ${ZONE_LABEL}`;
@@ -10,10 +10,10 @@ const ZONE = sql<string | null>`n.labels ->> ${ZONE_LABEL}`;
 /** How much of the fleet and of each zone is down at once, from the nodes' labels. */
 export async function planShares(
   db: Db,
-  request: CreateRolloutRequest,
+  { request, upgrade }: RolloutDraft,
   batches: RolloutPlanView['batches'],
 ): Promise<PlanShareView[]> {
-  const fleet = await selectTargets(db, { ...request, node_ids: null })
+  const fleet = await selectTargets(db, { ...request, binary_name: upgrade.binary_name ?? '', node_ids: null })
     .select([
       sql<number>`count(*)`.as('nodes'),
       sql<

@@ -1,6 +1,7 @@
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
 import { heldReason } from '@hoodcloud/domain/node/node-hold';
+import { SENTRY, VALIDATOR } from '@hoodcloud/domain/node/node-types';
 import { endangersQuorum } from '@hoodcloud/domain/plan/plan-share';
 import { messageOf } from '@hoodcloud/domain/reasons/reasons';
 import { namedBatchText, UNNAMED_BATCH } from '@hoodcloud/domain/rollout/batching/batch-order';
@@ -10,7 +11,6 @@ import type { Db } from '../db/database.ts';
 import { loadHolds } from '../nodes/node-holds.ts';
 import { forkWarnings } from '../rollouts/create/fork-checks.ts';
 import type { PreparedRollout } from '../rollouts/create/prepare-rollout.ts';
-import { isKnownFork } from '../rollouts/create/rollout-draft.ts';
 import type { PlannedNode } from '../rollouts/create/survey-fleet.ts';
 import { loadTrust } from '../rollouts/release/release-trust.ts';
 import { refusalWarnings } from './hosts/host-findings.ts';
@@ -35,12 +35,14 @@ export async function planWarnings(
     eligible.length > request.canary_size &&
     isDrawnAgain;
   // A fork halts every node anyway, so the share that is down at once is no risk of the rollout.
-  const shares = isKnownFork(draft) ? [] : view.shares;
+  const shares = upgrade.fork === undefined ? view.shares : [];
   return [
+    ...prepared.calendarWarnings,
     ...warnings(prepared, eligible, random),
     ...(view.host_checks ? refusalWarnings(view.host_checks) : []),
     ...forkWarnings(draft),
     ...templateWarnings(draft.configChanges),
+    ...sentryWarnings(prepared),
     ...lateWarnings(prepared),
     ...(await cooldownWarnings(db, prepared)),
     ...approvalWarnings(prepared),
@@ -71,7 +73,7 @@ function orderWarnings({ batches: named = [] }: CreateRolloutRequest, planned: R
 function warnings({ draft }: PreparedRollout, eligible: readonly PlannedNode[], randomCanaries: boolean): string[] {
   const { request, upgrade } = draft;
   const found: string[] = [];
-  if (upgrade.migration_type === 'compatible' && request.strategy !== 'canary' && !isKnownFork(draft)) {
+  if (upgrade.migration_type === 'compatible' && request.strategy !== 'canary' && upgrade.fork === undefined) {
     found.push('The upgrade includes a compatible migration: the canary strategy is recommended.');
   }
   if (randomCanaries) {
@@ -90,6 +92,15 @@ function warnings({ draft }: PreparedRollout, eligible: readonly PlannedNode[], 
     );
   }
   return found;
+}
+
+/** The built-in budget keeps half of the sentries up, which is no help to a validator that has only one. */
+function sentryWarnings({ draft, nodes }: PreparedRollout): string[] {
+  const ofType = (type: string): PlannedNode[] => nodes.filter(({ scoped }) => scoped.nodeType === type);
+  const [sentry, ...others] = ofType(SENTRY);
+  if (sentry?.eligibility.kind !== 'eligible' || others.length > 0) return [];
+  if (draft.upgrade.fork !== undefined || ofType(VALIDATOR).length === 0) return [];
+  return [`${sentry.name} is the only sentry. A validator that has no other peer misses blocks while it restarts.`];
 }
 
 /** Names the nodes that are unavailable now but may be added later. */

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { CreateRolloutBody, CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
+import { nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { estimateRollout } from '@hoodcloud/domain/plan/plan-estimate';
 import { rollbackTier } from '@hoodcloud/domain/release/rollback-tier';
 import { namedBatchText, selectorText, UNNAMED_BATCH } from '@hoodcloud/domain/rollout/batching/batch-order';
@@ -56,7 +57,7 @@ export async function planView(
     artifactChecks(db, plans.probeArtifact, draft, mayCreate),
     configDiffs(db, plans.renderer, prepared),
     estimateOf(db, prepared, planned),
-    planShares(db, request, planned),
+    planShares(db, draft, planned),
     planSchedule(
       db,
       request,
@@ -137,10 +138,15 @@ function batches(
   seed: string,
 ): RolloutPlanView['batches'] {
   const byId = new Map(eligible.map((node) => [node.id, node]));
+  const isMixed = new Set(eligible.map(({ scoped }) => scoped.nodeType)).size > 1;
+  const typeOf = (ids: readonly string[]): string | null =>
+    isMixed
+      ? selectorText({ node_types: [...new Set(ids.flatMap((id) => byId.get(id)?.scoped.nodeType ?? []))] })
+      : null;
   return plannedBatches(planInput(request, eligible, seed)).map(({ source, nodeIds }, index) => ({
     index,
     canary: source.kind === 'canary',
-    of: batchOf(request, source),
+    of: batchOf(request, source) ?? typeOf(nodeIds),
     nodes: nodeIds.flatMap((id) => {
       const node = byId.get(id);
       if (!node) return [];
@@ -152,7 +158,8 @@ function batches(
 function planInput(request: CreateRolloutRequest, eligible: readonly PlannedNode[], seed: string): BatchPlanInput {
   const { strategy, batch_size: batchSize, canary_size: canarySize } = request;
   const facts = new Map(eligible.map(({ id, scoped }) => [id, scoped]));
-  return { strategy, batchSize, canarySize, seed, nodes: [...facts.keys()], facts, order: batchOrderOf(request) };
+  const order = { order: batchOrderOf(request), nodeTypes: nodeTypesOf(request) };
+  return { strategy, batchSize, canarySize, seed, nodes: [...facts.keys()], facts, ...order };
 }
 
 /** Describes which nodes a batch selects, when the request defines batches. */

@@ -1,4 +1,5 @@
 import type { DisruptionBudget } from '@hoodcloud/contracts/policies/disruption-budget';
+import { type NamedNodeTypes, nodeTypesOf, SENTRY, spansNodeTypes } from '@hoodcloud/domain/node/node-types';
 import { type BudgetFacts, type BudgetGroup, budgetGroupOf } from '@hoodcloud/domain/policy/disruption-budget-facts';
 import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
 import { NO_MEMBER_STATES } from '@hoodcloud/domain/rollout/snapshot/availability';
@@ -11,17 +12,19 @@ import { FLYING, isUnavailable } from './unavailable-nodes.ts';
 const MOST_NAMES = 6;
 
 /**
- * Every disruption budget that can apply to a node of the chain, with current counts. Counting happens in the database,
+ * Every disruption budget that can apply to a node of the rollout's chain, with current counts. Counting happens in the database,
  * one row per group, so a fleet of 10,000 nodes costs one table scan.
  * @param onlyFor count only the groups of this node
  */
 export async function loadBudgets(
   db: Db,
-  chainProfileId: string,
+  rollout: NamedNodeTypes & { readonly chain_profile_id: string },
   now: Date,
   onlyFor?: ScopedNode,
 ): Promise<BudgetFacts[]> {
-  const budgets = await loadPolicies(db, 'disruption_budget');
+  const { chain_profile_id: chainProfileId } = rollout;
+  const builtIn = spansNodeTypes(nodeTypesOf(rollout)) ? [sentryBudget(chainProfileId)] : [];
+  const budgets = [...(await loadPolicies(db, 'disruption_budget')), ...builtIn];
   const facts: BudgetFacts[] = [];
   for (const { name, spec } of budgets) {
     if (spec.scope.chains !== undefined && !spec.scope.chains.includes(chainProfileId)) continue;
@@ -32,6 +35,14 @@ export async function loadBudgets(
     facts.push({ name, scope: spec.scope, per, maxUnavailable: spec.max_unavailable, groups });
   }
   return facts;
+}
+
+/** A validator behind sentries has no other peers, so a rollout over several node types never takes them all. */
+function sentryBudget(chain: string): { name: string; spec: DisruptionBudget } {
+  return {
+    name: 'half-of-the-sentries',
+    spec: { scope: { chains: [chain], node_types: [SENTRY] }, max_unavailable: '50%' },
+  };
 }
 
 interface GroupRow {

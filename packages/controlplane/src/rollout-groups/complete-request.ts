@@ -1,4 +1,5 @@
 import type { CreateRolloutGroupRequest } from '@hoodcloud/contracts/http/rollout-groups';
+import { ANY_NODE_TYPE } from '@hoodcloud/domain/node/node-types';
 import type { RolloutFiles } from '../rollouts/create/upgrade-definition.ts';
 import { GroupRulesError } from './group-errors.ts';
 
@@ -28,7 +29,8 @@ export async function completeRequest(
     return { ...entry, binary_name };
   });
   const [onlyType] = profile.node_types.length === 1 ? profile.node_types : [];
-  const node_type = request.node_type ?? named.find((one) => one !== null)?.manifest.node_type ?? onlyType;
+  const ofManifests = named.find((one) => one?.manifest.node_type)?.manifest.node_type;
+  const node_type = request.node_type ?? ofManifests ?? onlyType ?? (named.includes(null) ? undefined : ANY_NODE_TYPE);
   if (node_type === undefined) throw missing('node_type', `node_type to one of ${profile.node_types.join(', ')}`);
   return { ...request, node_type, component_order };
 }

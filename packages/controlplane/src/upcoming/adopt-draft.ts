@@ -19,8 +19,9 @@ export interface AdoptionFiles extends ChainReaders {
 }
 
 /**
- * Stores an upgrade's draft as one unsigned manifest per node type, in the caller's transaction, which must be rolled
- * back after an error. A node type that has a manifest keeps it.
+ * Stores an upgrade's draft as an unsigned manifest, in the caller's transaction, which must be rolled back after an
+ * error. A node type that has a manifest keeps it.
+ * @param together node types that one rollout will take, and that therefore need one manifest between them
  * @throws ProblemError 404; DomainError `upcoming_closed`, `upcoming_changed`, `draft_unusable`, `draft_changed`,
  * `unknown_node_type`, `manual_rollouts_denied` or `manifest_signature`; FileFormatError
  */
@@ -29,6 +30,7 @@ export async function adoptDraft(
   files: AdoptionFiles,
   id: string,
   request: AdoptDraftRequest & { readonly actor: string },
+  together?: readonly string[],
 ): Promise<UpcomingUpgradeView> {
   const { actor, reason, revision } = request;
   const chain = (await requireUpcoming(tx, id)).chain_profile_id;
@@ -41,9 +43,7 @@ export async function adoptDraft(
     throw new DomainError('upcoming_changed', 'This upgrade has changed since you read it. Review it again.');
   }
   const { profile } = await files.chains.profile(chain);
-  const nodeTypes = wantedTypes(entry, profile.node_types, request).filter(
-    (type) => !entry.manifests.some(({ nodeType }) => nodeType === type),
-  );
+  const nodeTypes = lackingManifests(entry, together ?? wantedTypes(entry, profile.node_types, request), request);
   if (nodeTypes.length === 0) return view;
 
   const draft = adoptable(entry, request);
@@ -61,6 +61,24 @@ export async function adoptDraft(
   );
   await refreshCalendar(tx, readers, chain, { request: { id, actor, reason } });
   return requireUpcoming(tx, id);
+}
+
+/** The `node_type` of each manifest to store. Unless the request lists types, one without a type serves them all. */
+function lackingManifests(
+  { manifests }: CalendarEntry,
+  wanted: readonly string[],
+  { node_types }: AdoptDraftRequest,
+): (string | null)[] {
+  if (manifests.some(({ nodeType }) => nodeType === null)) return [];
+  const lacks = (type: string, among: CalendarEntry['manifests']): boolean =>
+    !among.some(({ nodeType }) => nodeType === type);
+  const unwritten = wanted.filter((type) =>
+    lacks(
+      type,
+      manifests.filter(({ adopted }) => !adopted),
+    ),
+  );
+  return node_types === undefined && unwritten.length > 1 ? [null] : wanted.filter((type) => lacks(type, manifests));
 }
 
 function wantedTypes(

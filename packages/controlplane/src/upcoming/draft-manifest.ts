@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { forkField } from '@hoodcloud/contracts/files/manifest-fork';
 import type { AdoptDraftRequest } from '@hoodcloud/contracts/http/upcoming-requests';
 import type { ChosenDraft } from '@hoodcloud/domain/upcoming/choose-draft';
 import type { CalendarEntry } from '@hoodcloud/domain/upcoming/evaluate-upgrade';
@@ -6,7 +7,8 @@ import { stringify } from 'yaml';
 
 export interface ManifestChoices extends Pick<AdoptDraftRequest, 'migration_type' | 'recovery_plan'> {
   readonly chain: string;
-  readonly nodeType: string;
+  /** Null: every type. */
+  readonly nodeType: string | null;
 }
 
 /** A draft as a manifest. Its ID ends in a hash of its content, so it never takes the place of another. */
@@ -27,16 +29,18 @@ export function draftManifest(
   ]);
   const fields = {
     chain_profile_id: chain,
-    node_type: nodeType,
+    node_type: nodeType ?? undefined,
     binary_name: binary,
     target_version: version,
     artifacts: Object.fromEntries(artifacts),
     layout: layout ?? undefined,
-    fork: plan === null ? undefined : { plan, height },
+    fork: height === null ? undefined : forkField({ plan, height }),
     state_compatibility: migration_type && { migration_type },
     recovery_plan,
   };
-  const name = `${binary}-${version}-${nodeType}`
+  const name = [binary, version, nodeType ?? []]
+    .flat()
+    .join('-')
     .replace(/[^A-Za-z0-9._-]/g, '-')
     .replace(/^[._-]+/, '')
     .slice(0, 90);

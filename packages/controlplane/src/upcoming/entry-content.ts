@@ -1,3 +1,4 @@
+import { ANY_NODE_TYPE, nodeTypeFields } from '@hoodcloud/domain/node/node-types';
 import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 import { oldestFirst, type RolloutFacts } from '@hoodcloud/domain/upcoming/calendar-facts';
 import { type ChosenDraft, isUsable } from '@hoodcloud/domain/upcoming/choose-draft';
@@ -36,7 +37,7 @@ export function announced<Field extends keyof RecordedAnnouncement>(
 }
 
 function detailsOf(entry: CalendarEntry): EntryDetails {
-  const { plan, version, height, status, progress, draft } = entry;
+  const { plan, version, height, status, progress, draft, forkRelease } = entry;
   return {
     status,
     binary_name: entry.binary,
@@ -65,14 +66,30 @@ function detailsOf(entry: CalendarEntry): EntryDetails {
       first_seen_at: new Date(firstSeenAt).toISOString(),
     })),
     draft: draft && draftOf(draft),
+    ...(forkRelease && {
+      fork_release: {
+        authority: forkRelease.authority,
+        versions: [...forkRelease.versions],
+        checksums: [...forkRelease.checksums],
+      },
+    }),
     problems: entry.problems.map(({ code, message, stops }) => ({ code, message: maskUrlSecrets(message), stops })),
-    manifests: entry.manifests.map(({ upgradeId, nodeType, adopted }) => ({
-      upgrade_id: upgradeId,
-      node_type: nodeType,
-      adopted,
-    })),
+    manifests: manifestsOf(entry),
     rollouts: entry.rollouts.map(rolloutOf),
   };
+}
+
+/** One row for each node type that a manifest serves. An adopted one serves only those that have none of their own. */
+function manifestsOf({ manifests, nodeTypes }: CalendarEntry): EntryDetails['manifests'] {
+  const isTaken = (type: string): boolean => manifests.some(({ nodeType, adopted }) => nodeType === type && !adopted);
+  return manifests.flatMap(({ upgradeId, nodeType, adopted }) => {
+    const every = nodeTypes.length === 0 ? [ANY_NODE_TYPE] : nodeTypes.filter((type) => !(adopted && isTaken(type)));
+    return (nodeType === null ? every : [nodeType]).map((type) => ({
+      upgrade_id: upgradeId,
+      node_type: type,
+      adopted,
+    }));
+  });
 }
 
 function draftOf(draft: ChosenDraft): EntryDetails['draft'] {
@@ -88,8 +105,8 @@ function draftOf(draft: ChosenDraft): EntryDetails['draft'] {
   return { source, files, layout, usable: isUsable(draft), signed: files.every(({ signed }) => signed), changed };
 }
 
-function rolloutOf({ id, nodeType, status, createdBy }: RolloutFacts): EntryDetails['rollouts'][number] {
-  return { id, node_type: nodeType, status, created_by: createdBy };
+function rolloutOf({ id, nodeTypes, status, createdBy }: RolloutFacts): EntryDetails['rollouts'][number] {
+  return { id, ...nodeTypeFields(nodeTypes), status, created_by: createdBy };
 }
 
 /** Null also for a time that RFC 3339 cannot express. */

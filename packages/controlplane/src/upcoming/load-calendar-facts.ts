@@ -1,4 +1,6 @@
 import type { UpgradeManifest } from '@hoodcloud/contracts/files/upgrade-manifest';
+import { presetOf } from '@hoodcloud/contracts/presets/extended-profile';
+import { nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { ACTIVE_ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
 import type {
   CalendarFacts,
@@ -42,6 +44,9 @@ export async function loadCalendarFacts(
   return {
     now: now.getTime(),
     defaultBinary: profile.binaries[0]?.name ?? '',
+    installedAhead: profile.binaries
+      .map(({ name }) => name)
+      .filter((name) => presetOf(profile, name)?.switches_by_itself),
     bestHeight: heights?.best_height ?? null,
     announcements,
     acceptedHashes: await db
@@ -77,7 +82,7 @@ function manifestFacts({ manifest }: StoredManifest, adopted: boolean): Manifest
   const { fork } = manifest;
   return {
     upgradeId: manifest.upgrade_id,
-    nodeType: manifest.node_type,
+    nodeType: nodeTypesOf(manifest)?.[0] ?? null,
     binary: manifest.binary_name,
     version: manifest.target_version,
     plan: fork?.plan ?? null,
@@ -97,9 +102,16 @@ async function loadRollouts(db: Db, chain: string, now: Date): Promise<RolloutFa
     .selectFrom('rollouts as r')
     .leftJoin('upcoming_rollouts as l', 'l.rollout_id', 'r.id')
     .leftJoin('rollout_groups as g', 'g.id', 'r.group_id')
-    .select(['r.id', 'r.node_type', 'r.binary_name', 'r.target_version', 'r.status', 'r.direction', 'r.stage'])
+    .select(['r.id', 'r.binary_name', 'r.target_version', 'r.status', 'r.direction', 'r.stage'])
     .select(['r.activation', 'r.plan_name', 'r.release_name', 'r.upgrade_id', 'r.start_at_height', 'r.start_at'])
-    .select(['r.created_by', 'r.created_at', 'l.upcoming_id', 'g.status as group_status'])
+    .select([
+      'r.node_type',
+      'r.node_types',
+      'r.created_by',
+      'r.created_at',
+      'l.upcoming_id',
+      'g.status as group_status',
+    ])
     .where('r.chain_profile_id', '=', chain)
     .where((where) =>
       where.or([
@@ -111,7 +123,7 @@ async function loadRollouts(db: Db, chain: string, now: Date): Promise<RolloutFa
     .execute();
   return rows.map((row) => ({
     id: row.id,
-    nodeType: row.node_type,
+    nodeTypes: nodeTypesOf(row),
     binary: row.binary_name,
     version: row.target_version,
     plan: planNameOf(row),

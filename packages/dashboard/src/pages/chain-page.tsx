@@ -2,6 +2,7 @@ import type { ChainView, ManifestView } from '@hoodcloud/contracts/http/chains';
 import { DASHBOARD_PATHS } from '@hoodcloud/contracts/http/dashboard-paths';
 import { cooldownText, originsText, startApprovalText } from '@hoodcloud/contracts/http/view-text';
 import { forkText } from '@hoodcloud/domain/fork/fork';
+import { nodesText } from '@hoodcloud/domain/node/node-types';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { Anchor, Text, Title } from '@mantine/core';
 import { Link, useParams } from 'react-router';
@@ -133,7 +134,7 @@ function Manifest({ manifest }: { readonly manifest: ManifestView }) {
       {problems.length > 0 && <Problems of={problems} />}
       <Facts
         of={[
-          ['Target', upgrade && `${upgrade.binary_name} ${upgrade.target_version} for ${upgrade.node_type} nodes`],
+          ['Target', upgrade && `${upgrade.binary_name} ${upgrade.target_version} for ${nodesText(upgrade)}`],
           ['Fork', upgrade?.fork && forkText(upgrade.fork)],
           ['Migration', upgrade && migrationText(upgrade)],
           ['Recovery plan', upgrade?.recovery_plan],

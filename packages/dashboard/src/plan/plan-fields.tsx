@@ -1,5 +1,6 @@
 import type { ChainView, ManifestView } from '@hoodcloud/contracts/http/chains';
 import { forkText } from '@hoodcloud/domain/fork/fork';
+import { nodesText } from '@hoodcloud/domain/node/node-types';
 import { Select, SimpleGrid, Stack, Text } from '@mantine/core';
 import { ChainChoice } from './chain-choice.tsx';
 import type { FieldProblems, PlanForm } from './plan-form.ts';
@@ -57,7 +58,7 @@ function What({
         label="Upgrade"
         description={
           chosen
-            ? `${chosen.binary_name} ${chosen.target_version} for nodes of type ${chosen.node_type}, migration ${chosen.migration_type}`
+            ? `${chosen.binary_name} ${chosen.target_version} for ${nodesText(chosen)}, migration ${chosen.migration_type}`
             : 'The manifests of the chain; invalid ones are disabled'
         }
         placeholder={form.chain === null ? 'Choose a chain first' : 'Choose an upgrade'}

@@ -1,6 +1,8 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import { DASHBOARD_PATHS } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
+import { listedManifests } from '@hoodcloud/contracts/http/upcoming-manifests';
+import { nodeTypesText } from '@hoodcloud/domain/node/node-types';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import { isClosed } from '@hoodcloud/domain/upcoming/upcoming-state';
 import { Button, Group } from '@mantine/core';
@@ -14,20 +16,20 @@ export function UpcomingControls({ upgrade }: { readonly upgrade: UpcomingUpgrad
   if (dismissed_by !== null) return <ControlButton label="Restore" question={() => hiding(upgrade, 'restore')} />;
   if (isClosed(state)) return null;
   const active = rollouts.filter(({ status }) => status === 'pending' || status === 'running' || status === 'paused');
-  const unplanned = active.length > 0 ? [] : manifests;
+  const unplanned = active.length > 0 ? [] : listedManifests(upgrade);
   return (
     <Group gap="xs">
       <ControlButton label="Dismiss" question={() => hiding(upgrade, 'dismiss')} />
       {draft?.usable && (manifests.length === 0 || draft.changed) && (
         <ControlButton label="Adopt the draft" scope="admin" plain={false} question={() => adoption(upgrade)} />
       )}
-      {unplanned.map(({ upgrade_id, node_type }) => (
+      {unplanned.map(({ upgrade_id, node_types }) => (
         <Button
           key={upgrade_id}
           component={Link}
           to={`${DASHBOARD_PATHS.newPlan}?${new URLSearchParams({ chain, upgrade: upgrade_id })}`}
         >
-          Plan a rollout{unplanned.length > 1 && ` (${node_type})`}
+          Plan a rollout{unplanned.length > 1 && ` (${nodeTypesText({ node_types })})`}
         </Button>
       ))}
     </Group>

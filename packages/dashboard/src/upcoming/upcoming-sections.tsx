@@ -1,5 +1,7 @@
 import { DASHBOARD_PATHS, pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
+import { listedManifests } from '@hoodcloud/contracts/http/upcoming-manifests';
+import { nodesText } from '@hoodcloud/domain/node/node-types';
 import { printable } from '@hoodcloud/domain/text/printable';
 import { Link } from 'react-router';
 import { Ago } from '../components/ago.tsx';
@@ -51,21 +53,21 @@ export function RolloutsSection({ upgrade: { chain_profile_id: chain, manifests,
     <Section title="Manifests and rollouts">
       {manifests.length + rollouts.length === 0 && <p className="section-note">None yet.</p>}
       <ul className="items">
-        {manifests.map(({ upgrade_id, node_type, adopted }) => (
+        {listedManifests({ manifests }).map(({ upgrade_id, adopted, ...types }) => (
           <li key={upgrade_id}>
             <Link className="item-title" to={pathOf('chain', chain)}>
               Manifest {upgrade_id}
             </Link>
             <p className="item-text">
-              For {node_type} nodes, {adopted ? 'adopted from the draft' : 'written by an operator'}.
+              For {nodesText(types)}, {adopted ? 'adopted from the draft' : 'written by an operator'}.
             </p>
           </li>
         ))}
-        {rollouts.map(({ id, node_type, status, created_by }) => (
+        {rollouts.map(({ id, status, created_by, ...types }) => (
           <li key={id}>
             <div className="item-head">
               <Link className="item-title" to={pathOf('rollout', id)}>
-                Rollout to {node_type} nodes
+                Rollout to {nodesText(types)}
               </Link>
               <span className="item-end">
                 <StatusMark status={status} />

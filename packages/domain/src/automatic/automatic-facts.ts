@@ -1,4 +1,5 @@
 import type { Fork } from '../fork/fork.ts';
+import type { NodeTypes } from '../node/node-types.ts';
 import type { ReleaseStep } from '../release/find/version-step.ts';
 import type { RolloutStatus } from '../state/rollout-status.ts';
 
@@ -23,6 +24,10 @@ export interface AutomaticPolicy {
 /** A manifest that an operator wrote. It is used instead of the draft. */
 export interface OwnManifest {
   readonly upgradeId: string;
+  readonly version: string;
+  /** What it does besides installing its release, as text that can be compared; empty if nothing. */
+  readonly changes: string;
+  readonly forEveryType: boolean;
   readonly fork: Fork | null;
   /** Every artifact names a signature. */
   readonly artifactsSigned: boolean;
@@ -30,7 +35,7 @@ export interface OwnManifest {
   readonly verified: boolean;
 }
 
-/** The nodes of one type that run the component. A rollout upgrades one type. */
+/** The nodes of one type that run the component. */
 export interface NodeTypeFacts {
   readonly nodeType: string;
   /** The versions that they run; null for an unknown one. */
@@ -52,7 +57,7 @@ export interface DraftFacts {
 /** A rollout for the upgrade, by anyone. One that was stopped because the upgrade was withdrawn is left out. */
 export interface EarlierRollout {
   readonly id: string;
-  readonly nodeType: string;
+  readonly nodeTypes: NodeTypes;
   readonly status: RolloutStatus;
   readonly automatic: boolean;
 }

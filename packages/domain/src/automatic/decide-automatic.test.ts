@@ -10,7 +10,15 @@ const HOUR = 3_600_000;
 const NOW = Date.parse('2026-06-10T12:00:00Z');
 const RELEASES = { up_to: 'patch', cooldown: '24h', after: [] } as const;
 const DRAFT = { usable: true, signed: true, changed: false, namedByPlan: false };
-const OWN = { upgradeId: 'mine', fork: null, artifactsSigned: true, verified: false };
+const OWN = {
+  upgradeId: 'mine',
+  version: 'v2.0.0',
+  changes: '',
+  forEveryType: false,
+  fork: null,
+  artifactsSigned: true,
+  verified: false,
+};
 const PLAN = { plan: 'v2', height: 500, version: 'v2.0.0', isCurrentPlan: true, knownSince: NOW };
 const NAMED = { ...PLAN, draft: { ...DRAFT, signed: false, namedByPlan: true }, verifiesSignatures: false };
 
@@ -24,7 +32,7 @@ function nodes(fields: Partial<NodeTypeFacts> = {}): NodeTypeFacts {
 const fleet = (fields: Partial<NodeTypeFacts>) => ({ nodeTypes: [nodes(fields)] });
 const rollout = (status: EarlierRollout['status'], nodeType = 'validator') => ({
   id: 'r1',
-  nodeType,
+  nodeTypes: [nodeType],
   status,
   automatic: true,
 });
@@ -146,11 +154,29 @@ describe('a governance plan', () => {
 describe('node types', () => {
   const nodeTypes = [nodes({ nodeType: 'full' }), nodes()];
 
-  it('validators go last in a release and first in a fork, unless the policy has an order', () => {
-    expect([verdict({ nodeTypes }), verdict({ ...NAMED, nodeTypes })]).toEqual(['start full', 'start validator']);
-    const only = (...node_types: string[]) => [policy({ scope: { chains: ['main'], node_types } })];
-    expect(verdict({ ...NAMED, nodeTypes }, only('full', 'validator'))).toBe('start full');
+  const only = (...node_types: string[]) => [policy({ scope: { chains: ['main'], node_types } })];
+
+  it('go into one rollout, validators last unless the policy has an order', () => {
+    expect([verdict({ nodeTypes }), verdict({ ...NAMED, nodeTypes })]).toEqual(Array(2).fill('start full, validator'));
+    expect(verdict({ nodeTypes }, only('validator', 'full'))).toBe('start validator, full');
     expect(verdict({ nodeTypes }, only('validator'))).toBe('start validator');
+  });
+
+  it('with a manifest of their own get a rollout of their own for a release', () => {
+    expect(verdict({ nodeTypes: [nodes({ nodeType: 'full' }), nodes({ manifest: OWN })] })).toBe('start full');
+  });
+
+  const fork = (fields: object) => ({ ...OWN, fork: { plan: 'v2', height: 500 }, ...fields });
+  it.each([
+    ['a manifest for the validators alone', fork({}), null, 'mine', 2],
+    ['a fix for the other type alone', fork({}), fork({ upgradeId: 'fix', version: 'v2.0.1' }), 'fix', 2],
+    ['the same changes for each', fork({ changes: 'a' }), fork({ upgradeId: 'full', changes: 'a' }), 'mine', 2],
+    ['changes that are only for the validators', fork({ changes: 'a' }), null, 'mine', 1],
+    ['changes that are only for the other type', fork({}), fork({ upgradeId: 'full', changes: 'a' }), 'mine', 1],
+  ])('cross a fork together unless a change would be lost or misplaced: %s', (_, own, other, used, types) => {
+    const both = [nodes({ nodeType: 'full', manifest: other }), nodes({ manifest: own })];
+    const decision = decideAutomatic([policy()], facts({ ...NAMED, nodeTypes: both }), NOW);
+    expect(decision).toMatchObject({ nodes: { manifest: { upgradeId: used }, types: { length: types } } });
   });
 
   it.each([

@@ -1,12 +1,14 @@
+import { hasNodeType, inUpgradeOrder } from '../node/node-types.ts';
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { versionStep } from '../release/find/version-step.ts';
 import { isEndedRollout } from '../state/rollout-status.ts';
 import type { AutomaticFacts, AutomaticPolicy, EarlierRollout, NodeTypeFacts } from './automatic-facts.ts';
+import { nextRollout, type RolloutNodes } from './next-rollout.ts';
 import { planHold } from './plan-holds.ts';
 import { releaseHold } from './release-holds.ts';
 
 export type AutomaticDecision<Policy> =
-  | { readonly kind: 'start'; readonly policy: Policy; readonly nodes: NodeTypeFacts }
+  | { readonly kind: 'start'; readonly policy: Policy; readonly nodes: RolloutNodes }
   | { readonly kind: 'hold'; readonly policy: Policy; readonly reason: Reason };
 
 /** Whether a policy applies to a component of a chain. */
@@ -15,7 +17,7 @@ export function coversComponent({ spec }: AutomaticPolicy, chain: string, compon
 }
 
 /**
- * Whether an upcoming upgrade starts now, and on which type of node, or else why not. Policies add up: it starts as
+ * Whether an upcoming upgrade starts now, and on which types of node, or else why not. Policies add up: it starts as
  * soon as one of them allows it.
  * @returns null if no policy covers it
  */
@@ -44,10 +46,10 @@ function decideFor<Policy extends AutomaticPolicy>(
   const hold = (why: Reason): AutomaticDecision<Policy> => ({ kind: 'hold', policy, reason: why });
   const holdOf = ruleOf(policy, facts, now);
   if (typeof holdOf === 'string') return hold(reason('automatic_not_covered', { what: holdOf }));
-  const stopped = stoppedRollout(facts.rollouts);
+  const stopped = stoppedRollout(facts);
   if (stopped) return hold(reason('automatic_has_rollout', { rollout: stopped.id, status: stopped.status }));
-  const [nodes] = remainingTypes(policy, facts);
-  if (nodes === undefined) return hold(outcome(facts.rollouts.at(-1)));
+  const nodes = nextRollout(remainingTypes(policy, facts), facts.height !== null);
+  if (nodes === null) return hold(outcome(facts.rollouts.at(-1)));
   const why = holdOf(nodes);
   return why === null ? { kind: 'start', policy, nodes } : hold(why);
 }
@@ -65,9 +67,11 @@ function ruleOf(
 }
 
 /** After a cancel, a failure or a rollback on one type of node, the rest of the upgrade is left to people. */
-function stoppedRollout(rollouts: readonly EarlierRollout[]): EarlierRollout | undefined {
-  const latest = new Map(rollouts.map((rollout) => [rollout.nodeType, rollout]));
-  return [...latest.values()].find(({ status }) => isEndedRollout(status) && status !== 'completed');
+function stoppedRollout({ rollouts, nodeTypes }: AutomaticFacts): EarlierRollout | undefined {
+  const latest = nodeTypes.flatMap(
+    ({ nodeType }) => rollouts.findLast((rollout) => hasNodeType(rollout.nodeTypes, nodeType)) ?? [],
+  );
+  return latest.find(({ status }) => isEndedRollout(status) && status !== 'completed');
 }
 
 function outcome(rollout: EarlierRollout | undefined): Reason {
@@ -78,15 +82,18 @@ function outcome(rollout: EarlierRollout | undefined): Reason {
     : reason('automatic_has_rollout', { rollout: id, status });
 }
 
-/** The types that still need a rollout, in the policy's order. Otherwise validators go first only in a fork. */
+/** The types that still need a rollout, in the order in which a release reaches them. */
 function remainingTypes({ spec: { scope } }: AutomaticPolicy, facts: AutomaticFacts): NodeTypeFacts[] {
   const { height, version, rollouts } = facts;
   const isBehind = ({ bestHeight, versions }: NodeTypeFacts): boolean =>
     height === null ? versions.some((one) => versionStep(one, version) !== 'same') : bestHeight <= height;
-  const place = ({ nodeType }: NodeTypeFacts): number =>
-    scope.node_types?.indexOf(nodeType) ?? Number((nodeType === 'validator') === (height === null));
-  return facts.nodeTypes
-    .filter((nodes) => place(nodes) !== -1 && isBehind(nodes))
-    .filter(({ nodeType }) => !rollouts.some((rollout) => rollout.nodeType === nodeType))
-    .toSorted((one, other) => place(one) - place(other));
+  const listed = scope.node_types ?? null;
+  const remaining = facts.nodeTypes
+    .filter((nodes) => hasNodeType(listed, nodes.nodeType) && isBehind(nodes))
+    .filter(({ nodeType }) => !rollouts.some((rollout) => hasNodeType(rollout.nodeTypes, nodeType)));
+  const order = inUpgradeOrder(
+    remaining.map(({ nodeType }) => nodeType),
+    listed,
+  );
+  return order.flatMap((type) => remaining.filter(({ nodeType }) => nodeType === type));
 }

@@ -112,6 +112,10 @@ export const WAITING_REASONS = {
     next: 'Nothing: it continues automatically. An operator can override the start time (hoodctl rollout override).',
   },
   waiting_for_height: { from: 'gate', next: NOTHING },
+  release_before_fork: {
+    from: 'gate',
+    next: 'Cancel this rollout and create one for the fork, so that its nodes are armed. If the upgrade is no fork, run hoodctl upcoming dismiss.',
+  },
   staging_nodes: {
     from: 'gate',
     next: 'Nothing. To see which nodes are not ready and why, run hoodctl rollout nodes.',

@@ -20,7 +20,7 @@ const node: NodeEligibilityFacts = {
 };
 const target: RolloutTargetFacts = {
   rolloutId: 'r1',
-  nodeType: 'full',
+  nodeTypes: ['full'],
   binaryName: 'geth',
   targetVersion: 'v2',
   now: 1_000,
@@ -55,7 +55,7 @@ test.each([
   ['eligible', {}, { platforms: ['linux/arm64', 'linux/amd64'] }],
   ['agent_offline', { online: false }, {}],
   ['eligible', { online: false }, { offlinePolicy: 'wait' }],
-  ['eligible', { nodeType: 'validator' }, { nodeType: null }],
+  ['eligible', { nodeType: 'validator' }, { nodeTypes: null }],
   ['eligible', { component: { ...component, runtimeType: 'docker' } }, { runtimeType: null }],
 ] as [string, Partial<NodeEligibilityFacts>, Partial<RolloutTargetFacts>][])('%s', (code, ofNode, ofTarget) => {
   expect(judged(ofNode, ofTarget)).toBe(code);

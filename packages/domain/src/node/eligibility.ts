@@ -5,6 +5,7 @@ import { isoTime } from '../time/iso-time.ts';
 import { type Admission, admissionReason } from './admission.ts';
 import { missingFeatures } from './agent-capability.ts';
 import { type NodePin, pinnedReason } from './node-hold.ts';
+import { hasNodeType, type NodeTypes } from './node-types.ts';
 
 /** An attempt that failed or that the agent rolled back. */
 export interface FailedVersion {
@@ -58,8 +59,7 @@ export interface NodeEligibilityFacts extends Admission {
 
 export interface RolloutTargetFacts {
   readonly rolloutId: string;
-  /** Node type the rollout is for; null: any. */
-  readonly nodeType: string | null;
+  readonly nodeTypes: NodeTypes;
   readonly binaryName: string;
   readonly targetVersion: string;
   /** The time of the evaluation, in epoch milliseconds. */
@@ -105,8 +105,8 @@ function isFreeState(node: NodeEligibilityFacts, rolloutId: string): boolean {
 
 function skipReason(node: NodeEligibilityFacts, target: RolloutTargetFacts): Reason | null {
   const { nodeId, component, nodeType } = node;
-  if (target.nodeType !== null && nodeType !== target.nodeType) {
-    return reason('node_type_mismatch', { actual: nodeType, wanted: target.nodeType });
+  if (!hasNodeType(target.nodeTypes, nodeType)) {
+    return reason('node_type_mismatch', { actual: nodeType, wanted: target.nodeTypes?.join(', ') ?? '' });
   }
   const unadmitted = admissionReason(node);
   if (unadmitted) return unadmitted;

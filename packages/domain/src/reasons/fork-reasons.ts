@@ -18,6 +18,10 @@ export const FORK_REASONS = {
     severity: 'info',
     sentence: 'The chain has reached height {height}. Waiting for {node}, which is at {at}.',
   },
+  release_before_fork: {
+    severity: 'warning',
+    sentence: 'This release belongs to {fork}, and is not installed on a node before then.',
+  },
   no_halt_at_height: {
     severity: 'warning',
     sentence:

@@ -51,7 +51,7 @@ export function rolloutOf(
   more: Partial<RolloutFacts> = {},
 ): RolloutFacts {
   return {
-    ...{ id: 'r1', binary: 'noded', plan: 'v2', version: 'v2.0.0', height: 100, nodeType: 'full', startAt: null },
+    ...{ id: 'r1', binary: 'noded', plan: 'v2', version: 'v2.0.0', height: 100, nodeTypes: ['full'], startAt: null },
     ...{ status: 'running', createdBy: 'key:ann', createdAt: NOW, stage: true, underway: true, upcomingId: null },
     targets: progress.map((one, at) => ({ nodeId: `n${at}`, progress: one })),
     ...more,

@@ -97,6 +97,12 @@ export const WHAT_HOLDS: Readonly<Record<StartGateName, WhatHolds>> = {
     purposes: FIRST,
     facts: () => ({ rollout: { startAtHeight: 500 }, chain: { bestHeight: 7 } }),
   },
+  fork_ahead: {
+    when: 'the release belongs to a fork that the node has not come to',
+    code: 'release_before_fork',
+    purposes: FORWARD,
+    facts: () => ({ node: { awaitedFork: { plan: 'v2', height: 900, scheduled: false } } }),
+  },
   staging_ahead: {
     when: 'a reachable node has not reported whether it is staged',
     code: 'staging_nodes',

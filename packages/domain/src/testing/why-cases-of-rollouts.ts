@@ -177,6 +177,11 @@ export const ROLLOUT_CASES = {
       nodes: [aRow('a')],
       chain: { bestHeight: 480, heightGrewAt: now, blockIntervalMs: 6 * SECOND },
     }),
+  release_before_fork: () =>
+    ofNode('a', {
+      nodes: [aRow('a')],
+      fleet: [aNode('a', { awaitedFork: { plan: 'v2', height: 900, scheduled: false } })],
+    }),
   staging_nodes: () =>
     ofNode('a', { rollout: { stage: true, batchSize: 2 }, nodes: [aRow('a', { stageState: 'staged' }), aRow('b')] }),
   armed_for_height: (now) =>

@@ -1,3 +1,4 @@
+import type { NodeTypes } from '../node/node-types.ts';
 import type { RolloutStatus } from '../state/rollout-status.ts';
 import type { CancelCause, UpcomingState } from './upcoming-state.ts';
 import type { AnnouncementStatus, RecordedAnnouncement } from './upgrade-announcement.ts';
@@ -12,7 +13,8 @@ export interface UpgradeIdentity {
 
 export interface ManifestFacts extends UpgradeIdentity {
   readonly upgradeId: string;
-  readonly nodeType: string;
+  /** Null: every type. */
+  readonly nodeType: string | null;
   readonly checksums: readonly string[];
   /** It was made from a draft, so it counts only while that draft stands. */
   readonly adopted: boolean;
@@ -20,7 +22,7 @@ export interface ManifestFacts extends UpgradeIdentity {
 
 export interface RolloutFacts extends UpgradeIdentity {
   readonly id: string;
-  readonly nodeType: string;
+  readonly nodeTypes: NodeTypes;
   readonly status: RolloutStatus;
   readonly createdBy: string;
   readonly createdAt: number;
@@ -73,6 +75,8 @@ export interface CalendarFacts {
   readonly now: number;
   /** The component of an announcement that names none. */
   readonly defaultBinary: string;
+  /** The components whose releases switch to a fork's rules by themselves. */
+  readonly installedAhead?: readonly string[];
   readonly bestHeight: number | null;
   readonly announcements: readonly RecordedAnnouncement[];
   readonly acceptedHashes: readonly AcceptedHash[];

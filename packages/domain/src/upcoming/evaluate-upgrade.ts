@@ -1,3 +1,4 @@
+import { hasNodeType, inUpgradeOrder } from '../node/node-types.ts';
 import { isPrerelease } from '../release/import/version-text.ts';
 import { isEndedRollout } from '../state/rollout-status.ts';
 import {
@@ -11,6 +12,7 @@ import {
 } from './calendar-facts.ts';
 import { type ChosenDraft, chooseDraft, isUsable, problemsOf } from './choose-draft.ts';
 import { type FleetProgress, fleetProgress } from './fleet-progress.ts';
+import { type ForkRelease, forkReleaseOf } from './fork-release.ts';
 import { type MergedUpgrade, standingClaims, statusOf } from './merge-claims.ts';
 import { ownWorkOf } from './own-work.ts';
 import { readinessOf } from './readiness.ts';
@@ -27,11 +29,15 @@ export interface CalendarEntry extends Omit<StoredEntry, 'id'> {
   readonly readiness: string;
   readonly prepared: boolean;
   readonly progress: FleetProgress;
+  /** The types of the nodes that it concerns. */
+  readonly nodeTypes: readonly string[];
   /** Most authoritative first. */
   readonly announcements: readonly RecordedAnnouncement[];
   /** Those of them that have not been overruled. */
   readonly standing: readonly RecordedAnnouncement[];
   readonly draft: ChosenDraft | null;
+  /** Null unless its release must wait for its height. */
+  readonly forkRelease: ForkRelease | null;
   readonly problems: readonly UpgradeProblem[];
   readonly manifests: readonly ManifestFacts[];
   /** Oldest first, including any that would not carry it out. */
@@ -122,9 +128,11 @@ export function evaluateUpgrade(
     readiness: readinessOf(state, input, draft?.problems.find(({ stops }) => stops)?.code ?? null),
     prepared: state === 'done' || (state !== 'cancelled' && progress.total > 0 && progress.prepared === progress.total),
     progress,
+    nodeTypes: inUpgradeOrder(nodes.map(({ nodeType }) => nodeType)),
     announcements: claims.flatMap(({ announcement }) => announcement ?? []),
     standing: announced,
     draft,
+    forkRelease: facts.installedAhead?.includes(binary) ? null : forkReleaseOf(upgrade, standing, draft),
     problems: [...own.problems, ...problems, ...platformGaps(draft, progress.behind)],
     manifests: own.manifests,
     rollouts: claims.flatMap(({ rollout }) => rollout ?? []).sort(oldestFirst),
@@ -142,7 +150,7 @@ function concernedNodes(
   const targets = new Set(rollouts.flatMap((rollout) => rollout.targets.map(({ nodeId }) => nodeId)));
   const unresolved = rollouts.filter(({ status, targets }) => targets.length === 0 && !isEndedRollout(status));
   return nodes.filter(
-    (node) => targets.has(node.nodeId) || unresolved.some(({ nodeType }) => nodeType === node.nodeType),
+    (node) => targets.has(node.nodeId) || unresolved.some(({ nodeTypes }) => hasNodeType(nodeTypes, node.nodeType)),
   );
 }
 

@@ -21,7 +21,9 @@ export function ownWorkOf(upgrade: MergedUpgrade, draft: ChosenDraft | null, bes
   const written = all.filter(({ adopted }) => !adopted);
   const adopted = all.filter(
     (manifest) =>
-      manifest.adopted && isOfDraft(manifest, draft) && !written.some(({ nodeType }) => nodeType === manifest.nodeType),
+      manifest.adopted &&
+      isOfDraft(manifest, draft) &&
+      !written.some(({ nodeType }) => nodeType === null || nodeType === manifest.nodeType),
   );
   const rollouts = fitting.flatMap(({ rollout }) => rollout ?? []).sort(oldestFirst);
   const isActive = ({ status }: RolloutFacts): boolean => !isEndedRollout(status);

@@ -590,6 +590,7 @@ export interface RolloutsTable {
   late_nodes: Generated<'ignore' | 'include'>;
   plan_name: string | null;
   release_spec: unknown;
+  node_types: string[] | null;
 }
 
 export interface RuleOverridesTable {

@@ -12,7 +12,7 @@ import {
 } from '../../commands/preflight-store.ts';
 import type { Db } from '../../db/database.ts';
 import type { PreparedRollout, RolloutSources } from '../../rollouts/create/prepare-rollout.ts';
-import type { PlannedNode } from '../../rollouts/create/survey-fleet.ts';
+import { type PlannedNode, targetSpecOf } from '../../rollouts/create/survey-fleet.ts';
 import { selectTargets } from '../../rollouts/targets/target-groups.ts';
 import { preflightCommands } from './preflight-commands.ts';
 
@@ -61,10 +61,10 @@ function whyAskNobody({ draft, violations }: PreparedRollout, mayCreate: boolean
 /** The nodes that cannot be asked, with the reason. */
 async function unreachableNodes(
   db: Db,
-  { draft: { request } }: PreparedRollout,
+  { draft }: PreparedRollout,
   nodes: readonly PlannedNode[],
 ): Promise<Map<string, UncheckedReason>> {
-  const rows = await selectTargets(db, { ...request, node_ids: request.node_ids ?? null })
+  const rows = await selectTargets(db, targetSpecOf(draft, ''))
     .select(['n.id', sql<boolean>`'preflight' = any(n.agent_capabilities)`.as('is_able')])
     .where(sql<boolean>`exists (select from agent_sessions s where s.node_id = n.id and s.ended_at is null)`)
     .execute();

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { SaveRolloutPlanRequest } from '@hoodcloud/contracts/http/rollout-plans';
+import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
 import type { PlanFacts } from '@hoodcloud/domain/plan/plan-differences';
-import type { RolloutStrategyName } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { json } from '../../db/json.ts';
@@ -17,8 +17,8 @@ export interface MadePlan {
   readonly rolloutId: string;
   readonly plan: RolloutPlanView;
   readonly facts: PlanFacts;
-  /** The request may leave it to the manifest's fork. */
-  readonly strategy: RolloutStrategyName;
+  /** What the request may leave to the manifest. */
+  readonly implied: Pick<CreateRolloutRequest, 'strategy' | 'node_type' | 'node_types'>;
 }
 
 /**
@@ -36,21 +36,22 @@ export async function makePlan(
   const broken = prepared.violations.filter(({ rule }) => rule !== 5);
   if (broken.length > 0) throw new RolloutRulesError(broken);
   const plan = await planView(db, sources, prepared, { mayCreate: true, id: rolloutId });
-  return { rolloutId, plan, facts: await planFacts(db, prepared), strategy: prepared.draft.request.strategy };
+  const { strategy, node_type, node_types } = prepared.draft.request;
+  return { rolloutId, plan, facts: await planFacts(db, prepared), implied: { strategy, node_type, node_types } };
 }
 
 /** Saves it with its event. @returns its id */
 export async function savePlan(
   tx: Db,
   { request, valid_for_ms, reason }: SaveRolloutPlanRequest,
-  { rolloutId, plan, facts, strategy }: MadePlan,
+  { rolloutId, plan, facts, implied }: MadePlan,
   actor: string,
 ): Promise<string> {
   const { id } = await tx
     .insertInto('rollout_plans')
     .values({
       chain_profile_id: request.chain_profile_id,
-      request: json({ ...request, strategy }),
+      request: json({ ...request, ...implied }),
       plan: json(plan),
       facts: json(facts),
       rollout_id: rolloutId,

@@ -2,6 +2,7 @@ import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { SavedPlanDetail, SavedPlanListQuery, SavedPlanView } from '@hoodcloud/contracts/http/rollout-plans';
 import { createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
+import { type NamedNodeTypes, nodeTypeFields, nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import type { PlanFacts } from '@hoodcloud/domain/plan/plan-differences';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
@@ -59,16 +60,16 @@ function selectPlans(db: Db) {
 type PlanRow = Awaited<ReturnType<ReturnType<typeof selectPlans>['executeTakeFirstOrThrow']>>;
 
 function planSummary(row: PlanRow): SavedPlanView {
-  const { node_type, strategy } = row.request as { readonly node_type: string; readonly strategy: string };
+  const request = row.request as NamedNodeTypes & { readonly strategy: string };
   const { id, state, chain_profile_id, binary_name, target_version, nodes, saved_by, reason, started_by } = row;
   return {
     id,
     state,
     chain_profile_id,
-    node_type,
+    ...nodeTypeFields(nodeTypesOf(request)),
     binary_name,
     target_version,
-    strategy,
+    strategy: request.strategy,
     nodes,
     saved_by,
     reason,

@@ -18,7 +18,6 @@ import type { TargetSources } from '../targets/evaluate-targets.ts';
 import { haltHeightProblems } from './fork-checks.ts';
 import { type ChainPower, unacknowledgedShare } from './power-shares.ts';
 import type { RolloutDraft } from './rollout-draft.ts';
-import { isKnownFork } from './rollout-draft.ts';
 import { stageProblems } from './stage-problems.ts';
 import type { FleetSurvey, PlannedNode } from './survey-fleet.ts';
 
@@ -55,7 +54,7 @@ async function quorumProblems(
   eligible: readonly string[],
   id: string,
 ): Promise<FieldError[]> {
-  if (isKnownFork(draft)) return [];
+  if (draft.upgrade.fork !== undefined) return [];
   const { request, upgrade } = draft;
   const height = request.start_at_height ?? null;
   const positions = await loadForkPositions(
@@ -132,7 +131,7 @@ function brokenRules(draft: RolloutDraft, nodes: readonly PlannedNode[], activeO
     configChangeCount: draft.configChanges.length + countHostEdits(upgrade),
     manifestContentHash: upgrade.manifest_content_hash,
     migrationType: upgrade.migration_type,
-    isFork: isKnownFork(draft),
+    isFork: upgrade.fork !== undefined,
     recoveryPlan: upgrade.recovery_plan,
     acknowledgeStateRisk: request.acknowledge_state_risk,
     activeRolloutId: activeOwner?.id ?? null,

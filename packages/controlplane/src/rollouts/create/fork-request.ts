@@ -23,11 +23,22 @@ function activationOf({ plan }: Fork): ActivationMode {
   return plan === null ? 'height' : 'plan';
 }
 
+/** The fork of a request that spells it out with a height and activation by plan. A height alone implies no halt. */
+export function forkOfRequest(
+  { activation, start_at_height: height }: CreateRolloutBody,
+  plan: string,
+): Fork | undefined {
+  return activation === 'plan' && height !== undefined ? { height, plan } : undefined;
+}
+
 /**
  * Applies the options that the manifest's fork implies. `forkProblems` reports conflicts with the request.
  * @throws StrategyMissingError when there is neither a fork nor a strategy
  */
-export function withFork(body: CreateRolloutBody, fork: Fork | undefined): CreateRolloutRequest {
+export function withFork(
+  body: CreateRolloutBody & { node_type: string },
+  fork: Fork | undefined,
+): CreateRolloutRequest {
   if (fork !== undefined) {
     return {
       ...body,

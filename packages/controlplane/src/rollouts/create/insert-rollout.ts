@@ -38,6 +38,7 @@ export async function insertRollout(tx: Db, draft: AcceptedDraft, { id, actor, g
     component_index: group?.componentIndex ?? 0,
     chain_profile_id: request.chain_profile_id,
     node_type: request.node_type,
+    node_types: request.node_types ?? null,
     upgrade_id: request.upgrade_id ?? null,
     binary_name,
     source_version: request.source_version ?? null,

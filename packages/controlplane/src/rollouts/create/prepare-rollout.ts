@@ -4,6 +4,7 @@ import type { TemplateRenderer } from '../../config-rendering/render-configs.ts'
 import type { Db } from '../../db/database.ts';
 import type { ProbeArtifact } from '../release/artifact-probe.ts';
 import type { TargetSources } from '../targets/evaluate-targets.ts';
+import { checkCalendar } from './calendar-checks.ts';
 import { findProblems } from './find-problems.ts';
 import { draftRollout, type RolloutDraft } from './rollout-draft.ts';
 import { type FleetSurvey, surveyFleet } from './survey-fleet.ts';
@@ -26,6 +27,8 @@ export interface PreparedRollout extends FleetSurvey {
   readonly draft: RolloutDraft;
   /** All rule violations and other validation errors. */
   readonly violations: readonly FieldError[];
+  /** What a plan should point out about the chain's forks. */
+  readonly calendarWarnings: readonly string[];
 }
 
 /**
@@ -42,5 +45,6 @@ export async function prepareRollout(
   const draft = await draftRollout(sources.files, body);
   const fleet = await surveyFleet(db, sources.targets, draft, id);
   const violations = await findProblems(db, sources.targets, { draft, fleet, id });
-  return { draft, ...fleet, violations };
+  const calendar = await checkCalendar(db, draft, fleet.nodes, id);
+  return { draft, ...fleet, violations: [...violations, ...calendar.problems], calendarWarnings: calendar.warnings };
 }

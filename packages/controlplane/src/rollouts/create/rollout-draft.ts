@@ -13,6 +13,7 @@ import { dutyQuestions, hookProblems } from '../release/rollout-hooks.ts';
 import { missingSignatures, targetArtifacts } from '../release/target-artifacts.ts';
 import { withFork } from './fork-request.ts';
 import { aliasProblems, resolveAliases } from './request-aliases.ts';
+import { nodeTypeProblems, withNodeTypes } from './request-node-types.ts';
 import { defineUpgrade, type RolloutFiles, type UpgradeFacts, type WantedChange } from './upgrade-definition.ts';
 
 /** A requested rollout with the manifest and defaults applied, and the errors found so far. */
@@ -41,8 +42,8 @@ export async function draftRollout(sources: RolloutFiles, given: CreateRolloutBo
   const body = resolveAliases(given);
   const files = { ...sources, ...(await sources.chains.latest(body.chain_profile_id)) };
   const { profile } = await files.chains.profile(body.chain_profile_id);
-  const { upgrade: wanted, changes, problems } = await defineUpgrade(files, body);
-  const request = withFork(body, wanted.fork);
+  const { upgrade: wanted, nodeTypes, declaredFork, changes, problems } = await defineUpgrade(files, body);
+  const request = withFork(withNodeTypes(body, nodeTypes), declaredFork);
   const needsSecondPerson = profile.two_person_approval && wanted.migration_type === 'breaking';
   const hooks = [...wanted.hooks, ...dutyQuestions(profile, wanted.binary_name)];
   const upgrade: UpgradeFacts = { ...wanted, hooks };
@@ -58,14 +59,15 @@ export async function draftRollout(sources: RolloutFiles, given: CreateRolloutBo
     healthWaitMs: request.health_wait_ms ?? profile.health.health_wait_seconds * 1000,
     twoPersonApproval: needsSecondPerson,
     // A fork has no canaries to approve, so the second person approves its start.
-    startApproval: trust.twoPersons || (needsSecondPerson && isKnownFork({ request, upgrade })),
+    startApproval: trust.twoPersons || (needsSecondPerson && upgrade.fork !== undefined),
     configChanges: configs.changes,
     trust,
     hazards: presetOf(profile, upgrade.binary_name ?? '')?.hazards ?? [],
     problems: [
       ...problems,
       ...aliasProblems(body),
-      ...profileProblems(request, upgrade, profile),
+      ...nodeTypeProblems(body, nodeTypes, profile.node_types),
+      ...binaryProblems(upgrade, profile),
       ...signatureProblems(trust, upgrade, artifactKind),
       ...originProblems(trust, artifactKind, upgrade),
       ...releaseProblems(upgrade, artifactKind),
@@ -95,18 +97,11 @@ function lateProblems({ late_nodes, stage }: CreateRolloutRequest): FieldError[]
   return [{ field: 'late_nodes', code: 'late_nodes_with_stage', message }];
 }
 
-function profileProblems(request: CreateRolloutRequest, upgrade: UpgradeFacts, profile: ChainProfile): FieldError[] {
-  const problems: FieldError[] = [];
-  if (!profile.node_types.includes(request.node_type)) {
-    const message = `The chain has no node type "${request.node_type}"; it has ${profile.node_types.join(', ')}.`;
-    problems.push({ field: 'node_type', code: 'unknown_node_type', message });
-  }
+function binaryProblems({ binary_name }: UpgradeFacts, profile: ChainProfile): FieldError[] {
   const names = profile.binaries.map(({ name }) => name);
-  if (upgrade.binary_name !== null && !names.includes(upgrade.binary_name)) {
-    const message = `The chain has no binary "${upgrade.binary_name}"; it has ${names.join(', ')}.`;
-    problems.push({ field: 'binary_name', code: 'unknown_binary', message });
-  }
-  return problems;
+  if (binary_name === null || names.includes(binary_name)) return [];
+  const message = `The chain has no binary "${binary_name}"; it has ${names.join(', ')}.`;
+  return [{ field: 'binary_name', code: 'unknown_binary', message }];
 }
 
 /** Copies the template text into the rollout, so that later edits of the files do not affect it. */
@@ -129,9 +124,4 @@ async function readTemplates(
     }
   }
   return { changes, problems };
-}
-
-/** Whether the chain is certain to halt for this rollout. A height alone does not imply a halt. */
-export function isKnownFork({ request, upgrade }: Pick<RolloutDraft, 'request' | 'upgrade'>): boolean {
-  return upgrade.fork !== undefined || request.activation === 'plan';
 }

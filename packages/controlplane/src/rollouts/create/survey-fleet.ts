@@ -94,6 +94,7 @@ export function targetSpecOf(
     id,
     chain_profile_id: request.chain_profile_id,
     node_type: request.node_type,
+    node_types: request.node_types,
     binary_name: upgrade.binary_name ?? '',
     target_version: upgrade.target_version ?? '',
     target_binary_url: upgrade.target_binary_url,

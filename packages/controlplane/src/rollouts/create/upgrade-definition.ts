@@ -3,6 +3,7 @@ import { forkOf } from '@hoodcloud/contracts/files/manifest-fork';
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import type { CreateRolloutBody, CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
 import type { Fork } from '@hoodcloud/domain/fork/fork';
+import type { NodeTypes } from '@hoodcloud/domain/node/node-types';
 import type { MigrationType } from '@hoodcloud/domain/state/rollout-strategy-name';
 import type { VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import type { ChainFiles } from '../../manifests/chain-files.ts';
@@ -11,12 +12,13 @@ import { restsOnApiKey, unsignedManifestProblems } from '../../manifests/unsigne
 import { releaseSpecOfManifest } from '../release/release-spec.ts';
 import { hooksOf } from '../release/rollout-hooks.ts';
 import { firstOf, type NamedArtifacts } from '../release/target-artifacts.ts';
-import { forkProblems } from './fork-request.ts';
+import { forkOfRequest, forkProblems } from './fork-request.ts';
+import { manifestTypeProblems, requestedTypes } from './request-node-types.ts';
 
 /** The files a rollout is made from. */
 export interface RolloutFiles {
   readonly chains: Pick<ChainFiles, 'latest' | 'profile' | 'runtime' | 'template'>;
-  readonly manifests: Pick<ManifestReader, 'get'>;
+  readonly manifests: Pick<ManifestReader, 'get' | 'list'>;
   /** With `deny`, only a manifest can define an upgrade. */
   readonly manualRollouts: 'allow' | 'deny';
 }
@@ -33,7 +35,7 @@ export interface UpgradeFacts extends NamedArtifacts {
   /** Hooks from the chain's files and from the manifest. */
   readonly hooks: readonly VendorHook[];
   readonly release_name: string | null;
-  /** The manifest's `fork`; absent for any other upgrade. */
+  /** From the manifest's `fork`, or from a request that is activated by a plan. Absent for any other upgrade. */
   readonly fork?: Fork;
   /** The name that a plan file must have; absent without a manifest. */
   readonly plan_name?: string;
@@ -58,6 +60,9 @@ const GIVEN_BY_MANIFEST = [
 
 interface UpgradeDefinition {
   readonly upgrade: UpgradeFacts;
+  readonly nodeTypes: NodeTypes;
+  /** The manifest's `fork`, which implies options of the request. */
+  readonly declaredFork?: Fork | undefined;
   readonly changes: readonly WantedChange[];
   readonly problems: readonly FieldError[];
 }
@@ -101,6 +106,7 @@ function manualUpgrade(request: CreateRolloutBody, runtime: ChainRuntime | null)
       released_at: null,
       manifest_key: null,
     },
+    nodeTypes: requestedTypes(request, null),
     changes: request.config_changes ?? [],
     problems: missing.map((field) => ({
       field,
@@ -124,8 +130,10 @@ async function upgradeOfManifest(
   const runtime = await chains.runtime(request.chain_profile_id);
   const stored = await manifests.get(request.chain_profile_id, upgradeId);
   const { manifest, contentHash, file, signedBy } = stored;
-  const fork = manifest.fork && forkOf(manifest.fork);
   const releaseName = manifest.link === 'replace' ? (manifest.release ?? manifest.target_version) : null;
+  const planName = manifest.fork?.plan ?? manifest.release ?? releaseName ?? upgradeId;
+  const declaredFork = manifest.fork && forkOf(manifest.fork);
+  const fork = declaredFork ?? forkOfRequest(request, planName);
   const upgrade: UpgradeFacts = {
     binary_name: manifest.binary_name,
     target_version: manifest.target_version,
@@ -147,7 +155,7 @@ async function upgradeOfManifest(
     release_name: releaseName,
     release_spec: releaseSpecOfManifest(manifest),
     ...(fork && { fork }),
-    plan_name: fork?.plan ?? manifest.release ?? releaseName ?? upgradeId,
+    plan_name: planName,
     // Otherwise an API key could get around the minimum release age by backdating.
     released_at: manifest.released_at === undefined || restsOnApiKey(stored) ? null : new Date(manifest.released_at),
     manifest_key: signedBy,
@@ -167,11 +175,9 @@ async function upgradeOfManifest(
     const message = `${file} defines the config changes: omit config_changes.`;
     problems.push({ field: 'config_changes', code: 'given_by_manifest', message });
   }
-  if (manifest.node_type !== request.node_type) {
-    const message = `${file} is for nodes of type ${manifest.node_type}.`;
-    problems.push({ field: 'node_type', code: 'node_type_mismatch', message });
-  }
+  const nodeTypes = requestedTypes(request, manifest);
+  problems.push(...(await manifestTypeProblems(manifests, stored, nodeTypes)));
   problems.push(...unsignedManifestProblems(stored, manualRollouts));
-  if (fork) problems.push(...forkProblems(request, fork, file));
-  return { upgrade, changes: manifest.config_changes, problems };
+  if (declaredFork) problems.push(...forkProblems(request, declaredFork, file));
+  return { upgrade, nodeTypes, declaredFork, changes: manifest.config_changes, problems };
 }

@@ -2,6 +2,7 @@ import type { Page, PageQuery } from '@hoodcloud/contracts/common/fields';
 import { optionsOf } from '@hoodcloud/contracts/http/rollout-options';
 import type { RolloutDetail, RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import { explainRollout } from '@hoodcloud/domain/explain/explain-rollout';
+import { nodeTypeFields, nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { countedFailures } from '@hoodcloud/domain/rollout/decide/failure-threshold';
 import { isForced } from '@hoodcloud/domain/rollout/snapshot/decision-context';
@@ -100,7 +101,7 @@ export function rolloutView(row: Selectable<RolloutsTable>): RolloutView {
     group_id: row.group_id,
     component_index: row.component_index,
     chain_profile_id: row.chain_profile_id,
-    node_type: row.node_type,
+    ...nodeTypeFields(nodeTypesOf(row)),
     upgrade_id: row.upgrade_id,
     binary_name: row.binary_name,
     source_version: row.source_version,

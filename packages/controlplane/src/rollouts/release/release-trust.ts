@@ -66,7 +66,7 @@ export async function noteSeen(tx: Db, named: NamedArtifacts): Promise<void> {
 }
 
 /** Sorted, so that concurrent inserts of the same checksums cannot deadlock. */
-function checksumsOf(named: NamedArtifacts): string[] {
+export function checksumsOf(named: NamedArtifacts): string[] {
   const all = downloadsOf(targetArtifacts(named)).map(({ checksum }) => bareSha256(checksum));
   return [...new Set(all)].filter((checksum) => checksum !== '').sort();
 }

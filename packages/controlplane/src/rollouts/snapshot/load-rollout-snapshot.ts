@@ -26,6 +26,7 @@ import { loadTrust } from '../release/release-trust.ts';
 import { loadCurrentBatch } from './load-current-batch.ts';
 import { withForkPositions } from './load-fork-positions.ts';
 import { loadHealthHolds } from './load-health-holds.ts';
+import { withAwaitedForks } from './load-known-forks.ts';
 import { loadLaterStaging } from './load-later-staging.ts';
 import { loadFactsOfStart, loadNodeFacts } from './load-node-facts.ts';
 import { rolloutFacts } from './rollout-facts.ts';
@@ -100,12 +101,12 @@ export async function loadRolloutSnapshot(
     ...(laterStaging.length > 0 && { laterStaging }),
     ...(only === null && (await loadHealthHolds(db, rolloutId))),
     chain,
-    fleet: await withForkPositions(db, rollout, chain, fleet),
+    fleet: await withAwaitedForks(db, rollout, chain.bestHeight, await withForkPositions(db, rollout, chain, fleet)),
     overrides: await loadOverrides(db, rolloutId),
     trust: await loadTrustOf(db, rollout, chains),
     windows: await loadPolicies(db, 'maintenance_window'),
     freezes: await loadPolicies(db, 'freeze'),
-    budgets: await loadBudgets(db, chainId, now, only?.length === 1 ? fleet.get(only[0] ?? '') : undefined),
+    budgets: await loadBudgets(db, rollout, now, only?.length === 1 ? fleet.get(only[0] ?? '') : undefined),
     quorum: quorum && (await loadQuorum(db, chainId, quorum, now)),
     silenceCountsFrom: await silenceCountsFrom(db, now),
   };

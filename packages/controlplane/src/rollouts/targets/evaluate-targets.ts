@@ -1,4 +1,5 @@
 import { type Eligibility, evaluateEligibility, type RolloutTargetFacts } from '@hoodcloud/domain/node/eligibility';
+import { nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import {
   artifactFor,
@@ -82,13 +83,14 @@ export async function evaluateAllTargets(
     fieldsOf(targets).map(({ artifact }) => [artifact, capabilitiesFor(spec, artifact, settings)]),
   );
   const configs = await sources.renderConfigs(db, spec, nodeIds);
+  const nodeTypes = nodeTypesOf(spec);
   const editsOnHost = countHostEdits(spec) > 0;
   return fleet.map((facts) => {
     const artifact = artifactFor(targets, facts.platform);
     const digest = artifact && installedChecksumOf(artifact, installed.get(facts.nodeId));
     const target: RolloutTargetFacts = {
       rolloutId: spec.id,
-      nodeType: spec.node_type,
+      nodeTypes,
       binaryName: spec.binary_name,
       targetVersion: spec.target_version,
       now,

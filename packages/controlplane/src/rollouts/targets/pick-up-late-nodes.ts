@@ -1,3 +1,4 @@
+import { nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { isLate, lateBatches } from '@hoodcloud/domain/rollout/batching/late-nodes';
 import { sql } from 'kysely';
@@ -29,6 +30,7 @@ export async function pickUpLateNodes(tx: Db, rollout: RolloutRow, now: number):
       seed: rollout.id,
       nodes: nodeIds,
       order: storedBatchOrder(rollout.batch_order),
+      nodeTypes: nodeTypesOf(rollout),
       facts: await scopedNodes(tx, nodeIds),
     },
     await lastBatch(tx, rollout.id),

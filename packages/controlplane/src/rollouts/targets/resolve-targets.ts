@@ -1,3 +1,4 @@
+import { nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { planBatches } from '@hoodcloud/domain/rollout/batching/batch-plan';
 import { sql } from 'kysely';
 import type { Database, Db } from '../../db/database.ts';
@@ -34,7 +35,8 @@ export async function resolveTargetsIn(tx: Db, sources: TargetSources, rolloutId
     seed: rollout.id,
     nodes: eligible.map(({ nodeId }) => nodeId),
     order,
-    ...(order !== null && { facts: new Map(eligible.map((facts) => [facts.nodeId, facts])) }),
+    nodeTypes: nodeTypesOf(rollout),
+    facts: new Map(eligible.map((facts) => [facts.nodeId, facts])),
   });
   const nodeIds = evaluated.map(({ facts }) => facts.nodeId);
   await insertRows(tx, rollout, nodeIds, batches);

@@ -1,26 +1,30 @@
 import type { ConfigHashes } from '@hoodcloud/domain/node/eligibility';
+import { type NamedNodeTypes, nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { HEARTBEAT_MS } from '../../nodes/liveness.ts';
 
 /** The fields of a rollout that choose its nodes. */
-export interface TargetChoice {
+export interface TargetChoice extends NamedNodeTypes {
   readonly chain_profile_id: string;
-  readonly node_type: string;
   readonly binary_name: string;
-  /** Null: every node of the chain and type. */
+  /** Null: every node of the chain and its selected types. */
   readonly node_ids: readonly string[] | null;
 }
 
 /** Selects the rollout's target nodes, aliased as `n`. */
-export function selectTargets(db: Db, spec: Omit<TargetChoice, 'binary_name'>) {
+export function selectTargets(db: Db, spec: TargetChoice) {
   const nodes = db.selectFrom('nodes as n');
   if (spec.node_ids !== null) return nodes.where('n.id', '=', sql<string>`any(${spec.node_ids}::uuid[])`);
-  return nodes
+  const types = nodeTypesOf(spec);
+  const ofChain = nodes
     .where('n.chain_profile_id', '=', spec.chain_profile_id)
-    .where('n.node_type', '=', spec.node_type)
     .where('n.state', 'not in', ['terminated', 'failed']);
+  if (types !== null) return ofChain.where('n.node_type', 'in', types);
+  // Other clients of the chain are no targets. A node that has not reported its components yet may be one.
+  return ofChain.where(sql<boolean>`coalesce((select bool_or(own.binary_name = ${spec.binary_name})
+    from node_components own where own.node_id = n.id), true)`);
 }
 
 /** The columns that have few distinct values in a fleet. */

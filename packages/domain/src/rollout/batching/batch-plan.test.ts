@@ -121,3 +121,31 @@ test('10,000 nodes are planned in one go', () => {
   const nodes = Array.from({ length: 10_000 }, (_, index) => `n${index}`);
   expect(planBatches({ strategy: 'canary', batchSize: 100, canarySize: 5, seed: 's', nodes }).size).toBe(10_000);
 });
+
+describe('several node types', () => {
+  const TYPES = ['archive', 'rpc', 'sentry', 'validator'];
+  const typeOf = (id: string) => TYPES[id.charCodeAt(0) % 4] ?? '';
+  const typed = (input: BatchPlanInput, nodeTypes: string[] | null): string[][] => {
+    const facts = new Map(input.nodes.map((id) => [id, { chainProfileId: 'c', nodeType: typeOf(id), labels: {} }]));
+    return batchesOf({ ...input, facts, nodeTypes }).map((batch) => batch.map(typeOf));
+  };
+
+  test.each([
+    ['the least valuable first', null],
+    ['in the order given', TYPES.toReversed()],
+  ])('go one after the other, %s, and never share a batch', (_, listed) => {
+    fc.assert(
+      fc.property(anyPlan, (plan) => {
+        fc.pre(plan.strategy !== 'all_at_once');
+        const batches = typed(plan, listed);
+        const places = batches.flat().map((type) => (listed ?? TYPES).indexOf(type));
+        expect(places).toEqual(places.toSorted());
+        expect(places).toHaveLength(plan.nodes.length);
+        expect(batches.filter((batch) => new Set(batch).size > 1)).toEqual([]);
+        const firsts = batches.filter(([type], index) => type !== batches[index - 1]?.[0]);
+        if (plan.strategy === 'canary') expect(firsts.filter(({ length }) => length > plan.canarySize)).toEqual([]);
+      }),
+      { seed: 34 },
+    );
+  });
+});

@@ -1,3 +1,4 @@
+import { inUpgradeOrder, type NodeTypes, spansNodeTypes } from '../../node/node-types.ts';
 import { covers, type PolicyScope, type ScopedNode } from '../../policy/policy-scope.ts';
 import { DomainError } from '../../state/errors.ts';
 import type { RolloutStrategyName } from '../../state/rollout-strategy-name.ts';
@@ -17,8 +18,10 @@ export interface BatchPlanInput {
   readonly nodes: readonly string[];
   /** Null or omitted: only the sizes apply. */
   readonly order?: BatchOrder | null;
-  /** The node data that selectors match on; a missing node matches none. Required when `order` has selectors. */
+  /** The node data that selectors match on; a missing node matches none. Required for selectors and for several types. */
   readonly facts?: ReadonlyMap<string, ScopedNode>;
+  /** Omitted for a single type. */
+  readonly nodeTypes?: NodeTypes;
 }
 
 /** Where a batch comes from: the canaries, the named batch at this position, or the remaining nodes. */
@@ -54,7 +57,8 @@ export function planBatches(input: BatchPlanInput): Map<string, number> {
 
 /**
  * The batches in order: the canaries, the named batches, then the rest. If none of the listed canaries can be upgraded,
- * canaries are selected at random, since a canary rollout without canaries protects nothing.
+ * canaries are selected at random, since a canary rollout without canaries protects nothing. Several node types go one
+ * after the other.
  * @throws InvalidBatchSizeError
  */
 export function plannedBatches(input: BatchPlanInput): PlannedBatch[] {
@@ -63,15 +67,23 @@ export function plannedBatches(input: BatchPlanInput): PlannedBatch[] {
   if (!inOneBatch && !order?.ramp) requireSize('batch_size', batchSize);
   if (hasCanaries) requireSize('canary_size', canarySize);
   const sorted = [...new Set(nodes)].sort();
-  const left = new Set(shuffled ? seededShuffle(sorted, seed) : sorted);
+  const ofTypes = byNodeType(input, shuffled ? seededShuffle(sorted, seed) : sorted);
+  const left = new Set(ofTypes.flat());
   if (inOneBatch) return batched([{ source: { kind: 'rest' }, nodeIds: [...left] }]);
-  const canaries = hasCanaries ? take(left, canariesOf(input, [...left])) : [];
+  const canaries = hasCanaries ? take(left, canariesOf(input, ofTypes)) : [];
   const named = (order?.batches ?? []).map((batch, position): PlannedBatch => {
     const fitting = selected(input, batch.selector, nodes).length;
     const nodeIds = selected(input, batch.selector, [...left]).slice(0, namedBatchSize(batch, fitting));
     return { source: { kind: 'named', position }, nodeIds: take(left, nodeIds) };
   });
-  const rest = cut([...left], (position) => (order?.ramp ? rampSize(order.ramp, position) : batchSize));
+  const rest = ofTypes.flatMap((ids) => {
+    const remaining = ids.filter((id) => left.has(id));
+    // A release that works on one type may still fail on the next, so each type begins with no more than the canaries.
+    const first = hasCanaries && remaining.length === ids.length && ofTypes.length > 1 ? canarySize : Infinity;
+    return cut(remaining, (position) =>
+      Math.min(order?.ramp ? rampSize(order.ramp, position) : batchSize, position === 0 ? first : Infinity),
+    );
+  });
   return batched([{ source: { kind: 'canary' }, nodeIds: canaries }, ...named, ...rest]);
 }
 
@@ -79,13 +91,21 @@ function batched(batches: readonly PlannedBatch[]): PlannedBatch[] {
   return batches.filter(({ nodeIds }) => nodeIds.length > 0);
 }
 
-function canariesOf(input: BatchPlanInput, ordered: readonly string[]): readonly string[] {
+/** The nodes of each type, in the order of the types. */
+function byNodeType({ nodeTypes, facts }: BatchPlanInput, ids: readonly string[]): (readonly string[])[] {
+  if (nodeTypes === undefined || !spansNodeTypes(nodeTypes)) return [ids];
+  const typeOf = (id: string): string => facts?.get(id)?.nodeType ?? '';
+  return inUpgradeOrder(ids.map(typeOf), nodeTypes).map((type) => ids.filter((id) => typeOf(id) === type));
+}
+
+function canariesOf(input: BatchPlanInput, ofTypes: readonly (readonly string[])[]): readonly string[] {
   const { order, canarySize } = input;
+  const ordered = ofTypes.flat();
   const wanted = new Set(order?.canary_node_ids ?? []);
   const byId = ordered.filter((id) => wanted.has(id));
   if (byId.length > 0) return byId;
   const fitting = order?.canary_selector === undefined ? [] : selected(input, order.canary_selector, ordered);
-  return (fitting.length > 0 ? fitting : ordered).slice(0, canarySize);
+  return (fitting.length > 0 ? fitting : (ofTypes[0] ?? [])).slice(0, canarySize);
 }
 
 function selected({ facts }: BatchPlanInput, selector: PolicyScope, ids: readonly string[]): string[] {

@@ -47,7 +47,6 @@ export function isLate({ online, row }: LateCandidate): boolean {
 export function lateBatches(plan: BatchPlanInput, lastBatch: number | null): Map<string, number> {
   if (lastBatch === null) return planBatches(plan);
   const strategy = plan.strategy === 'all_at_once' ? 'all_at_once' : 'rolling';
-  const { batchSize, canarySize, seed, nodes } = plan;
-  const own = planBatches({ strategy, batchSize, canarySize, seed, nodes });
+  const own = planBatches({ ...plan, strategy, order: null });
   return new Map([...own].map(([nodeId, index]) => [nodeId, lastBatch + 1 + index]));
 }

@@ -13,7 +13,7 @@ const SLEEP_WITHOUT_RATE_MS = 15_000;
 const SLEEP_FOR_LAGGING_NODE_MS = 2_000;
 /** A node whose height has not grown for this long is not catching up. */
 const CATCHING_UP_WITHIN_MS = 120_000;
-const RULE = { name: 'start_at_height', persons: 1 } as const;
+export const HEIGHT_RULE = { name: 'start_at_height', persons: 1 } as const;
 
 /**
  * No node starts before it reaches the rollout's height, or has halted for a fork at that height. An unknown height
@@ -26,7 +26,11 @@ export const scheduledHeight: StartGate = ({ row, purpose }, context) => {
   if (height === null || purpose !== 'first' || isHaltedForFork(row.nodeId, snapshot)) return OPEN;
   const { bestHeight } = chain;
   if (bestHeight === null) {
-    return wait({ reason: reason('chain_height_unknown', { height }), until: now + SLEEP_WITHOUT_RATE_MS, rule: RULE });
+    return wait({
+      reason: reason('chain_height_unknown', { height }),
+      until: now + SLEEP_WITHOUT_RATE_MS,
+      rule: HEIGHT_RULE,
+    });
   }
   if (bestHeight >= height) return untilNodeArrives(row.nodeId, height, context);
   const expected = expectedAt(height, chain);
@@ -34,7 +38,7 @@ export const scheduledHeight: StartGate = ({ row, purpose }, context) => {
   return wait({
     reason: reason('waiting_for_height', { height, best: bestHeight, left: height - bestHeight, eta }),
     until: now + (bestHeight === height - 1 ? SHORTEST_SLEEP_MS : sleepBefore(expected, now)),
-    rule: RULE,
+    rule: HEIGHT_RULE,
   });
 };
 
@@ -54,11 +58,11 @@ function untilNodeArrives(nodeId: string, height: number, { snapshot, now }: Gat
     const hasCrossed =
       position.swappedBefore ||
       (position.binaryChanged && position.notice !== null && isSameHeight(position.notice.height, height));
-    return hasCrossed ? OPEN : wait({ reason: reason('no_halt_at_height', params), until, rule: RULE });
+    return hasCrossed ? OPEN : wait({ reason: reason('no_halt_at_height', params), until, rule: HEIGHT_RULE });
   }
   if (position.height >= height && snapshot.rollout.activation !== 'plan') return OPEN;
   if (!pointsToFork(snapshot, height) && hasStoodFor(position, CATCHING_UP_WITHIN_MS, now)) return OPEN;
-  return wait({ reason: reason('node_before_height', params), until, rule: RULE });
+  return wait({ reason: reason('node_before_height', params), until, rule: HEIGHT_RULE });
 }
 
 function pointsToFork({ rollout, chain }: RolloutSnapshot, height: number): boolean {

@@ -9,6 +9,7 @@ import { agentOffline, waitingOutAnOutage } from './agent-offline.ts';
 import { catchingUp } from './catching-up.ts';
 import { chainHalted } from './chain-halted.ts';
 import { disruptionBudget } from './disruption-budget.ts';
+import { forkAhead } from './fork-ahead.ts';
 import { freeze } from './freeze.ts';
 import { maintenanceWindow } from './maintenance-window.ts';
 import { maxInFlight } from './max-in-flight.ts';
@@ -32,6 +33,7 @@ export const START_GATE_NAMES = [
   'maintenance_window',
   'scheduled_start',
   'scheduled_height',
+  'fork_ahead',
   'staging_ahead',
   'activation_on_host',
   'node_quarantined',
@@ -77,6 +79,7 @@ const START_GATES: Readonly<Record<StartGateName, StartGate>> = {
   maintenance_window: maintenanceWindow,
   scheduled_start: scheduledStart,
   scheduled_height: scheduledHeight,
+  fork_ahead: forkAhead,
   staging_ahead: stagingAhead,
   activation_on_host: activationOnHost,
   node_quarantined: nodeQuarantined,
@@ -120,6 +123,8 @@ export function askGates(candidate: StartCandidate, context: GateContext): GateA
 
 /** Whether the candidate's agent may be armed to swap at the height: no hold or time rule blocks the node. */
 export function mayArm(candidate: StartCandidate, context: DecisionContext): boolean {
+  // An agent that is armed for an earlier height would install the fork's release there.
+  if (context.snapshot.fleet.get(candidate.row.nodeId)?.awaitedFork?.scheduled === false) return false;
   const { holds, stop } = ask(GATES_OF_ARMING, candidate, { ...context, underway: 0, chosen: [] });
   return holds.length === 0 && stop === null;
 }

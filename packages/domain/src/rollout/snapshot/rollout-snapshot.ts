@@ -170,4 +170,11 @@ export interface FleetNodeFacts extends ScopedNode {
   readonly votingPower?: bigint | null;
   /** Omitted when the rollout has no height and no fork is near. */
   readonly fork?: ForkPosition;
+  /** The fork that the rollout's release belongs to, while the node has not come to it. Otherwise omitted. */
+  readonly awaitedFork?: {
+    readonly plan: string | null;
+    readonly height: number | null;
+    /** The rollout's own height or plan makes it wait for this fork. */
+    readonly scheduled: boolean;
+  };
 }
