@@ -1,5 +1,6 @@
 import type { Page } from '@hoodcloud/contracts/common/fields';
 import { lostValues } from '../../tools/compat/differences.ts';
+import type { Release } from '../../tools/compat/release-tree.ts';
 import type { Hoodctl } from '../e2e/stack/hoodctl.ts';
 
 /** Maps an API path to its response. */
@@ -10,13 +11,14 @@ const LIVE = new Set([
   ...['last_heartbeat_at', 'last_used_at', 'clock_skew_ms'],
   'next_after', // may grow with new events, which `lostAnswers` checks
   ...['height', 'best_height', 'height_grew_at', 'best', 'left', 'eta', 'until'],
+  ...['chain_height', 'current_height', 'expected_at'],
 ]);
 
 /** The height of the staged rollouts. It is the only height that is stored rather than measured. */
 export const FORK_HEIGHT = 100_000;
 
-/** Reads everything that the API has stored. */
-export async function readAnswers(api: Hoodctl): Promise<Answers> {
+/** Reads everything that the release's API has stored. */
+export async function readAnswers(api: Hoodctl, release: Release): Promise<Answers> {
   const paths = ['/events?limit=1000', '/audit', '/policies', '/api-keys', '/identity', '/nodes/summary'];
   const each = async (collection: string, more: (id: string) => string[] | Promise<string[]>) => {
     paths.push(collection);
@@ -30,7 +32,8 @@ export async function readAnswers(api: Hoodctl): Promise<Answers> {
     return ['nodes', 'batches', 'overrides', ...items.map(({ node_id }) => `nodes/${node_id}/logs`)];
   });
   await each('/nodes', () => ['upgrades']);
-  await each('/chains', () => ['manifests']);
+  await each('/chains', () => (release === '0.1.0' ? ['manifests'] : ['manifests', 'files']));
+  if (release !== '0.1.0') await each('/upcoming-upgrades', () => []);
   await each('/incidents', () => []);
   await each('/rollout-plans', () => []);
   return Object.fromEntries(await Promise.all(paths.map(async (path) => [path, await api.get(path)])));
@@ -56,6 +59,9 @@ function comparable(answer: unknown): unknown {
     if (LIVE.has(key) && value !== FORK_HEIGHT) return 'any value';
     // Messages are rendered from a code and its parameters, which are compared. Their wording may improve.
     if (key === 'sentence' && typeof value === 'string') return /^[^{}]+$/.test(value) ? 'a complete message' : value;
+    // 0.2.0 judged a fork by the nodes of its rollout alone. Nothing of that judgement is stored.
+    if (key === 'fork' && value?.verdict)
+      return { ...value, verdict: 'any value', stages: 'any value', nodes: 'any value' };
     // The restart itself is an outage, which a waiting rollout lists among its reasons for a while.
     if (Array.isArray(value) && key !== 'items') return value.filter((one) => one?.code !== 'agent_reconnecting');
     // Lists grow, at either end.

@@ -1,9 +1,21 @@
+import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { openPool } from '@hoodcloud/controlplane/db/database';
 import type { LocalState } from '@hoodcloud/controlplane/dev/data-directory';
 import { until } from '@hoodcloud/testkit/until';
 import { Child } from '../e2e/stack/child.ts';
+
+const PROGRAM = 'packages/controlplane/src/bin/hoodcloud.ts';
+
+/** Runs `hoodcloud server …` of one source tree. @throws with its output */
+export async function runServerCommand(root: string, dataDir: string, ...words: string[]): Promise<void> {
+  const args = ['--import', 'tsx', join(root, PROGRAM), 'server', ...words, '--data-dir', dataDir];
+  await promisify(execFile)(process.execPath, args, {
+    env: { ...process.env, TEMPORAL_ADDRESS: '', DATABASE_URL: '' },
+  });
+}
 
 /** The `dev` role of one source tree, which is what `npm start` runs. */
 export class DevPlane {
@@ -21,7 +33,7 @@ export class DevPlane {
       HOODCLOUD_TEMPORAL_UI_PORT: ui,
       HOODCLOUD_HEARTBEAT_SECONDS: '2',
     };
-    const program = join(root, 'packages/controlplane/src/bin/hoodcloud.ts');
+    const program = join(root, PROGRAM);
     const command = [process.execPath, '--import', 'tsx', program, 'dev', '--data-dir', dataDir] as const;
     this.#child = new Child(`the dev role of ${root}`, command, env, `${dataDir}.log`);
     this.#dataDir = dataDir;

@@ -7,10 +7,14 @@ import { join } from 'node:path';
 /** The metrics pages of tiny nodes, with heights that a test can move forward instead of waiting for the blocks. */
 export class HeightExporter {
   readonly #skipped = new Map<string, number>();
+  readonly #halted = new Map<string, number>();
   readonly #server = createServer((request, response) => {
     const dataDir = decodeURIComponent((request.url ?? '').slice(1));
     readFile(join(dataDir, 'height'), 'utf8').then(
-      (height) => response.end(`tiny_height ${Number(height) + (this.#skipped.get(dataDir) ?? 0)}\n`),
+      (height) =>
+        response.end(
+          `tiny_height ${this.#halted.get(dataDir) ?? Number(height) + (this.#skipped.get(dataDir) ?? 0)}\n`,
+        ),
       (error: Error) => response.writeHead(503).end(error.message),
     );
   });
@@ -25,6 +29,12 @@ export class HeightExporter {
 
   skipBlocks(dataDir: string, blocks: number): void {
     this.#skipped.set(dataDir, blocks);
+    this.#halted.delete(dataDir);
+  }
+
+  /** The node reports this height until blocks are skipped. */
+  haltAt(dataDir: string, height: number): void {
+    this.#halted.set(dataDir, height);
   }
 
   close(): void {

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { chmodSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,11 +12,11 @@ import { freePorts } from '@hoodcloud/controlplane/dev/child-server';
 import type { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { until } from '@hoodcloud/testkit/until';
 import { ROOT } from '../../tools/bootstrap/paths.mjs';
-import { checkOutRelease } from '../../tools/compat/release-tree.ts';
+import { checkOutRelease, type Release } from '../../tools/compat/release-tree.ts';
 import type { Hoodctl } from '../e2e/stack/hoodctl.ts';
 import type { TinyHost } from '../e2e/stack/tiny-host.ts';
 import type { TinyBehaviour } from '../e2e/stack/tiny-release.ts';
-import { DevPlane } from './dev-plane.ts';
+import { DevPlane, runServerCommand } from './dev-plane.ts';
 import { HeightExporter } from './height-exporter.ts';
 import { PatientHoodctl } from './patient-hoodctl.ts';
 
@@ -27,22 +27,24 @@ type Fixtures = typeof import('../e2e/stack/chain-folder.ts') &
   typeof import('../e2e/stack/tiny-host.ts') &
   typeof import('../e2e/stack/tiny-release.ts');
 
-/** An installation of 0.1.0 whose control plane and agents can be upgraded to today's code. Its hoodctl stays old. */
+/** An installation of a release whose control plane and agents can be upgraded to today's code. Its hoodctl stays old. */
 export class Installation {
   readonly exporter = new HeightExporter();
   readonly #folder = mkdtempSync(join(tmpdir(), 'hoodcloud-compat-'));
   readonly #dataDir = join(this.#folder, 'data');
   readonly #agent = join(this.#folder, 'hoodcloud-agent.mjs');
   readonly #hosts: TinyHost[] = [];
+  #releaseRoot = '';
   #disposeRelease = (): void => undefined;
   #ports: number[] = [];
   #fixtures!: Fixtures;
   plane!: DevPlane;
   hoodctl!: Hoodctl;
 
-  async startRelease(): Promise<void> {
+  async startRelease(release: Release): Promise<void> {
     chmodSync(this.#folder, 0o755); // Postgres runs as its own user
-    const { root, dispose } = await checkOutRelease('0.1.0');
+    const { root, dispose } = await checkOutRelease(release);
+    this.#releaseRoot = root;
     this.#disposeRelease = dispose;
     const fixtures = ['chain-folder', 'tiny-host', 'tiny-release'].map(
       (name) => import(join(root, `test/e2e/stack/${name}.ts`)),
@@ -59,9 +61,18 @@ export class Installation {
     });
   }
 
-  /** The agents keep running and reconnect by themselves. */
-  async upgradeControlPlane(): Promise<void> {
+  /**
+   * The agents keep running and reconnect by themselves.
+   * @param from `backup`: the release saves a backup, and today's code restores it into an empty directory
+   */
+  async upgradeControlPlane(from: 'data directory' | 'backup' = 'data directory'): Promise<void> {
     await this.plane.stop();
+    if (from === 'backup') {
+      const backup = join(this.#folder, 'backup.tar.gz');
+      await runServerCommand(this.#releaseRoot, this.#dataDir, 'backup', backup);
+      rmSync(this.#dataDir, { recursive: true });
+      await runServerCommand(ROOT, this.#dataDir, 'restore', backup);
+    }
     this.plane = new DevPlane(ROOT, this.#dataDir, this.#ports);
     await this.plane.start();
   }
@@ -79,11 +90,14 @@ export class Installation {
     await this.untilReporting(hosts, restarted);
   }
 
-  /** A chain whose hosts have joined and are healthy on v1. */
-  async addChain(chain: string, size: number): Promise<TinyHost[]> {
-    const { TinyHost, tinyRelease, writeChain } = this.#fixtures;
+  /** A chain whose hosts have joined and are healthy on v1. @param types of its first hosts; the others are validators */
+  async addChain(chain: string, size: number, types: readonly string[] = []): Promise<TinyHost[]> {
+    const { NODE_TYPE, TinyHost, tinyRelease, writeChain } = this.#fixtures;
     const { config_dir, gateway } = this.plane.state;
     writeChain(config_dir, chain, { known: [tinyRelease('v1')] });
+    const profileFile = join(config_dir, chain, 'profile.yaml');
+    const profile = JSON.parse(readFileSync(profileFile, 'utf8'));
+    writeFileSync(profileFile, JSON.stringify({ ...profile, node_types: [...new Set([NODE_TYPE, ...types])] }));
     const parts = {
       plane: { gateway, hoodctl: this.hoodctl },
       programs: { agent: [process.execPath, this.#agent] },
@@ -92,9 +106,11 @@ export class Installation {
     } as unknown as ConstructorParameters<typeof TinyHost>[0];
     const hosts = Array.from({ length: size }, (_, index) => new TinyHost(parts, chain, `${chain}-${index}`));
     this.#hosts.push(...hosts);
-    for (const host of hosts) {
+    for (const [index, host] of hosts.entries()) {
       host.install(tinyRelease('v1'));
-      await host.join();
+      const type = types[index];
+      if (type === undefined) await host.join();
+      else await host.agentDoes('join', '--token', await this.hoodctl.register(host.name, chain, type));
       host.agent.start();
     }
     await this.untilReporting(hosts, new Date());
@@ -111,6 +127,13 @@ export class Installation {
     const { id } = await this.hoodctl.asks<RolloutDetail>('rollout', 'create', ...words);
     await this.hoodctl.does('rollout', 'start', id);
     return id;
+  }
+
+  /** Writes a file for hoodctl to read. JSON is YAML too. @returns its path */
+  writeFile(name: string, content: object): string {
+    const file = join(this.#folder, name);
+    writeFileSync(file, JSON.stringify(content));
+    return file;
   }
 
   async nodesOf(rollout: string): Promise<RolloutNodeView[]> {

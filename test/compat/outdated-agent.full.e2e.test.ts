@@ -14,7 +14,7 @@ let hosts: TinyHost[];
 
 beforeAll(async () => {
   releases = await ArtifactServer.listen();
-  await site.startRelease();
+  await site.startRelease('0.1.0');
   hosts = await site.addChain('mixed', 2);
   await site.upgradeControlPlane();
   await site.upgradeAgents(hosts.slice(1));

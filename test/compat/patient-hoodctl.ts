@@ -5,7 +5,7 @@ const ATTEMPTS = 30;
 const PAUSE_MS = 2000;
 
 /**
- * Runs the hoodctl of 0.1.0, one command at a time, and retries on 503. The dev role has every role in one process, so
+ * Runs the hoodctl of a release, one command at a time, and retries on 503. The dev role has every role in one process, so
  * on a busy machine it sheds requests.
  */
 export class PatientHoodctl extends Hoodctl {

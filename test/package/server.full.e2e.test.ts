@@ -82,7 +82,7 @@ const resume = () => site.hoodctl.does('rollout', 'resume', rollout);
 beforeAll(async () => {
   releases = await ArtifactServer.listen();
   installed = await installPackage();
-  await site.startRelease();
+  await site.startRelease('0.1.0');
   hosts = await site.addChain('tiny', 4);
   await upgradeOneHost(async () => {
     rollout = await site.rollOut('tiny', releases, 'runs', '--strategy', 'rolling', '--batch-size', '1');
