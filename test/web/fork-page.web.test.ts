@@ -6,8 +6,9 @@ import { insertNode } from '@hoodcloud/testkit/rows';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { DASHBOARD, openBrowser, PHONE, type SignedIn, signIn } from './browser.ts';
+import { announceBy } from './example-calendar.ts';
 import { pageProblems } from './page-problems.ts';
-import { TAKES_SCREENSHOTS } from './screenshots.ts';
+import { screenshot, TAKES_SCREENSHOTS } from './screenshots.ts';
 
 const LAPTOP = { width: 1366, height: 700 };
 
@@ -136,9 +137,12 @@ it('stages a node again, and then follows the swaps and the voting power without
     [],
   );
 
+  const justHalted = { height: 1000, height_grew_at: new Date(Date.now() + 600_000) };
+  await db.updateTable('nodes').set(justHalted).where('id', 'in', third).execute();
   await rowsOf(third).set({ stage_state: 'activated', stage_error: null }).execute();
   await page.getByText('Has halted and is being swapped.').waitFor();
   expect(await toneOf('3 of 4 nodes swapped')).toBe('busy');
+  expect((await rows())[1]).toBe('hub-1 validator v2.0.0 1,000 Runs the new binary.');
   await picture('fork-swapping');
 
   await swapAtFork(db, 'hub', nodeIds, 58);
@@ -177,6 +181,38 @@ it('shows why a node failed, with its retry as the main button', async () => {
   await picture('fork-failed');
 });
 
+it('the overview and the calendar are green only while the fork page is', async () => {
+  const { page } = tab;
+  const { nodeIds } = await insertArmedFork(db, 'agenda', ['validator', 'validator', 'validator']);
+  await api.writeConfig('agenda/profile.yaml', TEST_PROFILE.replace('testchain', 'agenda'));
+  await db
+    .updateTable('nodes')
+    .set({ last_heartbeat_at: new Date(Date.now() + 600_000) })
+    .where('id', 'in', nodeIds)
+    .execute();
+  async function expectEntry(text: string, tone: string): Promise<void> {
+    await announceBy(api, 'agenda', 'governance', {
+      key: 'plan/v2@1000',
+      plan: 'v2',
+      height: 1000,
+      status: 'scheduled',
+    });
+    for (const path of ['/', '/upcoming']) {
+      await page.goto(new URL(path, page.url()).href);
+      const entry = page.getByRole('listitem').filter({ has: page.getByText(new RegExp(`^${text}( ·|$)`)) });
+      expect(await entry.locator('.pill').getAttribute('data-tone'), path).toBe(tone);
+    }
+    await page.getByRole('link', { name: 'agenda: v2' }).click();
+    expect(await page.locator('.upcoming-upgrade .notice').getAttribute('data-tone')).toBe(tone);
+  }
+  await rowsOf(nodeIds).set({ stage_state: 'staging' }).execute();
+  await expectEntry('staged on 0 of 3', 'warn');
+  await rowsOf(nodeIds).set({ stage_state: 'armed' }).execute();
+  await expectEntry('staged on 3 of 3', 'good');
+  await db.updateTable('nodes').set({ last_heartbeat_at: null }).where('name', '=', 'agenda-2').execute();
+  await expectEntry('staged on 3 of 3, but only 2 of 3 ready', 'warn');
+});
+
 it('keeps 300 nodes on one screen, with the offline one first and a search for the rest', async () => {
   const types = Array.from({ length: 300 }, (_, index) => (index < 20 ? 'validator' : 'rpc'));
   const { rolloutId } = await insertArmedFork(db, 'large', types);
@@ -186,7 +222,7 @@ it('keeps 300 nodes on one screen, with the offline one first and a search for t
   const all = await rows();
   expect([all.length, all[0]]).toEqual([300, 'large-299 rpc v1.0.0 880 Has an offline agent.']);
   expect(await overhang()).toBe(0);
-  await picture('fork-large');
+  await screenshot(tab.page, 'fork-large');
   await tab.page.getByLabel('Find a node').fill('Validator');
   await expect.poll(async () => (await rows()).length).toBe(20);
 });

@@ -87,7 +87,7 @@ export const forkProgressSchema = z
           height: z.number().int().nullable().describe('The last height that the node reported; null if none.'),
           ready: z.boolean().describe('Whether the node is ready, as `readiness` defines it.'),
           sentence: z.string().describe("The node's state for people. Its wording may change."),
-          detail: z.string().nullable().describe('The error or reason behind its problem; null if there is none.'),
+          detail: z.string().nullable().describe('More on why it is not ready, such as an error; null if nothing.'),
           stage: stageSchema,
           problem: z
             .enum(Object.keys(FORK_PROBLEMS) as ForkProblem[])

@@ -70,7 +70,12 @@ export const upcomingUpgradeSchema = z
           'a newer patch release, or `dismissed` by an operator. Otherwise null.',
       ),
     readiness: z.string().describe('For people, such as `staged on 5 of 5` or `no binary yet`.'),
-    prepared: z.boolean().describe('Whether started rollouts cover every node, and have staged them if they stage.'),
+    prepared: z
+      .boolean()
+      .describe(
+        'Whether started rollouts cover every node, and have staged them if they stage. For a fork, ' +
+          "every node must also be ready by its rollout's `fork.readiness`.",
+      ),
     nodes: z
       .object({
         total: count.describe('The nodes that run the component.'),

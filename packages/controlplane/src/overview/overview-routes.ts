@@ -6,6 +6,7 @@ import { type Identity, identityOf } from '../http/actor.ts';
 import { needs } from '../http/route-scope.ts';
 import { typedRoutes } from '../http/typed-routes.ts';
 import type { ChainFiles } from '../manifests/chain-files.ts';
+import { withLiveReadiness } from '../upcoming/live-readiness.ts';
 import { readUpcoming } from '../upcoming/read-upcoming.ts';
 import { haltedChains, mostUrgent, openIncidents, pendingNodes, waitingRollouts } from './attention.ts';
 import { chainSummaries, totalHealth } from './chain-summaries.ts';
@@ -46,7 +47,7 @@ async function overview(db: Database, files: ChainFiles, caller: Identity): Prom
   ]);
   return {
     ...mostUrgent([haltedChains(chains), waitingRollouts(approvals), incidents, pending]),
-    upcoming: upcoming.slice(0, MOST_UPCOMING),
+    upcoming: await Promise.all(upcoming.slice(0, MOST_UPCOMING).map((item) => withLiveReadiness(db, files, item))),
     upcoming_total: upcoming.length,
     running,
     nodes: chains.reduce((sum, { nodes }) => sum + nodes, 0),

@@ -22,6 +22,7 @@ import { typedRoutes } from '../http/typed-routes.ts';
 import { type AdoptionFiles, adoptDraft } from './adopt-draft.ts';
 import { announce } from './announce.ts';
 import { dismissUpcoming } from './dismiss-upcoming.ts';
+import { withLiveReadiness } from './live-readiness.ts';
 import { readUpcoming, readUpgradeSources, requireUpcoming } from './read-upcoming.ts';
 
 const tags = ['upcoming'];
@@ -45,7 +46,7 @@ const DISMISSALS = {
 /** The calendar, its sources, and what operators can do with an upcoming upgrade. */
 export function upcomingRoutes(db: Database, files: AdoptionFiles): (api: FastifyInstance) => void {
   return (api) => {
-    addReads(api, db);
+    addReads(api, db, files);
     addAnnounce(api, db, files);
     addAdopt(api, db, files);
     for (const control of ['dismiss', 'restore'] as const) {
@@ -71,7 +72,7 @@ export function upcomingRoutes(db: Database, files: AdoptionFiles): (api: Fastif
   };
 }
 
-function addReads(api: FastifyInstance, db: Database): void {
+function addReads(api: FastifyInstance, db: Database, { chains }: AdoptionFiles): void {
   const routes = typedRoutes(api);
   routes.get(
     '/upcoming-upgrades',
@@ -88,7 +89,10 @@ function addReads(api: FastifyInstance, db: Database): void {
         response: { 200: pageSchema(upcomingUpgradeSchema) },
       },
     },
-    async ({ query }) => pageOf(await readUpcoming(db, { chain: query.chain_profile_id, state: query.state }), query),
+    async ({ query }) => {
+      const page = pageOf(await readUpcoming(db, { chain: query.chain_profile_id, state: query.state }), query);
+      return { ...page, items: await Promise.all(page.items.map((item) => withLiveReadiness(db, chains, item))) };
+    },
   );
   routes.get(
     '/upcoming-upgrades/:id',
@@ -103,7 +107,7 @@ function addReads(api: FastifyInstance, db: Database): void {
         response,
       },
     },
-    ({ params }) => requireUpcoming(db, params.id),
+    async ({ params }) => withLiveReadiness(db, chains, await requireUpcoming(db, params.id)),
   );
   routes.get(
     '/upgrade-sources',

@@ -57,7 +57,7 @@ function Whole({ rollout }: { readonly rollout: RolloutDetail }) {
         <>
           <ForkPanel rollout={rollout} fork={fork} />
           <Group justify="space-between" gap="xs" mb={isOpen ? 'md' : 0}>
-            <Button variant="subtle" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+            <Button variant="transparent" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
               {isOpen ? 'Hide' : 'Show'} progress, events and settings
             </Button>
             <RolloutControls rollout={rollout} offers={(kind) => kind !== main} />

@@ -18,7 +18,7 @@ import {
   NotesSection,
   RolloutsSection,
 } from '../upcoming/upcoming-sections.tsx';
-import { nextStepOf, STATE_TONES } from '../upcoming/upcoming-words.ts';
+import { nextStepOf, toneOf } from '../upcoming/upcoming-words.ts';
 
 /** One upcoming upgrade: when it is due, what is missing, and where it was announced. */
 export function UpcomingUpgradePage() {
@@ -31,7 +31,7 @@ export function UpcomingUpgradePage() {
 }
 
 function Upgrade({ upgrade }: { readonly upgrade: UpcomingUpgradeView }) {
-  const { chain_profile_id: chain, name, state } = upgrade;
+  const { chain_profile_id: chain, name } = upgrade;
   const sources = useUpgradeSources().data?.items.filter(({ chain_profile_id }) => chain_profile_id === chain) ?? [];
   const next = nextStepOf(upgrade);
   return (
@@ -40,7 +40,7 @@ function Upgrade({ upgrade }: { readonly upgrade: UpcomingUpgradeView }) {
         <UpcomingControls upgrade={upgrade} />
       </PageHead>
       <div className="sections">
-        <p className="notice" data-tone={STATE_TONES[state]}>
+        <p className="notice" data-tone={toneOf(upgrade)}>
           <StatePill upgrade={upgrade} /> {next ?? upgrade.readiness}
           {upgrade.dismissed_by !== null && ` by ${upgrade.dismissed_by}`}
         </p>

@@ -32,7 +32,8 @@ export const STAGE_AGAIN: ControlWords = {
 export function wordsOf(kind: RolloutControlKind, rollout: RolloutDetail): ControlWords {
   if (kind === 'approve_canary' && rollout.why.some(({ code }) => code === 'start_approval_needed'))
     return START_APPROVAL;
-  const isArmedFork = rollout.fork !== null && rollout.activation !== 'rollout';
+  const hasNodesToSwap = rollout.status === 'pending' || rollout.pending_nodes > 0;
+  const isArmedFork = rollout.fork !== null && rollout.activation !== 'rollout' && hasNodesToSwap;
   return { ...CONTROL_WORDS[kind], ...(isArmedFork && ARMED_FORK_WORDS[kind]) };
 }
 

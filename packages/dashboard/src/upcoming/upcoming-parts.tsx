@@ -5,7 +5,7 @@ import { localTime } from '../api/local-time.ts';
 import { StackedBar } from '../components/stacked-bar.tsx';
 import { Untrusted } from '../components/untrusted.tsx';
 import { useNow } from '../components/use-now.ts';
-import { STATE_TONES, whenText } from './upcoming-words.ts';
+import { toneOf, whenText } from './upcoming-words.ts';
 
 interface Of {
   readonly upgrade: UpcomingUpgradeView;
@@ -19,10 +19,10 @@ export function UpcomingLink({ upgrade: { id, chain_profile_id, name } }: Of) {
   );
 }
 
-export function StatePill({ upgrade: { state } }: Of) {
+export function StatePill({ upgrade }: Of) {
   return (
-    <span className="pill" data-tone={STATE_TONES[state]}>
-      {state.replace('_', ' ')}
+    <span className="pill" data-tone={toneOf(upgrade)}>
+      {upgrade.state.replace('_', ' ')}
     </span>
   );
 }

@@ -11,17 +11,24 @@ export const SOURCE_NAMES: Readonly<Record<UpgradeSource, string>> = {
   github: 'GitHub',
 };
 
-export const STATE_TONES: Readonly<Record<UpcomingState, string>> = {
+const STATE_TONES: Readonly<Record<UpcomingState, string>> = {
   proposed: 'quiet',
   scheduled: 'warn',
   needs_binary: 'bad',
-  ready: 'good',
-  staged: 'good',
+  ready: 'warn',
+  staged: 'warn',
   running: 'busy',
   done: 'good',
   cancelled: 'quiet',
   missed: 'bad',
 };
+
+/** `ready` says only that there is a binary, and `staged` that staging has begun. Green means that nothing is left to do. */
+export function toneOf(upgrade: Pick<UpcomingUpgradeView, 'state' | 'prepared' | 'height' | 'due_at'>): string {
+  const { state, prepared, height, due_at } = upgrade;
+  if (prepared && (state === 'ready' || state === 'staged')) return 'good';
+  return state === 'ready' && height === null && due_at === null ? 'quiet' : STATE_TONES[state];
+}
 
 /** `in 3 h 10 min` or `2 d ago`. Seconds are shown only in the last ten minutes, because it is an estimate. */
 export function countdown(at: string, now: Date): string {
@@ -62,7 +69,7 @@ export function nextStepOf({ state, draft, prepared, manifests }: UpcomingUpgrad
   if (state === 'missed') return 'Its time has passed and nodes are behind. Upgrade them now.';
   if (prepared || state === 'done' || state === 'cancelled' || state === 'running') return null;
   if (state === 'proposed') return 'It is still being voted on, and may not happen.';
-  if (state === 'staged') return 'Not every node has it staged yet. The rollout says why.';
+  if (state === 'staged') return 'Not every node is ready. The rollout lists each one and says why.';
   if (manifests.length > 0) return 'It has a manifest. Plan a rollout and start it.';
   if (draft?.usable) return 'Check the draft below, adopt it, and plan a rollout.';
   if (draft?.files.some(({ checksum }) => checksum === null)) {

@@ -48,6 +48,7 @@ describe('before the height', () => {
     ['not_started', { rolloutStatus: 'pending', stageState: null }],
     ['paused', { rolloutStatus: 'paused' }],
     ['rollout_ended', { rolloutStatus: 'failed' }],
+    ['other_release', { stageState: 'staging', armedWith: 'v2.0.0' }],
     ['held', { isHeld: true }],
     ['armed_with_error', { stageError: 'the node halted for another plan' }],
     ['not_running', { position: { down: true } }],
@@ -60,9 +61,16 @@ describe('before the height', () => {
   it.each<[string, Changes]>([
     ['is downloading and verifying the release', { stageState: 'staging' }],
     ['has the release but is not armed', { stageState: 'staged' }],
+    ['does not have the release yet', { stageState: 'unstaged' }],
+    ['is being upgraded by another rollout', { isBusy: true, position: { down: true, binaryChanged: true } }],
     ['is being disarmed', { stageGoal: 'staged' }],
   ])('a node is not ready while it %s', (text, changes) => {
     expect(judge('before', changes)).toMatchObject({ problem: null, isReady: false, text });
+  });
+
+  it('a patch of the old version is not taken for the swap', () => {
+    expect(judge('before', { position: { binaryChanged: true } })).toMatchObject({ stage: 'armed', isReady: true });
+    expect(judge('before', { position: { binaryChanged: true }, runsTarget: true }).isReady).toBe(false);
   });
 
   it('a staged node is ready if the rollout swaps it, unless that is paused', () => {

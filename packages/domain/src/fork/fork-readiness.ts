@@ -28,6 +28,7 @@ export const FORK_PROBLEMS = {
   paused: 'will not be swapped while the rollout is paused',
   rollout_ended: 'will not be swapped, because the rollout has ended',
   held: 'is held or pinned, so it will not be swapped',
+  other_release: 'is armed with another release than this one',
   armed_with_error: 'is armed but reports an error',
   not_running: 'is not running, so it will not reach the fork height',
   behind: 'is behind the chain, so it may not reach the fork height in time',
@@ -49,6 +50,10 @@ export interface ForkNodeFacts {
   /** An operator has held it, or pinned it to another version. */
   readonly isHeld?: boolean;
   readonly isSyncing?: boolean;
+  /** Another rollout is upgrading it now, such as a patch of the running version. */
+  readonly isBusy?: boolean;
+  /** The version that another rollout for the same fork has armed it with. */
+  readonly armedWith?: string | null;
   /** Its checksum or version is that of the fork's release, however it got there. */
   readonly runsTarget?: boolean;
   readonly online: boolean;
@@ -108,7 +113,9 @@ export function forkStageOf(node: ForkNodeFacts, moment: ForkMoment): ForkStage 
     if (runsNewBinary(node) && (isHalted || isDue(moment))) return 'swapped';
     return isHalted ? 'halted' : 'waiting';
   }
-  if (runsNewBinary(node)) return 'swapped';
+  // Ahead of the height, a changed binary can also be a patch of the old version.
+  const isPatch = status === 'pending' && stageState !== 'activated' && !node.runsTarget && !isHalted && !isDue(moment);
+  if (runsNewBinary(node) && !isPatch) return 'swapped';
   if (isInFlight(status) || stageState === 'activated' || isHalted) return 'halted';
   return status === 'pending' && (stageState === 'armed' || stageState === 'staged') ? stageState : 'waiting';
 }
@@ -151,6 +158,7 @@ function obstacleToSwap(node: ForkNodeFacts): ForkProblem | null {
   if (isLeftOut(status)) return status === null ? 'not_in_rollout' : 'skipped';
   if (stageState === 'not_ready') return 'staging_failed';
   if (status !== 'pending' || stageState === 'activated') return null;
+  if (node.armedWith && stageState !== 'armed') return 'other_release';
   if (isEndedRollout(rolloutStatus)) return 'rollout_ended';
   if (rolloutStatus !== 'running') return rolloutStatus === 'paused' ? 'paused' : 'not_started';
   if (node.isHeld) return 'held';
@@ -159,12 +167,13 @@ function obstacleToSwap(node: ForkNodeFacts): ForkProblem | null {
 
 /** An armed node swaps only if it gets to the height. */
 function troubleBeforeSwap(
-  { status, position, isSyncing }: ForkNodeFacts,
+  { status, position, isSyncing, isBusy }: ForkNodeFacts,
   stage: ForkStage,
   moment: ForkMoment,
   isStuck: boolean,
 ): ForkProblem | null {
   if (stage === 'halted') return status === 'pending' && isStuck ? 'not_swapped' : null;
+  if (isBusy) return null;
   // At the height, an old binary exits a moment before its agent reports why.
   if (position.down) return isDue(moment) && !isStuck ? null : 'not_running';
   const lag = Math.min(moment.chainHeight ?? 0, moment.fork.height) - (position.height ?? Number.POSITIVE_INFINITY);
@@ -180,6 +189,8 @@ export interface JudgedForkNode extends ForkNodeFacts {
 /** Where a node without a problem stands, and whether that is all that it can do for now. */
 const STATES = {
   staging: { isReady: false, text: 'is downloading and verifying the release' },
+  unstaged: { isReady: false, text: 'does not have the release yet' },
+  busy: { isReady: false, text: 'is being upgraded by another rollout' },
   unarmed: { isReady: false, text: 'has the release but is not armed' },
   disarming: { isReady: false, text: 'is being disarmed' },
   online: { isReady: true, text: 'is online; the rollout upgrades it at the height' },
@@ -189,7 +200,7 @@ const STATES = {
   swapping: { isReady: false, text: 'has halted and is being swapped' },
   ahead: { isReady: false, text: 'has the new binary, but the chain is not known to be at the fork' },
   starting: { isReady: false, text: 'has the new binary and is starting or migrating' },
-  swapped: { isReady: true, text: 'runs the new binary and waits for the next block' },
+  swapped: { isReady: true, text: 'runs the new binary' },
   catching_up: { isReady: false, text: 'runs the new binary and has not passed the fork yet' },
   crossed: { isReady: true, text: 'has crossed the fork' },
 } as const;
@@ -221,7 +232,8 @@ function stateOf(node: JudgedForkNode, { fork, goal, phase }: ForkSituation): ke
     if (phase !== 'after') return phase === 'halted' ? 'swapped' : 'ahead';
     return hasCrossed(node, stage, fork) ? 'crossed' : 'catching_up';
   }
-  if (stage === 'waiting' && goal !== 'waiting') return 'staging';
+  if (node.isBusy) return 'busy';
+  if (stage === 'waiting' && goal !== 'waiting') return node.stageState === 'staging' ? 'staging' : 'unstaged';
   if (stage === 'staged' && goal === 'armed') return 'unarmed';
   if (stage === 'armed' && (node.stageGoal ?? 'armed') !== 'armed') return 'disarming';
   if (phase !== 'before') return 'approaching';

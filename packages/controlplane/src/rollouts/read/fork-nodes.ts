@@ -39,26 +39,37 @@ export async function loadForkNodes(
   const positions = missing.length === 0 ? null : await loadForkPositions(db, rollout, missing);
   const readings = await loadForkReadings(db, rollout.binary_name, ids.slice(0, READ_NODES));
   const future = new Set(rollout.targets_resolved_at === null ? await targetNodeIds(db, rollout) : []);
-  const checksums = fieldsOf(targetArtifacts(rollout)).map(({ artifact }) => artifact.checksum);
+  const rivals = await loadRivals(db, rollout);
+  const armedWith = new Map(rivals.flatMap(({ armed, target_version }) => armed.map((id) => [id, target_version])));
+  const releases = [rollout, ...rivals];
+  // The recorded version follows a swap only with its result, but the checksum does at once.
+  const versionOf = new Map<string | null, string>(
+    releases.flatMap((one) =>
+      fieldsOf(targetArtifacts(one)).map(({ artifact }) => [artifact.checksum, one.target_version]),
+    ),
+  );
   const versions = [...new Set(rows.flatMap(({ version }) => version ?? []))];
   const { target_version: target } = rollout;
   const targetVersions = versions.filter((version) => {
     const order = version === target ? 0 : (compareVersions(version, target) ?? -1);
+    if (rivals.some(({ target_version }) => target_version === version)) return true;
     return order === 0 || (order > 0 && rollout.ended_at !== null); // by then, a node may have gone on to a later one
   });
   return rows.map((row) => ({
     id: row.id,
     name: row.name,
     type: row.node_type,
-    version: row.version,
+    version: versionOf.get(row.running_checksum) ?? row.version,
     status: row.status ?? (future.has(row.id) ? 'pending' : null),
     stageState: row.stage_state,
     stageGoal: row.stage_goal,
     stageError: row.stage_error,
     rolloutStatus: rollout.status,
     isHeld: row.held,
+    isBusy: row.maintenance_owner !== null && row.maintenance_owner !== rollout.id,
+    armedWith: armedWith.get(row.id) ?? null,
     isSyncing: row.sync_status === 'syncing',
-    runsTarget: checksums.includes(row.running_checksum ?? '') || targetVersions.includes(row.version ?? ''),
+    runsTarget: versionOf.has(row.running_checksum) || targetVersions.includes(row.version ?? ''),
     online: isOnline(row.seen_ms === null ? null : new Date(row.seen_ms), now),
     position: fleet.get(row.id)?.fork ?? positions?.get(row.id) ?? NO_POSITION,
     reading: readings.get(row.id) ?? null,
@@ -67,6 +78,24 @@ export async function loadForkNodes(
         ? (storedReason(row.status_reason, row.status_reason_params)?.sentence.replaceAll(row.id, row.name) ?? null)
         : (row.error_message ?? row.stage_error),
   }));
+}
+
+/** Other rollouts for the same fork, such as a hotfix and the release that it replaces, with the nodes they have armed. */
+function loadRivals(db: Db, rollout: RolloutRow) {
+  return db
+    .selectFrom('rollouts as r')
+    .selectAll('r')
+    .select(
+      sql<string[]>`array(select node_id::text from rollout_nodes
+        where rollout_id = r.id and status = 'pending' and stage_state = 'armed')`.as('armed'),
+    )
+    .where('r.chain_profile_id', '=', rollout.chain_profile_id)
+    .where('r.binary_name', '=', rollout.binary_name)
+    .where('r.start_at_height', '=', rollout.start_at_height)
+    .where('r.id', '<>', rollout.id)
+    .where('r.direction', '=', 'upgrade')
+    .where('r.status', 'not in', ['canceled', 'failed'])
+    .execute();
 }
 
 function selectNodes(db: Db, rollout: RolloutRow, now: Date) {
@@ -83,7 +112,7 @@ function selectNodes(db: Db, rollout: RolloutRow, now: Date) {
       )
       .select(['n.id', 'n.name', 'n.node_type', 'n.sync_status', HEARTBEAT_MS.as('seen_ms'), 'c.running_checksum'])
       .select(['rn.status', 'rn.status_reason', 'rn.status_reason_params', 'rn.error_message'])
-      .select(['rn.stage_state', 'rn.stage_goal', 'rn.stage_error'])
+      .select(['n.maintenance_owner', 'rn.stage_state', 'rn.stage_goal', 'rn.stage_error'])
       .select(sql<string | null>`coalesce(s.binary_version, c.reported_version)`.as('version'))
       .select(
         sql<boolean>`n.id in (select node_id from node_holds where coalesce(expires_at > ${now}, true)

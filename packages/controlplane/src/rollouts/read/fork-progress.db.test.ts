@@ -1,7 +1,7 @@
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { versionsOf } from '@hoodcloud/contracts/http/view-text';
 import { insertArmedFork, swapAtFork } from '@hoodcloud/testkit/rollout-history-rows';
-import { insertNode } from '@hoodcloud/testkit/rows';
+import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Database } from '../../db/database.ts';
 import { ApiFixture } from '../../testing/http/api-fixture.ts';
@@ -84,6 +84,24 @@ it('a completed rollout shows its fork until the validator that it left out has 
   await db.updateTable('nodes').set({ height: 1329 }).where('id', '=', validator).execute();
   await insertNode(db, { chain_profile_id: 'left', height: 5, created_at: new Date(Date.now() + 1000) });
   expect((await read(rolloutId)).fork).toBeNull();
+});
+
+it('a node that is still armed with the release before a hotfix is not ready for the hotfix', async () => {
+  const { rolloutId: earlier, nodeIds } = await insertArmedFork(db, 'hotfix', ['validator']);
+  // Only one rollout can hold the chain.
+  await db.updateTable('rollouts').set({ status: 'completed' }).where('id', '=', earlier).execute();
+  await db.deleteFrom('active_chains').where('owner_id', '=', earlier).execute();
+  const fork = { stage: true, activation: 'plan', plan_name: 'v2', start_at_height: 1000 } as const;
+  const hotfix = await insertRollout(db, {
+    ...fork,
+    chain_profile_id: 'hotfix',
+    status: 'running',
+    target_version: 'v2.0.1',
+  });
+  await insertRolloutNode(db, hotfix, nodeIds[0] ?? '', { stage_state: 'not_ready', stage_error: 'wrong checksum' });
+  expect((await read(hotfix)).fork?.nodes).toMatchObject([
+    { ready: false, problem: 'staging_failed', detail: 'It swaps to v2.0.0 at the height. wrong checksum' },
+  ]);
 });
 
 it('names the versions that the nodes come from, also before the rollout has nodes', async () => {

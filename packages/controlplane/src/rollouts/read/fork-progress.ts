@@ -90,10 +90,15 @@ function nodeView(node: ForkNode, row: ForkNodeRow, situation: ForkSituation): N
     height: node.position.height,
     ready: isReady,
     sentence: `${text.charAt(0).toUpperCase()}${text.slice(1)}.`,
-    detail: node.problem === null ? null : row.detail,
+    detail: isReady ? null : detailOf(node, row),
     stage: node.stage,
     problem: node.problem,
   };
+}
+
+function detailOf({ armedWith, stageState }: ForkNode, { detail }: ForkNodeRow): string | null {
+  const other = armedWith && stageState !== 'armed' ? `It swaps to ${armedWith} at the height.` : null;
+  return [other, detail].filter(Boolean).join(' ') || null;
 }
 
 function readinessView(nodes: readonly NodeView[]): ForkProgress['readiness'] {
