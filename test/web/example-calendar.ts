@@ -8,7 +8,7 @@ import { recordSourcePoll } from '@hoodcloud/controlplane/upcoming/store/source-
 import { reason } from '@hoodcloud/domain/reasons/reasons';
 import type { UpgradeAnnouncement, UpgradeSource } from '@hoodcloud/domain/upcoming/upgrade-announcement';
 import { insertFleet } from '@hoodcloud/testkit/fleet-simulator/insert-fleet';
-import { checksumOf, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
+import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 
 export interface ExampleChain {
   readonly id: string;
@@ -127,4 +127,22 @@ async function insertStagedFork(api: ApiFixture): Promise<void> {
   for (const nodeId of nodes) await insertRolloutNode(db, rolloutId, nodeId, { stage_state: 'armed' });
   const plan = { plan: 'v26', height, title: 'Stride v26', currentPlan: true };
   await announceBy(api, id, 'governance', { ...plan, key: `plan/v26@${height}`, status: 'scheduled' });
+}
+
+/** A chain of three beacon nodes, two of which know a fork in three days. */
+export async function insertTimedFork(api: ApiFixture): Promise<void> {
+  const { db } = api.database;
+  await api.writeConfig('ethereum/profile.yaml', 'chain_profile_id: ethereum\nextends: teku\n');
+  const current = { at: 0, id: '0x05000000', name: 'Electra', parameters: {} };
+  const fulu = { at: Date.now() + 3 * 86_400_000, id: '0x06000000', name: 'Fulu', parameters: {} };
+  for (const [name, next] of Object.entries({ 'eth-1': fulu, 'eth-2': fulu, 'eth-3': null })) {
+    const id = await insertNode(db, { name, chain_profile_id: 'ethereum' });
+    const fork_schedule = json({ layer: 'consensus', answer: { current, next } });
+    await db
+      .updateTable('node_components')
+      .set({ binary_name: 'teku', fork_schedule })
+      .where('node_id', '=', id)
+      .execute();
+  }
+  await announceBy(api, 'ethereum', 'github');
 }

@@ -8,7 +8,7 @@ import { checksumOf } from '@hoodcloud/testkit/rows';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { DASHBOARD, DESKTOP, openBrowser, type SignedIn, signIn } from './browser.ts';
-import { announceBy, draftOf, insertExampleCalendar } from './example-calendar.ts';
+import { announceBy, draftOf, insertExampleCalendar, insertTimedFork } from './example-calendar.ts';
 import { pageProblems } from './page-problems.ts';
 
 let api: ApiFixture;
@@ -147,4 +147,16 @@ it('markup, script links and direction overrides from a proposal stay text on ev
   await region('Sources').getByText(markup).waitFor();
   expect(await planted()).toBe(0);
   expect(await pageProblems(tab, 'upcoming-hostile', ['dark', 'phone'])).toEqual([]);
+});
+
+it('a fork by time says how many nodes know it and names the rest', async () => {
+  await insertTimedFork(api);
+  await tab.page.reload();
+  await link('Upcoming').click();
+  await tab.page.getByText('Not ready: eth-3 (does not know it)').waitFor();
+  await link('ethereum: Fulu').click();
+  const text = await region('Nodes that are not ready').textContent();
+  expect(text).toMatch(/2 of 3 nodes know it[\s\S]*eth-3[\s\S]*teku does not know it/);
+  expect(await region('Draft').count()).toBe(0);
+  expect(await pageProblems(tab, 'upcoming-timed-fork', ['light', 'desktop'])).toEqual([]);
 });

@@ -72,6 +72,11 @@ export async function reportOn(
     checksumsOf(runtime, configPaths),
     component.haltNotice?.(height),
   ]);
+  const forkSchedule = probes.knownForks(wanted === NOTHING ? null : wanted.probes, {
+    process:
+      status.state === 'running' ? [status.mainPid, status.mainPidStartedAt, status.runningChecksum].join() : null,
+    answers: metrics.error === '',
+  });
   const report = {
     binaryName,
     runtimeType: RUNTIME_TYPES[runtime.runtimeType],
@@ -94,6 +99,7 @@ export async function reportOn(
     runtimeHealth: status.healthCheck ? RUNTIME_HEALTHS[status.healthCheck.status] : RuntimeHealth.UNSPECIFIED,
     startPeriodMs: Math.min(Math.round(status.healthCheck?.startPeriodMs ?? 0), 2 ** 32 - 1),
     ...(notice && { haltNotice: { height: BigInt(notice.height), planName: notice.planName } }),
+    ...(forkSchedule && { forkSchedule }),
     ...(votes && { consensusVotes: wireVotes(votes) }),
   };
   return { report, height };

@@ -3,6 +3,7 @@ import { DEFAULT_PROBE_TIMEOUT_MS, NO_PROBE } from '@hoodcloud/domain/health/pro
 import { heightOf, matchingSeries, parseSeriesSelector } from '@hoodcloud/domain/health/series-selector';
 import type { EndpointConfig, ProbeFields } from '../config/probe-fields.ts';
 import { type ProbeReading, probeName, runProbe } from './json-probe.ts';
+import { type ForkReport, forkSourceOf, KnownForks, type Observed } from './known-forks.ts';
 import { scrapeMetrics } from './metrics-scrape.ts';
 import type { MetricSample } from './prometheus-text.ts';
 import { ReferenceHead, type ReferenceReading } from './reference-head.ts';
@@ -24,6 +25,7 @@ export interface ProbeConfig extends ProbeFields {
 export class ComponentProbes {
   readonly #config: ProbeConfig;
   readonly #reference = new ReferenceHead();
+  readonly #forks = new KnownForks();
   /** The last series of each metric, by the source that they came from. */
   readonly #seen = new Map<string, readonly MetricSample[]>();
 
@@ -89,6 +91,11 @@ export class ComponentProbes {
   referenceHead(probe: Probe, probeTimeoutMs: number): ReferenceReading | null {
     const endpoint = this.endpoint(probe.endpoint);
     return endpoint && this.#reference.poll(probe, endpoint, probeTimeoutMs || DEFAULT_PROBE_TIMEOUT_MS);
+  }
+
+  /** The forks that an Ethereum client last said it knows; null for any other. @param probes null between sessions */
+  knownForks(probes: readonly Probe[] | null, seen: Observed): ForkReport | null {
+    return this.#forks.poll(probes === null ? undefined : forkSourceOf(probes, (name) => this.endpoint(name)), seen);
   }
 }
 

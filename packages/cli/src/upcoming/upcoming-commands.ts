@@ -1,4 +1,5 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
+import { unreadyNodesText } from '@hoodcloud/contracts/http/timed-fork-text';
 import type { UpcomingUpgradeView, UpgradeSourceView } from '@hoodcloud/contracts/http/upcoming';
 import { isPrepared } from '@hoodcloud/contracts/http/upcoming-readiness';
 import { UPCOMING_STATES } from '@hoodcloud/domain/upcoming/upcoming-state';
@@ -77,6 +78,10 @@ async function list(
   io.answer(items, (upgrades) => renderUpgrades(upgrades, now));
   if (items.length === 0) io.remark('No upgrades found.');
   if (io.format === 'table') {
+    for (const upgrade of items) {
+      const nodes = unreadyNodesText(upgrade);
+      if (nodes !== null) io.remark(`Not ready for ${upgrade.chain_profile_id}/${upgrade.name}: ${nodes}.`);
+    }
     // An empty calendar means nothing while a source is down.
     const failing = (await readSources(io)).filter(
       ({ status, chain_profile_id }) => status === 'failing' && (chain ?? chain_profile_id) === chain_profile_id,

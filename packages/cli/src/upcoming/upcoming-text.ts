@@ -1,3 +1,4 @@
+import { FORK_GAP_WORDS } from '@hoodcloud/contracts/http/timed-fork-text';
 import type { UpcomingUpgradeView, UpgradeSourceView } from '@hoodcloud/contracts/http/upcoming';
 import { listedManifests } from '@hoodcloud/contracts/http/upcoming-manifests';
 import { ANY_NODE_TYPE, hasNodeType, nodeTypesOf, nodeTypesText } from '@hoodcloud/domain/node/node-types';
@@ -27,19 +28,25 @@ export function renderUpgrade(given: UpcomingUpgradeView, now: Date): string {
   const upgrade = oneLineIn(given);
   const at = (time: string | null) => (time === null ? undefined : `${time} (${fromNow(time, now)})`);
   const lines = (all: readonly string[]) => (all.length === 0 ? undefined : all.join('\n'));
-  const { draft, problems, rollouts, announcements } = upgrade;
+  const { draft, problems, rollouts, announcements, timed_fork: fork } = upgrade;
   const manifests = listedManifests(upgrade);
+  const unready = (fork?.not_ready ?? []).map(({ node_name, status, reason }) =>
+    status === 'unknown' ? `${node_name}: ${FORK_GAP_WORDS[status]}; ${reason}` : `${node_name}: ${reason}`,
+  );
   const pairs = renderPairs([
     ['Upgrade', upgrade.name],
     ['ID', `${upgrade.id} (revision ${upgrade.revision})`],
     ['Title', upgrade.title ?? undefined],
     ['Chain', upgrade.chain_profile_id],
     [
-      'Component',
-      [upgrade.binary_name, upgrade.version, upgrade.prerelease && '(pre-release)'].filter(Boolean).join(' '),
+      fork ? 'Kind' : 'Component',
+      fork
+        ? 'fork by time'
+        : [upgrade.binary_name, upgrade.version, upgrade.prerelease && '(pre-release)'].filter(Boolean).join(' '),
     ],
     ['State', stateOf(upgrade) + (upgrade.dismissed_by === null ? '' : ` by ${upgrade.dismissed_by}`)],
     ['Readiness', upgrade.readiness],
+    ['Not ready', lines(unready)],
     ['Automatic', upgrade.automatic ? `${upgrade.automatic.policy}: ${upgrade.automatic.reason.sentence}` : undefined],
     ['Height', heightOf(upgrade)],
     ['Expected', at(upgrade.expected_at)],
@@ -65,6 +72,10 @@ export function nextCommand(upgrade: UpcomingUpgradeView): string | null {
   const { chain_profile_id: chain, state, prepared, draft, rollouts } = upgrade;
   const id = upgrade.id.slice(0, 8);
   if (prepared || isClosed(state) || state === 'proposed') return null;
+  if (upgrade.timed_fork) {
+    const needsRelease = upgrade.timed_fork.not_ready.some(({ status }) => status !== 'unknown');
+    return needsRelease ? `hoodctl upgrade ${chain} VERSION, with a release that knows the fork` : null;
+  }
   const live = rollouts.filter(({ status }) => status !== 'canceled' && status !== 'failed');
   const isCovered = (type: string): boolean => live.some((rollout) => hasNodeType(nodeTypesOf(rollout), type));
   const uncovered = listedManifests(upgrade).find(({ node_types }) => !node_types.every(isCovered));

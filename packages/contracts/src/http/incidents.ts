@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { pageQuerySchema, pageSchema, severitySchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 
 /** The incidents that the calendar opens and resolves. */
-export const CALENDAR_INCIDENTS = ['upgrade_not_ready', 'source_failing'] as const;
+export const CALENDAR_INCIDENTS = ['upgrade_not_ready', 'source_failing', 'fork_missed'] as const;
 
 /** The categories of the specification ("Incident Categories") and our own. Each has a runbook. */
 export const INCIDENT_CATEGORIES = [

@@ -9,6 +9,7 @@ export const ATTENTION_LABELS: Readonly<Record<AttentionView['kind'], string>> =
   incident: 'Incident',
   chain_halted: 'Halted',
   upgrade_not_ready: 'Not ready',
+  fork_missed: 'Fork missed',
   source_failing: 'Source failing',
   node_pending: 'New node',
 };

@@ -16,6 +16,7 @@ const attentionSchema = z.object({
       'chain_halted',
       'upgrade_not_ready',
       'source_failing',
+      'fork_missed',
       'node_pending',
     ])
     .describe('What needs an operator. Later releases may add kinds.'),

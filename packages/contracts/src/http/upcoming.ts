@@ -6,6 +6,7 @@ import { ANNOUNCEMENT_STATUSES, UPGRADE_SOURCES } from '@hoodcloud/domain/upcomi
 import { z } from 'zod';
 import { pageQuerySchema, reasonSchema, timestampSchema } from '../common/fields.ts';
 import { nodeTypeViewFields } from './node-type-fields.ts';
+import { timedForkSchema } from './timed-fork.ts';
 
 export const upcomingStateSchema = z.enum(UPCOMING_STATES);
 const sourceSchema = z.enum(UPGRADE_SOURCES);
@@ -94,7 +95,7 @@ export const upcomingUpgradeSchema = z
     title: z.string().nullable().describe('The title of the proposal or release, as untrusted text, or null.'),
     notes: z.string().nullable().describe('The start of its description, as untrusted text, or null.'),
     link: z.string().nullable().describe('An HTTP or HTTPS page about it; null if there is none.'),
-    announcements: z.array(announcementSchema).describe('What was merged. Empty if only you have scheduled it.'),
+    announcements: z.array(announcementSchema).describe('What was merged. Empty if no source has announced it.'),
     draft: draftSchema.nullable().describe('The files that a source names; null if none does.'),
     fork_release: z
       .object({
@@ -127,6 +128,13 @@ export const upcomingUpgradeSchema = z
         }),
       )
       .describe('The rollouts for this upgrade, oldest first.'),
+    timed_fork: timedForkSchema
+      .optional()
+      .describe(
+        'Present for a fork by time, which nodes have named. It has no version, draft or rollouts, and `binary_name` ' +
+          'is one of the clients that it concerns. It is `scheduled` until every node knows it and then `ready`; after ' +
+          '`due_at` it is `running` until it is `done` or `missed`. `nodes.upgraded` counts the nodes that know it.',
+      ),
     automatic: z
       .object({
         policy: z.string().describe('The name of the policy.'),

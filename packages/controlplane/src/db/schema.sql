@@ -318,7 +318,7 @@ create table incidents (
   constraint incidents_pkey PRIMARY KEY (id),
   constraint incidents_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id),
   constraint incidents_rollout_id_fkey FOREIGN KEY (rollout_id) REFERENCES rollouts(id),
-  constraint incidents_category_check CHECK (((category)::text = ANY ((ARRAY['upgrade_failed'::character varying, 'upgrade_rollback_failed'::character varying, 'upgrade_stalled'::character varying, 'identity_cloned'::character varying, 'height_passed'::character varying, 'stop_timed_out'::character varying, 'duplicate_instance'::character varying, 'version_drift'::character varying, 'config_invalid'::character varying, 'upgrade_not_ready'::character varying, 'source_failing'::character varying, 'automatic_upgrade'::character varying, 'node_disagrees'::character varying])::text[]))),
+  constraint incidents_category_check CHECK (((category)::text = ANY ((ARRAY['upgrade_failed'::character varying, 'upgrade_rollback_failed'::character varying, 'upgrade_stalled'::character varying, 'identity_cloned'::character varying, 'height_passed'::character varying, 'stop_timed_out'::character varying, 'duplicate_instance'::character varying, 'version_drift'::character varying, 'config_invalid'::character varying, 'upgrade_not_ready'::character varying, 'source_failing'::character varying, 'automatic_upgrade'::character varying, 'node_disagrees'::character varying, 'fork_missed'::character varying])::text[]))),
   constraint incidents_severity_check CHECK (((severity)::text = ANY ((ARRAY['info'::character varying, 'warning'::character varying, 'critical'::character varying])::text[]))),
   constraint incidents_status_check CHECK (((status)::text = ANY ((ARRAY['open'::character varying, 'acknowledged'::character varying, 'resolved'::character varying])::text[])))
 );
@@ -367,6 +367,7 @@ create table node_components (
   health_error text,
   halt_height bigint,
   halt_plan text,
+  fork_schedule jsonb,
   constraint node_components_pkey PRIMARY KEY (node_id, binary_name),
   constraint node_components_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id) ON DELETE CASCADE,
   constraint node_components_artifact_kind_check CHECK (((artifact_kind)::text = ANY ((ARRAY['file'::character varying, 'image'::character varying])::text[]))),

@@ -2,6 +2,7 @@ import { ArtifactKind, type ComponentReport, RuntimeType } from '@hoodcloud/cont
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { storableJson, storableText } from '../db/storable-json.ts';
+import { storedForkReport } from './fork-reports.ts';
 
 const MAX_INT4 = 2_147_483_647;
 
@@ -40,12 +41,12 @@ export async function upsertComponents(tx: Db, reports: readonly NodeComponents[
   await sql`
     insert into node_components as old (node_id, binary_name, runtime_type, artifact_kind, active, main_pid,
            main_pid_started_at, restarts, running_checksum, installed_checksum, reported_version, config_checksums,
-           crashed, other_instances, health_error, halt_height, halt_plan)
+           crashed, other_instances, health_error, halt_height, halt_plan, fork_schedule)
     select c.* from jsonb_to_recordset(${storableJson([...latest.values()])}::jsonb) as c(node_id uuid,
            binary_name text, runtime_type text, artifact_kind text, active bool, main_pid int,
            main_pid_started_at bigint, restarts int, running_checksum text, installed_checksum text,
            reported_version text, config_checksums jsonb, crashed bool, other_instances text[], health_error text,
-           halt_height bigint, halt_plan text)
+           halt_height bigint, halt_plan text, fork_schedule jsonb)
      order by c.node_id, c.binary_name
     on conflict (node_id, binary_name) do update set
       runtime_type = excluded.runtime_type, artifact_kind = excluded.artifact_kind, active = excluded.active,
@@ -53,7 +54,7 @@ export async function upsertComponents(tx: Db, reports: readonly NodeComponents[
       running_checksum = excluded.running_checksum, installed_checksum = excluded.installed_checksum,
       reported_version = excluded.reported_version, config_checksums = excluded.config_checksums,
       crashed = excluded.crashed, other_instances = excluded.other_instances, health_error = excluded.health_error,
-      halt_height = excluded.halt_height, halt_plan = excluded.halt_plan,
+      halt_height = excluded.halt_height, halt_plan = excluded.halt_plan, fork_schedule = excluded.fork_schedule,
       restart_times = case
         when excluded.restarts < old.restarts or excluded.installed_checksum is distinct from old.installed_checksum
           then '{}'
@@ -98,5 +99,6 @@ function componentRow(nodeId: string, report: ComponentReport, healthError = '')
     health_error: storableText(healthError, 1000) || null,
     halt_height: report.haltNotice ? Math.min(Number(report.haltNotice.height), Number.MAX_SAFE_INTEGER) : null,
     halt_plan: storableText(report.haltNotice?.planName ?? '', 200) || null,
+    fork_schedule: storedForkReport(report.forkSchedule),
   };
 }

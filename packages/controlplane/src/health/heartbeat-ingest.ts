@@ -178,7 +178,8 @@ async function insertHeartbeats(tx: Db, judged: readonly EvaluatedHeartbeat[]): 
   const rows = judged.map(({ nodeId, sessionId, components, evaluation }) => ({
     node_id: nodeId,
     session_id: sessionId,
-    components: components.map((component) =>
+    // Only the latest fork schedule matters, and the component's row has that.
+    components: components.map(({ forkSchedule: _latest, ...component }) =>
       toJson(ComponentReportSchema, component, { useProtoFieldName: true, alwaysEmitImplicit: true }),
     ),
     judged: evaluation,

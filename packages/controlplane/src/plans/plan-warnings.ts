@@ -13,6 +13,7 @@ import { forkWarnings } from '../rollouts/create/fork-checks.ts';
 import type { PreparedRollout } from '../rollouts/create/prepare-rollout.ts';
 import type { PlannedNode } from '../rollouts/create/survey-fleet.ts';
 import { loadTrust } from '../rollouts/release/release-trust.ts';
+import { deadlineWarnings } from './deadline-warnings.ts';
 import { refusalWarnings } from './hosts/host-findings.ts';
 import { templateWarnings } from './template-warnings.ts';
 
@@ -41,6 +42,7 @@ export async function planWarnings(
     ...warnings(prepared, eligible, random),
     ...(view.host_checks ? refusalWarnings(view.host_checks) : []),
     ...forkWarnings(draft),
+    ...(await deadlineWarnings(db, view)),
     ...templateWarnings(draft.configChanges),
     ...sentryWarnings(prepared),
     ...lateWarnings(prepared),

@@ -1,4 +1,5 @@
 import type { UpcomingUpgradeView, UpgradeSourceView } from '@hoodcloud/contracts/http/upcoming';
+import { FORK_GAPS } from '@hoodcloud/domain/timed-fork/node-standing';
 import { Gauge, type Registry } from 'prom-client';
 import type { Database } from '../db/database.ts';
 import type { Reconciler } from '../feature/feature.ts';
@@ -32,6 +33,11 @@ export function calendarInstruments(registry: Registry, lead: () => boolean = ()
       ['chain'],
       'Fraction of the nodes that have staged the next decided upgrade, from 0 to 1.',
     ),
+    forkNodes: gauge(
+      'hoodcloud_next_fork_nodes',
+      ['chain', 'status'],
+      'Nodes by how they stand to the earliest open fork by time: ready, unaware, differs, unknown or missed.',
+    ),
     failing: gauge(
       'hoodcloud_upgrade_source_failing',
       ['chain', 'source'],
@@ -56,6 +62,7 @@ export function calendarMetrics(db: Database, registry: Registry): Reconciler {
       const [upgrades, sources] = [await readUpcoming(db), await readUpgradeSources(db)];
       for (const gauge of Object.values(instruments)) gauge.reset();
       showUpgrades(instruments, upgrades, now);
+      showForks(instruments, upgrades);
       showSources(instruments, sources);
       shownAt = Date.now();
       return 0;
@@ -70,6 +77,16 @@ function showUpgrades(instruments: Instruments, soonestFirst: readonly UpcomingU
     if (expected_at === null || state === 'proposed' || state === 'missed' || nodes.total === 0) continue;
     instruments.seconds.set({ chain, prepared: String(prepared) }, (Date.parse(expected_at) - now.getTime()) / 1000);
     instruments.staged.set({ chain }, nodes.staged / nodes.total);
+  }
+}
+
+function showForks({ forkNodes }: Instruments, soonestFirst: readonly UpcomingUpgradeView[]): void {
+  for (const { chain_profile_id: chain, nodes, timed_fork: fork } of soonestFirst.toReversed()) {
+    if (fork === undefined) continue;
+    forkNodes.set({ chain, status: 'ready' }, nodes.upgraded);
+    for (const status of FORK_GAPS) {
+      forkNodes.set({ chain, status }, fork.not_ready.filter((node) => node.status === status).length);
+    }
   }
 }
 

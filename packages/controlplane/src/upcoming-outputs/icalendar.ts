@@ -1,3 +1,4 @@
+import { unreadyNodesText } from '@hoodcloud/contracts/http/timed-fork-text';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 import { oneLine, printable } from '@hoodcloud/domain/text/printable';
@@ -45,11 +46,16 @@ function eventOf({ upgrade, startsAt, sequence, changedAt }: FeedEntry): Propert
   ];
 }
 
-function descriptionOf({ id, binary_name, version, height, readiness, title, notes }: UpcomingUpgradeView): string {
+function descriptionOf(upgrade: UpcomingUpgradeView): string {
+  const { id, binary_name, version, height, readiness, title, notes, timed_fork: fork } = upgrade;
+  const unready = unreadyNodesText(upgrade);
   const facts = [
-    `Component: ${binary_name}${version === null ? '' : ` ${version}`}`,
+    fork
+      ? 'A fork by time: a release that knows it must be running before.'
+      : `Component: ${binary_name}${version === null ? '' : ` ${version}`}`,
     ...(height === null ? [] : [`Height: ${height}. The time is estimated from the block rate.`]),
     `Readiness: ${readiness}`,
+    ...(unready === null ? [] : [`Not ready: ${unready}`]),
     `Details: hoodctl upcoming show ${id}`,
   ];
   const quoted = [title, notes].filter((part) => part !== null).map(printable);

@@ -5,6 +5,7 @@ import type { Feature, Reconciler } from '../feature/feature.ts';
 import { calendarMetrics } from './calendar-metrics.ts';
 import { reportFailingSources } from './failing-sources.ts';
 import { feedRoutes } from './feed-routes.ts';
+import { reportMissedForks } from './missed-forks.ts';
 import { remindOfUpgrades } from './upgrade-reminders.ts';
 
 /** Where the calendar goes besides the API's lists: the iCalendar feed, reminders and metrics. */
@@ -24,6 +25,11 @@ export function reminders(db: Database): Reconciler {
     restMs: 2000,
     runs: 'leader',
     run: (now) =>
-      db.transaction().execute(async (tx) => (await remindOfUpgrades(tx, now)) + (await reportFailingSources(tx, now))),
+      db
+        .transaction()
+        .execute(
+          async (tx) =>
+            (await remindOfUpgrades(tx, now)) + (await reportFailingSources(tx, now)) + (await reportMissedForks(tx)),
+        ),
   };
 }

@@ -1,3 +1,4 @@
+import { unreadyNodesText } from '@hoodcloud/contracts/http/timed-fork-text';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { isPrepared } from '@hoodcloud/contracts/http/upcoming-readiness';
 import { messageOf, reason } from '@hoodcloud/domain/reasons/reasons';
@@ -26,7 +27,7 @@ const HOUR_MS = 3_600_000;
  * @returns how many reminders were raised or ended
  */
 export async function remindOfUpgrades(tx: Db, now: Date): Promise<number> {
-  const unready = (await readUpcoming(tx)).filter((upgrade) => isUnready(factsOf(upgrade)));
+  const unready = (await readUpcoming(tx)).filter((upgrade) => isUnready(factsOf(upgrade)) && !isMissedFork(upgrade));
   const keys = new Set(unready.flatMap((upgrade) => REMINDER_STEPS.map((step) => keyOf(upgrade, step))));
   const incidents = await readCalendarIncidents(tx, category, [...keys]);
   let changes = 0;
@@ -71,11 +72,19 @@ function factsOf(upgrade: UpcomingUpgradeView): ReminderFacts {
     state,
     prepared: isPrepared(upgrade),
     dated: height !== null || due_at !== null,
-    hasBinary: state !== 'needs_binary' && (manifests.length > 0 || rollouts.length > 0 || draft?.usable === true),
+    hasBinary:
+      // A node that cannot tell is often just restarting, so it is given the time that a staging gets.
+      upgrade.timed_fork?.not_ready.every(({ status }) => status === 'unknown') ??
+      (state !== 'needs_binary' && (manifests.length > 0 || rollouts.length > 0 || draft?.usable === true)),
     expectedAt: expected_at === null ? null : Date.parse(expected_at),
     changedAt: Date.parse(upgrade.updated_at),
     stateChangedAt: Date.parse(upgrade.state_changed_at),
   };
+}
+
+/** It has an incident of its own. */
+function isMissedFork({ state, timed_fork }: UpcomingUpgradeView): boolean {
+  return state === 'missed' && timed_fork !== undefined;
 }
 
 /** An upgrade that is moved to another height or deadline starts over. */
@@ -88,6 +97,8 @@ function incidentOf(upgrade: UpcomingUpgradeView, step: ReminderStep): NewIncide
   const at = height === null ? `at ${due_at}` : `at height ${height}`;
   const when = Number.isFinite(step.withinMs) ? `within ${step.withinMs / HOUR_MS} h, ${at},` : at;
   const why = reason(category, { name: oneLine(name), when, readiness: oneLine(readiness) });
+  const nodes = unreadyNodesText(upgrade);
+  const named = nodes === null ? '' : ` Not ready: ${nodes}.`;
   const titled = title === null ? '' : ` Its title: “${oneLine(title)}”`;
   return {
     category,
@@ -96,7 +107,7 @@ function incidentOf(upgrade: UpcomingUpgradeView, step: ReminderStep): NewIncide
     rolloutId: null,
     chain: upgrade.chain_profile_id,
     dedupeKey: keyOf(upgrade, step),
-    summary: `${upgrade.chain_profile_id}: ${messageOf(why)} See hoodctl upcoming show ${id.slice(0, 8)}.${titled}`,
+    summary: `${upgrade.chain_profile_id}: ${messageOf(why)}${named} See hoodctl upcoming show ${id.slice(0, 8)}.${titled}`,
     reason: why,
     actor,
     details: { upcoming_id: id, chain_profile_id: upgrade.chain_profile_id },
@@ -106,7 +117,7 @@ function incidentOf(upgrade: UpcomingUpgradeView, step: ReminderStep): NewIncide
 async function whyEnded(tx: Db, { details }: CalendarIncident): Promise<string> {
   const upgrade = await readUpcomingUpgrade(tx, (details as { upcoming_id: string }).upcoming_id);
   if (upgrade === null) return 'the upgrade is no longer in the calendar';
-  if (isClosed(upgrade.state)) return `the upgrade is ${upgrade.state}`;
+  if (isClosed(upgrade.state) || isMissedFork(upgrade)) return `the upgrade is ${upgrade.state}`;
   if (isPrepared(upgrade)) return 'the upgrade is ready';
   return upgrade.state === 'proposed' ? 'the proposal has changed' : 'the date of the upgrade has changed';
 }

@@ -36,6 +36,8 @@ export async function adoptDraft(
   const chain = (await requireUpcoming(tx, id)).chain_profile_id;
   const entry = (await refreshCalendar(tx, files, chain)).get(id);
   const view = await requireUpcoming(tx, id);
+  if (view.timed_fork)
+    throw new DomainError('draft_unusable', 'A fork by time has no draft. Roll out a release that knows it.');
   if (entry === undefined || isClosed(view.state)) {
     throw new DomainError('upcoming_closed', `This upgrade is ${view.state}, so its draft cannot be adopted.`);
   }

@@ -15,7 +15,7 @@ const SETTLE_MS = 3000;
 
 interface ChainActivity {
   readonly chain: string;
-  /** Changes with the chain's announcements, accepted hashes, rollouts and files, and with its first height. */
+  /** Changes with the chain's announcements, accepted hashes, rollouts, files and nodes' forks, and its first height. */
   readonly stamp: string;
   readonly open: boolean;
   /** An upgrade is close or is being rolled out. */
@@ -70,6 +70,8 @@ async function loadActivity(db: Db): Promise<ChainActivity[]> {
                  where ended_at is null or ended_at > now() - interval '1 hour'
       union all select chain_profile_id, 1, false, false from chain_heights
       union all select chain_profile_id, revision, false, false from chain_snapshots
+      union all select n.chain_profile_id, jsonb_hash(c.fork_schedule), false, false
+                  from node_components c join nodes n on n.id = c.node_id where c.fork_schedule is not null
       union all select u.chain_profile_id, 0, true,
                        u.state <> 'missed' and coalesce((u.details->>'height')::bigint - h.best_height < 100, false)
                   from upcoming_upgrades u left join chain_heights h using (chain_profile_id)

@@ -10,6 +10,7 @@ import { loadCalendarFacts } from './load-calendar-facts.ts';
 import { readUpcomingUpgrade } from './read-upcoming.ts';
 import { lockCalendar } from './store/calendar-lock.ts';
 import { deleteEntry, type EntryContent, type EntryRow, readEntryRows, writeEntry } from './store/entries.ts';
+import { isTimedFork, timedForkContents } from './timed-fork-entries.ts';
 
 export interface RefreshOptions {
   readonly now?: Date;
@@ -19,7 +20,7 @@ export interface RefreshOptions {
 
 /**
  * Computes a chain's calendar again and stores it, with an event for each change of state, in the caller's transaction.
- * @returns the entries by ID, without those that nothing claims any more
+ * @returns the entries by ID, without forks by time and those that nothing claims any more
  * @throws ConfigFileNotFoundError or FileFormatError if the chain has no valid profile
  */
 export async function refreshCalendar(
@@ -31,7 +32,17 @@ export async function refreshCalendar(
   const { now = new Date() } = options;
   await lockCalendar(tx, chain);
   const rows = await readEntryRows(tx, chain);
-  const facts = await loadCalendarFacts(tx, files, chain, rows, now);
+  for (const fork of await timedForkContents(tx, files, chain, rows, now)) {
+    await store(
+      tx,
+      chain,
+      rows.find(({ key }) => key === fork.key),
+      fork,
+      { ...options, now },
+    );
+  }
+  const claimed = rows.filter((row) => !isTimedFork(row));
+  const facts = await loadCalendarFacts(tx, files, chain, claimed, now);
   const { entries, abandoned, absorbed } = computeCalendar(facts);
   const rowOf = (id: string | undefined): EntryRow | undefined => rows.find((row) => row.id === id);
   for (const { id } of absorbed) await deleteEntry(tx, id);

@@ -9,6 +9,7 @@ import { PageHead } from '../components/page-head.tsx';
 import { Untrusted } from '../components/untrusted.tsx';
 import { useUpcomingUpgrade, useUpgradeSources } from '../live/queries.ts';
 import { DraftSection } from '../upcoming/draft-section.tsx';
+import { ForkNodesSection } from '../upcoming/fork-nodes-section.tsx';
 import { SourceList } from '../upcoming/source-list.tsx';
 import { UpcomingControls } from '../upcoming/upcoming-controls.tsx';
 import { Countdown, ReadinessBar, StatePill } from '../upcoming/upcoming-parts.tsx';
@@ -45,18 +46,22 @@ function Upgrade({ upgrade }: { readonly upgrade: UpcomingUpgradeView }) {
           {upgrade.dismissed_by !== null && ` by ${upgrade.dismissed_by}`}
         </p>
         <Figures upgrade={upgrade} />
-        <div className="section-columns">
-          <div className="sections">
-            <DraftSection upgrade={upgrade} />
-            <NotesSection upgrade={upgrade} />
+        {upgrade.timed_fork ? (
+          <ForkNodesSection upgrade={upgrade} />
+        ) : (
+          <div className="section-columns">
+            <div className="sections">
+              <DraftSection upgrade={upgrade} />
+              <NotesSection upgrade={upgrade} />
+            </div>
+            <div className="sections">
+              <AutomaticSection upgrade={upgrade} />
+              <RolloutsSection upgrade={upgrade} />
+              <AnnouncementsSection upgrade={upgrade} />
+              {sources.length > 0 && <SourceList sources={sources} />}
+            </div>
           </div>
-          <div className="sections">
-            <AutomaticSection upgrade={upgrade} />
-            <RolloutsSection upgrade={upgrade} />
-            <AnnouncementsSection upgrade={upgrade} />
-            {sources.length > 0 && <SourceList sources={sources} />}
-          </div>
-        </div>
+        )}
       </div>
     </div>
   );
@@ -70,13 +75,19 @@ function Figures({ upgrade }: { readonly upgrade: UpcomingUpgradeView }) {
       <Figure name={height === null ? 'Due' : 'Estimated time'} value={<Countdown upgrade={upgrade} />}>
         {at !== null && localTime(at).replace(/:\d\d /, ' ')}
       </Figure>
-      <Figure name="Height" value={height?.toLocaleString('en') ?? 'any'}>
-        {left !== null && (left > 0 ? `${left.toLocaleString('en')} blocks to go` : 'reached')}
-      </Figure>
-      <Figure name={upgrade.binary_name} value={<Untrusted text={version ?? upgrade.name} />}>
-        {state === 'proposed' && vote !== null ? `vote ends ${localTime(vote)}` : upgrade.prerelease && 'pre-release'}
-      </Figure>
-      <Figure name="Nodes staged" value={nodes.staged} of={nodes.total}>
+      {!upgrade.timed_fork && (
+        <>
+          <Figure name="Height" value={height?.toLocaleString('en') ?? 'any'}>
+            {left !== null && (left > 0 ? `${left.toLocaleString('en')} blocks to go` : 'reached')}
+          </Figure>
+          <Figure name={upgrade.binary_name} value={<Untrusted text={version ?? upgrade.name} />}>
+            {state === 'proposed' && vote !== null
+              ? `vote ends ${localTime(vote)}`
+              : upgrade.prerelease && 'pre-release'}
+          </Figure>
+        </>
+      )}
+      <Figure name={upgrade.timed_fork ? 'Nodes ready' : 'Nodes staged'} value={nodes.staged} of={nodes.total}>
         <ReadinessBar upgrade={upgrade} />
       </Figure>
     </dl>

@@ -1,3 +1,4 @@
+import { unreadyNodesText } from '@hoodcloud/contracts/http/timed-fork-text';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { localClock } from '../api/local-time.ts';
 import { Section } from '../components/section.tsx';
@@ -22,7 +23,12 @@ export function Agenda({ upgrades }: { readonly upgrades: readonly UpcomingUpgra
 function Entry({ upgrade }: { readonly upgrade: UpcomingUpgradeView }) {
   const { expected_at: at, height, title, binary_name, announcements, readiness } = upgrade;
   const sources = new Set(announcements.map(({ source }) => SOURCE_NAMES[source]));
-  const facts = [binary_name, height !== null && `block ${height.toLocaleString('en')}`, ...sources];
+  const unready = unreadyNodesText(upgrade);
+  const facts = [
+    upgrade.timed_fork ? 'fork by time' : binary_name,
+    height !== null && `block ${height.toLocaleString('en')}`,
+    ...sources,
+  ];
   return (
     <li className="agenda-row">
       <div>
@@ -51,6 +57,7 @@ function Entry({ upgrade }: { readonly upgrade: UpcomingUpgradeView }) {
           <p className="item-text">{readiness}</p>
         </div>
         {(upgrade.nodes.staged > 0 || upgrade.rollouts.length > 0) && <ReadinessBar upgrade={upgrade} />}
+        {unready !== null && <p className="item-text">Not ready: {unready}</p>}
       </div>
     </li>
   );

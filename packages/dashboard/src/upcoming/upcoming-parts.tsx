@@ -40,11 +40,16 @@ export function Countdown({ upgrade }: Of) {
   );
 }
 
-export function ReadinessBar({ upgrade: { nodes } }: Of) {
-  const parts = [
-    { name: 'upgraded', count: nodes.upgraded, color: 'var(--good)' },
-    { name: 'staged', count: nodes.staged - nodes.upgraded, color: 'var(--busy)' },
-    { name: 'not staged', count: nodes.total - nodes.staged, color: 'var(--track)' },
-  ];
+export function ReadinessBar({ upgrade: { nodes, timed_fork } }: Of) {
+  const parts = timed_fork
+    ? [
+        { name: 'ready', count: nodes.upgraded, color: 'var(--good)' },
+        { name: 'not ready', count: nodes.total - nodes.upgraded, color: 'var(--track)' },
+      ]
+    : [
+        { name: 'upgraded', count: nodes.upgraded, color: 'var(--good)' },
+        { name: 'staged', count: nodes.staged - nodes.upgraded, color: 'var(--busy)' },
+        { name: 'not staged', count: nodes.total - nodes.staged, color: 'var(--track)' },
+      ];
   return <StackedBar parts={parts} />;
 }

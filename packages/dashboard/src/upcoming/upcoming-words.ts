@@ -1,3 +1,4 @@
+import { timedForkAdvice } from '@hoodcloud/contracts/http/timed-fork-text';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import type { UpcomingState } from '@hoodcloud/domain/upcoming/upcoming-state';
@@ -65,7 +66,9 @@ function dayName(at: string, now: Date): string {
 }
 
 /** What the operator should do next; null if nothing. */
-export function nextStepOf({ state, draft, prepared, manifests }: UpcomingUpgradeView): string | null {
+export function nextStepOf(upgrade: UpcomingUpgradeView): string | null {
+  if (upgrade.timed_fork) return timedForkAdvice(upgrade);
+  const { state, draft, prepared, manifests } = upgrade;
   if (state === 'missed') return 'Its time has passed and nodes are behind. Upgrade them now.';
   if (prepared || state === 'done' || state === 'cancelled' || state === 'running') return null;
   if (state === 'proposed') return 'It is still being voted on, and may not happen.';

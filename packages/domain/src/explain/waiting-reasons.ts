@@ -308,6 +308,7 @@ export const HISTORY_ONLY: Readonly<Record<Exclude<ReasonCode, WaitingReasonCode
   version_drift: 'describes an incident',
   config_invalid: 'describes an incident',
   upgrade_not_ready: 'describes an incident',
+  fork_missed: 'describes an incident',
   source_failing: 'describes an incident',
 };
 

@@ -15,3 +15,8 @@ export type GethBinary = ChainBinary<GethRelease>;
 export function ensureGethReleases(): Promise<Record<GethRelease, GethBinary>> {
   return ensureBinaries(GETH, GETH_RELEASES);
 }
+
+/** Builds one release unless it is cached. @throws BuildError when Go is missing or the build fails */
+export async function ensureGeth(release: GethRelease): Promise<GethBinary> {
+  return (await ensureBinaries(GETH, [release]))[release];
+}

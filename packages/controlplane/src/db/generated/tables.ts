@@ -222,7 +222,7 @@ export interface IdempotencyKeysTable {
 
 export interface IncidentsTable {
   id: Generated<string>;
-  category: 'upgrade_failed' | 'upgrade_rollback_failed' | 'upgrade_stalled' | 'identity_cloned' | 'height_passed' | 'stop_timed_out' | 'duplicate_instance' | 'version_drift' | 'config_invalid' | 'upgrade_not_ready' | 'source_failing' | 'automatic_upgrade' | 'node_disagrees';
+  category: 'upgrade_failed' | 'upgrade_rollback_failed' | 'upgrade_stalled' | 'identity_cloned' | 'height_passed' | 'stop_timed_out' | 'duplicate_instance' | 'version_drift' | 'config_invalid' | 'upgrade_not_ready' | 'source_failing' | 'automatic_upgrade' | 'node_disagrees' | 'fork_missed';
   severity: 'info' | 'warning' | 'critical';
   status: Generated<'open' | 'acknowledged' | 'resolved'>;
   node_id: string | null;
@@ -277,6 +277,7 @@ export interface NodeComponentsTable {
   health_error: string | null;
   halt_height: number | null;
   halt_plan: string | null;
+  fork_schedule: unknown;
 }
 
 export interface NodeConfigStateTable {

@@ -997,6 +997,13 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
    * @generated from field: hoodcloud.agent.v1.ConsensusVotes consensus_votes = 23;
    */
   consensusVotes?: ConsensusVotes | undefined;
+
+  /**
+   * Present only for an Ethereum client. Agents before 0.3.0 never send it.
+   *
+   * @generated from field: hoodcloud.agent.v1.ForkSchedule fork_schedule = 30;
+   */
+  forkSchedule?: ForkSchedule | undefined;
 };
 
 /**
@@ -1004,6 +1011,86 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
  * Use `create(ComponentReportSchema)` to create a new message.
  */
 export declare const ComponentReportSchema: GenMessage<ComponentReport>;
+
+/**
+ * The forks by time that the running process of a client knows.
+ *
+ * @generated from message hoodcloud.agent.v1.ForkSchedule
+ */
+export declare type ForkSchedule = Message<"hoodcloud.agent.v1.ForkSchedule"> & {
+  /**
+   * `execution` or `consensus`.
+   *
+   * @generated from field: string layer = 1;
+   */
+  layer: string;
+
+  /**
+   * Why there is no telling, such as `is syncing`. If it is set, the forks are not.
+   *
+   * @generated from field: string unknown = 2;
+   */
+  unknown: string;
+
+  /**
+   * The rules of its head block.
+   *
+   * @generated from field: hoodcloud.agent.v1.KnownFork current = 3;
+   */
+  current?: KnownFork | undefined;
+
+  /**
+   * Absent if it knows of no later fork.
+   *
+   * @generated from field: hoodcloud.agent.v1.KnownFork next = 4;
+   */
+  next?: KnownFork | undefined;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.ForkSchedule.
+ * Use `create(ForkScheduleSchema)` to create a new message.
+ */
+export declare const ForkScheduleSchema: GenMessage<ForkSchedule>;
+
+/**
+ * @generated from message hoodcloud.agent.v1.KnownFork
+ */
+export declare type KnownFork = Message<"hoodcloud.agent.v1.KnownFork"> & {
+  /**
+   * When it activates, in Unix milliseconds; 0 at genesis.
+   *
+   * @generated from field: uint64 time_ms = 1;
+   */
+  timeMs: bigint;
+
+  /**
+   * The fork ID or fork version.
+   *
+   * @generated from field: string id = 2;
+   */
+  id: string;
+
+  /**
+   * Empty if the client gives none.
+   *
+   * @generated from field: string name = 3;
+   */
+  name: string;
+
+  /**
+   * By field, a digest that is equal for all clients that agree on the field.
+   *
+   * @generated from field: map<string, string> parameters = 4;
+   */
+  parameters: { [key: string]: string };
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.KnownFork.
+ * Use `create(KnownForkSchema)` to create a new message.
+ */
+export declare const KnownForkSchema: GenMessage<KnownFork>;
 
 /**
  * The latest votes that a node has seen for the block that its chain is trying to agree on.
