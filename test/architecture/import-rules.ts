@@ -11,8 +11,8 @@ export interface ImportRule {
 const MAY_USE: Record<string, readonly string[]> = {
   domain: [],
   contracts: ['domain'],
-  // A draft's download is read with the code that hosts will unpack it with
-  controlplane: ['domain', 'contracts', 'agent/runtime/artifacts/archive'],
+  // A draft's download is checked with the code that hosts will check it with
+  controlplane: ['domain', 'contracts', 'agent/runtime/artifacts/host-checks'],
   agent: [
     'domain',
     // The rest of `common` would load all of zod

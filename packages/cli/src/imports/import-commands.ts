@@ -1,10 +1,8 @@
 import type { Command } from 'commander';
 import type { Act } from '../command/command-io.ts';
 import { checkRegistry } from './check-registry.ts';
-import { importCosmosRegistry } from './import-cosmos-registry.ts';
-import { importGithubRelease } from './import-github-release.ts';
 import { withImportOptions } from './import-options.ts';
-import { importUpgradePlan } from './import-upgrade-plan.ts';
+import { importCosmosRegistry, importGithubRelease, importUpgradePlan } from './import-sources.ts';
 import { surveyRegistry } from './survey-registry.ts';
 
 const AFTER = `

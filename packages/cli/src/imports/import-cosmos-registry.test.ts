@@ -48,7 +48,8 @@ const run = (name: string, ...more: string[]) =>
 it('creates a manifest with the source of each value, and reports warnings', async () => {
   const { code, out, err } = await run('v10');
   expect(code).toBe(0);
-  expect(out).toContain(`  # ${registry}: versions[0].binaries.linux/arm64
+  expect(out).toContain(`# linux/arm64: The URL is from ${registry}: versions[0].binaries.linux/arm64.`);
+  expect(out).toContain(`
   linux/arm64:
     url: https://releases.test/v10.0.2/demod-linux-arm64
     checksum: sha256:${OTHER}

@@ -28,7 +28,7 @@ export function withImportOptions(command: Command): Command {
     .option('--platform <platform...>', 'platforms to import; by default every Linux one that is announced', [])
     .option('--member <[platform=]file...>', 'the binary inside the archive, as "tar -tf" lists it', [])
     .option('--checksums <file|url...>', 'SHA-256 sums of the files: SHA256SUMS, checksums.txt, NAME.sha256', [])
-    .option('--verify', 'download each file and check its checksum and the platform of the binary')
+    .option('--verify', 'download each file and check its checksum, its signature and the platform of the binary')
     .option('--allow-prerelease', 'accept a release candidate')
     .option('--out <file>', 'write the manifest to this new file instead of printing it');
 }

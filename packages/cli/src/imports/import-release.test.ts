@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { runAgainst } from '../testing/cli-run.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'import-'));
@@ -54,15 +55,31 @@ describe('hoodctl import github-release', () => {
   it('combines assets, checksums and signatures, and verifies the files', async () => {
     const { code, out } = await importIt(site, '--checksums', sums, '--verify');
     expect(code).toBe(0);
-    expect(out).toContain(`  linux/amd64:
-    url: ${SITE}/demod-linux-amd64
-    # ${sums}: line 1
-    checksum: sha256:${sha256(AMD)}
-    signature: { format: minisign, url: "${SITE}/demod-linux-amd64.minisig" }
-`);
+    expect(out).toContain(`# linux/amd64: The checksum is from ${sums}: line 1.`);
+    expect(parse(out).artifacts['linux/amd64']).toEqual({
+      url: `${SITE}/demod-linux-amd64`,
+      checksum: `sha256:${sha256(AMD)}`,
+      signature: { format: 'minisign', url: `${SITE}/demod-linux-amd64.minisig` },
+    });
     expect(out).toContain(`checksum: sha256:${sha256(ARM)}`);
-    expect(out).toContain('released_at: 2026-01-05T00:00:00.000Z # the later of publication and the last asset upload');
+    expect(out).toContain('released_at: 2026-01-05T00:00:00.000Z');
     expect(out).not.toContain('darwin');
+  });
+
+  it.for([
+    ['demod-linux-amd64.asc', {}],
+    ['demod-linux-amd64.sig', {}],
+    ['SHA256SUMS.asc', { checksums_url: `${SITE}/SHA256SUMS` }],
+  ])('keeps the OpenPGP signature %s, without a request', async ([name, list]) => {
+    const assets = ['demod-linux-amd64', 'SHA256SUMS', 'checksums-darwin.txt', name].map((one) => asset(one));
+    const signed = file('signed.json', { tag_name: 'v2', assets });
+    const { out, err } = await run({}, 'github-release', '--release-json', signed, '--checksums', sums);
+    expect(parse(out).artifacts['linux/amd64'].signature).toEqual({
+      format: 'openpgp',
+      url: `${SITE}/${name}`,
+      ...list,
+    });
+    expect(err).toBe('');
   });
 
   it('makes no manifest without sums', async () => {
@@ -102,7 +119,7 @@ describe('hoodctl import github-release', () => {
     const take = (member: string) => run(there, 'github-release', '--release-json', of, '--verify', '--member', member);
     expect(await take('demod')).toMatchObject({
       code: 0,
-      out: expect.stringContaining('member: demod # from --member'),
+      out: expect.stringContaining('member: demod\n'),
     });
     const { code, err } = await take('bin/demod');
     expect(code).toBe(1);

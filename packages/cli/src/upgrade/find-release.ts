@@ -1,123 +1,185 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { AgentError } from '@hoodcloud/agent/errors/agent-error';
-import { DownloadFinder, type FoundDownload, valuesFor } from '@hoodcloud/contracts/releases/find-download';
-import { pinImage } from '@hoodcloud/contracts/releases/image-digest';
+import { resolve } from 'node:path';
+import type {
+  ReleaseAccess,
+  ReleaseProblem,
+  ResolvedFile,
+  StatedChecksum,
+  WantedPlatform,
+} from '@hoodcloud/contracts/releases/release-question';
+import { resolveRelease } from '@hoodcloud/contracts/releases/resolve-release';
+import type { Signers } from '@hoodcloud/contracts/signature/keyring';
 import { releasedAt } from '@hoodcloud/domain/release/find/latest-release';
-import { DEFAULT_TAG, fillTemplate, typedVersion } from '@hoodcloud/domain/release/find/name-template';
+import { readAnnouncedChecksum } from '@hoodcloud/domain/release/import/announced-checksum';
+import { fileNameOf, splitAddress } from '@hoodcloud/domain/release/import/announcement';
+import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 import type { CommandIo } from '../command/command-io.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';
+import { byPlatform } from '../imports/import-options.ts';
+import { asCliError, requireUrl, type SourceAccess } from '../imports/release-access.ts';
 import { uploadBuilds } from '../uploads/local-builds.ts';
-import { inspectDownload } from './inspect-download.ts';
-import { flagFor, locateDownloads, type ReleaseSearch } from './locate-downloads.ts';
-import type { FoundArtifact, FoundRelease } from './manifest-text.ts';
-import { trustedKeys } from './trusted-keys.ts';
-import { type VerifiedDownload, verifyDownload } from './verify-download.ts';
+import type { FoundRelease } from './manifest-text.ts';
+import { choose, confirm } from './questions.ts';
+import type { UpgradeFlags } from './upgrade-flags.ts';
+import type { UpgradeTarget } from './upgrade-target.ts';
 
-type Search = Omit<ReleaseSearch, 'finder'>;
+interface Search {
+  readonly access: SourceAccess;
+  readonly target: UpgradeTarget;
+  readonly version: string;
+  readonly flags: UpgradeFlags;
+}
+
+const NOT_TRUSTWORTHY = 'do not install it; ask the publisher whether the file was replaced';
+const OTHER_FILE = 'name the right file with --url PLATFORM=URL, or leave those nodes out with --platform';
+const NEXT: Partial<Record<ReleaseProblem['code'], string>> = {
+  download_failed: 'check the version and try again, or name the download with --url',
+  checksum_disputed: NOT_TRUSTWORTHY,
+  checksum_differs: NOT_TRUSTWORTHY,
+  signature_missing: 'name it with --signature URL',
+  signature_invalid: 'do not install it, unless the project has announced a new key: pass that with --key',
+  signature_unchecked: "pass the publisher's key with --key FILE, or add --skip-signature",
+  member_not_found: 'name the binary with --member PATH',
+};
 
 /** Finds and verifies the release for every platform of the target. @throws CliError, ReleaseError */
 export async function findRelease(io: CommandIo, search: Search): Promise<FoundRelease> {
-  if (search.flags.file !== undefined) return uploadRelease(io, search);
-  if (search.target.kind === 'image') return findImage(io, search);
-  if (search.flags.image !== undefined) {
-    throw new UsageError(`${search.target.binary} is installed as a file, not as an image.`, { next: 'use --url' });
-  }
-  const directory = await mkdtemp(join(tmpdir(), 'hoodctl-upgrade-'));
-  try {
-    const finder = new DownloadFinder(search.access.network, search.access.github);
-    return await findFiles(io, { ...search, finder }, directory);
-  } catch (error) {
-    throw error instanceof AgentError ? new CliError(error.message, { cause: error }) : error;
-  } finally {
-    await rm(directory, { recursive: true });
-  }
-}
-
-async function findFiles(io: CommandIo, search: ReleaseSearch, directory: string): Promise<FoundRelease> {
-  const { access, finder, target, flags } = search;
-  const { source, mirror, network } = access;
-  const located = await locateDownloads(search);
-  // What `--url` names may be the operator's own build, which the project has not signed.
-  const preset = flags.releaseUrl === undefined ? source.signature : undefined;
-  const keySources = { chain: target.settings.signatures, files: flags.key ?? [], preset, mirror };
-  const demand = flags.skipSignature ? null : await trustedKeys(finder, keySources);
-  const done = new Map<string, VerifiedDownload>();
-  const verify = async (found: FoundDownload): Promise<VerifiedDownload> => {
-    const key = JSON.stringify([found.url, found.checksums]);
-    const job = { found, path: join(directory, String(done.size)), fetch: network.fetch, finder, demand, flags };
-    const verified = done.get(key) ?? (await verifyDownload(io, job));
-    done.set(key, verified);
-    return verified;
+  const { access, target, version, flags } = search;
+  if (flags.file !== undefined) return uploadRelease(io, search);
+  requireFittingFlags(search);
+  const waivers = new Map<string, string[]>();
+  const asking: ReleaseAccess = {
+    ...access,
+    chooseMember: (name, candidates) => choose(io, `${name} has several binaries:`, candidates, '--member'),
+    onChecked: async (file, unpinnedKey) => void waivers.set(file.url, await accept(io, file, flags, unpinnedKey)),
+    onProblem: ({ code, message, cause }) => {
+      if (code === 'key_not_pinned') return; // a person decides
+      throw cause ? asCliError(cause) : new CliError(message, { next: NEXT[code] ?? OTHER_FILE });
+    },
   };
-  const artifacts: FoundArtifact[] = [];
-  let needsDirectory = false;
-  for (const { platform, location, main, files: further } of located) {
-    const download = await verify(main);
-    const pattern = source.member === undefined ? null : fillTemplate(source.member, valuesFor(location, main.name));
-    const member = flagFor('--member', flags.member, platform);
-    const contents = await inspectDownload(io, { ...download, binary: target.binary, platform, member, pattern });
-    needsDirectory ||= contents.needsDirectory && further.length === 0;
-    const files = [];
-    for (const { path, found } of further) files.push({ ...(await verify(found)), path });
-    artifacts.push({ ...download, platform, member: contents.member, files });
-  }
-  const isArchive = artifacts.every(({ member }) => member !== undefined);
-  const published = located.find(({ location }) => location.published !== null)?.location.published;
-  return {
-    artifacts,
-    layout: flags.layout ?? (isArchive ? (source.layout ?? (needsDirectory ? 'directory' : undefined)) : undefined),
-    releasedAt: published ? releasedAt(published) : null,
-  };
-}
-
-async function findImage(io: CommandIo, { access, target, version: typed, flags }: Search): Promise<FoundRelease> {
-  const { source, network } = access;
-  const template = source.tag ?? DEFAULT_TAG;
-  const version = typedVersion(template, typed);
-  const ofPreset = source.image && fillTemplate(source.image, { version, tag: fillTemplate(template, { version }) });
-  const image = flags.image ?? ofPreset;
-  const forFiles = [flags.releaseUrl, flags.asset, flags.checksum, flags.signature, flags.key, flags.member];
-  if (image === undefined || forFiles.some((flag) => flag !== undefined)) {
-    throw new UsageError(`${target.binary} runs as a container, so its release is an image.`, {
-      next: 'name it with --image NAME:TAG or --image NAME@sha256:DIGEST, without the options for files',
-    });
-  }
-  const { reference, digest, platforms } = await pinImage(network, image, {
-    defaultTag: typed,
-    plainHttp: flags.allowHttp === true,
+  const { artifacts, layout, published } = await resolveRelease(asking, {
+    source: access.source,
+    binary: target.binary,
+    version,
+    platforms: target.platforms.map((platform) => wantedOf(search, platform)),
+    depth: 'download',
+    container: target.kind === 'image' ? { image: flags.image } : undefined,
+    signers: signersOf(search),
+    allowPrerelease: flags.allowPrerelease,
   });
-  const missing = target.platforms.filter((platform) => platforms !== null && !platforms.includes(platform));
-  if (missing.length > 0) {
-    throw new CliError(`${image} has no variant for ${missing.join(', ')}.`, {
-      next: 'leave those nodes out with --platform',
-    });
-  }
-  io.remark(`Image ${reference}`);
-  const evidence = image.includes('@') ? [] : [`The digest is the one that the registry had for ${image}.`];
-  const artifact = {
-    url: reference,
-    checksum: digest,
-    signature: undefined,
-    evidence,
-    waivers: [],
-    member: undefined,
-    files: [],
-  };
+  if (target.kind === 'image') io.remark(`Image ${artifacts[0]?.url}`);
+  const notes = artifacts.flatMap(({ platform, ...main }) =>
+    [main, ...main.files].flatMap((file) =>
+      [...evidenceOf(file), ...(waivers.get(file.url) ?? [])].map((note) => `${platform}: ${note}`),
+    ),
+  );
+  const hashed = <File extends ResolvedFile>(file: File) => ({ ...file, checksum: file.checksum ?? file.hash ?? '' });
   return {
-    artifacts: target.platforms.map((platform) => ({ ...artifact, platform })),
-    layout: undefined,
-    releasedAt: null,
+    artifacts: artifacts.map((one) => ({ ...hashed(one), files: one.files.map(hashed) })),
+    layout: flags.layout ?? layout,
+    releasedAt: published && releasedAt(published),
+    notes,
+    waivers: [...waivers.values()].flat(),
   };
 }
 
 async function uploadRelease(io: CommandIo, { target, flags }: Search): Promise<FoundRelease> {
   const wanted = { ...target, chain: target.chain.chain_profile_id, exact: true };
-  const { artifacts, layout, ...notes } = await uploadBuilds(io, wanted, flags);
-  const found = Object.entries(artifacts).map(([platform, { files = [], ...main }]) => ({
-    ...{ ...main, ...notes, platform },
-    files: files.map((file) => ({ ...file, ...notes })),
-  }));
-  return { artifacts: found, layout, releasedAt: null };
+  const { artifacts: byName, layout, evidence, waivers } = await uploadBuilds(io, wanted, flags);
+  const artifacts = Object.entries(byName).map(([platform, artifact]) => ({ ...artifact, platform }));
+  const notes = artifacts.flatMap(({ platform }) => [...evidence, ...waivers].map((note) => `${platform}: ${note}`));
+  return { artifacts, layout, releasedAt: null, notes, waivers };
+}
+
+function requireFittingFlags({ access, target: { kind, binary }, flags }: Search): void {
+  const forFiles = [flags.releaseUrl, flags.asset, flags.checksum, flags.signature, flags.key, flags.member];
+  if (kind === 'file' && flags.image !== undefined) {
+    throw new UsageError(`${binary} is installed as a file, not as an image.`, { next: 'use --url' });
+  }
+  if (kind === 'image' && (!(flags.image ?? access.source.image) || forFiles.some(Boolean))) {
+    throw new UsageError(`${binary} runs as a container, so its release is an image.`, {
+      next: 'name it with --image NAME:TAG or --image NAME@sha256:DIGEST, without the options for files',
+    });
+  }
+}
+
+function wantedOf({ access: { source }, target, flags }: Search, platform: string): WantedPlatform {
+  const flag = (option: string, given: readonly string[] = []): string | undefined => {
+    const values = byPlatform(option, given);
+    return values[platform] ?? values['*'];
+  };
+  const [address, signature] = [flag('--url', flags.releaseUrl), flag('--signature', flags.signature)];
+  const { url, checksum } = address === undefined ? { url: undefined, checksum: null } : splitAddress(address);
+  if (url !== undefined && fileNameOf(requireUrl(url).pathname) === '') {
+    throw new UsageError(`--url ${maskUrlSecrets(url)} does not name a file.`);
+  }
+  if (target.kind === 'file' && (url ?? source.github ?? source.base_url) === undefined) {
+    const chain = target.chain.chain_profile_id;
+    throw new UsageError(`The profile of ${chain} does not say where ${target.binary} for ${platform} is published.`, {
+      next: 'add --github OWNER/NAME or --url URL, or set binaries[].releases in profile.yaml',
+    });
+  }
+  return {
+    platform,
+    url,
+    asset: flag('--asset', flags.asset),
+    member: flag('--member', flags.member),
+    stated: [...stated('--checksum', flag('--checksum', flags.checksum)), ...stated('the URL', checksum)],
+    signature: signature === undefined ? null : { format: formatOf(requireUrl(signature)), url: signature },
+  };
+}
+
+function stated(source: string, text: string | null | undefined): StatedChecksum[] {
+  if (text === null || text === undefined) return [];
+  const { checksum } = readAnnouncedChecksum(text, 'sha256');
+  if (checksum === null) throw new UsageError(`${text} in ${source} is not a SHA-256: expected 64 hex digits.`);
+  return [{ checksum, source }];
+}
+
+function formatOf({ pathname }: URL): 'minisign' | 'cosign_bundle' | 'openpgp' {
+  if (pathname.endsWith('.minisig')) return 'minisign';
+  return /\.(json|bundle)$/.test(pathname) ? 'cosign_bundle' : 'openpgp';
+}
+
+/** The chain's keys, or those of `--key`. Undefined leaves it to the preset. */
+function signersOf({ target, flags: { key = [], skipSignature } }: Search): Signers | null | undefined {
+  const chain = target.settings.signatures;
+  if (skipSignature) return null;
+  if (chain !== null && key.length > 0)
+    throw new UsageError("--key cannot replace the keys in the chain's runtime.yaml.");
+  if (chain !== null) return { by: "the chain's runtime.yaml", texts: chain.public_keys, threshold: chain.threshold };
+  const isFingerprint = (text: string): boolean => /^[0-9a-f]{40}$/i.test(text);
+  const files = key.filter((one) => !isFingerprint(one)).map((file) => resolve(file));
+  const fingerprints = key.filter(isFingerprint).map((one) => one.toUpperCase());
+  return key.length === 0 ? undefined : { by: '--key', files, fingerprints };
+}
+
+function evidenceOf({ stated, signedBy }: ResolvedFile): string[] {
+  const signed = signedBy === undefined ? [] : [`The signature is valid, by a key from ${signedBy}.`];
+  return [...stated.map(({ source }) => `The checksum matches ${source}.`), ...signed];
+}
+
+/** Says what verifies a file, or has a person accept it. `--yes` agrees to the plan, not to an unverified file. */
+async function accept(io: CommandIo, file: ResolvedFile, flags: UpgradeFlags, unpinnedKey?: string): Promise<string[]> {
+  const { name, hash } = file;
+  const waivers: string[] = [];
+  const requireYes = async (finding: string, next: string): Promise<void> => {
+    if (!(await confirm(io, `${finding}\nTrust it? Your answer is recorded.`))) throw new CliError(finding, { next });
+  };
+  if (unpinnedKey !== undefined) {
+    const finding = `${name} is signed by the key ${unpinnedKey}, which only the project's server vouches for.`;
+    await requireYes(finding, 'if the project announces that fingerprint elsewhere, add --key FINGERPRINT');
+    waivers.push(`The key ${unpinnedKey}, which is not pinned, was accepted for ${name}.`);
+  } else if (file.checksum === null) {
+    const finding = `No checksum or verifiable signature is published for ${name}. This download has ${hash}.`;
+    const next = "pass the publisher's checksum with --checksum, or add --accept-checksum";
+    if (!flags.acceptChecksum) await requireYes(finding, next);
+    waivers.push(`No checksum is published for ${name}; ${hash} of one download was accepted.`);
+  }
+  if (flags.skipSignature) waivers.push(`The signature check of ${name} was skipped.`);
+  for (const line of evidenceOf(file)) io.remark(`  ✓ ${line}`);
+  for (const line of waivers) io.remark(`  ! ${line}`);
+  if (file.signature && !(file.signedBy ?? unpinnedKey) && !flags.skipSignature) {
+    io.remark('  ! Its signature was not checked, because no key is known. Pass one with --key.');
+  }
+  return waivers;
 }

@@ -11,13 +11,13 @@ import type { CommandIo } from '../command/command-io.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { writeNewFile } from '../imports/finish-import.ts';
+import { asCliError, releaseAccess } from '../imports/release-access.ts';
 import { renderPlan } from '../rollouts/plan-text.ts';
 import { rolloutRequest } from '../rollouts/rollout-request.ts';
 import { endLines, type WatchEnd } from '../watch/rollout-views.ts';
 import { watchRollout } from '../watch/watch-rollout.ts';
 import { calendarFork } from './calendar-fork.ts';
 import { confirm } from './questions.ts';
-import { asCliError, releaseAccess } from './release-access.ts';
 import { requirePairs, type UpgradeFlags } from './upgrade-flags.ts';
 import { draftManifest, ensureManifest, type Upgrade } from './upgrade-manifest.ts';
 import { findTarget, typesBehind } from './upgrade-target.ts';
@@ -35,7 +35,7 @@ export async function runUpgrade(
   }
   const api = await io.api();
   const target = await findTarget(io, api, chain, flags);
-  const access = releaseAccess(io, target, flags);
+  const access = releaseAccess(io, target.settings.releases, flags);
   try {
     const version = typed === 'latest' ? await latestVersion(access.github, access.source) : typed;
     const asked = { io, api, access, target, version, flags };

@@ -88,7 +88,7 @@ export function withUpgradeOptions(command: Command): Command {
       "the download's .asc, .sig, .minisig or .sigstore.json; a path with --file",
       repeated,
     )
-    .option('--key <file>', "the publisher's public key, if the chain lists none; may be repeated", repeated)
+    .option('--key <file>', "the publisher's key or fingerprint, if the chain has none; may be repeated", repeated)
     .addOption(new Option('--skip-signature', 'do not check the signature here; this is recorded').conflicts('key'))
     .option('--allow-prerelease', 'accept a release that GitHub marks as a pre-release')
     .option('--allow-http', 'accept plain http; hosts need allow_http_hosts as well')

@@ -7,10 +7,10 @@ import type { ApiClient } from '../api/api-client.ts';
 import { ApiError } from '../api/problem.ts';
 import type { CommandIo } from '../command/command-io.ts';
 import { CliError } from '../core/cli-error.ts';
+import type { SourceAccess } from '../imports/release-access.ts';
 import type { CalendarFork } from './calendar-fork.ts';
-import { manifestText, upgradeIdOf, waiversOf } from './manifest-text.ts';
+import { upgradeIdOf, upgradeManifest } from './manifest-text.ts';
 import { choose } from './questions.ts';
-import type { ReleaseAccess } from './release-access.ts';
 import { describesRelease, type UpgradeFlags } from './upgrade-flags.ts';
 import { typesBehind, type UpgradeTarget } from './upgrade-target.ts';
 
@@ -18,7 +18,7 @@ import { typesBehind, type UpgradeTarget } from './upgrade-target.ts';
 export interface Upgrade {
   readonly io: CommandIo;
   readonly api: ApiClient;
-  readonly access: ReleaseAccess;
+  readonly access: SourceAccess;
   readonly target: UpgradeTarget;
   readonly version: string;
   readonly flags: UpgradeFlags;
@@ -35,7 +35,7 @@ export async function draftManifest({ io, fork, ...search }: Upgrade): Promise<{
   const { findRelease } = await import('./find-release.ts');
   const release = await findRelease(io, search);
   const flags = { ...search.flags, ...forkFlags(fork ?? null) };
-  return { content: manifestText(search.target, search.version, release, flags), waivers: waiversOf(release) };
+  return { content: upgradeManifest(search.target, search.version, release, flags), waivers: [...release.waivers] };
 }
 
 function forkFlags(fork: CalendarFork | null): Partial<UpgradeFlags> {

@@ -39,7 +39,7 @@ export const polkadot: Preset = {
       format: 'openpgp',
       file: '{asset}.asc',
       covers: 'asset',
-      fingerprints: ['9D4B2B6EB8F97156D19669A9FF0812D491B96798'],
+      fingerprints: ['90BD75EBBB8E95CB3DA6078F94A4029AB4B35DAE', '9D4B2B6EB8F97156D19669A9FF0812D491B96798'],
     },
   },
   hazards: ['The two workers must have the same version as the node. A manifest must list them in its files.'],

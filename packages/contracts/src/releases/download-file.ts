@@ -5,8 +5,13 @@ import type { ReleaseNetwork } from './release-http.ts';
 
 export interface DownloadOptions {
   readonly headers?: Readonly<Record<string, string>>;
-  readonly maxBytes?: number;
-  readonly onProgress?: (receivedBytes: number, totalBytes: number | null) => void;
+  readonly maxBytes?: number | undefined;
+  readonly progress?: DownloadProgress | undefined;
+}
+
+export interface DownloadProgress {
+  update(receivedBytes: number, totalBytes: number | null): void;
+  end(): void;
 }
 
 /** @returns `sha256:<hex>` of what was written to the file */
@@ -14,7 +19,7 @@ export async function downloadFile(
   network: ReleaseNetwork,
   url: string,
   file: string,
-  { headers = {}, maxBytes = Number.POSITIVE_INFINITY, onProgress }: DownloadOptions = {},
+  { headers = {}, maxBytes = Number.POSITIVE_INFINITY, progress }: DownloadOptions = {},
 ): Promise<string> {
   // Some servers label a .tar.gz as gzip-encoded if that is accepted, and `fetch` would then unpack it.
   const init = { headers: { ...headers, 'accept-encoding': 'identity' }, signal: network.signal };
@@ -31,7 +36,7 @@ export async function downloadFile(
       hash.update(chunk);
       received += chunk.length;
       if (Math.max(received, total ?? 0) > maxBytes) throw new Error(`it is larger than ${maxBytes} bytes`);
-      onProgress?.(received, total);
+      progress?.update(received, total);
       yield chunk;
     }
   }

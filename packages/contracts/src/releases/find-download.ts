@@ -1,7 +1,11 @@
 import { assetHeaders } from '@hoodcloud/domain/network/release-hosts';
-import { type AssetQuestion, matchingAssets } from '@hoodcloud/domain/release/find/choose-asset';
-import { checksumListNames, type SignatureName, signatureNames } from '@hoodcloud/domain/release/find/companion-names';
-import { fillTemplate, stemOf, type TemplateValues } from '@hoodcloud/domain/release/find/name-template';
+import {
+  checksumListNames,
+  likelyList,
+  type SignatureName,
+  signatureNames,
+} from '@hoodcloud/domain/release/find/companion-names';
+import { fillTemplate, stemOf } from '@hoodcloud/domain/release/find/name-template';
 import { readAnnouncedChecksum } from '@hoodcloud/domain/release/import/announced-checksum';
 import { readChecksumList } from '@hoodcloud/domain/release/import/checksum-list';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
@@ -12,89 +16,65 @@ import type { GithubReleases } from './github-releases.ts';
 import { ReleaseError } from './release-error.ts';
 import { fetchSmall, type ReleaseNetwork } from './release-http.ts';
 import type { ReleaseLocation } from './release-location.ts';
+import type { StatedChecksum } from './release-question.ts';
 
-/** A checksum, and who states it. */
-export interface StatedChecksum {
-  readonly checksum: string;
-  readonly source: string;
-}
-
-/** One file of a release and what is published about it. Nothing has been verified yet. */
-export interface FoundDownload {
-  readonly name: string;
-  readonly url: string;
-  readonly checksums: readonly StatedChecksum[];
+/** What is published about a download. Nothing has been verified yet. */
+export interface PublishedFacts {
+  readonly stated: readonly StatedChecksum[];
   readonly signatures: readonly ArtifactSignature[];
 }
 
-/** The values of the placeholders in names that derive from a download's name. */
-export function valuesFor({ values }: ReleaseLocation, asset: string): TemplateValues {
-  return { ...values, asset, stem: stemOf(asset) };
-}
-
-/**
- * The name of a platform's download. `pattern` may have placeholders.
- * @throws ReleaseError `no_asset`
- */
-export function assetName({ names, title, values }: ReleaseLocation, question: AssetQuestion): string {
-  const { platform } = question;
-  const pattern = question.pattern === null ? null : fillTemplate(question.pattern, values);
-  if (names === null) {
-    if (pattern !== null && !/[*{]/.test(pattern)) return pattern;
-    throw new ReleaseError('no_asset', `The name of the download for ${platform} at ${title} is not known.`);
-  }
-  const [name, ...others] = matchingAssets(names, { ...question, pattern });
-  if (name !== undefined && others.length === 0) return name;
-  const message =
-    name === undefined
-      ? `${title} has no file for ${platform}${pattern === null ? '' : ` named ${pattern}`}. It has: ${names.slice(0, 30).join(', ') || 'no files'}.`
-      : `${title} has several files for ${platform}: ${[name, ...others].join(', ')}.`;
-  throw new ReleaseError('no_asset', message);
+/** Fills a template for a name that derives from a download's name. */
+export function fillName(template: string, { values }: ReleaseLocation, asset: string): string {
+  return fillTemplate(template, { ...values, asset, stem: stemOf(asset) });
 }
 
 /** Reads the checksum lists and signatures next to downloads. A file that several downloads share is requested once. */
 export class DownloadFinder {
   readonly #network: ReleaseNetwork;
-  readonly #github: Pick<GithubReleases, 'authorization'>;
+  readonly #github: GithubReleases | null;
   readonly #files = new Map<string, Promise<Buffer | null>>();
 
-  constructor(network: ReleaseNetwork, github: Pick<GithubReleases, 'authorization'>) {
+  /** @param github null to send no token */
+  constructor(network: ReleaseNetwork, github: GithubReleases | null) {
     this.#network = network;
     this.#github = github;
   }
 
   /** The headers that a file of a release needs. */
   headersFor(url: string): Record<string, string> {
-    return { ...assetHeaders(new URL(url)), ...this.#github.authorization(url) };
+    return { ...assetHeaders(new URL(url)), ...this.#github?.authorization(url) };
   }
 
-  /** @throws ReleaseError */
-  async find(location: ReleaseLocation, name: string, source: ReleaseSource): Promise<FoundDownload> {
-    const fill = (template: string): string => fillTemplate(template, valuesFor(location, name));
-    const expectedList = source.checksums === undefined ? null : fill(source.checksums);
-    const listed = await this.#listedChecksum(location, name, expectedList);
-    const digest = readAnnouncedChecksum(location.digestOf(name) ?? '').checksum;
-    const { signature: expected } = source;
-    const candidates: SignatureName[] = expected
-      ? [
-          {
-            format: expected.format,
-            name: fill(expected.file),
-            list: expected.covers === 'asset' ? null : expectedList,
-          },
-        ]
-      : signatureNames(name, listed?.list ?? null);
+  /**
+   * Looks beside the download, and then in the GitHub release of a project that has its own download host.
+   * @param givenLists to request nothing: the checksum lists that the caller has read itself
+   * @throws ReleaseError
+   */
+  async find(
+    location: ReleaseLocation,
+    name: string,
+    { checksums, signature }: ReleaseSource,
+    givenLists?: readonly string[],
+  ): Promise<PublishedFacts> {
+    const expected = checksums === undefined ? null : fillName(checksums, location, name);
+    const stated: StatedChecksum[] = [];
     const signatures: ArtifactSignature[] = [];
-    for (const candidate of candidates) signatures.push(...(await this.#signature(location, candidate)));
-    return {
-      name,
-      url: location.urlOf(name),
-      checksums: [
-        ...(listed?.checksums.map((checksum) => ({ checksum, source: listed.list })) ?? []),
-        ...(digest === null ? [] : [{ checksum: digest, source: "GitHub's digest" }]),
-      ],
-      signatures,
-    };
+    for (const place of [location, ...(location.attached ? [location.attached] : [])]) {
+      const lists = checksumListNames(name, expected, place.names);
+      const listed = givenLists || stated.length > 0 ? null : await this.#listedChecksum(place, name, lists);
+      stated.push(...(listed?.checksums.map((checksum) => ({ checksum, source: listed.list })) ?? []));
+      const digest = readAnnouncedChecksum(place.digestOf(name) ?? '').checksum;
+      if (digest !== null) stated.push({ checksum: digest, source: "GitHub's digest" });
+      if (signatures.length > 0) continue;
+      const list = givenLists ? likelyList(lists, givenLists) : (listed?.list ?? null);
+      const signed = signature?.covers === 'asset' ? null : expected;
+      const candidates = signature
+        ? [{ format: signature.format, name: fillName(signature.file, location, name), list: signed }]
+        : signatureNames(name, list);
+      for (const candidate of candidates) signatures.push(...(await this.#signature(place, candidate)));
+    }
+    return { stated, signatures };
   }
 
   /**
@@ -115,6 +95,13 @@ export class DownloadFinder {
     return file;
   }
 
+  /** A signature, or the list that it covers. @throws ReleaseError */
+  async require(url: string): Promise<Buffer> {
+    const content = await this.read(url);
+    if (content === null) throw new ReleaseError('not_found', `There is no signature or signed list at ${url}.`);
+    return content;
+  }
+
   async #readIn(location: ReleaseLocation, name: string): Promise<Buffer | null> {
     if (location.names === null) return this.read(location.urlOf(name));
     if (!location.names.includes(name)) return null;
@@ -127,9 +114,9 @@ export class DownloadFinder {
   async #listedChecksum(
     location: ReleaseLocation,
     asset: string,
-    expected: string | null,
+    lists: readonly string[],
   ): Promise<{ list: string; checksums: string[] } | null> {
-    for (const list of checksumListNames(asset, expected, location.names)) {
+    for (const list of lists) {
       const content = await this.#readIn(location, list);
       if (content === null) continue;
       const { sums } = readChecksumList(decodeText(content), list);
@@ -148,8 +135,8 @@ export class DownloadFinder {
   }
 
   async #signature(location: ReleaseLocation, { format, name, list }: SignatureName): Promise<ArtifactSignature[]> {
-    if ((await this.#readIn(location, name)) === null) return [];
     const url = location.urlOf(name);
+    if (!(location.names?.includes(name) ?? (await this.read(url)))) return [];
     // A clear-signed list is its own signature.
     return [list === null || list === name ? { format, url } : { format, url, checksums_url: location.urlOf(list) }];
   }

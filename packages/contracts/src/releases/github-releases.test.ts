@@ -22,7 +22,7 @@ const client = (options: Partial<GithubOptions> = {}) =>
   new GithubReleases({ ...network, baseUrl: `${server.apiUrl}/`, ...options });
 const statuses = () => server.requests.map(({ status }) => status);
 const locate = (version: string, github = client(), repository = 'o/node') =>
-  locateRelease(github, { github: repository }, { version, allowPrerelease: false });
+  locateRelease({ github }, { source: { github: repository }, version });
 
 describe('GithubReleases', () => {
   it('reads a release with its digests, and asks conditionally the second time', async () => {
@@ -34,13 +34,13 @@ describe('GithubReleases', () => {
     expect((await github.byTag('o/node', 'op/v1.0.0'))?.tag).toBe('op/v1.0.0');
   });
 
-  it('follows the pages of a list, also when they have not changed', async () => {
+  it('follows the pages of a list, and asks only for the first while that has not changed', async () => {
     server.release('o/many', { tag: 'v9.0.0' });
     for (let patch = 0; patch < 205; patch += 1) server.release('o/many', { tag: `v1.0.${patch}` });
     const github = client();
     expect(await latestVersion(github, { github: 'o/many' })).toBe('v9.0.0');
     expect(await latestVersion(github, { github: 'o/many' })).toBe('v9.0.0');
-    expect(statuses()).toEqual([200, 200, 200, 304, 304, 304]);
+    expect(statuses()).toEqual([200, 200, 200, 304]);
   });
 
   it.each([403, 429])('waits for a short rate limit with status %i', async (status) => {
@@ -87,8 +87,8 @@ describe('locateRelease', () => {
 
   it("fills a URL template with the tag's commit, below a mirror", async () => {
     const source = { github: 'o/node', base_url: 'https://files.example/{tag}-{commit8}' };
-    const question = { version: '1.0.0', allowPrerelease: false, mirror: 'https://mirror.example/' };
-    const location = await locateRelease(client(), source, question);
+    const access = { github: client(), mirror: 'https://mirror.example/' };
+    const location = await locateRelease(access, { source, version: '1.0.0' });
     expect(location.urlOf('a b')).toBe('https://mirror.example/files.example/v1.0.0-cccccccc/a%20b');
   });
 
@@ -102,9 +102,10 @@ describe('locateRelease', () => {
     server.privateRepositories.add('o/private');
     const github = client({ token: GithubServer.TOKEN });
     const finder = new DownloadFinder(network, github);
-    const found = await finder.find(await locate('v1', github, 'o/private'), 'node', {});
-    expect(found.url).toMatch(/\/api\/v3\/repos\/o\/private\/releases\/assets\/\d+$/);
-    expect(found.checksums).toEqual([{ checksum: `sha256:${sum}`, source: 'SHA256SUMS' }]);
+    const location = await locate('v1', github, 'o/private');
+    const found = await finder.find(location, 'node', {});
+    expect(location.urlOf('node')).toMatch(/\/api\/v3\/repos\/o\/private\/releases\/assets\/\d+$/);
+    expect(found.stated).toEqual([{ checksum: `sha256:${sum}`, source: 'SHA256SUMS' }]);
     expect(finder.headersFor(`${server.origin}/api/v3.example/node`)).toEqual({});
   });
 });

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { rateLimitOf } from '@hoodcloud/domain/network/release-hosts';
+import { publishedRelease } from '@hoodcloud/domain/release/find/github-release';
 import type { PublishedRelease } from '@hoodcloud/domain/release/find/published-release';
 import { asRecord, asText } from '@hoodcloud/domain/release/import/announcement';
 import { releaseInAddress } from '@hoodcloud/domain/release/import/download-address';
@@ -19,63 +20,26 @@ export interface GithubOptions extends ReleaseNetwork {
   readonly onWait?: (ms: number) => void;
 }
 
-const MAX_NOTES = 20_000;
-
+const assetSchema = z.looseObject({ name: z.string(), url: z.string(), browser_download_url: z.string() });
 const releaseSchema = z
-  .object({
-    tag_name: z.string(),
-    draft: z.boolean(),
-    prerelease: z.boolean(),
-    published_at: z.string().nullable(),
-    name: z.string().nullish(),
-    body: z.string().nullish(),
-    html_url: z.string().nullish(),
-    assets: z.array(
-      z.object({
-        id: z.number().optional(),
-        name: z.string(),
-        url: z.string(),
-        browser_download_url: z.string(),
-        state: z.string().optional(),
-        digest: z.string().nullish(),
-        updated_at: z.string().optional(),
-      }),
-    ),
-  })
-  .transform(
-    ({ tag_name, draft, prerelease, published_at, name, body, html_url, assets }): PublishedRelease => ({
-      tag: tag_name,
-      draft,
-      prerelease,
-      publishedAt: published_at,
-      title: name || null,
-      notes: body?.slice(0, MAX_NOTES) || null,
-      pageUrl: html_url ?? null,
-      // An asset in another state is still being uploaded, or its upload failed.
-      assets: assets
-        .filter(({ state = 'uploaded' }) => state === 'uploaded')
-        .map(({ id, name, url, browser_download_url, digest, updated_at }) => ({
-          id: id ?? null,
-          name,
-          url: browser_download_url,
-          apiUrl: url,
-          digest: digest ?? null,
-          updatedAt: updated_at ?? null,
-        })),
-    }),
-  );
+  .looseObject({ tag_name: z.string(), draft: z.boolean(), prerelease: z.boolean(), assets: z.array(assetSchema) })
+  .transform(publishedRelease);
 
 interface Page<Value> {
   readonly etag: string | null;
   /** Kept after parsing, because GitHub's own document is many times larger. */
   readonly value: Value;
   readonly next: string | null;
+  /** When GitHub last confirmed it. */
+  checkedAt: number;
 }
 
 /** GitHub asks for at least a minute when a secondary rate limit names no time, and for longer if it repeats. */
 const SECONDARY_LIMIT_MS = 60_000;
 const MAX_WAITS = 3;
 const MAX_CACHED_PAGES = 500;
+/** Without a token, even an answer of "not modified" counts towards the limit, so what rarely changes is kept. */
+const KEPT_MS = 24 * 3_600_000;
 
 /**
  * Reads releases from GitHub's REST API. Keep one instance for polling: it repeats requests conditionally, and sends
@@ -102,8 +66,12 @@ export class GithubReleases {
   /** Pages of releases, newest first, each requested only when it is reached. A token with push access also sees drafts. */
   async *list(repository: string, maxPages = 10): AsyncGenerator<readonly PublishedRelease[]> {
     let url: string | null = `${this.#base}/repos/${repository}/releases?per_page=100`;
+    let keptMs = 0;
     for (let pages = 0; url !== null && pages < maxPages; pages += 1) {
-      const page: Page<PublishedRelease[]> | null = await this.#get(url, z.array(releaseSchema));
+      const before = this.#cache.get(url);
+      const page: Page<PublishedRelease[]> | null = await this.#get(url, z.array(releaseSchema), keptMs);
+      // Older pages shift only when a newer one changes.
+      if (pages === 0 && page === before) keptMs = KEPT_MS;
       if (page === null) {
         throw new ReleaseError(
           'not_found',
@@ -118,7 +86,7 @@ export class GithubReleases {
   /** The commit that a tag names, whether the tag is annotated or not. */
   async commitOf(repository: string, tag: string): Promise<string> {
     const url = `${this.#base}/repos/${repository}/commits/tags/${encodeURIComponent(tag)}`;
-    const page = await this.#get(url, z.object({ sha: z.string().regex(/^[0-9a-f]{40,64}$/) }));
+    const page = await this.#get(url, z.object({ sha: z.string().regex(/^[0-9a-f]{40,64}$/) }), KEPT_MS);
     if (page === null) throw new ReleaseError('not_found', `${repository} has no tag ${tag}.`);
     return page.value.sha;
   }
@@ -126,7 +94,8 @@ export class GithubReleases {
   /** Whether the repository is private. Its assets can then be downloaded only through the API. */
   async isPrivate(repository: string): Promise<boolean> {
     if (!this.#options.token) return false;
-    const page = await this.#get(`${this.#base}/repos/${repository}`, z.object({ private: z.boolean().optional() }));
+    const schema = z.object({ private: z.boolean().optional() });
+    const page = await this.#get(`${this.#base}/repos/${repository}`, schema, KEPT_MS);
     return page?.value.private === true;
   }
 
@@ -147,8 +116,10 @@ export class GithubReleases {
   }
 
   /** A URL is always read with the same schema. @returns null for 404 */
-  async #get<Value>(url: string, schema: z.ZodType<Value>): Promise<Page<Value> | null> {
+  async #get<Value>(url: string, schema: z.ZodType<Value>, keptMs = 0): Promise<Page<Value> | null> {
     const cached = this.#cache.get(url) as Page<Value> | undefined;
+    const checkedAt = Date.now();
+    if (cached && keptMs > 0 && checkedAt < cached.checkedAt + keptMs) return cached;
     const response = await this.#withinLimits(url, {
       accept: 'application/vnd.github+json',
       'x-github-api-version': '2022-11-28',
@@ -156,12 +127,12 @@ export class GithubReleases {
       ...this.authorization(url),
       ...(cached?.etag && { 'if-none-match': cached.etag }),
     });
-    if (response.status === 304 && cached) return cached;
+    if (response.status === 304 && cached) return Object.assign(cached, { checkedAt });
     this.#cache.delete(url);
     if (response.status === 404) return null;
     if (response.status !== 200) throw refusal(url, response);
     const next = /<([^>]+)>\s*;\s*rel="next"/.exec(response.headers.get('link') ?? '')?.[1] ?? null;
-    const page = { etag: response.headers.get('etag'), value: parsed(schema, jsonOf(response), url), next };
+    const page = { etag: response.headers.get('etag'), value: parsed(schema, jsonOf(response), url), next, checkedAt };
     const [oldest] = this.#cache.keys();
     if (oldest !== undefined && this.#cache.size >= MAX_CACHED_PAGES) this.#cache.delete(oldest);
     this.#cache.set(url, page);

@@ -9,6 +9,7 @@ import type { PublishedRelease } from '@hoodcloud/domain/release/find/published-
 import type { ReleaseSource } from '../files/release-source.ts';
 import type { GithubReleases } from './github-releases.ts';
 import { ReleaseError } from './release-error.ts';
+import type { ReleaseAccess, ReleaseQuestion } from './release-question.ts';
 
 /** Where the files of one release are. */
 export interface ReleaseLocation {
@@ -19,16 +20,11 @@ export interface ReleaseLocation {
   readonly values: TemplateValues;
   /** Null if it is not a GitHub release. */
   readonly published: PublishedRelease | null;
+  /** The GitHub release of a project that has its own download host. It may have checksums and signatures. */
+  readonly attached?: ReleaseLocation | undefined;
   urlOf(name: string): string;
   /** The digest that the host computed; null if there is none. */
   digestOf(name: string): string | null;
-}
-
-export interface LocationQuestion {
-  readonly version: string;
-  readonly allowPrerelease: boolean;
-  /** See `mirrored`. */
-  readonly mirror?: string | undefined;
 }
 
 /** `https://HOST/PATH` as `MIRROR/HOST/PATH`, the layout that `wget --force-directories` creates. */
@@ -36,75 +32,98 @@ export function mirrored(url: string, mirror: string | undefined): string {
   return mirror ? `${mirror.replace(/\/+$/, '')}/${url.replace(/^https?:\/\//, '')}` : url;
 }
 
-/**
- * Locates a version's files as a preset or profile describes them.
- * @throws ReleaseError
- */
-export async function locateRelease(
-  github: GithubReleases,
-  source: ReleaseSource,
-  { version: typed, allowPrerelease, mirror }: LocationQuestion,
-): Promise<ReleaseLocation> {
-  const { github: repository, base_url: baseUrl, tag: template = DEFAULT_TAG } = source;
+type VersionQuestion = Pick<ReleaseQuestion, 'source' | 'version' | 'published' | 'allowPrerelease'>;
+
+/** The values of `{version}` and `{tag}`. */
+export function versionValues({ source, version: typed, published }: VersionQuestion): {
+  version: string;
+  tag: string;
+} {
+  const template = source.tag ?? DEFAULT_TAG;
   const version = typedVersion(template, typed);
-  const usualTag = fillTemplate(template, { version });
-  let published: PublishedRelease | null = null;
+  return { version, tag: published?.tag ?? fillTemplate(template, { version }) };
+}
+
+/** Locates a version's files as a preset or profile describes them. @throws ReleaseError */
+export async function locateRelease(
+  { github, mirror }: Pick<ReleaseAccess, 'github' | 'mirror'>,
+  question: VersionQuestion,
+): Promise<ReleaseLocation> {
+  const { github: repository, base_url: baseUrl } = question.source;
+  const { version, tag: usualTag } = versionValues(question);
+  const needsCommit = JSON.stringify(question.source).includes('{commit8}');
+  let values: TemplateValues = { version, tag: usualTag };
+  let attached: ReleaseLocation | undefined;
   if (repository !== undefined) {
-    for (const tag of new Set([usualTag, typed, version])) published ??= await github.byTag(repository, tag);
-    if (published?.prerelease && !allowPrerelease) {
-      throw new ReleaseError('prerelease', `${published.tag} of ${repository} is marked as a pre-release.`);
+    const tags = [usualTag, question.version, version];
+    let published = question.published ?? null;
+    for (const tag of new Set(tags)) published ??= await github.byTag(repository, tag);
+    if (published === null && (baseUrl === undefined || needsCommit))
+      throw await whyNoRelease(github, repository, tags);
+    if (published !== null) {
+      const commit = needsCommit ? await github.commitOf(repository, published.tag) : undefined;
+      values = { version, tag: published.tag, commit8: commit?.slice(0, 8) };
+      attached = releaseLocation(repository, published, values, await github.isPrivate(repository));
+      if (published.prerelease && !question.allowPrerelease) {
+        throw new ReleaseError('prerelease', `${published.tag} of ${repository} is marked as a pre-release.`);
+      }
     }
   }
-  if (repository !== undefined && published === null && (baseUrl === undefined || needsCommit(source))) {
-    throw await whyNoRelease(github, repository, [usualTag, typed, version]);
-  }
-  return locateFiles(github, source, { version, tag: published?.tag ?? usualTag, published, mirror });
-}
-
-function needsCommit(source: ReleaseSource): boolean {
-  return JSON.stringify(source).includes('{commit8}');
-}
-
-/** A release whose tag is known. */
-export interface KnownRelease extends Pick<LocationQuestion, 'version' | 'mirror'> {
-  readonly tag: string;
-  readonly published: PublishedRelease | null;
-}
-
-/** @throws ReleaseError */
-export async function locateFiles(
-  github: GithubReleases,
-  source: ReleaseSource,
-  { version, tag, published, mirror }: KnownRelease,
-): Promise<ReleaseLocation> {
-  const { github: repository, base_url: baseUrl } = source;
-  const commit = repository !== undefined && needsCommit(source) ? await github.commitOf(repository, tag) : undefined;
-  const values = { version, tag, commit8: commit?.slice(0, 8) };
-  if (baseUrl !== undefined)
-    return { ...directoryLocation(mirrored(fillTemplate(baseUrl, values), mirror), values), published };
-  if (repository === undefined || published === null) {
+  if (baseUrl === undefined) {
+    if (attached) return attached;
     throw new ReleaseError('not_found', 'The profile does not say where releases are published.');
   }
-  return githubLocation(github, repository, published, values);
-}
-
-/** Files below one URL. @throws ReleaseError */
-export function directoryLocation(baseUrl: string, values: TemplateValues): ReleaseLocation {
-  if (!/^https?:\/\//i.test(baseUrl) || !URL.canParse(baseUrl)) {
-    throw new ReleaseError('not_found', `"${baseUrl}" is not an http or https URL.`);
+  const directory = mirrored(fillTemplate(baseUrl, values), mirror);
+  if (!/^https?:\/\//i.test(directory) || !URL.canParse(directory)) {
+    throw new ReleaseError('not_found', `"${directory}" is not an http or https URL.`);
   }
-  const urlOf = (name: string): string =>
-    new URL(name.split('/').map(encodeURIComponent).join('/'), `${baseUrl}/`).href;
-  return { title: baseUrl, names: null, values, published: null, urlOf, digestOf: () => null };
+  return { ...directoryOf(`${directory}/`, values), published: attached?.published ?? null, attached };
 }
 
-async function githubLocation(
-  github: GithubReleases,
+/** Where to look for what is published about a URL: in its GitHub release, or else beside it. @throws ReleaseError */
+export async function locateUrl(
+  { github }: ReleaseAccess,
+  question: ReleaseQuestion,
+  { url, name, isOwn }: { readonly url: string; readonly name: string; readonly isOwn: boolean },
+): Promise<ReleaseLocation> {
+  const { source, published, allowPrerelease, version } = question;
+  const values = versionValues(question);
+  if (published) return releaseLocation('the release', published, values, false);
+  const release = github.releaseOf(url);
+  if (release === null) {
+    // Naming the URL is the way out when GitHub cannot be read.
+    const project = await (isOwn && source.base_url ? locateRelease({ github }, question) : null)?.catch((error) => {
+      if (!(error instanceof ReleaseError)) throw error;
+    });
+    const attached = project?.attached;
+    return { ...directoryOf(url, project?.values ?? values), published: attached?.published ?? null, attached };
+  }
+  const { repository, tag } = release;
+  const location = await locateRelease({ github }, { source: { github: repository, tag }, version, allowPrerelease });
+  if (!location.names?.includes(name)) throw new ReleaseError('no_asset', `${location.title} has no file ${name}.`);
+  return { ...location, values: { ...values, tag } };
+}
+
+/** Whether a URL is in the place where the source says that the project publishes its releases. */
+export function isProjectUrl({ github, mirror }: ReleaseAccess, source: ReleaseSource, url: string): boolean {
+  const repository = github.releaseOf(url)?.repository;
+  if (repository !== undefined) return repository.toLowerCase() === source.github?.toLowerCase();
+  const start = source.base_url && `${source.base_url}/`.replace(/\{.*/s, '');
+  return start !== undefined && [start, mirrored(start, mirror)].some((one) => url.startsWith(one));
+}
+
+/** The directory that a URL is in. */
+export function directoryOf(url: string, values: TemplateValues): ReleaseLocation {
+  const urlOf = (name: string): string => new URL(name.split('/').map(encodeURIComponent).join('/'), url).href;
+  return { title: url.replace(/\/[^/]*$/, ''), names: null, values, published: null, urlOf, digestOf: () => null };
+}
+
+function releaseLocation(
   repository: string,
   published: PublishedRelease,
   values: TemplateValues,
-): Promise<ReleaseLocation> {
-  const isPrivate = await github.isPrivate(repository);
+  isPrivate: boolean,
+): ReleaseLocation {
   const assets = new Map(published.assets.map((asset) => [asset.name, asset]));
   return {
     title: `${repository} ${published.tag}`,

@@ -14,7 +14,7 @@ export function memberMissing(name: string): UpgradeProblem {
 }
 
 /** `member` is null for an archive whose URL does not show it, such as an asset of a private release. */
-export function lacksMember({ url, member }: DraftFile): boolean {
+export function lacksMember({ url, member }: Pick<DraftFile, 'url' | 'member'>): boolean {
   return !member && (archiveKind(url) === 'archive' || (member === null && /\/releases\/assets\/\d+$/.test(url)));
 }
 
@@ -26,16 +26,4 @@ export function draftOutlook(
   if (!draft?.files.length || withoutGaps(problems).some(({ stops }) => stops)) return 'unusable';
   if (draft.files.some(({ checksum }) => checksum === null)) return 'needs_checksum';
   return draft.files.some(lacksMember) ? 'needs_member' : 'complete';
-}
-
-/** The checksum that all sources state. If they differ, none is used. */
-export function agreedChecksum(
-  name: string,
-  stated: readonly { readonly checksum: string; readonly source: string }[],
-): { readonly checksum: string | null; readonly dispute?: UpgradeProblem } {
-  const [first] = stated;
-  const other = stated.find(({ checksum }) => checksum !== first?.checksum);
-  if (first === undefined || other === undefined) return { checksum: first?.checksum ?? null };
-  const message = `${name} has ${first.checksum} in ${first.source}, but ${other.checksum} in ${other.source}.`;
-  return { checksum: null, dispute: { code: 'checksum_disputed', message, stops: true } };
 }

@@ -26,6 +26,8 @@ export interface DraftFile {
   readonly member?: string | null | undefined;
   readonly signature?: ArtifactSignature | null | undefined;
   readonly files?: readonly ReleaseFile[] | undefined;
+  /** The control plane has verified the signature of every download with pinned keys. No source sets this. */
+  readonly verified?: boolean | undefined;
 }
 
 /** What a source knows of a manifest. */
@@ -65,6 +67,8 @@ export interface UpgradeAnnouncement {
 export interface ResolvedDraft {
   readonly draft: Draft | null;
   readonly problems: readonly UpgradeProblem[];
+  /** Identifies the keys that its signatures were checked with, so that other keys lead to another check. */
+  readonly keys?: string | undefined;
   /** The version, if the announcement has none. */
   readonly version?: string | null | undefined;
 }

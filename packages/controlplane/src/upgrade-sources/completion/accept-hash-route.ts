@@ -110,9 +110,6 @@ async function accept(
     throw conflict('upcoming_changed', 'The draft changed during the download. Review it again.');
   }
   for (const [url, checksum] of new Map(observed.map(({ url, checksum }) => [url, checksum]))) {
-    if (observed.some((one) => one.url === url && one.checksum !== checksum)) {
-      throw conflict('hash_differs', 'Two downloads of the same URL had different hashes.');
-    }
     await recordAcceptedHash(tx, { chain, url, checksum, actor, reason });
   }
   await refreshCalendar(tx, files, chain, { request: { id, actor, reason } });

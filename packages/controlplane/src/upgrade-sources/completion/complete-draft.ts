@@ -1,9 +1,11 @@
+import { createHash } from 'node:crypto';
 import type { ReleaseSource } from '@hoodcloud/contracts/files/release-source';
-import { DownloadFinder } from '@hoodcloud/contracts/releases/find-download';
-import { ReleaseError } from '@hoodcloud/contracts/releases/release-error';
+import type { ReleaseProblem, WantedFile } from '@hoodcloud/contracts/releases/release-question';
+import { resolveRelease } from '@hoodcloud/contracts/releases/resolve-release';
+import type { Signers } from '@hoodcloud/contracts/signature/keyring';
 import { decodedName } from '@hoodcloud/domain/release/import/checksum-list';
-import { checkContents } from '@hoodcloud/domain/release-watch/check-contents';
-import { agreedChecksum, lacksMember, memberMissing, withoutGaps } from '@hoodcloud/domain/release-watch/draft-gaps';
+import type { ReleaseFile } from '@hoodcloud/domain/release/target-artifact';
+import { lacksMember, memberMissing, withoutGaps } from '@hoodcloud/domain/release-watch/draft-gaps';
 import type {
   DraftFile,
   RecordedAnnouncement,
@@ -11,96 +13,101 @@ import type {
   UpgradeProblem,
 } from '@hoodcloud/domain/upcoming/upgrade-announcement';
 import type { SourceAccess } from '../polling/source-access.ts';
-import { lookUpFile } from './look-up-file.ts';
-import { readDownload } from './read-download.ts';
 
 export interface Completion {
   readonly access: SourceAccess;
   readonly announcement: RecordedAnnouncement;
   readonly binary: string;
   readonly preset: ReleaseSource;
-  /** Whether the chain requires signatures, so that a missing one is looked for too. */
-  readonly wantsSignature: boolean;
+  /** The chain's own keys, if it requires signatures. */
+  readonly signers: Signers | undefined;
   /** The hashes that people have accepted, by URL; null if a person asks for files without one to be hashed now. */
   readonly accepted: ReadonlyMap<string, string> | null;
 }
 
-/** The hash of one download of a file that has no published checksum. */
-export interface ObservedHash {
-  readonly platform: string;
-  readonly url: string;
-  readonly checksum: string;
-}
-
 export interface CompletedDraft {
   readonly resolved: ResolvedDraft;
-  readonly observed: readonly ObservedHash[];
-  /** What went wrong in this attempt. It is also among the problems of `resolved`. */
+  /** The hashes of single downloads of files that nothing verifies. */
+  readonly observed: readonly { readonly platform: string; readonly url: string; readonly checksum: string }[];
+  /** What kept this attempt from reading a file. It is also among the problems of `resolved`. */
   readonly failures: readonly UpgradeProblem[];
 }
 
+/** Identifies the keys that a draft is verified with; undefined if there are none. */
+export function keysOf({ signers, preset: { signature } }: Pick<Completion, 'signers' | 'preset'>): string | undefined {
+  const keys = signers ?? (signature?.fingerprints || signature?.key_url ? signature : undefined);
+  return keys && createHash('sha256').update(JSON.stringify(keys)).digest('hex');
+}
+
 /**
- * Looks up a draft's missing checksums and signatures, and reads archives to find the binary. What an earlier attempt
- * found is kept, so a file that is replaced afterwards does not bring its own checksum.
+ * Looks up a draft's missing checksums, verifies its signatures, and reads archives to find the binary. What an earlier
+ * attempt found with the same keys is kept, so a file that is replaced afterwards does not bring its own checksum.
  */
 export async function completeDraft(completion: Completion): Promise<CompletedDraft> {
-  const { announcement } = completion;
-  const files: DraftFile[] = [];
-  const observed: ObservedHash[] = [];
-  const failures: UpgradeProblem[] = [];
-  for (const announced of (announcement.resolved?.draft ?? announcement.draft)?.files ?? []) {
-    let step: Step = { file: announced };
-    try {
-      step = await withPublished(completion, announced);
-      if (!step.problem) step = await withContents(completion, step.file);
-    } catch (error) {
-      if (!(error instanceof ReleaseError)) throw error;
-      // It does not stop the draft, which has its own gap, and so it is tried again.
-      step = { ...step, problem: { code: 'download_failed', message: error.message, stops: false } };
-    }
-    files.push(step.file);
-    if (step.problem) failures.push(step.problem);
-    if (step.hash) observed.push({ platform: announced.platform, url: announced.url, checksum: step.hash });
-  }
+  const { access, announcement, binary, preset, signers, accepted } = completion;
+  const keys = keysOf(completion);
+  const draft = (announcement.resolved?.keys === keys ? announcement.resolved?.draft : null) ?? announcement.draft;
+  const wantedOf = ({ url, checksum, signature }: Omit<DraftFile, 'platform'> | ReleaseFile): WantedFile => ({
+    url,
+    signature,
+    stated: checksum ? [{ checksum, source: 'the announcement' }] : [],
+    accepted: accepted?.get(url ?? ''),
+  });
+  const open = (draft?.files ?? []).filter(
+    (file) => /^https?:/i.test(file.url) && (!file.verified || lacksMember(file)),
+  );
+  const answer = await resolveRelease(access, {
+    source: preset,
+    binary,
+    version: announcement.version ?? '',
+    platforms: open.map(({ platform, member, files = [], ...file }) => {
+      const further = files.map((one) => ({ ...wantedOf(one), path: one.path }));
+      return { ...wantedOf(file), platform, member, files: further };
+    }),
+    depth: 'fill_gaps',
+    hashUnverified: accepted === null,
+    urlsFrom: announcement.source === 'github' ? 'answer' : 'strangers',
+    signers,
+    allowPrerelease: true,
+  });
+  const files = (draft?.files ?? []).map((file): DraftFile => {
+    const found = answer.artifacts.find(({ platform }) => platform === file.platform);
+    if (found === undefined) return file;
+    const { checksum, member, signature } = found;
+    const verified = [found, ...found.files].every(({ signedBy }) => signedBy !== undefined) || undefined;
+    const further = file.files?.map((one) => ({
+      ...one,
+      signature: found.files.find(({ path }) => path === one.path)?.signature,
+    }));
+    return { ...file, checksum: checksum ?? file.checksum, member, signature, files: further, verified };
+  });
+  const found = answer.problems.map((problem) => problemOf(problem, signers));
   const unread = files.filter(lacksMember).map(({ url }) => memberMissing(decodedName(url)));
-  const problems = [...failures, ...withoutGaps(announcement.problems ?? []), ...unread];
-  return { resolved: { draft: { ...announcement.draft, files }, problems }, observed, failures };
+  const problems = [...found, ...withoutGaps(announcement.problems ?? []), ...unread];
+  return {
+    resolved: { draft: { ...draft, files, layout: draft?.layout ?? answer.layout }, problems, keys },
+    observed: answer.artifacts.flatMap(({ platform, url, checksum, hash }) =>
+      !checksum && hash ? { platform, url, checksum: hash } : [],
+    ),
+    failures: found.filter(({ code, stops }) => stops || code === 'download_failed'),
+  };
 }
 
-interface Step {
-  readonly file: DraftFile;
-  readonly problem?: UpgradeProblem | undefined;
-  readonly hash?: string | undefined;
-}
-
-async function withPublished(completion: Completion, file: DraftFile): Promise<Step> {
-  const { access, announcement, preset, wantsSignature } = completion;
-  const hasGap = file.checksum === null || (wantsSignature && !file.signature);
-  // The GitHub source has looked already, and does so again whenever the release changes.
-  if (!hasGap || announcement.source === 'github') return { file };
-  const { name, checksums, signatures } = await lookUpFile(access, file.url, preset);
-  const stated = file.checksum === null ? [] : [{ checksum: file.checksum, source: 'the announcement' }];
-  const { checksum, dispute } = agreedChecksum(name, [...stated, ...checksums]);
-  if (dispute) return { file, problem: dispute };
-  return { file: { ...file, checksum, signature: file.signature ?? signatures[0] } };
-}
-
-async function withContents(
-  { access, announcement, binary, preset, accepted }: Completion,
-  file: DraftFile,
-): Promise<Step> {
-  const { url, platform } = file;
-  const expected = file.checksum ?? accepted?.get(url) ?? null;
-  if (expected === null ? accepted !== null : !lacksMember(file)) return { file };
-  const isOwn = announcement.source === 'github';
-  const headers = isOwn ? new DownloadFinder(access.network, access.github).headersFor(url) : {};
-  const { checksum, contents } = await readDownload(access.network, { url, headers, expected });
-  const name = decodedName(url);
-  if (contents === null) {
-    const message = `${name} hashes to ${checksum}, but ${expected} is expected. Ask the project whether it was replaced.`;
-    return { file, problem: { code: 'checksum_differs', message, stops: true } };
+/** What may pass does not stop the draft, which keeps its gap. A chain with its own keys refuses an unsigned rollout itself. */
+function problemOf({ code, message }: ReleaseProblem, signers: Signers | undefined): UpgradeProblem {
+  if (['release_unreadable', 'download_failed', 'platform_missing', 'file_malformed'].includes(code)) {
+    return { code: 'download_failed', message, stops: false };
   }
-  const pattern = file.member ?? preset.member?.replace(/\{\w+\}/g, '*') ?? null;
-  const { member, problem } = checkContents(name, contents, { binary, platform, pattern });
-  return problem ? { file, problem } : { file: { ...file, member }, hash: expected === null ? checksum : undefined };
+  const advice = ADVICE[code];
+  const isWarning =
+    code === 'signature_unchecked' || code === 'key_not_pinned' || (code === 'signature_missing' && signers);
+  return { code, message: advice ? `${message} ${advice}` : message, stops: !isWarning };
 }
+
+const ADVICE: Partial<Record<ReleaseProblem['code'], string>> = {
+  checksum_differs: 'Ask the project whether it was replaced.',
+  member_not_found: 'Set releases.member in profile.yaml.',
+  key_not_pinned:
+    'Compare it with what the project announces, and set releases.signature.fingerprints in profile.yaml.',
+  signature_invalid: "If the project has announced a new key, put it in the chain's files.",
+};

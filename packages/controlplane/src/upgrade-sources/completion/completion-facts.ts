@@ -2,10 +2,11 @@ import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import type { RecordedAnnouncement } from '@hoodcloud/domain/upcoming/upgrade-announcement';
 import type { Db } from '../../db/database.ts';
 import type { ChainFiles } from '../../manifests/chain-files.ts';
+import { signaturesOf } from '../../manifests/chain-start.ts';
 import { readAnnouncements } from '../../upcoming/store/announcements.ts';
 import type { Completion } from './complete-draft.ts';
 
-export interface CompletionFacts extends Pick<Completion, 'binary' | 'preset' | 'wantsSignature'> {
+export interface CompletionFacts extends Pick<Completion, 'binary' | 'preset' | 'signers'> {
   /** The upgrade's announcements that name files and are not cancelled. */
   readonly announcements: readonly RecordedAnnouncement[];
 }
@@ -16,11 +17,12 @@ export async function completionFacts(db: Db, chains: ChainFiles, view: Upcoming
   const { profile } = await chains.profile(chain);
   const isMember = ({ source, key }: RecordedAnnouncement): boolean =>
     view.announcements.some((one) => one.source === source && one.key === key);
+  const { required, publicKeys, threshold } = signaturesOf(await chains.runtime(chain), binary);
   const all = await readAnnouncements(db, chain);
   return {
     binary,
     preset: profile.binaries.find(({ name }) => name === binary)?.releases ?? {},
-    wantsSignature: (await chains.trustRules(chain, binary))?.signatureRequired ?? false,
+    signers: required ? { by: "the chain's runtime.yaml", texts: publicKeys, threshold } : undefined,
     announcements: all.filter((one) => isMember(one) && one.status !== 'cancelled' && one.draft?.files.length),
   };
 }

@@ -1,6 +1,6 @@
 import { backoffMs } from '@hoodcloud/domain/network/backoff';
 import { archiveKind } from '@hoodcloud/domain/release/import/download-address';
-import { draftOutlook } from '@hoodcloud/domain/release-watch/draft-gaps';
+import { draftOutlook, withoutGaps } from '@hoodcloud/domain/release-watch/draft-gaps';
 import type { RecordedAnnouncement } from '@hoodcloud/domain/upcoming/upgrade-announcement';
 import type { Db } from '../../db/database.ts';
 import type { Reconciler, Services } from '../../feature/feature.ts';
@@ -9,7 +9,7 @@ import { readUpcoming } from '../../upcoming/read-upcoming.ts';
 import { resolveDraft } from '../../upcoming/store/announcements.ts';
 import { readProfiles } from '../polling/read-profiles.ts';
 import type { SourceAccess } from '../polling/source-access.ts';
-import { type Completion, completeDraft } from './complete-draft.ts';
+import { type Completion, completeDraft, keysOf } from './complete-draft.ts';
 import { completionFacts } from './completion-facts.ts';
 
 const RETRIES = { firstMs: 60_000, capMs: 3_600_000 };
@@ -45,7 +45,7 @@ export function completionLoop({ db, log }: Services, chains: ChainFiles, access
       attempts = new Map();
       for (const gap of await findGaps(db, chains)) {
         const { chain, announcement } = gap;
-        const key = JSON.stringify([chain, announcement.source, announcement.key, announcement.draft]);
+        const key = JSON.stringify([chain, announcement.source, announcement.key, announcement.draft, keysOf(gap)]);
         const last = before.get(key) ?? { count: 0, nextAt: 0 };
         const isDue = last.nextAt <= now.getTime();
         const next = { count: last.count + 1, nextAt: now.getTime() + backoffMs(RETRIES, last.count) };
@@ -69,25 +69,31 @@ async function findGaps(db: Db, chains: ChainFiles): Promise<Gap[]> {
   });
   const gaps: Gap[] = [];
   for (const view of optedIn.length === 0 ? [] : await readUpcoming(db)) {
-    const { chain_profile_id: chain, binary_name: binary, draft } = view;
+    const { chain_profile_id: chain, draft } = view;
     if (!optedIn.includes(chain) || draft === null) continue;
-    const wantsSignature = (await chains.trustRules(chain, binary))?.signatureRequired ?? false;
-    const lacksMember = draft.files.some(({ url, member }) => member === null && archiveKind(url) === 'archive');
-    if (draft.usable && !lacksMember && (draft.signed || !wantsSignature)) continue;
     const { announcements, ...facts } = await completionFacts(db, chains, view);
-    const incomplete = announcements.filter((one) => isWorthTrying(one, wantsSignature));
+    const keys = keysOf(facts);
+    const isComplete =
+      draft.usable && !draft.files.some(({ url, member }) => member === null && archiveKind(url) === 'archive');
+    const incomplete = announcements.filter((one) => isWorthTrying(one, keys, isComplete));
     gaps.push(...incomplete.map((announcement) => ({ ...facts, chain, announcement })));
   }
   return gaps;
 }
 
-function isWorthTrying(announcement: RecordedAnnouncement, wantsSignature: boolean): boolean {
-  const { draft, problems } = announcement.resolved ?? announcement;
-  const outlook = draftOutlook(draft, problems);
-  if (announcement.status !== 'scheduled' || outlook === 'unusable') return false;
-  const lacksSignature =
-    wantsSignature && announcement.source !== 'github' && draft?.files.some((file) => !file.signature);
-  return outlook !== 'complete' || lacksSignature === true;
+/** @param isComplete the upgrade has a complete draft, though maybe from another source */
+function isWorthTrying(announcement: RecordedAnnouncement, keys: string | undefined, isComplete: boolean): boolean {
+  const { status, source, resolved } = announcement;
+  if (status !== 'scheduled' || draftOutlook(announcement.draft, announcement.problems) === 'unusable') return false;
+  if (resolved?.keys !== keys) return true;
+  const { draft, problems = [] } = resolved ?? announcement;
+  // The GitHub source looks for signatures again whenever the release changes.
+  const passing = ['download_failed', 'signature_unchecked', ...(source === 'github' ? [] : ['signature_missing'])];
+  const stopping = withoutGaps(problems).filter(({ stops }) => stops);
+  if (stopping.some(({ code }) => !passing.includes(code))) return false;
+  return (
+    problems.some(({ code }) => passing.includes(code)) || (!isComplete && draftOutlook(draft, problems) !== 'complete')
+  );
 }
 
 async function acceptedHashes(db: Db, chain: string): Promise<Map<string, string>> {

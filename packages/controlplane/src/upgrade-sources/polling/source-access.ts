@@ -1,13 +1,11 @@
 import { GithubReleases } from '@hoodcloud/contracts/releases/github-releases';
-import type { ReleaseNetwork } from '@hoodcloud/contracts/releases/release-http';
+import type { ReleaseAccess } from '@hoodcloud/contracts/releases/release-question';
 import type { SourceSettings } from '../../config/config.ts';
 import { guardedFetch } from '../../network/guarded-fetch.ts';
 
 /** How one process reaches the internet. Its loops share one GitHub client, and with it ETags and rate limits. */
-export interface SourceAccess {
+export interface SourceAccess extends ReleaseAccess {
   readonly settings: SourceSettings;
-  readonly network: ReleaseNetwork;
-  readonly github: GithubReleases;
 }
 
 export function sourceAccess(settings: SourceSettings, signal: AbortSignal): SourceAccess {
@@ -17,5 +15,12 @@ export function sourceAccess(settings: SourceSettings, signal: AbortSignal): Sou
     baseUrl: settings.githubApiUrl,
     token: settings.githubToken ?? undefined,
   });
-  return { settings, network, github };
+  return {
+    settings,
+    network,
+    github,
+    hostChecks: () => import('@hoodcloud/agent/runtime/artifacts/host-checks'),
+    downloadLimit: { bytes: 1024 ** 3, ms: 10 * 60_000 },
+    isPlainRegistry: (host) => settings.privateOrigins.includes(`http://${host}`),
+  };
 }

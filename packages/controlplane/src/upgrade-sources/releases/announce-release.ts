@@ -1,16 +1,20 @@
 import { createHash } from 'node:crypto';
 import type { ReleaseSource } from '@hoodcloud/contracts/files/release-source';
-import type { DownloadFinder } from '@hoodcloud/contracts/releases/find-download';
-import { ReleaseError } from '@hoodcloud/contracts/releases/release-error';
-import { locateFiles } from '@hoodcloud/contracts/releases/release-location';
+import type { ReleaseError } from '@hoodcloud/contracts/releases/release-error';
+import type { ResolvedArtifact } from '@hoodcloud/contracts/releases/release-question';
+import { resolveRelease } from '@hoodcloud/contracts/releases/resolve-release';
 import { releasedAt } from '@hoodcloud/domain/release/find/latest-release';
-import { DEFAULT_TAG, typedVersion } from '@hoodcloud/domain/release/find/name-template';
+import { memberMissing } from '@hoodcloud/domain/release-watch/draft-gaps';
 import { NOTHING_SEEN, type SeenAssets, seeAssets } from '@hoodcloud/domain/release-watch/seen-assets';
 import type { ComponentRelease } from '@hoodcloud/domain/release-watch/wanted-releases';
-import type { UpgradeAnnouncement } from '@hoodcloud/domain/upcoming/upgrade-announcement';
+import type {
+  Draft,
+  DraftFile,
+  UpgradeAnnouncement,
+  UpgradeProblem,
+} from '@hoodcloud/domain/upcoming/upgrade-announcement';
 import type { SourceAccess } from '../polling/source-access.ts';
 import type { Watch } from '../polling/source-loop.ts';
-import { chooseAssets, draftFiles, draftImage, type ReleaseDraft } from './release-draft.ts';
 
 /** A component whose releases are followed. Its subject is the repository. */
 export interface ReleaseWatch extends Watch {
@@ -28,7 +32,6 @@ export interface ReleaseMemory {
 
 export interface ReleasePoll {
   readonly access: SourceAccess;
-  readonly finder: DownloadFinder;
   readonly watch: ReleaseWatch;
   readonly platforms: readonly string[];
 }
@@ -56,13 +59,11 @@ export async function announceRelease(
     .digest('hex');
   const known = { draft: before.announcement?.draft ?? null, problems: before.announcement?.problems ?? [] };
   const seenBefore = before.memory?.seen ?? NOTHING_SEEN;
-  const { draft, problems, seen, failure }: Drafted =
+  const { draft, problems, seen, failure, isSettled }: Drafted =
     before.announcement && before.memory?.inputs === inputs
-      ? { ...known, seen: seenBefore }
+      ? { ...known, seen: seenBefore, isSettled: true }
       : await draftRelease(poll, release, seenBefore);
   const current = failure ? known.draft : draft;
-  // Files that are not on GitHub can appear without a change to the release.
-  const isSettled = !failure && (watch.isImage ? problems.length === 0 : watch.releases.base_url === undefined);
   const released = releasedAt(published);
   const announcement: UpgradeAnnouncement = {
     key: releaseKey(watch, published.tag),
@@ -80,34 +81,61 @@ export async function announceRelease(
   return { announcement, memory: { seen, inputs: isSettled ? inputs : null }, failure };
 }
 
-interface Drafted extends ReleaseDraft {
+interface Drafted {
+  readonly draft: Draft | null;
+  readonly problems: readonly UpgradeProblem[];
   readonly seen: SeenAssets;
-  readonly failure?: ReleaseError;
+  /** Asking again would not help. */
+  readonly isSettled: boolean;
+  readonly failure?: ReleaseError | undefined;
 }
 
+/** Downloads nothing. The files of the releases that the calendar lists are read and verified afterwards. */
 async function draftRelease(
-  { access, finder, watch, platforms }: ReleasePoll,
+  { access, watch, platforms }: ReleasePoll,
   { published }: ComponentRelease,
   before: SeenAssets,
 ): Promise<Drafted> {
-  const { releases } = watch;
-  const values = { version: typedVersion(releases.tag ?? DEFAULT_TAG, published.tag), tag: published.tag };
-  let seen = before;
-  try {
-    if (watch.isImage) return { ...(await draftImage(access, releases, values, platforms)), seen };
-    const location = await locateFiles(access.github, releases, { ...values, published });
-    const chosen = chooseAssets(location, watch, platforms);
-    const names = chosen.assets.flatMap((one) => [one, ...one.further]).map(({ name }) => name);
-    const downloads = published.assets.filter(({ name }) => names.includes(name));
-    seen = seeAssets(before, downloads);
-    return { ...(await draftFiles(finder, location, releases, chosen)), seen };
-  } catch (failure) {
-    if (!(failure instanceof ReleaseError)) throw failure;
-    return {
-      draft: null,
-      problems: [{ code: 'release_unreadable', message: failure.message, stops: true }],
-      seen,
-      failure,
-    };
-  }
+  const { releases: source, binary, isImage } = watch;
+  const answer = await resolveRelease(access, {
+    source,
+    binary,
+    version: published.tag,
+    published,
+    platforms: platforms.map((platform) => ({ platform })),
+    depth: 'look_up',
+    container: isImage ? {} : undefined,
+    allowPrerelease: true,
+  });
+  const downloads = answer.artifacts.flatMap((one) => [one, ...one.files]);
+  const distinct = new Map(answer.problems.map(({ code, message }) => [message, { code, message, stops: true }]));
+  const problems: UpgradeProblem[] = [...distinct.values()];
+  const files = answer.artifacts.map((artifact) => draftFile(artifact, problems));
+  const failure = answer.problems.find(({ code }) => code === 'release_unreadable')?.cause;
+  // Files that are not on GitHub can appear without a change to the release.
+  const isVerifiable = downloads.every(({ checksum, signature }) =>
+    source.signature && !isImage ? signature : checksum,
+  );
+  const isWhole = answer.problems.length === 0 && isVerifiable && downloads.length > 0;
+  return {
+    draft: files.length === 0 ? null : { files, layout: answer.layout },
+    problems,
+    seen: seeAssets(
+      before,
+      published.assets.filter(({ name }) => downloads.some((one) => one.name === name)),
+    ),
+    isSettled: !failure && (isWhole || (!isImage && source.base_url === undefined)),
+    failure,
+  };
+}
+
+function draftFile(artifact: ResolvedArtifact, problems: UpgradeProblem[]): DraftFile {
+  const { platform, url, checksum, signature, member } = artifact;
+  if (member === null) problems.push(memberMissing(artifact.name));
+  const files = artifact.files.flatMap(({ path, name, url, checksum, signature }) => {
+    const message = `No checksum is published for ${name}, which is installed with the binary.`;
+    if (checksum === null) problems.push({ code: 'companion_checksum_missing', message, stops: true });
+    return checksum === null ? [] : { path, url, checksum, signature };
+  });
+  return { platform, url, checksum, signature, member, files: files.length > 0 ? files : undefined };
 }

@@ -46,7 +46,7 @@ it('drafts each newer release once, across pages, chains, polls and a restart', 
   expect(first[0]).toMatchObject({ notes: '<b>Fixes</b>', draft: { files, signed: false, changed: false } });
 
   expect(await lab.poll(MINUTE)).toEqual([]);
-  expect((await lab.poll()).map(({ status }) => status)).toEqual([304, 304]);
+  expect((await lab.poll()).map(({ status }) => status)).toEqual([304]);
   lab.restart();
   expect(listStatuses(await lab.poll())).toEqual([200, 200]);
   expect(await lab.calendar(chain)).toEqual(first);

@@ -1,4 +1,3 @@
-import { DownloadFinder } from '@hoodcloud/contracts/releases/find-download';
 import { compareVersions } from '@hoodcloud/domain/release/find/compare-versions';
 import type { PublishedRelease } from '@hoodcloud/domain/release/find/published-release';
 import { isAhead, whyNotComparable } from '@hoodcloud/domain/release-watch/fleet-versions';
@@ -36,14 +35,13 @@ export function githubSource(access: SourceAccess): PolledSource<ReleaseWatch> {
         return [{ chain, binary, subject: releases.github, pollSeconds, releases, isImage, prereleases }];
       }),
     open: (repository) => {
-      const finder = new DownloadFinder(access.network, access.github);
       const list = access.github.list(repository, MAX_PAGES);
       const read: ReturnType<Pages>[] = [];
       const pages: Pages = (index) => {
         read[index] ??= list.next().then(({ done, value }) => (done ? null : value));
         return read[index];
       };
-      return (watch, state) => pollReleases({ access, finder, watch, platforms: state.fleet.platforms }, state, pages);
+      return (watch, state) => pollReleases({ access, watch, platforms: state.fleet.platforms }, state, pages);
     },
   };
 }

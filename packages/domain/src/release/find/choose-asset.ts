@@ -1,4 +1,3 @@
-import { isBesideBinary } from '../import/github-release.ts';
 import { platformInName } from '../import/platform-name.ts';
 import { matchesPattern, stemOf } from './name-template.ts';
 
@@ -9,15 +8,19 @@ export interface AssetQuestion {
   readonly pattern: string | null;
 }
 
+/** Signatures, checksum lists, packages and the like, which are neither a binary nor its archive. */
+const BESIDE =
+  /\.(asc|sig|minisig|pem|crt|json|jsonl|txt|md|sbom|spdx|bundle|sigstore|sha\d+|sha\d+sum|md5|deb|rpm|apk|dmg|msi|pkg|whl|jar)$/i;
+
 /** The assets that could be the download for a platform. Only a single one is an answer. */
 export function matchingAssets(names: readonly string[], { platform, binary, pattern }: AssetQuestion): string[] {
   if (pattern !== null) {
     // A final `*` would also match the download's signature.
-    return names.filter((name) => matchesPattern(pattern, name) && !(pattern.endsWith('*') && isBesideBinary(name)));
+    return names.filter((name) => matchesPattern(pattern, name) && !(pattern.endsWith('*') && BESIDE.test(name)));
   }
   const forPlatform = names.filter((name) => {
     const { os, arch } = platformInName(name);
-    return `${os}/${arch}` === platform && !isBesideBinary(name);
+    return `${os}/${arch}` === platform && !BESIDE.test(name);
   });
   const named = forPlatform.filter((name) => name.startsWith(binary) && /^[-_.]/.test(name.slice(binary.length)));
   const candidates = named.length > 0 ? named : forPlatform;

@@ -53,3 +53,48 @@ export function needsDirectory(files: readonly PackedFile[], member: string): bo
     file.name === member ? isScript(file) : LIBRARY.test(file.name) && directoryOf(file.name) === directoryOf(member),
   );
 }
+
+/** Why a download does not hold the binary. `candidates` are the binaries that a person could choose from. */
+export interface BinaryProblem {
+  readonly code: 'program_other_platform' | 'member_not_found';
+  readonly message: string;
+  readonly params: Readonly<Record<string, string>>;
+  readonly candidates?: readonly string[];
+}
+
+/**
+ * Where a download holds the component's binary for a platform. Nothing is guessed.
+ * @returns no `member` for a bare binary or a package
+ */
+export function findBinary(
+  name: string,
+  contents: DownloadContents,
+  question: MemberQuestion,
+  given?: string | null,
+): { readonly member: string | undefined; readonly needsDirectory: boolean } | BinaryProblem {
+  const { binary, platform } = question;
+  const otherPlatform = (what: string, found: string | null): BinaryProblem => ({
+    code: 'program_other_platform',
+    message: `${what} ${found ? `is built for ${found}, not for ${platform}` : 'is not a binary, a .deb, a .zip or a compressed tar archive'}.`,
+    params: { found: found ?? 'an unknown platform', platform },
+  });
+  if (contents.kind !== 'archive') {
+    if (contents.kind === 'file' && contents.platform !== platform) return otherPlatform(name, contents.platform);
+    return { member: undefined, needsDirectory: false };
+  }
+  const { files } = contents;
+  const found = given ? { member: given.replace(/^\.\//, '') } : chooseMember(files, question);
+  if ('candidates' in found) {
+    const others = found.candidates.slice(0, 5).join(', ') || 'none';
+    const message = `${name} does not contain exactly one ${binary}. Its binaries for ${platform}: ${others}.`;
+    return { code: 'member_not_found', message, params: { member: binary }, ...found };
+  }
+  const file = files.find((one) => one.name === found.member);
+  if (file === undefined) {
+    const all = files.slice(0, 20).map((one) => one.name);
+    const message = `${name} has no regular file ${found.member}. It contains: ${all.join(', ')}.`;
+    return { code: 'member_not_found', message, params: found };
+  }
+  if (!runsOn(file, platform)) return otherPlatform(`${file.name} in ${name}`, programPlatform(file.start));
+  return { ...found, needsDirectory: needsDirectory(files, file.name) };
+}

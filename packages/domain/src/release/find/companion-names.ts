@@ -19,6 +19,12 @@ export function checksumListNames(asset: string, expected: string | null, listed
   return [...new Set([...own.filter((name) => listed.includes(name)), ...shared.sort()])];
 }
 
+/** Without reading them: the list that the operator gave, or else the only one. A list's signature is no other list. */
+export function likelyList(names: readonly string[], given: readonly string[]): string | null {
+  const lists = names.filter((name) => !name.endsWith('.asc') || !names.includes(name.slice(0, -4)));
+  return lists.find((name) => given.includes(name)) ?? (lists.length === 1 ? lists[0] : null) ?? null;
+}
+
 /** A file that may hold a signature. */
 export interface SignatureName {
   readonly format: ArtifactSignature['format'];

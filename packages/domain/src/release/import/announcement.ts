@@ -1,4 +1,3 @@
-import type { ArtifactSignature } from '../target-artifact.ts';
 import type { AnnouncedLocation, ImportDefect } from './import-defects.ts';
 
 /** A file that an announcement names for a platform; texts as they were announced. */
@@ -9,8 +8,6 @@ export interface AnnouncedFile extends AnnouncedLocation {
   readonly checksum: AnnouncedChecksum | null;
   /** A conflicting checksum for the same file. Neither one is used. */
   readonly disputedBy?: AnnouncedChecksum;
-  /** A detached signature that is announced beside it. */
-  readonly signature?: ArtifactSignature;
 }
 
 /** A checksum as announced, and where. */
@@ -37,6 +34,17 @@ export interface Announcement {
   readonly withheld: readonly string[];
   readonly defects: readonly ImportDefect[];
 }
+
+/** For a file that cannot be read as an announcement. */
+export const NOTHING_ANNOUNCED: Omit<Announcement, 'place' | 'defects'> = {
+  name: null,
+  version: null,
+  prerelease: false,
+  height: null,
+  releasedAt: null,
+  files: [],
+  withheld: [],
+};
 
 /** Removes `?checksum=…` from a URL. It is go-getter's parameter and is not meant for the server. */
 export function splitAddress(address: string): { readonly url: string; readonly checksum: string | null } {

@@ -1,4 +1,11 @@
-import { type AnnouncedFile, type Announcement, asRecord, asText, heightOf } from './announcement.ts';
+import {
+  type AnnouncedFile,
+  type Announcement,
+  asRecord,
+  asText,
+  heightOf,
+  NOTHING_ANNOUNCED,
+} from './announcement.ts';
 import { isReleaseOf, releaseInAddress } from './download-address.ts';
 import { type AnnouncedLocation, type ImportDefect, importDefect } from './import-defects.ts';
 import { readBinaries } from './upgrade-plan.ts';
@@ -122,15 +129,5 @@ function versionOf(
 }
 
 function nothing(place: AnnouncedLocation, defects: readonly ImportDefect[]): Announcement {
-  return {
-    place,
-    name: null,
-    version: null,
-    prerelease: false,
-    height: null,
-    releasedAt: null,
-    files: [],
-    withheld: [],
-    defects,
-  };
+  return { ...NOTHING_ANNOUNCED, place, defects };
 }

@@ -1,3 +1,4 @@
+import type { ArtifactSignature } from '../target-artifact.ts';
 import { readAnnouncedChecksum, sameHash } from './announced-checksum.ts';
 import { type AnnouncedFile, type Announcement, fileNameOf } from './announcement.ts';
 import { addressDefect, archiveKind, isReleaseOf, releaseInAddress } from './download-address.ts';
@@ -22,6 +23,7 @@ export interface ImportedArtifact {
   /** `sha256:<hex>`. */
   readonly checksum: string;
   readonly member: string | null;
+  readonly signature?: ArtifactSignature | undefined;
   readonly announced: AnnouncedFile;
 }
 

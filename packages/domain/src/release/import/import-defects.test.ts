@@ -1,9 +1,9 @@
 import { describe, expect, it, test } from 'vitest';
+import { readGithubRelease } from '../find/github-release.ts';
 import type { Announcement } from './announcement.ts';
 import { readChecksumList, withChecksums } from './checksum-list.ts';
 import { readCosmosRegistry } from './cosmos-registry.ts';
 import { evaluateAnnouncement, type ImportWishes } from './evaluate-announcement.ts';
-import { readGithubRelease } from './github-release.ts';
 import { defectLine, IMPORT_DEFECTS, type ImportDefect, type ImportDefectCode } from './import-defects.ts';
 import { findUpgradePlan, planAnnouncement, readPlanInfo } from './upgrade-plan.ts';
 
@@ -39,7 +39,13 @@ function release(more: Record<string, unknown>, assets: Record<string, string> =
     assets: [asset('demod-linux-amd64')],
     ...more,
   };
-  return readGithubRelease(document, { file: 'release.json', targetVersion: null, assets, platforms: [] });
+  return readGithubRelease(document, {
+    file: 'release.json',
+    binary: 'demod',
+    targetVersion: null,
+    assets,
+    platforms: [],
+  });
 }
 
 const listed = (text: string, file = 'SHA256SUMS') =>
@@ -58,6 +64,9 @@ type Downloaded =
   | 'checksum_differs'
   | 'program_other_platform'
   | 'member_not_found'
+  | `signature_${string}`
+  | 'key_not_pinned'
+  | 'release_unreadable'
   | 'plan_info_unchecked';
 
 /** For each code: an announcement that has the defect, and the words that name what is wrong. */

@@ -206,6 +206,27 @@ export const IMPORT_DEFECTS = {
     sentence: 'The archive has no file "{member}".',
     advice: 'List the files with `tar -tf`; the name must match exactly.',
   },
+  signature_missing: {
+    stops: true,
+    sentence: '{message}',
+    advice: 'The project signs its releases. Ask it why this one is not signed.',
+  },
+  signature_invalid: {
+    stops: true,
+    sentence: '{message}',
+    advice: 'Do not install it, unless the project has announced a new key.',
+  },
+  signature_unchecked: { stops: false, sentence: '{message}', advice: 'Try again, or verify the signature yourself.' },
+  key_not_pinned: {
+    stops: false,
+    sentence: '{message}',
+    advice: 'Compare the fingerprint with the one that the project announces.',
+  },
+  release_unreadable: {
+    stops: false,
+    sentence: '{message}',
+    advice: "The release's own checksums and signatures were not read. Try again.",
+  },
 } as const satisfies Readonly<Record<string, DefectDefinition>>;
 
 export type ImportDefectCode = keyof typeof IMPORT_DEFECTS;
@@ -242,7 +263,11 @@ export function importDefect(
   return { code, stops: stops && relevant, file, field, message: filled(sentence), advice: filled(advice) };
 }
 
+export function placeText({ file, field }: AnnouncedLocation): string {
+  return field === '' ? file : `${file}: ${field}`;
+}
+
 /** The defect as one line: location, message and code. */
-export function defectLine({ file, field, message, code }: ImportDefect): string {
-  return `${field === '' ? file : `${file}: ${field}`}: ${message} (${code})`;
+export function defectLine(defect: ImportDefect): string {
+  return `${placeText(defect)}: ${defect.message} (${defect.code})`;
 }

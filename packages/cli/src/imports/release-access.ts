@@ -1,25 +1,28 @@
 import type { ReleaseSource } from '@hoodcloud/contracts/files/release-source';
 import { GITHUB_API_URL, GithubReleases } from '@hoodcloud/contracts/releases/github-releases';
 import { ReleaseError, type ReleaseErrorCode } from '@hoodcloud/contracts/releases/release-error';
-import type { ReleaseNetwork } from '@hoodcloud/contracts/releases/release-http';
+import type { ReleaseAccess } from '@hoodcloud/contracts/releases/release-question';
 import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import type { CommandIo } from '../command/command-io.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';
-import type { UpgradeFlags } from './upgrade-flags.ts';
-import type { UpgradeTarget } from './upgrade-target.ts';
+import { DownloadProgress } from './download-progress.ts';
 
 /** Where this run looks for releases, and how it reaches them. */
-export interface ReleaseAccess {
+export interface SourceAccess extends ReleaseAccess {
   readonly source: ReleaseSource;
-  readonly network: ReleaseNetwork;
-  readonly github: GithubReleases;
-  readonly mirror: string | undefined;
+}
+
+interface AccessFlags {
+  readonly github?: string;
+  readonly githubUrl?: string;
+  readonly mirror?: string;
+  readonly allowHttp?: boolean;
 }
 
 const MAX_WAIT_MS = 60_000;
 
-export function releaseAccess(io: CommandIo, { settings }: UpgradeTarget, flags: UpgradeFlags): ReleaseAccess {
+export function releaseAccess(io: CommandIo, releases: ReleaseSource, flags: AccessFlags): SourceAccess {
   const { env, interrupted: signal } = io.context;
   const network = { fetch: guardedFetch(io.context.fetch, flags.allowHttp === true), signal };
   const baseUrl = requireUrl(flags.githubUrl ?? (env.GITHUB_API_URL || GITHUB_API_URL)).href;
@@ -33,9 +36,20 @@ export function releaseAccess(io: CommandIo, { settings }: UpgradeTarget, flags:
   const mirror = flags.mirror ?? (env.HOODCLOUD_MIRROR || undefined);
   if (mirror !== undefined) requireUrl(mirror);
   // Another repository has its own names and keys.
-  const isOther = flags.github !== undefined && flags.github !== settings.releases.github;
-  const source = isOther ? { github: flags.github } : settings.releases;
-  return { source, network, github, mirror };
+  const isOther = flags.github !== undefined && flags.github !== releases.github;
+  const source = isOther ? { github: flags.github } : releases;
+  return {
+    source,
+    network,
+    github,
+    mirror,
+    hostChecks: () => import('@hoodcloud/agent/runtime/artifacts/host-checks'),
+    isPlainRegistry: () => flags.allowHttp === true,
+    onDownload: ({ name, url }) => {
+      io.remark(`Downloading ${maskUrlSecrets(url)}`);
+      return new DownloadProgress(io, name);
+    },
+  };
 }
 
 /** @throws UsageError */
