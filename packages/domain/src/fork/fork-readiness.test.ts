@@ -131,6 +131,11 @@ describe('after the fork', () => {
     );
   });
 
+  it('a node that stopped a few blocks after the fork is not', () => {
+    const position = { height: 103, heightGrewAt: LONG_AGO };
+    expect(judge('after', { status: 'succeeded', position })).toMatchObject({ problem: 'stalled', isReady: false });
+  });
+
   it('a node that stands at the fork is not', () => {
     expect(judge('after', { status: 'succeeded', position: { height: 100 } }).isReady).toBe(false);
     expect(judge('after', { ...OUTSIDE, position: { height: 100 } }).problem).toBe('not_in_rollout');

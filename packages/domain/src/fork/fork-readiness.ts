@@ -19,6 +19,7 @@ export const FORK_PROBLEMS = {
   not_swapped: 'has halted and still has the old binary',
   down: 'has the new binary but is not running',
   left_behind: 'is still at the fork although the chain has continued',
+  stalled: 'passed the fork and then stopped following the chain',
   no_peers: 'has no peers, so it receives no votes',
   not_voting: 'is running but not voting',
   not_in_rollout: 'is not in this rollout',
@@ -144,7 +145,9 @@ export function forkProblemOf(node: ForkNodeFacts, stage: ForkStage, moment: For
   }
   if (stage === 'swapped' && position.down && status !== 'in_progress') return 'down';
   if (moment.hasContinued) {
-    return isStuck && position.height !== null && !isBeyondFork(position.height, moment.fork) ? 'left_behind' : null;
+    if (!isStuck || position.height === null) return null;
+    if (!isBeyondFork(position.height, moment.fork)) return 'left_behind';
+    return (moment.chainHeight ?? 0) - position.height > TOLERATED_LAG ? 'stalled' : null;
   }
   if (stage !== 'swapped' || !reading?.answers) return null;
   if (reading.votes?.ownVote === false) return 'not_voting';
