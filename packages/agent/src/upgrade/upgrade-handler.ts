@@ -14,7 +14,7 @@ import type { RunEnvironment } from './attempt/attempt-run.ts';
 import type { Component } from './executor/component.ts';
 import type { ExecutionProgress } from './executor/executor.ts';
 import { Preflights } from './preflight/preflights.ts';
-import type { AttemptCommand } from './record/attempt-command.ts';
+import type { ArmedBeside, AttemptCommand } from './record/attempt-command.ts';
 import { type AttemptRecord, openOperations } from './record/attempt-record.ts';
 import { refusal } from './record/attempt-result.ts';
 import { readCommand, readPayload, recordedRequest, type UpgradeRequest } from './record/upgrade-request.ts';
@@ -44,6 +44,8 @@ export class UpgradeHandler {
   readonly #staging: Staging | null;
   /** End of each component's queue. */
   readonly #queues = new Map<string, Promise<unknown>>();
+  /** By component: aborts when the swap of its armed upgrade is due, for the work that is queued before it. */
+  readonly #swapsDue = new Map<string, AbortController>();
   readonly #preflights: Preflights;
   readonly #swaps: PreparedSwaps;
   readonly #configPaths = new Map<string, ReadonlySet<string>>();
@@ -86,7 +88,8 @@ export class UpgradeHandler {
     const records = await this.#environment.store.list();
     for (const record of records) this.#remember(record.binaryName, recordedRequest(record));
     for (const component of this.#components.values()) {
-      this.inTurn(component, async () => this.#staging?.resume(component)).catch((error: unknown) =>
+      const isOpen = records.some((one) => one.binaryName === component.binaryName && openOperations(one).length > 0);
+      this.inTurn(component, async () => this.#staging?.resume(component, isOpen)).catch((error: unknown) =>
         this.#environment.log.error({ err: error, component: component.binaryName }, 'a restart could not be resumed'),
       );
     }
@@ -101,7 +104,11 @@ export class UpgradeHandler {
    */
   async activate(order: StagedCommand): Promise<void> {
     const component = this.component(order.binaryName);
+    const why = 'the node has reached the height of its armed upgrade, which goes first';
+    this.#swapDue(component).abort(new AgentError('swap_due', why));
     const result = await this.inTurn(component, async () => {
+      this.#swapsDue.delete(component.binaryName);
+      await this.#bringBack(component);
       const command = await this.#commandIfArmed(order);
       if (command === null) return null;
       this.#remember(component.binaryName, command.request);
@@ -131,7 +138,8 @@ export class UpgradeHandler {
   }
 
   async #commandIfArmed(order: StagedCommand): Promise<AttemptCommand | null> {
-    if (this.#staging === null || !(await this.#staging.stillArmed(order))) return null;
+    const stored = await this.#staging?.ifStillArmed(order);
+    if (this.#staging === null || !stored) return null;
     const payload = await this.#staging.withLearned(fromJson(UpgradePayloadSchema, order.payload));
     return {
       commandId: randomUUID(),
@@ -140,8 +148,40 @@ export class UpgradeHandler {
       payload: toJson(UpgradePayloadSchema, payload),
       component: this.component(order.binaryName),
       wantedRunning: order.wantedRunning,
-      stagedFork: order.cosmovisor ?? null,
+      stagedFork: stored.cosmovisor ?? null,
     };
+  }
+
+  #swapDue({ binaryName }: Component): AbortController {
+    const controller = this.#swapsDue.get(binaryName) ?? new AbortController();
+    this.#swapsDue.set(binaryName, controller);
+    return controller;
+  }
+
+  /** Runs an operation so that an upgrade that is armed for another attempt stays armed. Call it in turn. */
+  async #keepingArmed<T>(
+    component: Component,
+    request: UpgradeRequest | null,
+    work: (armed: ArmedBeside | undefined) => Promise<T>,
+  ): Promise<T> {
+    const checksum = (await this.#staging?.makeRoomFor(request, component)) ?? null;
+    if (checksum === null) return work(undefined);
+    try {
+      await this.#swaps.discard(component);
+      return await work({ checksum, due: this.#swapDue(component).signal });
+    } finally {
+      await this.#bringBack(component);
+    }
+  }
+
+  /** A failure loses neither a result nor the swap, which then downloads its release again. */
+  async #bringBack(component: Component): Promise<void> {
+    await this.#staging?.bringBack(component).catch((error: unknown) => {
+      this.#environment.log.error(
+        { err: error, component: component.binaryName },
+        'could not restore an armed release',
+      );
+    });
   }
 
   /** Resolves when nothing is queued any more, however it ended. */
@@ -172,7 +212,9 @@ export class UpgradeHandler {
     work: (operations: AttemptOperations, component: Component) => Promise<CommandResult>,
   ): Promise<CommandResult> {
     const component = this.component(binaryName);
-    const result = await this.inTurn(component, () => work(this.#operations, component));
+    const result = await this.inTurn(component, () =>
+      this.#keepingArmed(component, null, () => work(this.#operations, component)),
+    );
     this.#reports.onResult(result);
     return result;
   }
@@ -215,15 +257,17 @@ export class UpgradeHandler {
       const component = this.#componentFor(request);
       const sent = upgrade ?? create(UpgradePayloadSchema);
       this.#remember(component.binaryName, request);
-      return await this.inTurn(component, async () => {
-        const known = request.operation === 'UPGRADE' ? await this.#staging?.withLearned(sent) : sent;
+      const perform = async (armed: ArmedBeside | undefined): Promise<CommandResult> => {
+        const staging = request.operation === 'UPGRADE' && armed === undefined ? this.#staging : null;
+        const known = await staging?.withLearned(sent);
         const payload = toJson(UpgradePayloadSchema, known ?? sent);
-        const stagedFork = request.operation === 'UPGRADE' ? await this.#staging?.forkFor(request, component) : null;
-        const order = { commandId, deadlineAtMs, request, payload, component, stagedFork: stagedFork ?? null };
+        const stagedFork = (await staging?.forkFor(request, component)) ?? null;
+        const order = { commandId, deadlineAtMs, request, payload, component, stagedFork, armed };
         const result = await this.#operations.perform(order);
-        if (request.operation === 'UPGRADE') await this.#staging?.used(component);
+        await staging?.used(component);
         return result;
-      });
+      };
+      return await this.inTurn(component, () => this.#keepingArmed(component, request, perform));
     } catch (error) {
       this.#environment.log.warn({ err: error, command: commandId }, 'a command was refused');
       return refusal(named, describeError(error));
@@ -243,7 +287,7 @@ export class UpgradeHandler {
     const isStage = upgrade.operation === Operation.STAGE;
     return this.inTurn(component, async () => {
       if (!upgrade.prefetch) await this.#swaps.discard(component);
-      return isStage ? staging.stage(order, upgrade.prefetch) : staging.unstage(order);
+      return isStage ? staging.stage(order, upgrade.prefetch, this.#swapDue(component).signal) : staging.unstage(order);
     });
   }
 
@@ -286,8 +330,11 @@ export class UpgradeHandler {
         log.info({ attempt, operation }, 'resuming after a restart');
         const request = { ...recordedRequest(record), operation };
         const order = { commandId, deadlineAtMs, request, payload: record.payload, component };
-        const result = await this.#operations.resume(record, order);
-        if (operation === 'UPGRADE') await this.#staging?.used(component);
+        const result = await this.#keepingArmed(component, request, async (armed) => {
+          const done = await this.#operations.resume(record, { ...order, armed });
+          if (operation === 'UPGRADE' && armed === undefined) await this.#staging?.used(component);
+          return done;
+        });
         this.#reports.onResult(result);
       }
     });

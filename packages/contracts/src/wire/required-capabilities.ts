@@ -8,7 +8,7 @@ import { urlsOf } from './artifact-urls.ts';
  * than what was asked.
  */
 const NEEDED_IF: Readonly<
-  Record<Exclude<AgentCapability, 'preflight' | 'governance'>, (payload: UpgradePayload) => boolean>
+  Record<Exclude<AgentCapability, 'preflight' | 'stays_armed' | 'governance'>, (payload: UpgradePayload) => boolean>
 > = {
   release_layouts: ({ artifact }) =>
     artifact !== undefined &&

@@ -128,6 +128,7 @@ const AGENT_ERROR_CLASSES = {
   self_upgrade_under_way: 'infrastructure',
   superseded: 'infrastructure',
   supervisor_failed: 'infrastructure',
+  swap_due: 'infrastructure',
   systemd_unreachable: 'infrastructure',
   unit_not_loaded: 'infrastructure',
   unknown_attempt: 'infrastructure',

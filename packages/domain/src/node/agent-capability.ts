@@ -13,6 +13,7 @@ const CAPABILITIES = {
   hook_exit_codes: 'accepted exit codes of hooks',
   uploads: 'files that were uploaded to the control plane',
   prefetch: 'downloads ahead of a batch',
+  stays_armed: 'staying armed during a patch or a replacement',
   governance: 'reading governance proposals and plans',
 } as const;
 

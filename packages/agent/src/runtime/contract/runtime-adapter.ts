@@ -101,6 +101,11 @@ export interface RuntimeAdapter {
   findAcquiredArtifact(artifact: WantedArtifact): Promise<ArtifactHandle | null>;
   /** Removes an acquired artifact that was not installed. Idempotent. */
   discardArtifact(artifact: WantedArtifact): Promise<void>;
+  /**
+   * The paths that hold an acquired artifact and that the next one would take over, the place of a single file first.
+   * Absent if the runtime keeps several artifacts side by side.
+   */
+  downloadPaths?(artifact: WantedArtifact): Promise<string[]>;
 
   /**
    * Checks the checksum, the platform and that it can run, before the stop. Safe to repeat.
@@ -147,8 +152,11 @@ export interface RuntimeAdapter {
   /** Makes the runtime read changed definitions (`systemctl daemon-reload`); a no-op where there are none. */
   reloadDaemon(signal: AbortSignal): Promise<void>;
 
-  /** The attempt passed its health check, so anything that only an undo needs may go (Docker's unused images). */
-  confirm(backupDir: string): Promise<void>;
+  /**
+   * The attempt passed its health check, so anything that only an undo needs may go (Docker's unused images).
+   * @param armedChecksum a release that waits for its fork, and stays
+   */
+  confirm(backupDir: string, armedChecksum?: string): Promise<void>;
 
   /** Last lines of the service's log since its latest start, oldest first. */
   logTail(maxLines: number): Promise<string[]>;

@@ -317,12 +317,13 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
   }
 
   /** Removes the images that no remaining backup needs. */
-  async confirm(backupDir: string): Promise<void> {
+  async confirm(backupDir: string, armedChecksum?: string): Promise<void> {
     await this.#legacy.convert(dirname(backupDir));
     await this.#preflight.cleanUp();
     const kept = await keptBackups(dirname(backupDir));
     const current = await this.#images.checksumOf(await this.#container());
-    await this.#images.prune(new Set([current, ...kept.map(({ backup }) => backup.imageChecksum)]));
+    const needed = [current, armedChecksum ?? current, ...kept.map(({ backup }) => backup.imageChecksum)];
+    await this.#images.prune(new Set(needed));
   }
 
   logTail(maxLines: number): Promise<string[]> {

@@ -109,6 +109,10 @@ export abstract class FileAdapter extends ConfigFileAdapter {
     }
   }
 
+  async downloadPaths(artifact: WantedArtifact): Promise<string[]> {
+    return [await this.#single.downloadPath(artifact), ...this.#stagingDirectories(artifact)];
+  }
+
   async verifyArtifact(handle: ArtifactHandle, signal: AbortSignal): Promise<void> {
     const trial = await this.#kind(handle).verify(handle, signal);
     await tryRelease(trial, handle.artifact, await this.serviceProcess(), signal);

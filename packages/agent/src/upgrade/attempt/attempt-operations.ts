@@ -190,7 +190,7 @@ export class AttemptOperations {
       const reported = await this.#runStepsOfConfirmation(record, order, upgrade);
       if (reported !== null) return reported;
     }
-    await order.component.runtime.confirm(backupDirOf(order.component, record.attemptId));
+    await order.component.runtime.confirm(backupDirOf(order.component, record.attemptId), order.armed?.checksum);
     record.confirmed = true;
     return this.#settle(record, order, 'completed');
   }
@@ -210,7 +210,7 @@ export class AttemptOperations {
     const report = (progress: ExecutionProgress) => this.#onProgress(commandId, record.attemptId, progress);
     this.#underWay.add(record.attemptId);
     try {
-      const outcome = await runAttempt(this.#environment, component, record, upgrade, report, 'confirmation');
+      const outcome = await runAttempt(this.#environment, component, record, upgrade, report, { way: 'confirmation' });
       if (outcome === 'completed') return null;
       record.outcome = outcome;
       return await this.#settle(record, { ...order, request: { ...upgrade, operation: 'CONFIRM' } }, outcome);
@@ -245,8 +245,9 @@ export class AttemptOperations {
     record.operations[request.operation] = { commandId, deadlineAtMs, result: null, acknowledged: false };
     const report = (progress: ExecutionProgress) => this.#onProgress(commandId, record.attemptId, progress);
     const upgrade = recordedRequest(record);
-    if (record.outcome === null)
-      record.outcome = await runAttempt(this.#environment, component, record, upgrade, report);
+    record.outcome ??= await runAttempt(this.#environment, component, record, upgrade, report, {
+      due: order.armed?.due,
+    });
     await this.#environment.faultPoint('before-outcome');
     return this.#settle(record, { ...order, request: { ...upgrade, operation: request.operation } }, record.outcome);
   }

@@ -12,6 +12,7 @@ import { backupRoot } from '../../runtime/backup/backup-root.ts';
 import { cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
 import { errorLines } from '../../runtime/service/error-line.ts';
 import { actionsOfConfirmation, actionsWith, undoableActions } from '../actions/action-list.ts';
+import { givingWay } from '../actions/giving-way.ts';
 import { hookLogName } from '../actions/vendor-hook.ts';
 import { underCosmovisor } from '../cosmovisor/cosmovisor-actions.ts';
 import { artifactFor } from '../cosmovisor/cosmovisor-fork.ts';
@@ -38,23 +39,28 @@ export interface RunEnvironment {
   readonly now: () => number;
 }
 
-/**
- * Runs an attempt from its recorded position and direction, and records every step.
- * @param way which actions to run going forward; the undo is the same for both
- */
+interface RunOptions {
+  /** Which actions to run going forward; the undo is the same for both. */
+  readonly way?: 'upgrade' | 'confirmation';
+  /** Ends an upgrade that has not stopped its node yet. */
+  readonly due?: AbortSignal | undefined;
+}
+
+/** Runs an attempt from its recorded position and direction, and records every step. */
 export async function runAttempt(
   environment: RunEnvironment,
   component: Component,
   record: AttemptRecord,
   request: UpgradeRequest,
   onProgress: (progress: ExecutionProgress) => void,
-  way: 'upgrade' | 'confirmation' = 'upgrade',
+  { way = 'upgrade', due }: RunOptions = {},
 ): Promise<ExecutionOutcome> {
   const { store, log, faultPoint, now } = environment;
   const onSaveFailed = (error: unknown) =>
     log.error({ err: error, attempt: record.attemptId }, 'the record could not be written');
   const adapted = await adapterOfActions(component, record, request);
-  const actions = way === 'upgrade' ? adapted(actionsWith(request.hooks)) : actionsOfConfirmation(request.hooks);
+  const actions =
+    way === 'upgrade' ? givingWay(adapted(actionsWith(request.hooks)), due) : actionsOfConfirmation(request.hooks);
   const params = { ...(await paramsOfAttempt(environment, component, record, request)), atFork: request.isFork };
   return execute({
     actions: withReservation(actions, store, component, record),

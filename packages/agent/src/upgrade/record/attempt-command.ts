@@ -21,4 +21,13 @@ export interface AttemptCommand {
   /** What staging found under Cosmovisor, which may have switched since. */
   readonly stagedFork?: CosmovisorFork | null;
   readonly prepared?: PreparedSteps | null;
+  /** Set if the component is armed for another attempt, which this one must not endanger. */
+  readonly armed?: ArmedBeside | undefined;
+}
+
+export interface ArmedBeside {
+  /** Of the armed release. */
+  readonly checksum: string;
+  /** Aborts when its swap is due. */
+  readonly due: AbortSignal;
 }

@@ -14,7 +14,7 @@ export async function offerToCosmovisor(
   order: StagedCommand,
   isArmed: boolean,
   hooks: UpgradeRequest['hooks'],
-  params: ExecutionParams,
+  params: Pick<ExecutionParams, 'runtime' | 'artifact' | 'configFiles'>,
 ): Promise<void> {
   const { runtime, artifact } = params;
   const move = order.cosmovisor?.move;
@@ -29,6 +29,17 @@ export async function withdrawFromCosmovisor(order: StagedCommand, runtime: Runt
   const move = order.cosmovisor?.move;
   if (!move) return;
   await (await cosmovisorOf(runtime))?.withdraw(move, order.installedChecksum, downloadName(order.binaryName));
+}
+
+/** A patch changes the release that a fork replaces, and that its undo returns to. Call it while nothing is placed. */
+export async function surveyedAgain(order: StagedCommand, runtime: RuntimeAdapter): Promise<StagedCommand> {
+  const cosmovisor = await cosmovisorOf(runtime);
+  if (!cosmovisor || !order.cosmovisor?.move || (await cosmovisor.hasSwitched(order.cosmovisor.move))) return order;
+  const { nodeProcess, mainPid } = await runtime.status();
+  return {
+    ...order,
+    cosmovisor: await cosmovisor.survey(order.cosmovisor.planName, nodeProcess?.pid ?? mainPid, null),
+  };
 }
 
 /** Whether Cosmovisor has moved on to the staged release by itself. */

@@ -23,6 +23,8 @@ export interface StagedCommand {
   readonly swappedBefore?: boolean;
   /** Of an upgrade for a plan on a node under Cosmovisor. */
   readonly cosmovisor?: CosmovisorFork;
+  /** Set while the release has made room for another: the paths that it was moved away from. */
+  readonly aside?: readonly string[];
   /** Set for a prefetch, which no UNSTAGE follows: when it is discarded, on the clock of `stagedAtMs`. */
   readonly expiresAtMs?: number;
   /** Milliseconds since the epoch, the host's clock. */

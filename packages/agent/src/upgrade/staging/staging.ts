@@ -12,11 +12,13 @@ import {
 import { AgentError, describeError } from '../../errors/agent-error.ts';
 import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
 import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
+import { givingWay } from '../actions/giving-way.ts';
 import { PREFETCH_ACTIONS, STAGE_ACTIONS } from '../actions/stage-actions.ts';
 import { paramsOfAttempt, type RunEnvironment } from '../attempt/attempt-run.ts';
 import { beginAttempt } from '../attempt/begin-attempt.ts';
 import { removePrepared } from '../attempt/prepared-backup.ts';
 import { artifactFor, withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.ts';
+import type { UpgradeAction } from '../executor/action.ts';
 import type { Component } from '../executor/component.ts';
 import { type ExecutionProgress, execute } from '../executor/executor.ts';
 import type { Activation } from '../fork/activation-trigger.ts';
@@ -25,8 +27,9 @@ import type { AttemptCommand } from '../record/attempt-command.ts';
 import type { AttemptRecord } from '../record/attempt-record.ts';
 import { refusal, resultOf } from '../record/attempt-result.ts';
 import { readPayload, type UpgradeRequest } from '../record/upgrade-request.ts';
-import { offerToCosmovisor, withdrawFromCosmovisor } from './cosmovisor-staging.ts';
+import { offerToCosmovisor, surveyedAgain, withdrawFromCosmovisor } from './cosmovisor-staging.ts';
 import { clearHaltHeight, resumeHaltHeight, setHaltHeight } from './halt-height.ts';
+import { moveAside, moveBack, removeAside } from './set-aside.ts';
 import type { StagedCommand, StagedCommands } from './staged-commands.ts';
 
 /** Long enough for the observation of a batch. After a longer wait the upgrade downloads the release again. */
@@ -54,30 +57,65 @@ export class Staging {
 
   /**
    * Stages an upgrade, replacing one for another attempt. Repeating it only verifies again, which is cheap. On failure,
-   * the result has the reason and nothing is left on disk.
+   * the result has the reason and nothing of it is left on disk. A release that is armed for the same fork stays armed
+   * until this one is, and also if this one fails.
    * @param isPrefetch the release is only downloaded and verified, and expires
+   * @param due aborts when the swap of an armed release is due
    * @throws AgentError `already_begun`, `host_unsettled`, `already_staged`
    */
-  async stage(order: StageCommand, isPrefetch = false): Promise<CommandResult> {
-    const { commandId, request, component, payload } = order;
-    const { attemptId, binaryName } = request;
-    await this.#refuseBegun(attemptId);
-    const found = await this.#orders.of(binaryName);
+  async stage(order: StageCommand, isPrefetch: boolean, due: AbortSignal): Promise<CommandResult> {
+    const { request, component, payload } = order;
+    await this.#refuseBegun(request.attemptId);
+    await this.bringBack(component);
+    const found = await this.#orders.of(request.binaryName);
     if (isPrefetch && found !== null && found.expiresAtMs === undefined) {
       throw new AgentError('already_staged', `attempt ${found.attemptId} is staged, and a prefetch would replace it`);
     }
-    const renewed = found?.attemptId === attemptId ? found : null;
+    const renewed = found?.attemptId === request.attemptId ? found : null;
+    if (found !== null && renewed === null && isSameFork(found.payload, payload))
+      return this.#replace(found, order, due);
     if (found !== null && renewed === null) await this.#discard(found, component);
     // Nothing counts as staged until it is verified again. Under Cosmovisor the request is kept, because only it
     // records which files are the agent's.
-    if (!renewed?.cosmovisor) await this.#orders.forget(binaryName);
+    if (!renewed?.cosmovisor) await this.#orders.forget(request.binaryName);
+    return this.#run(order, renewed, isPrefetch ? PREFETCH_ACTIONS : STAGE_ACTIONS);
+  }
+
+  /** The new request is written over the armed one only once its release has been verified. */
+  async #replace(armed: StagedCommand, order: StageCommand, due: AbortSignal): Promise<CommandResult> {
+    const { component } = order;
+    let aside = armed;
+    let result: CommandResult | null = null;
+    try {
+      aside = await this.#setAside(armed, component);
+      result = await this.#run(order, null, givingWay(STAGE_ACTIONS, due), armed);
+      return result;
+    } finally {
+      if (result?.outcome === Outcome.COMPLETED) await removeAside(aside.aside ?? []);
+      else {
+        // A failure to arm has removed the request.
+        if ((await this.#orders.of(armed.binaryName)) === null) await this.#orders.keep(aside);
+        await this.bringBack(component);
+      }
+    }
+  }
+
+  /** @param earlier the request that this one renews or replaces */
+  async #run(
+    order: StageCommand,
+    renewed: StagedCommand | null,
+    actions: readonly UpgradeAction[],
+    earlier = renewed,
+  ): Promise<CommandResult> {
+    const { commandId, request, component, payload } = order;
+    const { attemptId, binaryName } = request;
     const begun = await beginAttempt(order, this.#environment.now());
     const record = await withCosmovisorFork(begun, { ...order, stagedFork: renewed?.cosmovisor ?? null });
     // A probe that fails at a renewal must not disarm a fork.
     const atFork = request.isFork && renewed !== null;
     const params = { ...(await paramsOfAttempt(this.#environment, component, record, request)), atFork };
     const outcome = await execute({
-      actions: isPrefetch ? PREFETCH_ACTIONS : STAGE_ACTIONS,
+      actions,
       params,
       progress: record.progress,
       save: async () => undefined, // after a crash, staging starts over
@@ -101,9 +139,9 @@ export class Staging {
       binaryName,
       payload,
       installedChecksum,
-      ...(await this.#history(record, renewed)),
+      ...(await this.#history(record, earlier)),
       ...(cosmovisor && { cosmovisor }),
-      ...(isPrefetch && { expiresAtMs: stagedAtMs + PREFETCH_KEPT_MS }),
+      ...(actions === PREFETCH_ACTIONS && { expiresAtMs: stagedAtMs + PREFETCH_KEPT_MS }),
       stagedAtMs,
     };
     await this.#orders.keep(staged);
@@ -137,11 +175,15 @@ export class Staging {
     if (staged !== null && hasExpired(staged, this.#environment.now())) await this.#discard(staged, component);
   }
 
-  /** Call when the agent starts. */
-  async resume(component: Component): Promise<void> {
+  /**
+   * Call when the agent starts.
+   * @param hasOpenAttempt an interrupted attempt may still need the room that an armed release has made
+   */
+  async resume(component: Component, hasOpenAttempt: boolean): Promise<void> {
     await resumeHaltHeight(this.#environment, component);
     const staged = await this.#orders.of(component.binaryName);
     if (staged !== null) await removePrepared(this.#environment, component, staged.attemptId);
+    if (!hasOpenAttempt) await this.bringBack(component);
   }
 
   /** Adds the installed checksum from staging to an UPGRADE payload, so that an archive member is found again. */
@@ -153,10 +195,55 @@ export class Staging {
     return { ...payload, artifact: { ...payload.artifact, installedChecksum: staged.installedChecksum } };
   }
 
-  /** Whether the request is unchanged and still armed. It may have just been canceled or disarmed. */
-  async stillArmed(order: StagedCommand): Promise<boolean> {
+  /** The request as it is stored now; null if it has been renewed, canceled or disarmed since. */
+  async ifStillArmed(order: StagedCommand): Promise<StagedCommand | null> {
     const now = await this.#orders.of(order.binaryName);
-    return now?.attemptId === order.attemptId && now.stagedAtMs === order.stagedAtMs && activationOf(now) !== null;
+    const isSame = now?.attemptId === order.attemptId && now.stagedAtMs === order.stagedAtMs;
+    return isSame && activationOf(now) !== null ? now : null;
+  }
+
+  /**
+   * Makes room for an operation that leaves the component armed, such as a patch of the running version or its undo.
+   * Follow it with `bringBack`.
+   * @param request null for an operation that an operator requested on the host
+   * @returns the checksum of the armed release; null if there is none, or if the operation takes its place
+   */
+  async makeRoomFor(request: UpgradeRequest | null, component: Component): Promise<string | null> {
+    const staged = await this.#orders.of(component.binaryName);
+    if (staged === null || activationOf(staged) === null) return null;
+    const { checksum } = stagedArtifact(staged);
+    const takesItsPlace =
+      request?.operation === 'UPGRADE' && (request.isFork || request.artifact.checksum === checksum);
+    if (takesItsPlace || request?.attemptId === staged.attemptId) {
+      await this.bringBack(component);
+      return null;
+    }
+    await this.#setAside(staged, component);
+    return checksum;
+  }
+
+  /** Returns a release that has made room to its place. Safe to repeat. */
+  async bringBack(component: Component): Promise<void> {
+    const { runtime } = component;
+    const found = await this.#orders.of(component.binaryName);
+    if (found?.aside === undefined) return;
+    const { aside, ...rest } = found;
+    const staged = await surveyedAgain(rest, runtime);
+    const artifact = stagedArtifact(staged);
+    await moveBack(aside, (await runtime.downloadPaths?.(artifact))?.[0]);
+    await this.#orders.keep(staged);
+    const { hooks, configFiles } = readPayload(fromJson(UpgradePayloadSchema, staged.payload));
+    await offerToCosmovisor(staged, true, hooks, { runtime, artifact, configFiles });
+  }
+
+  /** The paths are recorded first, so that the agent's next start finds the files. */
+  async #setAside(armed: StagedCommand, { runtime }: Component): Promise<StagedCommand> {
+    if (armed.aside !== undefined) return armed;
+    const aside = (await runtime.downloadPaths?.(stagedArtifact(armed))) ?? [];
+    await this.#orders.keep({ ...armed, aside });
+    await withdrawFromCosmovisor(armed, runtime);
+    await moveAside(aside);
+    return { ...armed, aside };
   }
 
   /** Cleans up after an upgrade: the staged release is either installed or no longer useful. */
@@ -197,6 +284,7 @@ export class Staging {
   async #discard(order: StagedCommand, { runtime }: Component): Promise<void> {
     await withdrawFromCosmovisor(order, runtime);
     await this.#orders.forget(order.binaryName);
+    await removeAside(order.aside ?? []);
     await runtime.discardArtifact(stagedArtifact(order));
   }
 
@@ -204,6 +292,12 @@ export class Staging {
     if ((await this.#environment.store.load(attemptId)) === null) return;
     throw new AgentError('already_begun', `attempt ${attemptId} has already started on this host: see its result`);
   }
+}
+
+/** Whether both payloads arm the agent, for the same height and plan. */
+function isSameFork(one: JsonValue, other: JsonValue): boolean {
+  const [a, b] = [one, other].map((payload) => fromJson(UpgradePayloadSchema, payload).activation);
+  return a !== undefined && a.height === b?.height && a.planName.toLowerCase() === b.planName.toLowerCase();
 }
 
 /** Where the files come from does not count. */
