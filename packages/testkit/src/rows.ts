@@ -83,7 +83,7 @@ export async function insertRollout(db: Database, row: Partial<Insertable<Rollou
     })
     .returning(['id', 'chain_profile_id', 'status'])
     .executeTakeFirstOrThrow();
-  if (!row.group_id && (status === 'pending' || status === 'running' || status === 'paused')) {
+  if (!row.group_id && !row.yielded && (status === 'pending' || status === 'running' || status === 'paused')) {
     await db.insertInto('active_chains').values({ chain_profile_id, owner_type: 'rollout', owner_id: id }).execute();
   }
   return id;

@@ -136,6 +136,7 @@ async function placeRollout(placing: Placing, it: RolloutWhyCase): Promise<Place
     stage: rollout.stage ?? false,
     released_at: at(it.snapshot.trust?.releasedAt ?? null),
     activation: rollout.activation ?? 'rollout',
+    yielded: rollout.yielded ?? false,
     two_person_approval: Boolean(rollout.approvalBarredFor),
     ...(it.snapshot.trust?.manifest && { upgrade_id: 'v2', manifest_key: it.snapshot.trust.manifest.key }),
     start_approval: Boolean(it.snapshot.trust?.approval),
@@ -149,6 +150,7 @@ async function placeRollout(placing: Placing, it: RolloutWhyCase): Promise<Place
     names.set(row.nodeId, { id, name: nameOf(chain, row.nodeId) });
     const attempt = row.nodeId === it.node ? it.attempt : null;
     await placeRow(placing, rolloutId, id, row, attempt);
+    if (fleet.get(row.nodeId)?.armedWith) await placeEarlierRelease(placing, id, rollout.startAtHeight ?? null);
     const busy = fleet.get(row.nodeId)?.busyWithRolloutId ?? null;
     if (busy !== null) names.set(busy, { id: await placeOther(placing, id), name: busy });
   }
@@ -298,6 +300,13 @@ async function placeOther({ db, chain }: Placing, nodeId: string): Promise<strin
   const id = await insertRollout(db, { chain_profile_id: `${chain}-other`, status: 'running' });
   await insertRolloutNode(db, id, nodeId, { status: 'in_progress', attempt_count: 1 });
   return id;
+}
+
+/** A rollout for the same fork that has armed the node and yielded the chain. */
+async function placeEarlierRelease({ db, chain }: Placing, nodeId: string, height: number | null): Promise<void> {
+  const earlier = { chain_profile_id: chain, start_at_height: height, created_at: new Date(0) };
+  const id = await insertRollout(db, { ...earlier, status: 'running', yielded: true });
+  await insertRolloutNode(db, id, nodeId, { stage_state: 'armed' });
 }
 
 /** A rollout of the same chain that is over, whose agent reported how long its steps took. */

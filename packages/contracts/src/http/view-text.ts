@@ -64,9 +64,9 @@ export function stagedText({ staged, online }: Pick<RolloutNodeView, 'staged' | 
   if (state === 'armed' && goal !== 'armed') return online ? 'armed, being disarmed' : 'armed, unreachable';
   if (state === null) return online ? 'waiting' : 'not ready: its agent is offline';
   if (state === 'not_ready') return `not ready: ${error ?? 'unknown reason'}`;
-  if (state === 'armed' && error !== null) return `armed: ${error}`;
   if (state === 'activated') return 'swapped at the height';
-  return state === 'unstaged' ? 'removed' : state;
+  const text = state === 'unstaged' ? 'removed' : state;
+  return error === null ? text : `${text}: ${error}`;
 }
 
 /** How far away a fork is, e.g. `in about 12 min, 120 blocks to go`. */

@@ -653,6 +653,7 @@ create table rollout_nodes (
   previous_artifact_contents text,
   awaits_workflow boolean default false not null,
   workflow_offered_at timestamp with time zone,
+  was_armed boolean default false not null,
   constraint rollout_nodes_rollout_id_node_id_key UNIQUE (rollout_id, node_id),
   constraint rollout_nodes_pkey PRIMARY KEY (id),
   constraint rollout_nodes_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id),
@@ -774,6 +775,7 @@ create table rollouts (
   plan_name text,
   release_spec jsonb,
   node_types text[],
+  yielded boolean default false not null,
   constraint rollouts_name_key UNIQUE (name),
   constraint rollouts_pkey PRIMARY KEY (id),
   constraint rollouts_group_id_fkey FOREIGN KEY (group_id) REFERENCES rollout_groups(id),
@@ -798,7 +800,7 @@ create table rollouts (
   constraint rollouts_strategy_check CHECK (((strategy)::text = ANY ((ARRAY['rolling'::character varying, 'canary'::character varying, 'all_at_once'::character varying])::text[]))),
   constraint rollouts_target_binary_checksum_check CHECK ((target_binary_checksum <> ''::text))
 );
-CREATE UNIQUE INDEX one_active_rollout_per_chain ON public.rollouts USING btree (chain_profile_id) WHERE (((status)::text = ANY ((ARRAY['running'::character varying, 'paused'::character varying])::text[])) OR (((status)::text = 'pending'::text) AND (group_id IS NULL)));
+CREATE UNIQUE INDEX one_active_rollout_per_chain ON public.rollouts USING btree (chain_profile_id) WHERE ((((status)::text = ANY ((ARRAY['running'::character varying, 'paused'::character varying])::text[])) OR (((status)::text = 'pending'::text) AND (group_id IS NULL))) AND (NOT yielded));
 CREATE UNIQUE INDEX one_rollout_per_component ON public.rollouts USING btree (group_id, component_index) WHERE (group_id IS NOT NULL);
 CREATE INDEX rollouts_by_time ON public.rollouts USING btree (created_at DESC, id);
 

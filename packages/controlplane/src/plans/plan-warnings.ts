@@ -9,7 +9,7 @@ import { mayComeLate } from '@hoodcloud/domain/rollout/batching/late-nodes';
 import { cooldownReason } from '@hoodcloud/domain/rollout/gates/trust';
 import type { Db } from '../db/database.ts';
 import { loadHolds } from '../nodes/node-holds.ts';
-import { forkWarnings } from '../rollouts/create/fork-checks.ts';
+import { claimWarnings, forkWarnings, haltQuorumWarnings } from '../rollouts/create/fork-checks.ts';
 import type { PreparedRollout } from '../rollouts/create/prepare-rollout.ts';
 import type { PlannedNode } from '../rollouts/create/survey-fleet.ts';
 import { loadTrust } from '../rollouts/release/release-trust.ts';
@@ -43,6 +43,8 @@ export async function planWarnings(
     ...(view.host_checks ? refusalWarnings(view.host_checks) : []),
     ...forkWarnings(draft),
     ...(await deadlineWarnings(db, view)),
+    ...claimWarnings(prepared.claim, draft),
+    ...haltQuorumWarnings(draft, prepared),
     ...templateWarnings(draft.configChanges),
     ...sentryWarnings(prepared),
     ...lateWarnings(prepared),

@@ -1,17 +1,18 @@
 import { permanentStageError } from '@hoodcloud/domain/attempt/permanent-error';
-import { isRestarting, pacedGoal } from '@hoodcloud/domain/fork/restart-pace';
+import type { Handover, OtherRow } from '@hoodcloud/domain/fork/handover';
+import { isRestarting } from '@hoodcloud/domain/fork/restart-pace';
 import {
   ARMED_FOR_MS,
   goalToSend,
   type StagedRollout,
+  type StagedRow,
   type StageGoal,
   stageGoal,
 } from '@hoodcloud/domain/fork/staging';
 import { artifactFor } from '@hoodcloud/domain/release/target-artifact';
-import { mayArm } from '@hoodcloud/domain/rollout/gates/start-gates';
-import { decisionContext } from '@hoodcloud/domain/rollout/snapshot/decision-context';
 import { attemptId } from '@hoodcloud/domain/state/agent-operation';
 import { DomainError } from '@hoodcloud/domain/state/errors';
+import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import { sql } from 'kysely';
 import { insertCommands, supersedeCommand } from '../commands/command-store.ts';
 import type { Database, Db } from '../db/database.ts';
@@ -25,19 +26,16 @@ import { storedHooks } from '../rollouts/release/rollout-hooks.ts';
 import { targetArtifacts } from '../rollouts/release/target-artifacts.ts';
 import { commandBudgetMs, loadCommandSettings, upgradePayload } from '../rollouts/release/upgrade-command.ts';
 import { loadForksOfNodes } from '../rollouts/snapshot/load-fork-positions.ts';
-import { loadRolloutSnapshot } from '../rollouts/snapshot/load-rollout-snapshot.ts';
+import { loadOtherRows } from '../rollouts/snapshot/load-other-rows.ts';
 import { isTrustedRelease } from '../rollouts/snapshot/trusted-release.ts';
-import { type RolloutNodeRow, type RolloutRow, shareRollout } from '../rollouts/store/rollout-row.ts';
+import { type RolloutRow, shareRollout } from '../rollouts/store/rollout-row.ts';
 import { noteStageCommand, writeStageResult } from '../rollouts/store/staging-state.ts';
+import { followPatches } from '../rollouts/store/target-rows.ts';
+import { type ArmingGates, loadArmingGates, restartGoal } from './arming-gates.ts';
+import { handOverNode, type StagedNode } from './hand-over-node.ts';
 
 /** Limits concurrent downloads per rollout, since they share the release server and the chain's bandwidth. */
 export const STAGED_AT_ONCE = 20;
-
-type StagedNode = RolloutNodeRow & {
-  readonly last_heartbeat_at: Date | null;
-  readonly platform: string | null;
-  readonly has_open_command: boolean;
-};
 
 /**
  * Sends the stage and unstage commands that are due.
@@ -87,17 +85,27 @@ async function sendForRollout(
   const status = await stagingStatus(tx, rollout);
   const facts: StagedRollout = { ...rollout, status, stage: rollout.stage && trusted, activatesOnHost };
   const staysStaged = stageGoal(facts, { status: 'pending', stageGoal: 'staged', mayArm: true }) === 'staged';
-  const nodes = await stagedNodes(tx, rolloutId, staysStaged);
-  const armable =
-    activatesOnHost && facts.status === 'running' ? await armableNodes(tx, sources, rolloutId, now) : NONE;
-  let downloading = nodes.filter((node) => node.has_open_command && node.stage_goal !== 'unstaged').length;
+  const nodes = await stagedNodes(tx, rolloutId, staysStaged && !activatesOnHost);
+  const isActive = !isEndedRollout(rollout.status) && rollout.direction === 'upgrade';
+  const otherRows = isActive ? await loadOtherRows(tx, rollout) : new Map<string, OtherRow[]>();
+  if (otherRows.size > 0) await followPatches(tx, rollout);
   const setsHaltHeight = releaseSpecOf(rollout).halt_config !== undefined;
-  let isBusy = nodes.some((node) => isRestarting(factsOf(node, now, armable)));
+  const arms = activatesOnHost && facts.status === 'running';
+  const gates = arms || setsHaltHeight ? await loadArmingGates(tx, sources.chains, rolloutId, now) : null;
+  let downloading = nodes.filter((node) => node.has_open_command && node.stage_goal !== 'unstaged').length;
+  let isBusy = nodes.some((node) => isRestarting(factsOf(node, now, gates)));
   let reported = 0;
   for (const node of nodes) {
-    const row = factsOf(node, now, armable);
-    const due = goalToSend(facts, row, now.getTime());
-    const goal = due !== null && setsHaltHeight ? pacedGoal(due, row, isBusy) : due;
+    const others = node.status === 'pending' ? otherRows.get(node.node_id) : undefined;
+    const handover = others ? await handOverNode(tx, rollout, node, others) : FREE;
+    if (handover.kind !== 'free') continue;
+    const row = factsOf(node, now, gates);
+    let goal = goalToSend(facts, row, now.getTime());
+    // A host holds one release, so staging without arming would disarm the earlier one.
+    if (handover.earlier && goal === 'staged') continue;
+    if (goal !== null && gates !== null && setsHaltHeight) {
+      goal = await restartGoal(tx, gates, { node, row, goal, isBusy, earlier: handover.earlier });
+    }
     if (goal === null) continue;
     const downloads = goal !== 'unstaged' && node.stage_state !== 'staged' && node.stage_state !== 'armed';
     if (downloads && downloading >= STAGED_AT_ONCE) continue;
@@ -118,18 +126,9 @@ async function stagingStatus(tx: Db, { status, group_id }: RolloutRow): Promise<
   return group?.status === 'paused' ? 'paused' : status;
 }
 
-const NONE: ReadonlySet<string> = new Set();
+const FREE: Handover = { kind: 'free', earlier: null };
 
-/** Ids of the nodes that no hold, freeze, window or trust rule prevents from swapping on their own. */
-async function armableNodes(tx: Db, { chains }: NodeStepSources, rolloutId: string, now: Date): Promise<Set<string>> {
-  const snapshot = await loadRolloutSnapshot(tx, rolloutId, chains, now, 'whole');
-  if (snapshot === null) return new Set();
-  const context = decisionContext(snapshot, now.getTime());
-  const armable = snapshot.nodes.filter((row) => mayArm({ row, purpose: 'first' }, context));
-  return new Set(armable.map(({ nodeId }) => nodeId));
-}
-
-function factsOf(node: StagedNode, now: Date, armable: ReadonlySet<string>) {
+function factsOf(node: StagedNode, now: Date, gates: ArmingGates | null): StagedRow {
   return {
     status: node.status,
     stageGoal: node.stage_goal,
@@ -138,7 +137,7 @@ function factsOf(node: StagedNode, now: Date, armable: ReadonlySet<string>) {
     stageErrorPermanent: node.stage_error_permanent,
     hasOpenCommand: node.has_open_command,
     online: isOnline(node.last_heartbeat_at, now),
-    mayArm: armable.has(node.node_id),
+    mayArm: gates?.mayArm(node.node_id) ?? false,
   };
 }
 
@@ -152,7 +151,7 @@ async function stagedNodes(tx: Db, rolloutId: string, staysStaged: boolean): Pro
     .innerJoin('nodes as n', 'n.id', 'rn.node_id')
     .leftJoin('agent_commands as c', 'c.id', 'rn.stage_command_id')
     .selectAll('rn')
-    .select(['n.last_heartbeat_at', 'n.platform'])
+    .select(['n.last_heartbeat_at', 'n.platform', 'n.height', 'n.agent_capabilities'])
     .select((eb) =>
       eb
         .and([eb('c.id', 'is not', null), eb('c.result_taken_at', 'is', null)])

@@ -1,6 +1,7 @@
 import type { Database } from '../db/database.ts';
 import type { Logger, Reconciler } from '../feature/feature.ts';
 import type { NodeStepSources } from '../rollouts/attempt/write-commands.ts';
+import { endHandovers } from './end-handovers.ts';
 import { prefetchNextBatches } from './prefetch-next-batch.ts';
 import { sendStageCommands } from './send-stage-commands.ts';
 import { takeStagingResults } from './staging-results.ts';
@@ -20,6 +21,7 @@ export function stagingLoop(db: Database, sources: NodeStepSources, log: Logger)
     run: async (now) => {
       await takeStagingResults(db);
       await sendStageCommands(db, sources, log, now);
+      await endHandovers(db, sources, now);
       await prefetchNextBatches(db, sources, now);
       return 0; // commands that were held back wait for a result, so running again at once would not help
     },

@@ -121,6 +121,14 @@ export const WAITING_REASONS = {
     next: 'Nothing. To see which nodes are not ready and why, run hoodctl rollout nodes.',
   },
   armed_for_height: { from: 'gate', next: 'Nothing; a pause or a cancel before the height disarms them.' },
+  chain_yielded: {
+    from: 'gate',
+    next: 'Nothing; it takes the chain back when the other rollout ends or the fork is near.',
+  },
+  armed_with_earlier_release: {
+    from: 'gate',
+    next: 'If its staging has failed (hoodctl rollout nodes), fix the cause and retry it, or cancel this rollout to keep the earlier release.',
+  },
   node_before_height: {
     from: 'gate',
     next: 'Nothing while it catches up. If it is stuck, repair it or skip it (hoodctl rollout skip).',
@@ -298,6 +306,8 @@ export const HISTORY_ONLY: Readonly<Record<Exclude<ReasonCode, WaitingReasonCode
   started_by_group: 'the component starts at once',
   agent_completed: 'its health check starts at once',
   height_passed_idle: 'reported by its incident; whatever blocks the rollout has its own reason',
+  release_replaced: 'the other rollout has its own reasons',
+  crossed_with_earlier_release: 'the other rollout has its own reasons',
   attempt_resumed: 'the attempt has its own reasons from then on',
   picked_up_late: 'its batch and its gates have their own reasons',
   maintenance_released: 'describes the state of a node',

@@ -14,6 +14,19 @@ export const FORK_REASONS = {
     severity: 'info',
     sentence: 'The agents switch versions on their own at height {height}: {armed} of {count nodes} are armed.',
   },
+  chain_yielded: {
+    severity: 'info',
+    sentence: 'Another rollout has the chain for now. Armed nodes stay armed, and this rollout continues afterwards.',
+  },
+  armed_with_earlier_release: {
+    severity: 'warning',
+    sentence: '{node} stays armed with {version} until this release is staged there.',
+  },
+  release_replaced: { severity: 'info', sentence: 'Replaced by {version} of rollout {rollout}.' },
+  crossed_with_earlier_release: {
+    severity: 'warning',
+    sentence: 'This release was not armed at the height, so the node crossed with {version} of rollout {rollout}.',
+  },
   node_before_height: {
     severity: 'info',
     sentence: 'The chain has reached height {height}. Waiting for {node}, which is at {at}.',

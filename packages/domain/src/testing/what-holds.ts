@@ -48,6 +48,12 @@ function offered(now: number, purpose: StartPurpose): RolloutNodeFacts {
 
 /** Every start gate. The compiler requires an entry for each new gate, which adds all of its pairs to the tests. */
 export const WHAT_HOLDS: Readonly<Record<StartGateName, WhatHolds>> = {
+  chain_yielded: {
+    when: 'the rollout has yielded its chain to a patch or a replacement',
+    code: 'chain_yielded',
+    purposes: ALL,
+    facts: () => ({ rollout: { yielded: true } }),
+  },
   chain_halted: {
     when: 'the chain has halted',
     code: 'chain_halted',

@@ -190,6 +190,14 @@ export const ROLLOUT_CASES = {
       nodes: [aRow('a', { stageState: 'armed' })],
       chain: { bestHeight: 500, heightGrewAt: now },
     }),
+  chain_yielded: () => ofNode('a', { rollout: { yielded: true }, nodes: [aRow('a')] }),
+  armed_with_earlier_release: (now) =>
+    ofNode('a', {
+      rollout: { strategy: 'all_at_once', stage: true, activation: 'height', startAtHeight: 500 },
+      nodes: [aRow('a', { stageState: 'not_ready' })],
+      fleet: [aNode('a', { armedWith: 'v2.0.0' })],
+      chain: { bestHeight: 500, heightGrewAt: now },
+    }),
   node_before_height: (now) =>
     ofNode('a', {
       rollout: { startAtHeight: 500 },

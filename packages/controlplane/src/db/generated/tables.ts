@@ -503,6 +503,7 @@ export interface RolloutNodesTable {
   previous_artifact_contents: string | null;
   awaits_workflow: Generated<boolean>;
   workflow_offered_at: Date | null;
+  was_armed: Generated<boolean>;
 }
 
 export interface RolloutPlansTable {
@@ -592,6 +593,7 @@ export interface RolloutsTable {
   plan_name: string | null;
   release_spec: unknown;
   node_types: string[] | null;
+  yielded: Generated<boolean>;
 }
 
 export interface RuleOverridesTable {

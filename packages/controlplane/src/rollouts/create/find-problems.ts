@@ -15,7 +15,7 @@ import { loadForkPositions } from '../snapshot/load-fork-positions.ts';
 import { batchOrderOf } from '../store/batch-order-of.ts';
 import type { ChainOwner } from '../store/chain-owner.ts';
 import type { TargetSources } from '../targets/evaluate-targets.ts';
-import { haltHeightProblems } from './fork-checks.ts';
+import { claimProblems, haltHeightProblems } from './fork-checks.ts';
 import { type ChainPower, unacknowledgedShare } from './power-shares.ts';
 import type { RolloutDraft } from './rollout-draft.ts';
 import { stageProblems } from './stage-problems.ts';
@@ -35,7 +35,8 @@ export async function findProblems(
     ...(await stageProblems(chains, draft)),
     ...canaryProblems(draft.request, nodes),
     ...fleet.sizeProblems,
-    ...brokenRules(draft, nodes, fleet.activeOwner),
+    ...brokenRules(draft, nodes, fleet.claim === null ? fleet.activeOwner : null),
+    ...claimProblems(fleet.claim),
     ...certainRefusals(
       { artifacts: ruledArtifacts(draft), artifactKind: draft.artifactKind },
       draft.configChanges.map(({ path }) => path),

@@ -1,8 +1,11 @@
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
-import { setsHaltHeight } from '@hoodcloud/domain/fork/fork';
+import type { ChainClaim } from '@hoodcloud/domain/fork/chain-claim';
+import { forkText, setsHaltHeight } from '@hoodcloud/domain/fork/fork';
+import { exceedsQuorum, quorumAdvice } from '@hoodcloud/domain/fork/restart-pace';
 import { releaseSpecOf } from '../release/release-spec.ts';
 import type { RenderedConfig } from '../snapshot/chain-facts.ts';
 import type { RolloutDraft } from './rollout-draft.ts';
+import type { FleetSurvey } from './survey-fleet.ts';
 
 /** A config that is installed with the new binary and still has the halt height would halt the node again. */
 export function haltHeightProblems(
@@ -18,6 +21,40 @@ export function haltHeightProblems(
     code: 'halt_height_kept',
     message: `${path} is written at the swap and would still set the halt height ${fork.height}, so the new binary would halt too. Set it to 0 in the template.`,
   }));
+}
+
+/** Rule 5, on a chain whose armed rollout does not yield. */
+export function claimProblems(claim: ChainClaim | null): FieldError[] {
+  if (claim?.kind !== 'refused') return [];
+  return [{ rule: 5, code: 'active_rollout', field: 'chain_profile_id', message: claim.why }];
+}
+
+/** What a patch or a replacement means for the rollout that is armed. */
+export function claimWarnings(claim: ChainClaim | null, { request }: RolloutDraft): string[] {
+  if (claim === null || claim.kind === 'refused') return [];
+  const { id, version, fork } = claim.armed;
+  if (claim.kind === 'replace') {
+    return [
+      `It replaces ${version} of rollout ${id}. A node stays armed with ${version} until this release is staged there, and crosses with ${version} if that fails.`,
+    ];
+  }
+  const unstaged = request.stage ? ' It is not staged, because a host holds one staged release.' : '';
+  return [
+    `Rollout ${id} stays armed with ${version} for ${forkText(fork)}. If this rollout has not finished shortly before that, it is canceled.${unstaged}`,
+  ];
+}
+
+/** Names the nodes that would wait forever for their restart with the halt height. */
+export function haltQuorumWarnings({ request, upgrade }: RolloutDraft, { nodes, power }: FleetSurvey): string[] {
+  if (power === null || releaseSpecOf(upgrade).halt_config === undefined) return [];
+  return nodes.flatMap(({ id, name, eligibility, scoped }) => {
+    const own = power.byNode.get(id) ?? null;
+    if (eligibility.kind !== 'eligible') return [];
+    const advice = quorumAdvice(request.chain_profile_id);
+    if (exceedsQuorum(own, power)) return [`${name} alone has too much voting power: ${advice}.`];
+    const isUnknown = own === null && power.nodeTypes.includes(scoped.nodeType);
+    return isUnknown ? [`While the voting power of ${name} is unknown, ${advice}.`] : [];
+  });
 }
 
 /** What a plan should point out about a fork. */

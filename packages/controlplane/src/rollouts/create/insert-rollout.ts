@@ -16,6 +16,8 @@ export interface NewRollout {
   readonly actor: string;
   /** The group that it is a component of; null for a standalone rollout. */
   readonly group: { readonly id: string; readonly componentIndex: number } | null;
+  /** It waits for the chain, as a rollout does that has yielded it. */
+  readonly yielded?: boolean;
 }
 
 /** The request's batch order; null when it specifies none. */
@@ -25,7 +27,11 @@ function storedOrder(request: CreateRolloutRequest) {
 }
 
 /** Inserts a pending rollout with its event. */
-export async function insertRollout(tx: Db, draft: AcceptedDraft, { id, actor, group }: NewRollout): Promise<void> {
+export async function insertRollout(
+  tx: Db,
+  draft: AcceptedDraft,
+  { id, actor, group, yielded = false }: NewRollout,
+): Promise<void> {
   const { request, upgrade } = draft;
   const { binary_name, target_version, target_binary_url, manifest_content_hash } = upgrade;
   if (binary_name === null || target_version === null || target_binary_url === null || manifest_content_hash === null) {
@@ -74,6 +80,7 @@ export async function insertRollout(tx: Db, draft: AcceptedDraft, { id, actor, g
     config_changes: json(draft.configChanges),
     manifest_content_hash,
     node_ids: request.node_ids ?? null,
+    yielded,
     created_by: actor,
   });
   await noteSeen(tx, upgrade);

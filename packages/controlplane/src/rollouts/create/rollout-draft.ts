@@ -2,11 +2,14 @@ import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import type { CreateRolloutBody, CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
 import { presetOf } from '@hoodcloud/contracts/presets/extended-profile';
+import type { Claimant } from '@hoodcloud/domain/fork/chain-claim';
+import type { Eligibility } from '@hoodcloud/domain/node/eligibility';
 import type { TrustRules } from '@hoodcloud/domain/release/trust-rules';
 import type { ArtifactKind } from '@hoodcloud/domain/rollout/validation/rollout-rules';
 import type { StoredConfigChange } from '../../config-rendering/stored-config-change.ts';
 import { trustRulesOf } from '../../manifests/chain-start.ts';
 import { ConfigFileNotFoundError, UnsafeNameError } from '../../manifests/config-dir.ts';
+import { claimantOf } from '../claim/claim-chain.ts';
 import { releaseProblems } from '../release/release-problems.ts';
 import { originProblems } from '../release/release-trust.ts';
 import { dutyQuestions, hookProblems } from '../release/rollout-hooks.ts';
@@ -124,4 +127,23 @@ async function readTemplates(
     }
   }
   return { changes, problems };
+}
+
+/** The draft as the rules for a chain with an armed rollout see it. */
+export function claimantOfDraft(
+  { request, upgrade, healthWaitMs }: RolloutDraft,
+  nodes: readonly { readonly id: string; readonly eligibility: Eligibility }[],
+): Claimant {
+  const nodeIds = nodes.filter(({ eligibility }) => eligibility.kind === 'eligible').map(({ id }) => id);
+  return claimantOf(
+    {
+      ...upgrade,
+      activation: request.activation,
+      plan_name: upgrade.plan_name ?? null,
+      upgrade_id: request.upgrade_id ?? null,
+      start_at_height: request.start_at_height ?? null,
+      health_wait_ms: healthWaitMs,
+    },
+    nodeIds,
+  );
 }

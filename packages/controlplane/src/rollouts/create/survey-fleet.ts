@@ -1,15 +1,17 @@
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
+import type { ChainClaim } from '@hoodcloud/domain/fork/chain-claim';
 import type { Eligibility } from '@hoodcloud/domain/node/eligibility';
 import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
 import type { Db } from '../../db/database.ts';
 import { databaseNow } from '../../db/database-clock.ts';
+import { loadClaim } from '../claim/claim-chain.ts';
 import type { RenderedConfig } from '../snapshot/chain-facts.ts';
 import { type ChainOwner, ownerOf } from '../store/chain-owner.ts';
 import { nameNodesIn } from '../store/name-nodes.ts';
 import { evaluateAllTargets, type TargetSources, type TargetSpec } from '../targets/evaluate-targets.ts';
 import { LargestConfigs } from './config-size.ts';
 import { type ChainPower, loadChainPower } from './power-shares.ts';
-import type { RolloutDraft } from './rollout-draft.ts';
+import { claimantOfDraft, type RolloutDraft } from './rollout-draft.ts';
 
 /** The current state of a node that the request targets. */
 export interface PlannedNode {
@@ -31,6 +33,8 @@ export interface FleetSurvey {
   /** Errors for config files that are too large to send. */
   readonly sizeProblems: readonly FieldError[];
   readonly activeOwner: ChainOwner | null;
+  /** Set if the chain's owner is an armed rollout, which may yield it. */
+  readonly claim: ChainClaim | null;
   /** Null when the chain has no quorum guard. */
   readonly power: ChainPower | null;
 }
@@ -58,6 +62,7 @@ export async function surveyFleet(
     configs: largest.all,
     sizeProblems: largest.problems(draft.configChanges.length),
     activeOwner: await ownerOf(db, chain),
+    claim: await loadClaim(db, chain, claimantOfDraft(draft, nodes)),
     power: await loadChainPower(db, sources.chains, chain),
   };
 }

@@ -2,6 +2,7 @@ import type { Reason } from '@hoodcloud/domain/reasons/reasons';
 import { effectiveControls } from '@hoodcloud/domain/state/effective-controls';
 import { isEndedRollout, ROLLOUT_DIRECTIONS } from '@hoodcloud/domain/state/rollout-status';
 import type { Database, Db } from '../../db/database.ts';
+import { claimantOf, makeWay } from '../claim/claim-chain.ts';
 import { loadControls } from '../snapshot/load-rollout-snapshot.ts';
 import { requestRollbacks } from '../store/request-rollbacks.ts';
 import { lockRollout, type RolloutRow } from '../store/rollout-row.ts';
@@ -18,6 +19,10 @@ export async function beginRollback(db: Database, rolloutId: string, reason: Rea
     if (rollout.direction === 'rollback' && !isEndedRollout(rollout.status)) return;
     // The last control wins: a cancel may have come since the rollback was decided.
     if (effectiveControls(await loadControls(tx, rolloutId)).rollback === null) return;
+    // A patch is rolled back on the terms on which it was rolled out.
+    if (isEndedRollout(rollout.status) && rollout.group_id === null && rollout.start_at_height === null) {
+      await makeWay(tx, rollout.chain_profile_id, claimantOf(rollout));
+    }
     await turnRound(tx, rollout, reason);
     await requestRollbacks(tx, rollout, ROLLOUT_DIRECTIONS);
   });

@@ -29,6 +29,7 @@ import { loadHealthHolds } from './load-health-holds.ts';
 import { withAwaitedForks } from './load-known-forks.ts';
 import { loadLaterStaging } from './load-later-staging.ts';
 import { loadFactsOfStart, loadNodeFacts } from './load-node-facts.ts';
+import { withEarlierArming } from './load-other-rows.ts';
 import { rolloutFacts } from './rollout-facts.ts';
 import { loadStartApproval } from './start-approval.ts';
 import { watchedNodeFacts } from './watched-node-facts.ts';
@@ -90,6 +91,7 @@ export async function loadRolloutSnapshot(
     await loadFleet(db, rolloutId, now, fleetOf(scope, own, now)),
   );
   const chain = await loadChain(db, chainId, chains);
+  const positioned = await withForkPositions(db, rollout, chain, await withEarlierArming(db, rollout, fleet));
   const quorum = (await chains.quorum?.(chainId)) ?? null;
   const isStaged = async (component: Selectable<RolloutsTable>): Promise<boolean> => {
     const facts = await loadTrustOf(db, component, chains);
@@ -101,7 +103,7 @@ export async function loadRolloutSnapshot(
     ...(laterStaging.length > 0 && { laterStaging }),
     ...(only === null && (await loadHealthHolds(db, rolloutId))),
     chain,
-    fleet: await withAwaitedForks(db, rollout, chain.bestHeight, await withForkPositions(db, rollout, chain, fleet)),
+    fleet: await withAwaitedForks(db, rollout, chain.bestHeight, positioned),
     overrides: await loadOverrides(db, rolloutId),
     trust: await loadTrustOf(db, rollout, chains),
     windows: await loadPolicies(db, 'maintenance_window'),

@@ -52,6 +52,7 @@ export function rolloutFacts(row: Selectable<RolloutsTable>): RolloutFacts {
     windows: row.windows as readonly WeeklyWindow[] | null,
     stage: row.stage,
     activation: row.activation,
+    yielded: row.yielded,
     targetsResolved: row.targets_resolved_at !== null,
   };
 }

@@ -1,4 +1,6 @@
+import { ACTIVE_ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
 import type { Db } from '../../db/database.ts';
+import { wakeRollout } from '../../temporal/temporal-outbox.ts';
 import { RolloutActiveError } from './rollout-errors.ts';
 
 export interface ChainOwner {
@@ -32,7 +34,33 @@ export async function takeChain(tx: Db, chainProfileId: string, by: ChainOwner):
   throw new RolloutActiveError(chainProfileId, await ownerOf(tx, chainProfileId));
 }
 
-/** Frees the chain that a rollout or group owns, if any. */
+/** Frees the chain of an armed rollout, which is locked, for a rollout that takes it in the same transaction. */
+export async function yieldChain(tx: Db, rolloutId: string): Promise<void> {
+  await tx.updateTable('rollouts').set({ yielded: true }).where('id', '=', rolloutId).execute();
+  await tx.deleteFrom('active_chains').where('owner_id', '=', rolloutId).execute();
+  await wakeRollout(tx, rolloutId);
+}
+
+/** Frees the chain that a rollout or group owns, if any. The newest rollout that has yielded it gets it back. */
 export async function releaseChain(db: Db, ownerId: string): Promise<void> {
-  await db.deleteFrom('active_chains').where('owner_id', '=', ownerId).execute();
+  const freed = await db
+    .deleteFrom('active_chains')
+    .where('owner_id', '=', ownerId)
+    .returning('chain_profile_id')
+    .executeTakeFirst();
+  if (freed === undefined) return;
+  const next = await db
+    .selectFrom('rollouts')
+    .select('id')
+    .where('chain_profile_id', '=', freed.chain_profile_id)
+    .where('status', 'in', ACTIVE_ROLLOUT_STATUSES)
+    .where('yielded', '=', true)
+    .orderBy('created_at', 'desc')
+    .limit(1)
+    .forUpdate()
+    .executeTakeFirst();
+  if (next === undefined) return;
+  await db.updateTable('rollouts').set({ yielded: false }).where('id', '=', next.id).execute();
+  await takeChain(db, freed.chain_profile_id, { type: 'rollout', id: next.id });
+  await wakeRollout(db, next.id);
 }

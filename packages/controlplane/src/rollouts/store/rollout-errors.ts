@@ -15,10 +15,11 @@ export class RolloutRulesError extends DomainError {
 
 /** Rule 5: the chain has an active rollout or group. */
 export class RolloutActiveError extends DomainError {
-  constructor(chainProfileId: string, owner: { readonly type: string; readonly id: string } | null) {
+  /** @param why an armed rollout does not yield the chain */
+  constructor(chainProfileId: string, owner: { readonly type: string; readonly id: string } | null, why?: string) {
     const who = owner ? `${owner.type.replace('_', ' ')} ${owner.id}` : 'another rollout';
     const id = owner ? { [`${owner.type}_id`]: owner.id } : {};
-    super('rollout_active', `On ${chainProfileId}, ${who} is active: wait for it to finish or cancel it.`, id);
+    super('rollout_active', why ?? `On ${chainProfileId}, ${who} is active: wait for it to finish or cancel it.`, id);
   }
 }
 

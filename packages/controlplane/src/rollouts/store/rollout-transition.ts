@@ -44,6 +44,7 @@ export async function transitionRollout(db: Db, change: RolloutTransition): Prom
       updated_at: now,
       ...(change.direction && { direction: change.direction }),
       ...(change.from === 'pending' && change.to === 'running' && { started_at: now }),
+      ...(isEndedRollout(change.to) && { yielded: false }),
       ended_at: isEndedRollout(change.to) ? now : null,
     })
     .where('id', '=', change.rolloutId)

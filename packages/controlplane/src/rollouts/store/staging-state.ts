@@ -42,6 +42,7 @@ export async function writeStageResult(
     .set({
       ...(goal && { stage_goal: goal }),
       ...(state && { stage_state: state }),
+      ...(state === 'armed' && { was_armed: true }),
       stage_error: error,
       stage_error_permanent: permanent,
       stage_changed_at: sql<Date>`clock_timestamp()`,
@@ -49,6 +50,26 @@ export async function writeStageResult(
     })
     .where('id', '=', rowId)
     .execute();
+}
+
+/** Records that the host has another rollout's release instead, and that rollout now answers for its halt height. */
+export async function noteReplaced(tx: Db, rowId: string, note: string): Promise<void> {
+  await writeStageResult(tx, rowId, { goal: 'unstaged', state: 'unstaged', error: note });
+  await tx.updateTable('rollout_nodes').set({ was_armed: false }).where('id', '=', rowId).execute();
+}
+
+/** Says why a node's command is held back, without changing its state. @param permanent only a person can end the wait */
+export async function noteStageWait(tx: Db, rowId: string, why: string, permanent: boolean): Promise<void> {
+  await tx
+    .updateTable('rollout_nodes')
+    .set({ stage_error: why, stage_error_permanent: permanent, updated_at: sql<Date>`now()` })
+    .where('id', '=', rowId)
+    .execute();
+}
+
+/** Makes the renewal of an armed node due at once. */
+export async function renewStaging(tx: Db, rowId: string): Promise<void> {
+  await tx.updateTable('rollout_nodes').set({ stage_changed_at: null }).where('id', '=', rowId).execute();
 }
 
 /** Records the staging command that was last sent to a node. */

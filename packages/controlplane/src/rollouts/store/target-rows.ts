@@ -77,6 +77,28 @@ export async function refreshPreviousVersions(
   );
 }
 
+/**
+ * After a patch, a fork's rollback returns to the patched release, and that release is no sign of a swap. Only nodes that
+ * report a release of that patch count, because a node that has swapped may report so before its result arrives.
+ */
+export async function followPatches(db: Db, rollout: RolloutRow): Promise<void> {
+  const { rows } = await sql<{ node_id: string }>`
+    select distinct own.node_id
+      from rollouts r
+      join rollout_nodes patch on patch.rollout_id = r.id and patch.attempt_count > 0
+      join rollout_nodes own on own.rollout_id = ${rollout.id} and own.node_id = patch.node_id
+      join node_components c on c.node_id = own.node_id and c.binary_name = r.binary_name
+      left join node_config_state s on s.node_id = c.node_id and s.binary_name = c.binary_name
+     where r.chain_profile_id = ${rollout.chain_profile_id} and r.binary_name = ${rollout.binary_name}
+       and r.start_at_height is null and r.updated_at > ${rollout.created_at}
+       and own.status = 'pending' and own.stage_state is distinct from 'activated'
+       and c.installed_checksum in (patch.installed_checksum, patch.previous_installed_checksum)
+       and (own.previous_installed_checksum, own.previous_version, own.previous_config_hashes)
+           is distinct from (c.installed_checksum, s.binary_version, coalesce(s.config_hashes, '{}'))`.execute(db);
+  const nodeIds = rows.map(({ node_id }) => node_id);
+  if (nodeIds.length > 0) await refreshPreviousVersions(db, rollout, nodeIds, rollout.target_binary_checksum);
+}
+
 /** A row for each node that has the component, in the columns that a rollout keeps it in. */
 function selectPrevious(db: Db, binaryName: string) {
   return db

@@ -12,6 +12,7 @@ const NOT_NEEDED: readonly string[] = [
   'already_at_target',
   'node_type_mismatch',
   'binary_missing',
+  'release_replaced',
 ] satisfies ReasonCode[];
 
 const SKIP_LABELS: Readonly<Record<string, string>> = {
@@ -28,6 +29,7 @@ const SKIP_LABELS: Readonly<Record<string, string>> = {
   no_artifact_for_platform: 'without an artifact for the platform',
   earlier_component_failed: 'with a failed earlier component',
   failed_this_version: 'failed this version before',
+  crossed_with_earlier_release: 'crossed with the earlier release',
   skipped_by_operator: 'skipped by an operator',
   outcome_unknown: 'unreachable during the attempt',
   attempt_not_started: 'unreachable before the attempt',

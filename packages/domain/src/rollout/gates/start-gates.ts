@@ -8,6 +8,7 @@ import { activationOnHost } from './activation-on-host.ts';
 import { agentOffline, waitingOutAnOutage } from './agent-offline.ts';
 import { catchingUp } from './catching-up.ts';
 import { chainHalted } from './chain-halted.ts';
+import { chainYielded } from './chain-yielded.ts';
 import { disruptionBudget } from './disruption-budget.ts';
 import { forkAhead } from './fork-ahead.ts';
 import { freeze } from './freeze.ts';
@@ -27,6 +28,7 @@ import { trust } from './trust.ts';
 /** The gate names, in the order in which their reasons are reported. */
 export const START_GATE_NAMES = [
   'chain_halted',
+  'chain_yielded',
   'catching_up',
   'trust',
   'freeze',
@@ -47,7 +49,7 @@ export const START_GATE_NAMES = [
 ] as const;
 export type StartGateName = (typeof START_GATE_NAMES)[number];
 /** A node that swapped on its own is not stopped again. Only its result is collected and its health checked. */
-const GATES_AFTER_A_SWAP: readonly StartGateName[] = ['node_quarantined', 'node_busy'];
+const GATES_AFTER_A_SWAP: readonly StartGateName[] = ['chain_yielded', 'node_quarantined', 'node_busy'];
 
 /** A skipped node that is retried was neither staged nor armed, and its upgrade may be what a halted chain needs. */
 const NOT_AFTER_A_SKIP: readonly StartGateName[] = ['chain_halted', 'staging_ahead', 'activation_on_host'];
@@ -72,6 +74,7 @@ const GATES_OF_ARMING: readonly StartGateName[] = [
 ];
 
 const START_GATES: Readonly<Record<StartGateName, StartGate>> = {
+  chain_yielded: chainYielded,
   chain_halted: waitingOutAnOutage(chainHalted),
   catching_up: catchingUp,
   trust,
@@ -127,6 +130,11 @@ export function mayArm(candidate: StartCandidate, context: DecisionContext): boo
   if (context.snapshot.fleet.get(candidate.row.nodeId)?.awaitedFork?.scheduled === false) return false;
   const { holds, stop } = ask(GATES_OF_ARMING, candidate, { ...context, underway: 0, chosen: [] });
   return holds.length === 0 && stop === null;
+}
+
+/** Why the quorum guard would not let the node restart now; null if it would. */
+export function quorumHold(candidate: StartCandidate, context: DecisionContext): Reason | null {
+  return ask(['quorum_guard'], candidate, { ...context, underway: 0, chosen: [] }).holds[0]?.reason ?? null;
 }
 
 function ask(names: readonly StartGateName[], candidate: StartCandidate, context: GateContext): GateAnswer {

@@ -118,6 +118,8 @@ export interface RolloutFacts {
   readonly activation?: ActivationMode;
   /** All nodes first do the steps that need no stop. By default each node does them when it starts. */
   readonly stage?: boolean;
+  /** Another rollout has its chain for now. */
+  readonly yielded?: boolean;
   /** False until `ResolveRolloutTargets` has written the nodes' batches. */
   readonly targetsResolved: boolean;
   /** The failure policy of the rollout's group; null or omitted if it is not in a group. */
@@ -168,6 +170,8 @@ export interface FleetNodeFacts extends ScopedNode {
   readonly duties?: readonly NodeDuty[];
   /** Null or omitted if its voting power is unknown or it does not vote. */
   readonly votingPower?: bigint | null;
+  /** The version that an earlier rollout for the same fork has armed the node with; omitted if none has. */
+  readonly armedWith?: string;
   /** Omitted when the rollout has no height and no fork is near. */
   readonly fork?: ForkPosition;
   /** The fork that the rollout's release belongs to, while the node has not come to it. Otherwise omitted. */

@@ -1,0 +1,83 @@
+import type { OtherRow } from '@hoodcloud/domain/fork/handover';
+import {
+  exceedsQuorum,
+  pacedGoal,
+  quorumAdvice,
+  type RestartFacts,
+  restartHold,
+} from '@hoodcloud/domain/fork/restart-pace';
+import type { StagedRow, StageGoal } from '@hoodcloud/domain/fork/staging';
+import { expectedAt } from '@hoodcloud/domain/health/block-rate';
+import { messageOf } from '@hoodcloud/domain/reasons/reasons';
+import { mayArm, quorumHold } from '@hoodcloud/domain/rollout/gates/start-gates';
+import { decisionContext } from '@hoodcloud/domain/rollout/snapshot/decision-context';
+import type { Db } from '../db/database.ts';
+import { type ChainLimits, loadRolloutSnapshot } from '../rollouts/snapshot/load-rollout-snapshot.ts';
+import { noteStageWait } from '../rollouts/store/staging-state.ts';
+import type { StagedNode } from './hand-over-node.ts';
+
+/** The start gates of a rollout, as far as arming obeys them. */
+export interface ArmingGates {
+  readonly chain: string;
+  /** No hold, freeze, window or trust rule prevents the node from swapping on its own. */
+  mayArm(nodeId: string): boolean;
+  restart(nodeId: string): Omit<RestartFacts, 'haltIsSet'>;
+}
+
+export async function loadArmingGates(
+  tx: Db,
+  chains: ChainLimits,
+  rolloutId: string,
+  now: Date,
+): Promise<ArmingGates | null> {
+  const snapshot = await loadRolloutSnapshot(tx, rolloutId, chains, now, 'whole');
+  if (snapshot === null) return null;
+  const { rollout, chain, quorum, fleet } = snapshot;
+  const context = decisionContext(snapshot, now.getTime());
+  const candidates = new Map(snapshot.nodes.map((row) => [row.nodeId, { row, purpose: 'first' as const }]));
+  const at = expectedAt(rollout.startAtHeight ?? 0, chain);
+  return {
+    chain: chain.chainProfileId,
+    mayArm: (nodeId) => {
+      const candidate = candidates.get(nodeId);
+      return candidate !== undefined && mayArm(candidate, context);
+    },
+    restart: (nodeId) => {
+      const candidate = candidates.get(nodeId);
+      return {
+        quorumHold: candidate ? quorumHold(candidate, context) : null,
+        exceedsQuorum: quorum !== null && exceedsQuorum(fleet.get(nodeId)?.votingPower ?? null, quorum),
+        yielded: rollout.yielded ?? false,
+        leftMs: at === null ? null : at - now.getTime(),
+      };
+    },
+  };
+}
+
+interface DueCommand {
+  readonly node: StagedNode;
+  readonly row: StagedRow;
+  readonly goal: StageGoal;
+  /** A node of the rollout is being restarted. */
+  readonly isBusy: boolean;
+  readonly earlier: OtherRow | null;
+}
+
+/** The command to send now in a rollout that sets halt heights. If a restart has to wait, the node's row says why. */
+export async function restartGoal(tx: Db, gates: ArmingGates, due: DueCommand): Promise<StageGoal | null> {
+  const { node, row, isBusy, earlier } = due;
+  if (earlier?.setsHaltHeight) return due.goal; // the node runs with the height already
+  const goal = pacedGoal(due.goal, earlier ? { ...row, stageGoal: row.stageGoal ?? 'staged' } : row, isBusy);
+  if (goal === null) return null;
+  const facts = { ...gates.restart(node.node_id), haltIsSet: node.was_armed };
+  const hold = restartHold(goal, facts);
+  if (hold === null) return goal;
+  if (goal === 'unstaged' && row.stageGoal === 'armed') return 'staged'; // disarming restarts nothing
+  const isStuck = facts.exceedsQuorum && facts.quorumHold !== null;
+  const why = isStuck
+    ? `it alone has too much voting power: ${quorumAdvice(gates.chain)}`
+    : `its restart for the halt height waits: ${messageOf(hold)}`;
+  // A staging error says more, and the row keeps it.
+  if (why !== node.stage_error && row.stageState !== 'not_ready') await noteStageWait(tx, node.id, why, isStuck);
+  return null;
+}

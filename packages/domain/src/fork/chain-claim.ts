@@ -1,0 +1,112 @@
+import { expectedAt } from '../health/block-rate.ts';
+import type { ChainFacts } from '../health/chain-facts.ts';
+import { compareVersions } from '../release/find/compare-versions.ts';
+import { type Fork, forkText } from './fork.ts';
+
+/** A rollout that has a chain, or wants it. */
+export interface Claimant {
+  readonly binary: string;
+  readonly version: string;
+  /** Of its downloads, sorted. */
+  readonly checksums: readonly string[];
+  readonly manifestHash: string | null;
+  /** The height that it waits for. */
+  readonly height: number | null;
+  /** Set if its agents swap by themselves at that height. */
+  readonly fork: Fork | null;
+  readonly setsHaltHeight: boolean;
+  readonly healthWaitMs: number;
+  /** The nodes that it would upgrade; null if they are not known yet. */
+  readonly nodeIds: readonly string[] | null;
+}
+
+/** An active rollout whose agents swap by themselves, and which has not changed a node yet. */
+export interface ArmedRollout extends Claimant {
+  readonly id: string;
+  readonly fork: Fork;
+}
+
+export type ChainPace = Pick<ChainFacts, 'bestHeight' | 'heightGrewAt' | 'blockIntervalMs'>;
+
+export type ChainClaim =
+  /** `patch`: it has the chain until it ends or the fork is near. `replace`: it takes over node by node. */
+  | { readonly kind: 'patch' | 'replace'; readonly armed: ArmedRollout }
+  | { readonly kind: 'refused'; readonly why: string };
+
+/** Within this many blocks, the agents prepare their swaps. */
+const LAST_BLOCKS = 30;
+/** Assumed while the block rate is unknown. Few chains are faster. */
+const FAST_BLOCK_MS = 500;
+const RESTART_MS = 60_000;
+
+/**
+ * Whether a rollout may have a chain on which others are armed, and why not.
+ * @param armed oldest first; not empty
+ * @param now epoch milliseconds
+ */
+export function decideClaim(
+  wanted: Claimant,
+  armed: readonly ArmedRollout[],
+  chain: ChainPace,
+  now: number,
+): ChainClaim {
+  const newest = armed.at(-1);
+  if (newest === undefined) throw new Error('no rollout is armed');
+  const isPatch = wanted.height === null;
+  const [problem = null] = isPatch
+    ? armed.flatMap((one) => whyNoPatch(wanted, one, chain, now) ?? [])
+    : [whyNoReplacement(wanted, newest)];
+  if (problem === null) return { kind: isPatch ? 'patch' : 'replace', armed: newest };
+  const what = `Rollout ${newest.id} has armed ${newest.binary} ${newest.version} for ${forkText(newest.fork)}`;
+  return { kind: 'refused', why: `${what}. ${problem}` };
+}
+
+function whyNoReplacement(wanted: Claimant, armed: ArmedRollout): string | null {
+  const isSameFork =
+    wanted.binary === armed.binary &&
+    wanted.fork?.height === armed.fork.height &&
+    wanted.fork.plan?.toLowerCase() === armed.fork.plan?.toLowerCase();
+  if (!isSameFork) return 'Only a release for the same fork can replace it: wait for it to finish, or cancel it.';
+  const isSame = wanted.manifestHash === armed.manifestHash && wanted.checksums.join() === armed.checksums.join();
+  const covered = new Set(armed.nodeIds ?? wanted.nodeIds);
+  if (isSame && (wanted.nodeIds ?? []).every((id) => covered.has(id)))
+    return 'It already has this release and these nodes.';
+  return armed.setsHaltHeight && !wanted.setsHaltHeight
+    ? 'It has set the halt height, so its replacement needs fork.halt_config too, or the new binary would halt again.'
+    : null;
+}
+
+function whyNoPatch(patch: Claimant, armed: ArmedRollout, chain: ChainPace, now: number): string | null {
+  if (patch.binary === armed.binary && isOfFork(patch, armed)) {
+    return `${patch.version} is not older than that release, so it must wait for the height too. To replace the armed release, declare the same fork for it.`;
+  }
+  const { height } = armed.fork;
+  if (chain.bestHeight === null) return "No node reports the chain's height, so a patch could run into the fork.";
+  // The first node must be able to finish before the patch is canceled.
+  if (!mustGiveBack(height, patch.healthWaitMs, chain, now + patch.healthWaitMs)) return null;
+  const minutes = Math.ceil((marginMs(patch.healthWaitMs) + patch.healthWaitMs) / 60_000);
+  const blocks = Math.max(0, height - chain.bestHeight);
+  return `The fork is too close for a patch, with ${blocks} blocks to go: a patch needs ${minutes} minutes and more than ${LAST_BLOCKS} blocks. Wait for the fork, or cancel that rollout.`;
+}
+
+/** A release candidate of the fork's version has its consensus rules too. */
+function isOfFork(patch: Claimant, armed: ArmedRollout): boolean {
+  if (patch.checksums.some((checksum) => armed.checksums.includes(checksum))) return true;
+  const final = patch.version.replace(/[-.]?(?:alpha|beta|rc).*$/i, '');
+  return (compareVersions(final, armed.version) ?? -1) >= 0;
+}
+
+/**
+ * Whether a patch must give the chain back: a node that it starts now might not be checked, and rolled back if need be,
+ * before the fork.
+ */
+export function mustGiveBack(height: number, healthWaitMs: number, chain: ChainPace, now: number): boolean {
+  if (chain.bestHeight === null) return false;
+  const blocks = height - chain.bestHeight;
+  const at = expectedAt(height, chain) ?? now + blocks * FAST_BLOCK_MS;
+  return blocks <= LAST_BLOCKS || at - now <= marginMs(healthWaitMs);
+}
+
+function marginMs(healthWaitMs: number): number {
+  return 2 * healthWaitMs + RESTART_MS;
+}
