@@ -38,7 +38,12 @@ export async function startCalendarFixture() {
     /** Adds a chain with one validator. The channels then listen to this chain only. */
     async useChain(chain: string): Promise<void> {
       await api.writeConfig(`${chain}/profile.yaml`, TEST_PROFILE.replace('testchain', chain));
-      await insertNode(db, { chain_profile_id: chain, platform: 'linux/amd64', height: 1000 });
+      await insertNode(db, {
+        chain_profile_id: chain,
+        platform: 'linux/amd64',
+        height: 1000,
+        last_heartbeat_at: new Date(START),
+      });
       const height = {
         chain_profile_id: chain,
         best_height: 1000,

@@ -20,7 +20,7 @@ export function upcomingOutputsFeature(db: Database, registry: Registry): Featur
 export function reminders(db: Database): Reconciler {
   return {
     name: 'upgrade-reminders',
-    intervalMs: 15_000,
+    intervalMs: 5_000,
     wokenBy: EVENTS_PUBLISHED,
     restMs: 2000,
     runs: 'leader',

@@ -2,6 +2,7 @@ import { unreadyNodesText } from '@hoodcloud/contracts/http/timed-fork-text';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { isPrepared } from '@hoodcloud/contracts/http/upcoming-readiness';
 import { messageOf, reason } from '@hoodcloud/domain/reasons/reasons';
+import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import {
   dueReminder,
@@ -17,9 +18,17 @@ import { resolveIncident } from '../incidents/incident-service.ts';
 import { type NewIncident, openIncident, restateIncident } from '../incidents/open-incident.ts';
 import { readUpcoming, readUpcomingUpgrade } from '../upcoming/read-upcoming.ts';
 import { CALENDAR_ACTOR as actor, type CalendarIncident, readCalendarIncidents } from './calendar-incidents.ts';
+import { type ArmingGaps, loadArmingGaps } from './load-arming-gaps.ts';
 
 const category = 'upgrade_not_ready';
 const HOUR_MS = 3_600_000;
+/** Six hours of a fast chain. */
+const NEAR_BLOCKS = 50_000;
+/** The most nodes that an incident names. */
+const MOST_GAPS = 3;
+const LONGEST_GAP = 400;
+
+type Upgrade = UpcomingUpgradeView & ArmingGaps;
 
 /**
  * Keeps one incident open for each upgrade that is not ready. A more urgent step replaces the incident, so that a pager
@@ -27,7 +36,11 @@ const HOUR_MS = 3_600_000;
  * @returns how many reminders were raised or ended
  */
 export async function remindOfUpgrades(tx: Db, now: Date): Promise<number> {
-  const unready = (await readUpcoming(tx)).filter((upgrade) => isUnready(factsOf(upgrade)) && !isMissedFork(upgrade));
+  const unready: Upgrade[] = [];
+  for (const view of await readUpcoming(tx)) {
+    const upgrade = { ...view, ...(await loadArmingGaps(tx, view)) };
+    if (isUnready(factsOf(upgrade)) && !isMissedFork(upgrade)) unready.push(upgrade);
+  }
   const keys = new Set(unready.flatMap((upgrade) => REMINDER_STEPS.map((step) => keyOf(upgrade, step))));
   const incidents = await readCalendarIncidents(tx, category, [...keys]);
   let changes = 0;
@@ -42,7 +55,7 @@ export async function remindOfUpgrades(tx: Db, now: Date): Promise<number> {
 
 async function remind(
   tx: Db,
-  upgrade: UpcomingUpgradeView,
+  upgrade: Upgrade,
   incidents: ReadonlyMap<string, CalendarIncident>,
   now: number,
 ): Promise<number> {
@@ -62,22 +75,27 @@ async function remind(
 }
 
 function lastReminder({ level }: ReminderStep, { status, resolved_by, resolved_at }: CalendarIncident): LastReminder {
-  const clearedAt = resolved_by === actor ? (resolved_at?.getTime() ?? null) : null;
-  return { level, open: status !== 'resolved', clearedAt };
+  const at = resolved_at?.getTime() ?? null;
+  const [clearedAt, silencedAt] = resolved_by === actor ? [at, null] : [null, at];
+  return { level, open: status !== 'resolved', clearedAt, silencedAt };
 }
 
-function factsOf(upgrade: UpcomingUpgradeView): ReminderFacts {
-  const { state, height, due_at, expected_at, manifests, rollouts, draft } = upgrade;
+function factsOf(upgrade: Upgrade): ReminderFacts {
+  const { state, height, due_at, expected_at, manifests, rollouts, draft, gaps, current_height } = upgrade;
+  const breaks = gaps.flatMap(({ brokeAt }) => brokeAt ?? []);
+  const isFewBlocks = height !== null && current_height !== null && height - current_height <= NEAR_BLOCKS;
   return {
     state,
-    prepared: isPrepared(upgrade),
+    prepared: isPrepared(upgrade) && gaps.length === 0,
     dated: height !== null || due_at !== null,
     hasBinary:
       // A node that cannot tell is often just restarting, so it is given the time that a staging gets.
       upgrade.timed_fork?.not_ready.every(({ status }) => status === 'unknown') ??
       (state !== 'needs_binary' && (manifests.length > 0 || rollouts.length > 0 || draft?.usable === true)),
     expectedAt: expected_at === null ? null : Date.parse(expected_at),
-    changedAt: Date.parse(upgrade.updated_at),
+    mayBeNear: isFewBlocks || (current_height === null && gaps.length > 0),
+    brokeAt: breaks.length === 0 ? null : breaks.reduce((one, other) => Math.max(one, other)),
+    changedAt: Math.max(Date.parse(upgrade.updated_at), upgrade.startedAt),
     stateChangedAt: Date.parse(upgrade.state_changed_at),
   };
 }
@@ -92,11 +110,12 @@ function keyOf({ id, height, due_at }: UpcomingUpgradeView, { level }: ReminderS
   return `${category}:${id}:${height ?? due_at}:${level}`;
 }
 
-function incidentOf(upgrade: UpcomingUpgradeView, step: ReminderStep): NewIncident {
-  const { id, name, height, due_at, readiness, title } = upgrade;
+function incidentOf(upgrade: Upgrade, step: ReminderStep): NewIncident {
+  const { id, name, height, due_at, expected_at, title } = upgrade;
   const at = height === null ? `at ${due_at}` : `at height ${height}`;
-  const when = Number.isFinite(step.withinMs) ? `within ${step.withinMs / HOUR_MS} h, ${at},` : at;
-  const why = reason(category, { name: oneLine(name), when, readiness: oneLine(readiness) });
+  const when =
+    Number.isFinite(step.withinMs) && expected_at !== null ? `within ${step.withinMs / HOUR_MS} h, ${at},` : at;
+  const why = reason(category, { name: oneLine(name), when, readiness: whatIsMissing(upgrade) });
   const nodes = unreadyNodesText(upgrade);
   const named = nodes === null ? '' : ` Not ready: ${nodes}.`;
   const titled = title === null ? '' : ` Its title: “${oneLine(title)}”`;
@@ -112,6 +131,14 @@ function incidentOf(upgrade: UpcomingUpgradeView, step: ReminderStep): NewIncide
     actor,
     details: { upcoming_id: id, chain_profile_id: upgrade.chain_profile_id },
   };
+}
+
+function whatIsMissing({ gaps, readiness }: Upgrade): string {
+  if (gaps.length === 0) return oneLine(readiness);
+  const named = gaps
+    .slice(0, MOST_GAPS)
+    .map(({ text }) => oneLine(maskUrlSecrets(text).slice(0, LONGEST_GAP)).replace(/\.$/, ''));
+  return [...named, ...(gaps.length > MOST_GAPS ? [`and ${gaps.length - MOST_GAPS} more`] : [])].join('; ');
 }
 
 async function whyEnded(tx: Db, { details }: CalendarIncident): Promise<string> {

@@ -17,7 +17,7 @@ export const REMINDER_STEPS = [
   { level: 2, withinMs: 6 * HOUR_MS, severity: 'critical' },
   { level: 3, withinMs: HOUR_MS, severity: 'critical' },
 ] as const satisfies readonly ReminderStep[];
-const [AT_ONCE, DAY_BEFORE, , LAST] = REMINDER_STEPS;
+const [AT_ONCE, DAY_BEFORE, FIRST_CRITICAL, LAST] = REMINDER_STEPS;
 
 /** An upgrade that changed this recently is being worked on, for example by automatic staging. */
 const SETTLE_MS = 2 * MINUTE_MS;
@@ -25,6 +25,8 @@ const SETTLE_MS = 2 * MINUTE_MS;
 const MOST_DELAY_MS = 15 * MINUTE_MS;
 /** An upgrade that was ready and no longer is repeats its reminder at most this often. */
 const REPEAT_MS = 10 * MINUTE_MS;
+/** Long enough for the calendar to notice that a node has become ready. */
+const LEAST_DELAY_MS = 5_000;
 
 /** Times are epoch milliseconds. */
 export interface ReminderFacts {
@@ -36,6 +38,10 @@ export interface ReminderFacts {
   readonly hasBinary: boolean;
   /** Null while the block rate is unknown. */
   readonly expectedAt: number | null;
+  /** Without `expectedAt`: nothing rules out that the height comes within hours. */
+  readonly mayBeNear?: boolean;
+  /** When a staging last failed for good, or a node lost its arming; null or omitted if neither is the case now. */
+  readonly brokeAt?: number | null;
   readonly changedAt: number;
   readonly stateChangedAt: number;
 }
@@ -46,6 +52,8 @@ export interface LastReminder {
   readonly open: boolean;
   /** When it ended because nothing was missing any more. Null if it is open, or if a person resolved it. */
   readonly clearedAt: number | null;
+  /** When a person resolved it. */
+  readonly silencedAt?: number | null;
 }
 
 /** Whether something that could be ready is not. A reminder stays open for as long as this holds. */
@@ -61,25 +69,32 @@ export function dueReminder(facts: ReminderFacts, last: LastReminder | null, now
   const step = isUnready(facts) && facts.state !== 'missed' ? stepOf(facts, now) : null;
   if (step === null) return null;
   if (last?.open) return step.level > last.level ? step : null;
+  const { brokeAt = null } = facts;
+  const isSilenced = last !== null && last.clearedAt === null && (last.silencedAt ?? now) >= (brokeAt ?? 0);
+  if (brokeAt !== null && !isSilenced) return REMINDER_STEPS[Math.max(step.level, last?.level ?? 0)] ?? step;
   if (isInProgress(facts, step, now)) return null;
   if (last === null || step.level > last.level) return step;
-  const repeats = last.clearedAt !== null && now - last.clearedAt >= REPEAT_MS;
+  const repeats = last.clearedAt !== null && now - last.clearedAt >= shortened(REPEAT_MS, facts, now);
   return repeats && step.level === last.level ? step : null;
 }
 
-function stepOf({ state, hasBinary, expectedAt }: ReminderFacts, now: number): ReminderStep | null {
+function stepOf(facts: ReminderFacts, now: number): ReminderStep | null {
+  const { state, hasBinary, expectedAt, brokeAt = null, mayBeNear = false } = facts;
   const left = expectedAt === null ? Number.POSITIVE_INFINITY : expectedAt - now;
   // Anyone can submit a proposal, so one never pages.
   if (state === 'proposed') return left <= DAY_BEFORE.withinMs ? DAY_BEFORE : null;
+  if (expectedAt === null && (mayBeNear || brokeAt !== null)) return FIRST_CRITICAL;
   const step = REMINDER_STEPS.findLast(({ withinMs }) => left <= withinMs) ?? AT_ONCE;
-  return step === AT_ONCE && hasBinary ? null : step;
+  return step === AT_ONCE && hasBinary && brokeAt === null ? null : step;
 }
 
-function isInProgress(
-  { hasBinary, changedAt, stateChangedAt }: ReminderFacts,
-  step: ReminderStep,
-  now: number,
-): boolean {
+function isInProgress(facts: ReminderFacts, step: ReminderStep, now: number): boolean {
+  const { hasBinary, changedAt, stateChangedAt } = facts;
   if (!hasBinary || (step === LAST && now - stateChangedAt >= MOST_DELAY_MS)) return false;
-  return now - changedAt < SETTLE_MS;
+  return now - changedAt < shortened(SETTLE_MS, facts, now);
+}
+
+/** No delay takes more than a third of the time that is left to act. */
+function shortened(delayMs: number, { expectedAt }: ReminderFacts, now: number): number {
+  return expectedAt === null ? delayMs : Math.min(delayMs, Math.max(LEAST_DELAY_MS, (expectedAt - now) / 3));
 }

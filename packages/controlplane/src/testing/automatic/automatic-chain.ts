@@ -145,7 +145,7 @@ export class AutomaticChain {
   async #settle(): Promise<void> {
     const { db } = this.#api.database;
     const { targets } = this.#sources;
-    for (const id of (await this.#rolloutIds()).slice(-1)) {
+    for (const id of await this.#rolloutIds()) {
       const answer = await updateRolloutProgress(db, targets, id, []);
       if (answer.kind === 'resolve_targets') await resolveTargets(db, targets, id);
       if (answer.kind === 'finish') await finalizeRollout(db, id, answer.status, answer.reason);
@@ -174,7 +174,8 @@ export class AutomaticChain {
   }
 }
 
-function sourcesOf({ snapshots }: ApiFixture): AutomaticSources {
+/** What the loops and workflow steps read, from the fixture's files. */
+export function sourcesOf({ snapshots }: ApiFixture): AutomaticSources {
   const chains = new ChainFiles(snapshots);
   const renderer = new GoTemplateRenderer();
   return {
