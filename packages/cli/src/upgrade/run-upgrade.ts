@@ -72,6 +72,9 @@ async function continueActive(upgrade: Upgrade, { type, id }: { type: string; id
     bareVersion(active.target_version) === bareVersion(version);
   const height = flags.forkHeight ?? flags.haltHeight ?? flags.atHeight;
   if (!isThis || flags.replace || (height !== undefined && height !== active.start_at_height)) {
+    // An armed fork may yield to a patch or a replacement, which the control plane decides.
+    if (active?.direction === 'upgrade' && active.activation !== 'rollout' && active.status !== 'pending')
+      return planAndStart(upgrade, await ensureManifest(upgrade));
     const what = active === null ? `Group ${id}` : `Rollout ${id} (${active.binary_name} ${active.target_version})`;
     throw new CliError(`${what} is active on ${target.chain.chain_profile_id}. Wait for it to finish, or cancel it.`, {
       next: `hoodctl ${active === null ? 'group' : 'rollout'} status ${id}`,

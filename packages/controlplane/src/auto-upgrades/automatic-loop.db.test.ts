@@ -181,7 +181,6 @@ describe('a proposal', () => {
   it.each([
     ['another plan', plan('v3', 600, { draft: draft('d', false) }), 600, 'd'],
     ['another height', plan('v2', 600), 600, 'c'],
-    ['another binary', plan('v2', 500, { draft: draft('d', false) }), 500, 'd'],
   ])('that is replaced with %s is staged in its turn', async (_, next, height, digit) => {
     const chain = await AutomaticChain.create(api, forks);
     await chain.announce('governance', plan('v2', 500));
@@ -273,7 +272,9 @@ describe('a proposal', () => {
     await chain.announce('governance', plan('v2', 500, { draft: null }));
     await chain.run();
     expect(await chain.reason('v2')).toBe('automatic_no_binary');
-    await chain.writeManifest('fork: { plan: v2, height: 500 }\nhooks: [{ name: a, at: after_health, command: [/bin/true], undo: [/bin/true] }]');
+    await chain.writeManifest(
+      'fork: { plan: v2, height: 500 }\nhooks: [{ name: a, at: after_health, command: [/bin/true], undo: [/bin/true] }]',
+    );
     await chain.run();
     expect(await chain.rollouts()).toMatchObject([{ upgrade_id: 'own', node_type: 'validator' }]);
     await chain.announce('governance', plan('v2', 500));

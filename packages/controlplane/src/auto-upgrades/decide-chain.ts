@@ -21,6 +21,7 @@ import { readUpcoming } from '../upcoming/read-upcoming.ts';
 import { readAnnouncements } from '../upcoming/store/announcements.ts';
 import type { ActingPolicy } from './automatic-policies.ts';
 import { loadEarlierRollouts, loadForkSigns, loadPrecedents, wasWithdrawn } from './load-history.ts';
+import { withoutOutdatedRelease } from './outdated-release.ts';
 
 export interface DecidedUpgrade {
   readonly upgrade: UpcomingUpgradeView;
@@ -58,7 +59,7 @@ export async function decideChain(
       forkSigns: isRelease ? await loadForkSigns(db, upgrade, announcements) : [],
       precedents: await loadPrecedents(db, upgrade, isRelease ? before : []),
     };
-    const decision = decideAutomatic(covering, facts, now.getTime());
+    const decision = decideAutomatic(covering, await withoutOutdatedRelease(db, files, upgrade, facts), now.getTime());
     if (decision !== null) decided.push({ upgrade, decision });
   }
   return decided.sort((one, other) => Number(one.upgrade.height === null) - Number(other.upgrade.height === null));

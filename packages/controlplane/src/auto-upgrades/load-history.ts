@@ -8,9 +8,10 @@ import type { UpgradeAnnouncement } from '@hoodcloud/domain/upcoming/upgrade-ann
 import { sql } from 'kysely';
 import { policyAuthorOf } from '../auth/policy-actor.ts';
 import type { Db } from '../db/database.ts';
+import { HANDOVER_ACTOR } from '../staging/end-handovers.ts';
 import { AUTOMATIC_ACTOR } from './automatic-policies.ts';
 
-/** Whether a rollout was canceled because its upgrade was withdrawn, and not by a person. */
+/** Whether a rollout was canceled because its upgrade was withdrawn or its release replaced, and not by a person. */
 export async function wasWithdrawn(db: Db, rolloutId: string): Promise<boolean> {
   const first = await db
     .selectFrom('rollout_controls')
@@ -19,7 +20,7 @@ export async function wasWithdrawn(db: Db, rolloutId: string): Promise<boolean> 
     .where('kind', '=', 'cancel')
     .orderBy('seq')
     .executeTakeFirst();
-  return first?.actor === AUTOMATIC_ACTOR;
+  return first?.actor === AUTOMATIC_ACTOR || first?.actor === HANDOVER_ACTOR;
 }
 
 /** The rollouts that count as this upgrade's, oldest first. One for the same plan at another height does not. */

@@ -5,7 +5,6 @@ import { forkAheadOf } from '@hoodcloud/domain/automatic/fork-signs';
 import { isSameHeight } from '@hoodcloud/domain/fork/fork-position';
 import { hasNodeType, nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { messageOf, reason } from '@hoodcloud/domain/reasons/reasons';
-import { bareSha256 } from '@hoodcloud/domain/release/checksum';
 import { ACTIVE_ROLLOUT_STATUSES, isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import { policyAuthorOf } from '../auth/policy-actor.ts';
 import type { Database, Db } from '../db/database.ts';
@@ -13,12 +12,12 @@ import { openIncident } from '../incidents/open-incident.ts';
 import { requestGroupControl } from '../rollout-groups/request-group-control.ts';
 import { requestControl } from '../rollouts/control/request-control.ts';
 import type { RolloutSources } from '../rollouts/create/prepare-rollout.ts';
-import { fieldsOf, targetArtifacts } from '../rollouts/release/target-artifacts.ts';
 import { loadForkPositions } from '../rollouts/snapshot/load-fork-positions.ts';
 import type { RolloutRow } from '../rollouts/store/rollout-row.ts';
 import { readUpcoming } from '../upcoming/read-upcoming.ts';
 import { lockCalendar } from '../upcoming/store/calendar-lock.ts';
 import { type ActingPolicy, AUTOMATIC_ACTOR } from './automatic-policies.ts';
+import { differsFromDraft, isAdopted } from './outdated-release.ts';
 
 export interface WithdrawalParts {
   readonly db: Database;
@@ -112,23 +111,14 @@ async function loadChanges(
   return { automatic, cancelCause, fromGovernance, filesChanged, hasHeight: height !== null };
 }
 
-async function haveFilesChanged(
-  tx: Db,
-  rollout: RolloutRow,
-  { draft, manifests, height }: UpcomingUpgradeView,
-): Promise<boolean> {
+async function haveFilesChanged(tx: Db, rollout: RolloutRow, upgrade: UpcomingUpgradeView): Promise<boolean> {
+  const { draft, manifests, height } = upgrade;
   if (height === null && draft?.changed) return true;
-  const adopted = await tx
-    .selectFrom('adopted_manifests')
-    .select('content_hash')
-    .where('chain_profile_id', '=', rollout.chain_profile_id)
-    .where('content_hash', '=', rollout.manifest_content_hash)
-    .executeTakeFirst();
-  if (adopted === undefined) return false;
-  if (manifests.some(({ node_type, adopted }) => hasNodeType(nodeTypesOf(rollout), node_type) && !adopted)) return true;
-  const checksums = draft?.files.flatMap(({ checksum }) => (checksum === null ? [] : bareSha256(checksum))) ?? [];
-  const installed = fieldsOf(targetArtifacts(rollout)).map(({ artifact }) => bareSha256(artifact.checksum));
-  return checksums.length > 0 && installed.some((checksum) => !checksums.includes(checksum));
+  if (!(await isAdopted(tx, rollout))) return false;
+  const isWritten = manifests.some(
+    ({ node_type, adopted }) => hasNodeType(nodeTypesOf(rollout), node_type) && !adopted,
+  );
+  return isWritten || differsFromDraft(rollout, upgrade);
 }
 
 /** Whoever resumes a rollout that was paused here has overruled it, until the plan is withdrawn once more. */

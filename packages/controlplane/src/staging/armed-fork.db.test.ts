@@ -123,6 +123,46 @@ describe('a replacement', () => {
   });
 });
 
+describe('a policy', () => {
+  it('replaces a changed draft, and a manifest that is corrected, without disarming', async () => {
+    const chain = await ArmedChain.create(api, { a: {} });
+    await chain.govern('b');
+    await chain.govern('c');
+    expect(await chain.summary()).toEqual(['v2.0.0 canceled: skipped', 'v2.0.0 running: armed']);
+
+    chain.refusal = failing('v2.0.1', 'checksum_mismatch');
+    await chain.write('v2.0.1', 'd', FORK);
+    await chain.settle();
+    expect((await chain.summary()).slice(1)).toEqual(['v2.0.0 running (yielded): armed', 'v2.0.1 running: not_ready']);
+    expect(await chain.incidents()).toEqual([expect.stringContaining('stays armed with v2.0.0')]);
+
+    chain.refusal = () => null;
+    await chain.write('v2.0.1', 'e', FORK);
+    await chain.settle();
+    expect((await chain.summary()).slice(1)).toEqual([
+      'v2.0.0 canceled: skipped',
+      'v2.0.1 canceled: skipped',
+      'v2.0.1 running: armed',
+    ]);
+    expect(await chain.incidents()).toEqual([]);
+  });
+
+  it('does not repeat a replacement that a person canceled, and disarms at once for a plan that has moved', async () => {
+    const chain = await ArmedChain.create(api, { a: {} });
+    await chain.govern('b');
+    chain.refusal = failing('v2.0.1', 'checksum_mismatch');
+    await chain.write('v2.0.1', 'd', FORK);
+    await chain.settle();
+    const [first = '', hotfix = ''] = await chain.rolloutIds();
+    await chain.control(hotfix, 'cancel');
+    expect(await chain.summary()).toEqual(['v2.0.0 running: armed', 'v2.0.1 canceled: skipped']);
+
+    chain.refusal = () => 'download_refused';
+    await chain.govern('b', FORK_HEIGHT + 1_000);
+    expect((await chain.rows(first))[0]).toMatchObject({ status: 'skipped', stage_state: 'unstaged' });
+  });
+});
+
 describe('a patch', () => {
   /** Writes what an attempt leaves behind. */
   async function patchNodes(chain: ArmedChain, patch: string): Promise<void> {

@@ -26,7 +26,7 @@ function at(height: number, fields: Partial<ForkPosition> = {}): Partial<Withdra
 it.each<[string, Partial<WithdrawalFacts>, string | undefined]>([
   ['canceled', at(498), 'cancel'],
   ['replaced', { cancelCause: 'replaced' }, 'cancel'],
-  ['with other files', { cancelCause: null, filesChanged: true }, 'cancel'],
+  ['with other files', { cancelCause: null, filesChanged: true }, undefined],
   ['unchanged', { cancelCause: null, forkAhead: 'v2' }, undefined],
   ['only dismissed from the calendar', { cancelCause: 'dismissed' }, undefined],
   ['withdrawn by another source than the chain', { fromGovernance: false }, undefined],

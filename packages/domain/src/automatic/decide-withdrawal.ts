@@ -46,11 +46,11 @@ function planWithdrawal(fork: Fork, facts: WithdrawalFacts): Withdrawal | null {
   return { control: facts.automatic || facts.stagesForks ? 'cancel' : 'pause', why };
 }
 
-function planChange({ fromGovernance, cancelCause, filesChanged }: WithdrawalFacts): string | null {
+/** Other files for the same plan disarm nothing: their rollout replaces this one node by node. */
+function planChange({ fromGovernance, cancelCause }: WithdrawalFacts): string | null {
   if (!fromGovernance) return null;
   if (cancelCause === 'withdrawn') return 'its upgrade plan was canceled or rejected';
-  if (cancelCause === 'replaced') return 'its upgrade plan was replaced by another';
-  return filesChanged ? 'other files are now named for its upgrade plan' : null;
+  return cancelCause === 'replaced' ? 'its upgrade plan was replaced by another' : null;
 }
 
 /** Disarming a node that has halted would leave it down. At the height itself, only the next block tells. */

@@ -72,7 +72,7 @@ export async function makeWay(tx: Db, chain: string, wanted: Claimant): Promise<
 }
 
 /** The chain's rollouts whose agents swap by themselves, oldest first; none once one of them has changed a node. */
-async function loadArmedRollouts(db: Db, chain: string): Promise<ArmedRollout[]> {
+export async function loadArmedRollouts(db: Db, chain: string): Promise<ArmedRollout[]> {
   const rows = await db
     .selectFrom('rollouts as r')
     .selectAll('r')

@@ -20,6 +20,7 @@ import type { RolloutNodeRow } from '../../rollouts/store/rollout-row.ts';
 import { resolveTargets } from '../../rollouts/targets/resolve-targets.ts';
 import { stagingLoop } from '../../staging/staging-loop.ts';
 import { refreshCalendar } from '../../upcoming/refresh-calendar.ts';
+import { recordAnnouncements } from '../../upcoming/store/announcements.ts';
 import { remindOfUpgrades } from '../../upcoming-outputs/upgrade-reminders.ts';
 import { type ApiFixture, TEST_PROFILE } from '../http/api-fixture.ts';
 import { sourcesOf } from './automatic-chain.ts';
@@ -85,6 +86,19 @@ export class ArmedChain {
     const target = `target_version: ${version}\ntarget_url: https://example.invalid/${version}`;
     const text = `${upgrade}\n${target}\ntarget_checksum: ${checksumOf(digit)}\n${lines}\n`;
     await this.#api.writeConfig(`upgrades/${this.id}/${version}.yaml`, text);
+  }
+
+  /** The chain's governance names this file for the fork, and a policy stages forks. */
+  async govern(digit: string, height = FORK_HEIGHT): Promise<void> {
+    await this.#api.call('PUT', `/policies/automatic_upgrade/${this.id}`, {
+      spec: { scope: { chains: [this.id] }, forks: {} },
+    });
+    const file = { platform: 'linux/amd64', url: `https://example.invalid/${digit}`, checksum: checksumOf(digit) };
+    const plan = { plan: 'v2', height, version: 'v2.0.0', draft: { files: [{ ...file, signature: null }] } };
+    const announcements = [{ ...plan, key: `plan/v2@${height}`, status: 'scheduled', currentPlan: true } as const];
+    const report = { chain: this.id, source: 'governance', announcements, withdrawMissing: true, atHeight: 1 } as const;
+    await this.#db.transaction().execute((tx) => recordAnnouncements(tx, report));
+    await this.settle();
   }
 
   /** Writes a manifest and requests a rollout of it. */
@@ -166,6 +180,11 @@ export class ArmedChain {
     const { body } = await this.#api.call<Page<IncidentView>>('GET', '/incidents?status=open');
     const own = body.items.filter(({ summary }) => summary.includes(this.id));
     return own.map(({ severity, summary }) => `${severity}: ${summary.replaceAll(`.${this.id}`, '')}`);
+  }
+
+  /** Oldest first. */
+  async rolloutIds(): Promise<string[]> {
+    return (await this.#rollouts()).map(({ id }) => id);
   }
 
   #rollouts() {
