@@ -76,3 +76,27 @@ it('reminds again, after ten minutes, of an upgrade that is no longer ready', ()
   expect(dueReminder(unstaged, cleared, now + 9 * MINUTE)).toBeNull();
   expect(dueReminder(unstaged, cleared, now + 10 * MINUTE)?.level).toBe(2);
 });
+
+it.each([
+  ['days ahead', { expectedAt: DUE }, 'warning'],
+  ['a minute ahead', { expectedAt: MINUTE }, 'critical'],
+  ['at an unknown time', { expectedAt: null }, 'critical'],
+])('reports a broken staging %s at once', (_, time, severity) => {
+  expect(dueReminder({ ...unstaged, ...time, brokeAt: 0 }, null, 0)?.severity).toBe(severity);
+});
+
+it('reports what breaks just after a reminder has ended, unless a person has silenced that very cause', () => {
+  const broken = { ...unstaged, brokeAt: MINUTE };
+  const ended = { level: 0, open: false, clearedAt: null };
+  expect(dueReminder(broken, { ...ended, clearedAt: 0 }, MINUTE)?.level).toBe(0);
+  expect(dueReminder(broken, { ...ended, silencedAt: 0 }, HOUR)?.level).toBe(0);
+  expect(dueReminder(broken, { ...ended, silencedAt: 2 * MINUTE }, HOUR)).toBeNull();
+});
+
+it('pages before the height, however late the upgrade is first seen', () => {
+  const property = fc.property(fc.integer({ min: 10_000, max: 6 * HOUR }), (expectedAt) => {
+    expect(dueReminder({ ...unstaged, expectedAt }, null, expectedAt / 2)?.severity).toBe('critical');
+  });
+  fc.assert(property, { seed: 1 });
+  expect(dueReminder({ ...unstaged, expectedAt: null, mayBeNear: true }, null, HOUR)?.severity).toBe('critical');
+});
