@@ -18,7 +18,7 @@ export const HANDOVER_ACTOR = 'system:fork';
  * On the chains where a rollout has yielded, cancels the rollouts that are in its way or have been replaced. The end of
  * a chain's owner gives the chain to the newest rollout that has yielded it.
  */
-export async function endHandovers(db: Database, sources: NodeStepSources, now: Date): Promise<void> {
+export async function endHandovers(db: Database, sources: NodeStepSources): Promise<void> {
   const active = db.selectFrom('rollouts').where('status', 'in', ACTIVE_ROLLOUT_STATUSES);
   const rollouts = await active
     .selectAll()
@@ -31,22 +31,17 @@ export async function endHandovers(db: Database, sources: NodeStepSources, now: 
       const rollout = await lockRollout(tx, id);
       if (isEndedRollout(rollout.status) || effectiveControls(await loadControls(tx, id)).cancel) return;
       const isPatch = rollout.activation === 'rollout';
-      const why = await (isPatch ? whyPatchEnds(tx, rollout, others, now) : whyReleaseEnds(tx, rollout, others));
+      const why = await (isPatch ? whyPatchEnds(tx, rollout, others) : whyReleaseEnds(tx, rollout, others));
       if (why === null) return;
       await requestForGroup(tx, sources, { rolloutId: id, kind: 'cancel', actor: HANDOVER_ACTOR, reason: why });
     });
   }
 }
 
-async function whyPatchEnds(
-  tx: Db,
-  patch: RolloutRow,
-  forks: readonly RolloutRow[],
-  now: Date,
-): Promise<string | null> {
+async function whyPatchEnds(tx: Db, patch: RolloutRow, forks: readonly RolloutRow[]): Promise<string | null> {
   const pace = await loadPace(tx, patch.chain_profile_id);
   const near = forks.find(({ start_at_height: height }) => {
-    return height !== null && mustGiveBack(height, patch.health_wait_ms, pace, now.getTime());
+    return height !== null && mustGiveBack(height, patch.health_wait_ms, pace);
   });
   return near ? `the fork at height ${near.start_at_height} is near, and rollout ${near.id} needs the chain` : null;
 }

@@ -21,7 +21,7 @@ export function stagingLoop(db: Database, sources: NodeStepSources, log: Logger)
     run: async (now) => {
       await takeStagingResults(db);
       await sendStageCommands(db, sources, log, now);
-      await endHandovers(db, sources, now);
+      await endHandovers(db, sources);
       await prefetchNextBatches(db, sources, now);
       return 0; // commands that were held back wait for a result, so running again at once would not help
     },

@@ -2,7 +2,6 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type ArmedRollout, type ChainPace, type Claimant, decideClaim, mustGiveBack } from './chain-claim.ts';
 
-const NOW = 1_000_000;
 const PATCH: Claimant = {
   binary: 'gaiad',
   version: 'v18.1.1',
@@ -25,7 +24,6 @@ const ARMED: ArmedRollout = {
 };
 const ahead = (blocks: number, blockIntervalMs: number | null = 6_000): ChainPace => ({
   bestHeight: FORK.height - blocks,
-  heightGrewAt: NOW,
   blockIntervalMs,
 });
 
@@ -40,11 +38,11 @@ it.each<[string, Partial<Claimant>, string]>([
   ['the armed release', ARMED, 'refused'],
   ['the armed release for one more node', { ...ARMED, nodeIds: ['a', 'b'] }, 'replace'],
 ])('a rollout of %s', (_, fields, kind) => {
-  expect(decideClaim({ ...PATCH, ...fields }, [ARMED], ahead(50_000), NOW).kind).toBe(kind);
+  expect(decideClaim({ ...PATCH, ...fields }, [ARMED], ahead(50_000)).kind).toBe(kind);
 });
 
 it('refuses a replacement that would leave the halt height set', () => {
-  const claim = decideClaim({ ...PATCH, ...FORK }, [{ ...ARMED, setsHaltHeight: true }], ahead(50_000), NOW);
+  const claim = decideClaim({ ...PATCH, ...FORK }, [{ ...ARMED, setsHaltHeight: true }], ahead(50_000));
   expect(claim).toMatchObject({ kind: 'refused', why: expect.stringContaining('halt_config') });
 });
 
@@ -54,9 +52,9 @@ it.each([
   [ahead(30, 600_000), 'refused'],
   [ahead(1_000, null), 'refused'],
   [ahead(5_000, null), 'patch'],
-  [{ bestHeight: null, heightGrewAt: null, blockIntervalMs: null }, 'refused'],
+  [{ bestHeight: null, blockIntervalMs: null }, 'refused'],
 ])('a patch at %j', (chain, kind) => {
-  expect(decideClaim(PATCH, [ARMED], chain, NOW).kind).toBe(kind);
+  expect(decideClaim(PATCH, [ARMED], chain).kind).toBe(kind);
 });
 
 it('never accepts a patch that has to give the chain back at once, and none keeps it until the height', () => {
@@ -66,9 +64,9 @@ it('never accepts a patch that has to give the chain back at once, and none keep
     interval,
     fc.nat(900_000),
     (blocks, ms, healthWaitMs) => {
-      const isDue = mustGiveBack(FORK.height, healthWaitMs, ahead(blocks, ms), NOW);
+      const isDue = mustGiveBack(FORK.height, healthWaitMs, ahead(blocks, ms));
       if (blocks <= 1) expect(isDue).toBe(true);
-      if (isDue) expect(decideClaim({ ...PATCH, healthWaitMs }, [ARMED], ahead(blocks, ms), NOW).kind).toBe('refused');
+      if (isDue) expect(decideClaim({ ...PATCH, healthWaitMs }, [ARMED], ahead(blocks, ms)).kind).toBe('refused');
     },
   );
   fc.assert(property, { seed: 1 });

@@ -1,4 +1,3 @@
-import { expectedAt } from '../health/block-rate.ts';
 import type { ChainFacts } from '../health/chain-facts.ts';
 import { compareVersions } from '../release/find/compare-versions.ts';
 import { type Fork, forkText } from './fork.ts';
@@ -26,7 +25,7 @@ export interface ArmedRollout extends Claimant {
   readonly fork: Fork;
 }
 
-export type ChainPace = Pick<ChainFacts, 'bestHeight' | 'heightGrewAt' | 'blockIntervalMs'>;
+export type ChainPace = Pick<ChainFacts, 'bestHeight' | 'blockIntervalMs'>;
 
 export type ChainClaim =
   /** `patch`: it has the chain until it ends or the fork is near. `replace`: it takes over node by node. */
@@ -42,19 +41,13 @@ const RESTART_MS = 60_000;
 /**
  * Whether a rollout may have a chain on which others are armed, and why not.
  * @param armed oldest first; not empty
- * @param now epoch milliseconds
  */
-export function decideClaim(
-  wanted: Claimant,
-  armed: readonly ArmedRollout[],
-  chain: ChainPace,
-  now: number,
-): ChainClaim {
+export function decideClaim(wanted: Claimant, armed: readonly ArmedRollout[], chain: ChainPace): ChainClaim {
   const newest = armed.at(-1);
   if (newest === undefined) throw new Error('no rollout is armed');
   const isPatch = wanted.height === null;
   const [problem = null] = isPatch
-    ? armed.flatMap((one) => whyNoPatch(wanted, one, chain, now) ?? [])
+    ? armed.flatMap((one) => whyNoPatch(wanted, one, chain) ?? [])
     : [whyNoReplacement(wanted, newest)];
   if (problem === null) return { kind: isPatch ? 'patch' : 'replace', armed: newest };
   const what = `Rollout ${newest.id} has armed ${newest.binary} ${newest.version} for ${forkText(newest.fork)}`;
@@ -76,15 +69,16 @@ function whyNoReplacement(wanted: Claimant, armed: ArmedRollout): string | null 
     : null;
 }
 
-function whyNoPatch(patch: Claimant, armed: ArmedRollout, chain: ChainPace, now: number): string | null {
+function whyNoPatch(patch: Claimant, armed: ArmedRollout, chain: ChainPace): string | null {
   if (patch.binary === armed.binary && isOfFork(patch, armed)) {
     return `${patch.version} is not older than that release, so it must wait for the height too. To replace the armed release, declare the same fork for it.`;
   }
   const { height } = armed.fork;
   if (chain.bestHeight === null) return "No node reports the chain's height, so a patch could run into the fork.";
   // The first node must be able to finish before the patch is canceled.
-  if (!mustGiveBack(height, patch.healthWaitMs, chain, now + patch.healthWaitMs)) return null;
-  const minutes = Math.ceil((marginMs(patch.healthWaitMs) + patch.healthWaitMs) / 60_000);
+  const neededMs = marginMs(patch.healthWaitMs) + patch.healthWaitMs;
+  if (!isWithin(neededMs, height, chain)) return null;
+  const minutes = Math.ceil(neededMs / 60_000);
   const blocks = Math.max(0, height - chain.bestHeight);
   return `The fork is too close for a patch, with ${blocks} blocks to go: a patch needs ${minutes} minutes and more than ${LAST_BLOCKS} blocks. Wait for the fork, or cancel that rollout.`;
 }
@@ -100,11 +94,15 @@ function isOfFork(patch: Claimant, armed: ArmedRollout): boolean {
  * Whether a patch must give the chain back: a node that it starts now might not be checked, and rolled back if need be,
  * before the fork.
  */
-export function mustGiveBack(height: number, healthWaitMs: number, chain: ChainPace, now: number): boolean {
-  if (chain.bestHeight === null) return false;
-  const blocks = height - chain.bestHeight;
-  const at = expectedAt(height, chain) ?? now + blocks * FAST_BLOCK_MS;
-  return blocks <= LAST_BLOCKS || at - now <= marginMs(healthWaitMs);
+export function mustGiveBack(height: number, healthWaitMs: number, chain: ChainPace): boolean {
+  return isWithin(marginMs(healthWaitMs), height, chain);
+}
+
+/** Counts blocks from now, because a chain that has halted, and may need the patch, gets no nearer to its fork. */
+function isWithin(ms: number, height: number, { bestHeight, blockIntervalMs }: ChainPace): boolean {
+  if (bestHeight === null) return false;
+  const blocks = height - bestHeight;
+  return blocks <= LAST_BLOCKS || blocks * (blockIntervalMs ?? FAST_BLOCK_MS) <= ms;
 }
 
 function marginMs(healthWaitMs: number): number {

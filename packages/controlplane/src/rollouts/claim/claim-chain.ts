@@ -9,7 +9,6 @@ import { effectiveControls } from '@hoodcloud/domain/state/effective-controls';
 import { ACTIVE_ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
-import { databaseNow } from '../../db/database-clock.ts';
 import { planNameOf } from '../release/plan-name.ts';
 import { releaseSpecOf } from '../release/release-spec.ts';
 import { downloadsOf, type NamedArtifacts, targetArtifacts } from '../release/target-artifacts.ts';
@@ -52,7 +51,7 @@ export async function loadClaim(db: Db, chain: string, wanted: Claimant): Promis
   const owner = await ownerOf(db, chain);
   // There is one patch at a time, but a release can be replaced meanwhile.
   if (wanted.height === null && !armed.some(({ id }) => id === owner?.id)) return null;
-  return decideClaim(wanted, armed, await loadPace(db, chain), await databaseNow(db));
+  return decideClaim(wanted, armed, await loadPace(db, chain));
 }
 
 /**
@@ -105,7 +104,6 @@ export async function loadPace(db: Db, chain: string): Promise<ChainPace> {
   const row = await db.selectFrom('chain_heights').selectAll().where('chain_profile_id', '=', chain).executeTakeFirst();
   return {
     bestHeight: row?.best_height ?? null,
-    heightGrewAt: row?.grew_at.getTime() ?? null,
     blockIntervalMs: row?.block_interval_ms ?? null,
   };
 }
