@@ -28,7 +28,7 @@ export const forkProgressSchema = z
       .number()
       .int()
       .nullable()
-      .describe('The best height that the nodes or their reference endpoints report; null if unknown.'),
+      .describe('The height that the nodes or their reference endpoints agree on; null if unknown.'),
     expected_at: timestampSchema
       .nullable()
       .describe('When the chain should reach the height at its observed block rate; null if unknown or reached.'),
@@ -39,7 +39,7 @@ export const forkProgressSchema = z
           .describe(
             'Before the height, `ready` or `not_ready`. Then `swapping`; `own_nodes_broken` if a node of the ' +
               'chain has a problem; `others_late` if none has and at most two thirds of the voting power is ' +
-              'back; `quorum_back` if more is; `unknown` if no node reports votes; and finally `continued`.',
+              'back; `quorum_back` if more is; `unknown` if the nodes may be cut off, disagree or report no votes; and finally `continued`.',
           ),
         severity: z.enum(['info', 'warning', 'critical']).describe('How urgently an operator should look.'),
         sentence: z.string().describe('The verdict for people. Its wording may change.'),

@@ -55,6 +55,8 @@ export interface ForkNodeFacts {
   readonly isBusy?: boolean;
   /** The version that another rollout for the same fork has armed it with. */
   readonly armedWith?: string | null;
+  /** Null if it reports none. */
+  readonly votingPower?: bigint | null;
   /** Its checksum or version is that of the fork's release, however it got there. */
   readonly runsTarget?: boolean;
   readonly online: boolean;
@@ -74,7 +76,7 @@ export interface ForkReading {
 
 export interface ForkMoment {
   readonly fork: Fork;
-  /** The best height that any of our nodes or their references report. */
+  /** The height that our nodes, or their references, agree on. */
   readonly chainHeight: number | null;
   /** The chain is producing blocks beyond the fork. */
   readonly hasContinued: boolean;

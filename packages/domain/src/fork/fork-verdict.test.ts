@@ -67,6 +67,11 @@ describe('before the height', () => {
     );
   });
 
+  it('goes on counting down when one node says that it has halted', () => {
+    const nodes = [armed(), armed(), armed({ position: { height: 99 } })];
+    expect(evaluate(nodes, 50)).toMatchObject({ phase: 'before', verdict: { code: 'not_ready' } });
+  });
+
   it('does not take a pause at the block before for the halt', () => {
     const paused = armed({ position: { height: 99, notice: null } });
     expect(evaluate([paused], 99)).toMatchObject({ phase: 'before', votes: null, nodes: [{ stage: 'armed' }] });
@@ -76,7 +81,7 @@ describe('before the height', () => {
 describe('while the chain is halted', () => {
   it('blames the others when our nodes vote and too little power is back', () => {
     expect(evaluate([node(), node({ reading: { votes: votes(60) } })]).verdict.sentence).toBe(
-      'Your nodes are fine; the other validators are late. 60 % of the voting power is back; a block needs more than two thirds.',
+      'Your nodes are fine; the other validators are late. 50 % of the voting power is back; a block needs more than two thirds.',
     );
     expect(evaluate([node({ reading: { votes: votes(67) } })]).verdict.code).toBe('quorum_back');
   });
@@ -86,7 +91,7 @@ describe('while the chain is halted', () => {
     ['swap_failed', { status: 'failed' }],
     ['down', { position: { down: true } }],
     ['no_peers', { reading: { peers: 0 } }],
-    ['not_voting', { reading: { votes: votes(25, { ownVote: false }) } }],
+    ['not_voting', { reading: { votes: votes(50, { ownVote: false }) } }],
     ['not_swapped', { status: 'pending', stageState: 'staged' }],
     ['staging_failed', { status: 'pending', stageState: 'not_ready' }],
   ])('blames our own node for %s, and still gives the share', (problem, changes) => {
@@ -98,6 +103,37 @@ describe('while the chain is halted', () => {
 
   it('waits for a node that runs its migration', () => {
     expect(evaluate([node(), node({ reading: { answers: false, votes: null } })]).verdict.code).toBe('swapping');
+  });
+
+  it('does not blame the others while our nodes may be connected only to each other', () => {
+    const among = (peers: number, voted: number, votingPower: bigint | null = null) =>
+      node({ votingPower, reading: { peers, votes: votes(voted) } });
+    expect(evaluate([among(1, 10), among(1, 10)])).toMatchObject({
+      votes: null,
+      verdict: { code: 'unknown', sentence: expect.stringContaining('connected only to each other') },
+    });
+    expect(evaluate([among(1, 10, 10n), among(1, 10, 0n)]).verdict.code).toBe('unknown');
+    expect(evaluate([among(1, 30, 10n), among(1, 30, 0n)]).verdict.code).toBe('others_late');
+    expect(evaluate([among(1, 10), among(2, 10)]).verdict.sentence).toMatch(/are late\..* Only val-1 shows this/);
+  });
+
+  it('blames the halted sentry, not the others, when a swapped validator sees only itself behind it', () => {
+    const sentry = node({ name: 'sentry-1', status: null, stageState: null, reading: { votes: null } });
+    expect(evaluate([node({ reading: { peers: 1, votes: votes(10) } }), sentry])).toMatchObject({
+      votes: null,
+      verdict: { code: 'own_nodes_broken', sentence: expect.stringContaining('sentry-1') },
+    });
+  });
+
+  it.each<[string, Changes]>([
+    ['a height beyond the fork', { position: { height: 330 } }],
+    ['a reference beyond the fork', { reading: { referenceHeight: 330 } }],
+    ['enough votes', { reading: { votes: votes(90) } }],
+  ])('neither believes nor ignores the one node of three that reports %s', (_, changes) => {
+    expect(evaluate([node(), node(), node({ ...changes, name: 'rpc-1' })])).toMatchObject({
+      phase: 'halted',
+      verdict: { code: 'unknown', sentence: expect.stringContaining('rpc-1') },
+    });
   });
 
   it('says unknown without votes', () => {

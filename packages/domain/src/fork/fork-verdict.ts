@@ -1,7 +1,9 @@
+import { median, medianOf } from '../health/agreement.ts';
 import type { ChainFacts } from '../health/chain-facts.ts';
 import { isHalted } from '../health/chain-height.ts';
 import { type ConsensusRound, hasQuorum, percentText, votedShare } from './consensus-round.ts';
 import type { Fork } from './fork.ts';
+import { UNREPORTED_BLOCKS } from './fork-position.ts';
 import {
   type ForkGoal,
   type ForkMoment,
@@ -45,7 +47,7 @@ export interface ForkState {
   readonly phase: 'before' | 'halted' | 'after';
   readonly chainHeight: number | null;
   readonly nodes: readonly ForkNode[];
-  /** The fullest view of the votes that any swapped node has, while the chain is halted; null if none has one. */
+  /** The median view of the swapped nodes that are not cut off, while the chain is halted; null if none has one. */
   readonly votes: { readonly round: ConsensusRound; readonly seenBy: string } | null;
   readonly verdict: ForkVerdict;
 }
@@ -56,10 +58,7 @@ export interface ForkState {
  */
 export function evaluateFork(facts: ForkFacts, now: number): ForkState {
   const { fork, chain } = facts;
-  const chainHeight = facts.nodes.reduce((best, node) => {
-    const reference = node.reading?.referenceHeight ?? null;
-    return reference !== null && reference > (best ?? -1) ? reference : best;
-  }, chain.bestHeight);
+  const chainHeight = heightWithReference(facts);
   // A chain can halt again a few blocks after a fork. A reference that is ahead shows that only our nodes did.
   const isMoving = !isHalted(chain, now) || isBeyondFork(chainHeight, { height: chain.bestHeight ?? 0 });
   const moment: ForkMoment = { fork, chainHeight, hasContinued: isMoving && isBeyondFork(chainHeight, fork), now };
@@ -68,23 +67,49 @@ export function evaluateFork(facts: ForkFacts, now: number): ForkState {
     // V8 copies slowly when fields follow a spread, which shows at 10,000 nodes.
     return { stage, problem: forkProblemOf(node, stage, moment), ...node };
   });
-  const isReached =
-    (chainHeight ?? 0) >= fork.height || nodes.some(({ stage }) => stage === 'halted' || stage === 'swapped');
+  const stopped = nodes.filter(({ stage }) => stage === 'halted' || stage === 'swapped').length;
+  // One node that calls itself halted must not end the countdown for a chain that is far from the fork.
+  const isNear = chainHeight === null || chainHeight >= fork.height - UNREPORTED_BLOCKS;
+  const isReached = (chainHeight ?? 0) >= fork.height || stopped >= (isNear ? 1 : Math.min(2, nodes.length) || 1);
   if (!isReached) return { phase: 'before', chainHeight, nodes, votes: null, verdict: verdictBefore(nodes, facts) };
   if (moment.hasContinued) return { phase: 'after', chainHeight, nodes, votes: null, verdict: verdictAfter(nodes) };
-  const votes = fullestVotes(nodes, fork);
-  return { phase: 'halted', chainHeight, nodes, votes, verdict: verdictWhileHalted(nodes, votes?.round ?? null) };
+  const views = viewsOfVotes(nodes, fork);
+  const votes = median(views, ({ round }) => votedShare(round));
+  const verdict = verdictWhileHalted(nodes, votes?.round ?? null) ?? verdictOnOthers(nodes, views, votes, moment);
+  return { phase: 'halted', chainHeight, nodes, votes, verdict };
 }
 
-/** A node without peers sees only its own vote, which says nothing about the others. */
-function fullestVotes(nodes: readonly ForkNode[], fork: Fork): ForkState['votes'] {
-  const views = nodes.flatMap((node) => {
-    const round = node.reading?.votes ?? null;
-    const counts = node.online && runsNewBinary(node) && node.reading?.peers !== 0;
-    return counts && round !== null && round.height >= fork.height ? [{ round, seenBy: node.name }] : [];
+/** Hosts relay the reference, so one of them does not speak for it against two others. */
+function heightWithReference({ chain, nodes }: ForkFacts): number | null {
+  const relayed = nodes.flatMap(({ online, reading }) => (online ? (reading?.referenceHeight ?? []) : []));
+  const reference = relayed.length >= 2 || nodes.length <= 2 ? medianOf(relayed) : null;
+  return reference === null ? chain.bestHeight : Math.max(reference, chain.bestHeight ?? 0);
+}
+
+type View = NonNullable<ForkState['votes']>;
+
+/**
+ * The views that say something about other validators. A node that is connected only to our own nodes sees the same
+ * whether the others are late or far ahead, so it must have more peers than we have nodes, or see votes that are not ours.
+ */
+function viewsOfVotes(nodes: readonly ForkNode[], fork: Fork): View[] {
+  const ours = ownPower(nodes);
+  return nodes.flatMap((node) => {
+    const { votes: round = null, peers = null } = node.reading ?? {};
+    if (round === null || round.height < fork.height || peers === 0 || !node.online || !runsNewBinary(node)) return [];
+    const isInTouch = (peers ?? 0) >= nodes.length || (ours !== null && round.votedPower > ours) || hasQuorum(round);
+    return isInTouch ? [{ round, seenBy: node.name }] : [];
   });
-  views.sort(({ round: a }, { round: b }) => b.height - a.height || b.round - a.round || votedShare(b) - votedShare(a));
-  return views[0] ?? null;
+}
+
+/** Null if a node may be a validator and has not reported its power. */
+function ownPower(nodes: readonly ForkNode[]): bigint | null {
+  let sum = 0n;
+  for (const { votingPower = null, reading } of nodes) {
+    if (votingPower === null && reading?.votes?.ownVote !== null) return null;
+    sum += votingPower ?? 0n;
+  }
+  return sum;
 }
 
 function verdictBefore(nodes: readonly ForkNode[], { fork, goal }: ForkFacts): ForkVerdict {
@@ -106,7 +131,8 @@ function verdictAfter(nodes: readonly ForkNode[]): ForkVerdict {
   return info('continued', 'The chain has continued after the fork, and your nodes run the new binary.');
 }
 
-function verdictWhileHalted(nodes: readonly ForkNode[], votes: ConsensusRound | null): ForkVerdict {
+/** Null if nothing is known to be wrong with our nodes, and all are swapped. */
+function verdictWhileHalted(nodes: readonly ForkNode[], votes: ConsensusRound | null): ForkVerdict | null {
   const share = votes === null ? 'How much voting power is back is unknown.' : shareText(votes);
   const problems = problemsText(nodes);
   if (problems !== '') return broken(`${problems} ${share}`);
@@ -115,13 +141,40 @@ function verdictWhileHalted(nodes: readonly ForkNode[], votes: ConsensusRound | 
   if (busy > 0) {
     return info('swapping', `Still swapping, starting or migrating: ${busy} of your ${count(nodes.length)}. ${share}`);
   }
-  if (votes === null) {
-    const why = 'No node reports consensus votes, so it is unknown whether the other validators are late.';
-    return warning('unknown', `Your nodes run the new binary, and the chain has not continued yet. ${why}`);
+  return null;
+}
+
+function verdictOnOthers(
+  nodes: readonly ForkNode[],
+  views: readonly View[],
+  votes: View | null,
+  { fork, chainHeight }: ForkMoment,
+): ForkVerdict {
+  const unknown = (why: string): ForkVerdict =>
+    warning(
+      'unknown',
+      `Your nodes run the new binary, but it is unknown whether the other validators are late. ${why}`,
+    );
+  const head = { height: Math.max(fork.height, chainHeight ?? 0) };
+  const claimOf = ({ position, reading }: ForkNode) => Math.max(position.height ?? 0, reading?.referenceHeight ?? 0);
+  const ahead = nodes.find((node) => isBeyondFork(claimOf(node), head));
+  if (ahead !== undefined) {
+    const claim = `${ahead.name} reports height ${claimOf(ahead)}, which nothing confirms`;
+    return unknown(`${claim}: the chain may have continued without your other nodes.`);
   }
-  if (!hasQuorum(votes)) return info('others_late', `Your nodes are fine; the other validators are late. ${share}`);
-  const next = 'If no block follows, the validators disagree: compare binaries and app hashes with them.';
-  return info('quorum_back', `${share} ${next}`);
+  if (votes === null) {
+    if (!nodes.some(({ reading }) => reading?.votes)) return unknown('No node reports consensus votes.');
+    return unknown('Your nodes may be connected only to each other: check their peers, and a block explorer.');
+  }
+  const share = `${shareText(votes.round)}${views.length === 1 ? ` Only ${votes.seenBy} shows this.` : ''}`;
+  if (hasQuorum(votes.round)) {
+    const next = 'If no block follows, the validators disagree: compare binaries and app hashes with them.';
+    return info('quorum_back', `${share} ${next}`);
+  }
+  const other = views.find(({ round }) => hasQuorum(round));
+  if (other !== undefined)
+    return unknown(`${other.seenBy} sees enough votes for a block, and ${votes.seenBy} does not.`);
+  return info('others_late', `Your nodes are fine; the other validators are late. ${share}`);
 }
 
 function shareText(votes: ConsensusRound): string {
