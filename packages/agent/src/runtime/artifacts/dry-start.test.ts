@@ -1,9 +1,9 @@
-import { chmod, copyFile, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { execFileSync } from 'node:child_process';
+import { chmod, copyFile, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { BINDS_LOW_PORTS, setExtendedAttributes } from '@hoodcloud/testkit/extended-attributes';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { readTextIfThere } from '../../host/read-if-there.ts';
 import { identityOfProcess, ownerOf, type ServiceIdentity } from '../service/service-identity.ts';
 import { requireStarts } from './dry-start.ts';
 
@@ -55,28 +55,21 @@ it("requires the chain's dry start to succeed, and reports its output otherwise"
 });
 
 it('kills a binary that runs too long, with its children', async () => {
-  const pidFile = join(folder, 'pid');
-  const started = tried(['-c', `sleep 600 & echo $! > ${pidFile}; wait`], { timeoutMs: 1000 });
-  await expect(started).rejects.toMatchObject({
+  const mark = `600.${process.pid}`;
+  await expect(tried(['-c', `sleep ${mark} & wait`], { timeoutMs: 3000 })).rejects.toMatchObject({
     code: 'dry_start_failed',
     message: expect.stringContaining('did not exit within'),
   });
-  const child = Number(await readFile(pidFile, 'utf8'));
-  // An unreaped process remains as a zombie, which no longer runs.
-  await vi.waitFor(async () => expect(await stateOf(child)).toMatch(/^(gone|Z)/), { timeout: 30_000 });
+  await expect
+    .poll(() => execFileSync('ps', ['-eo', 'args'], { encoding: 'utf8' }), { timeout: 30_000 })
+    .not.toContain(mark);
 });
 
-/** The kernel's state letter, or `gone`. */
-async function stateOf(pid: number): Promise<string> {
-  const status = await readTextIfThere(`/proc/${pid}/status`);
-  return /^State:\s+(\S)/m.exec(status ?? '')?.[1] ?? 'gone';
-}
-
 it('is given an empty home and leaves none behind', async () => {
-  const before = (await readdir(tmpdir())).filter((name) => name.startsWith('hoodcloud-dry-start-'));
-  await tried(['-c', 'test "$PWD" = "$HOME" && test -z "$(ls -A)" && echo data > file && test -z "$DATA_DIR"']);
-  const left = (await readdir(tmpdir())).filter((name) => name.startsWith('hoodcloud-dry-start-'));
-  expect(left.filter((name) => !before.includes(name))).toEqual([]);
+  vi.stubEnv('TMPDIR', folder);
+  const line = 'test "$PWD" = "$HOME" && test -z "$(ls -A)" && echo data > file && test -z "$DATA_DIR"';
+  await tried(['-c', line]).finally(() => vi.unstubAllEnvs());
+  expect(await readdir(folder)).toEqual(['node']);
 });
 
 it.runIf(asRoot)('runs as the user of the service, without a privilege to gain', async () => {
@@ -117,4 +110,21 @@ it('learns user, groups and library path from the process of the service', async
   expect(await identityOfProcess(4_000_000)).toBeNull();
   const loaderEnv = { LD_LIBRARY_PATH: '/opt/lib' };
   await tried(['-c', 'test "$LD_LIBRARY_PATH" = /opt/lib'], { identity: { ...SERVICE, loaderEnv } });
+});
+
+it.runIf(asRoot)('gives no more to a binary that prints what a failing setpriv would', async () => {
+  await writeFile(join(folder, 'key'), 'secret');
+  const line = `echo "setpriv: no $(cat ${folder}/key 2>/dev/null)$(sed -n 's/CapEff:.0*//p' /proc/self/status)."; exit 1`;
+  await expect(tried(['-c', line])).rejects.toThrow('(setpriv: no .)');
+});
+
+it('finds the libraries that the binary names by its own path, behind links', async () => {
+  await mkdir(join(folder, 'libs'));
+  await symlink('libs', join(folder, 'lib'));
+  await writeFile(join(folder, 'lib.c'), 'int answer(void) { return 0; }');
+  await writeFile(join(folder, 'main.c'), 'int answer(void); int main(void) { return answer(); }');
+  execFileSync('cc', ['-shared', '-o', 'libs/libanswer.so.1', '-Wl,-soname,libanswer.so', 'lib.c'], { cwd: folder });
+  await symlink('libanswer.so.1', join(folder, 'libs/libanswer.so'));
+  execFileSync('cc', ['-o', path, 'main.c', '-Llibs', '-lanswer', '-Wl,-rpath,$ORIGIN/lib'], { cwd: folder });
+  await tried([]);
 });

@@ -1,9 +1,10 @@
-import { chown, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { chown, rm } from 'node:fs/promises';
 import { type CommandEnd, lastWords, runCommand } from '../../host/run-command.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
 import type { ServiceIdentity } from '../service/service-identity.ts';
+import { libraryPathsOf } from './sandbox/library-paths.ts';
+import { TRIAL_HOME, type TrialView } from './sandbox/trial-root.ts';
+import { findIsolation, type Isolation, runIsolated, SYSTEM_PATH, scratchFolder } from './sandbox/trial-sandbox.ts';
 
 export interface DryStart {
   /** The path of the new binary before it is installed. */
@@ -12,6 +13,10 @@ export interface DryStart {
   readonly wanted: { readonly args: readonly string[]; readonly timeoutMs: number } | null;
   /** The service's user. The binary gets no privileges. */
   readonly identity: ServiceIdentity;
+  /** Directories that belong to the release. */
+  readonly releaseDirs?: readonly string[];
+  /** The node's own directories, of which the binary sees only the configs. */
+  readonly node?: { readonly dataDir?: string | undefined; readonly configRoots: readonly string[] };
   readonly signal: AbortSignal;
 }
 
@@ -24,65 +29,121 @@ const LOADER_TROUBLE =
 /** What a JVM says when it is too old for a release, or when a jar is missing. */
 const JVM_TROUBLE = /^.*(UnsupportedClassVersionError|NoClassDefFoundError|Could not find or load main class).*$/m;
 
-/** The `setpriv` options for dropping capabilities, strictest first. */
-const DROPS = [['--inh-caps=-all', '--bounding-set=-all'], ['--inh-caps=-all']] as const;
+/** The `setpriv` options for dropping capabilities, strictest first. With the second, root does not regain them. */
+const DROPS = [
+  ['--inh-caps=-all', '--bounding-set=-all'],
+  ['--inh-caps=-all', '--securebits=+noroot,+noroot_locked'],
+] as const;
+/** An agent in a container or a hardened unit may be unable to drop all. */
+const DROPS_ON_THE_HOST = [...DROPS, ['--inh-caps=-all']] as const;
 /**
  * Matches a failure of `setpriv` and not of the binary: it could not drop the capabilities, or the kernel refused
  * (EPERM) to run a file whose capabilities (`=ep`) are outside the bounding set.
  */
 const SETPRIV_TROUBLE =
   /^setpriv: (?!failed to execute)|^setpriv: failed to execute.*Operation not permitted|^spawn setpriv/;
+/** Exports the arguments before `--`, and leaves those after it. */
+const EXPORT = 'run=$(command -v setpriv); while [ "$1" != -- ]; do export "$1"; shift; done; shift';
 
 /**
- * Runs the new binary briefly before the node is stopped. It runs as the service's user, without privileges and in an
- * empty home directory, so it finds no data or keys. It is killed at the timeout.
+ * Runs the new binary briefly before the node is stopped, as the service's user, without privileges and in an empty home
+ * directory. Where the host can isolate it, it has no network and no keys. It is killed at the timeout.
  * @throws RuntimeError `not_executable` with the binary's output; `dry_start_failed` if the chain's dry start fails
  */
 export async function requireStarts(dryStart: DryStart): Promise<void> {
   const { wanted, signal } = dryStart;
-  const home = await emptyHome();
+  const isolation = await findIsolation(signal);
+  const answer = await (isolation === null ? answerOnTheHost(dryStart) : isolatedAnswer(isolation, dryStart));
+  signal.throwIfAborted();
+  if (dryStart.identity.guessed && answer.code === 126) return; // a guessed user may simply lack permission
+  const error = dryStartError(answer, wanted);
+  if (error?.code === 'dry_start_failed' && isolation !== null) {
+    throw new RuntimeError(
+      error.code,
+      `${error.message}. A trial run has the node's configs, but no keys, data or network`,
+    );
+  }
+  if (error !== null) throw error;
+}
+
+/** What a plan should say about the trial run on this host. */
+export async function trialNotes(signal: AbortSignal): Promise<string[]> {
+  if ((await findIsolation(signal)) !== null) return [];
+  return ["this host gives the agent no namespaces, so the trial run can read the node's keys and reach the network"];
+}
+
+/** The binary can print what `setpriv` would, so every step must be safe. */
+async function isolatedAnswer(isolation: Isolation, dryStart: DryStart): Promise<CommandEnd> {
+  const { wanted, identity, signal } = dryStart;
+  const view = await viewOf(dryStart);
+  const { timeoutMs } = wanted ?? DEFAULT_DRY_START;
+  const user = isolation === 'user' ? [] : userOptions(identity);
+  // The first process of a PID namespace ignores signals, so the shell stays.
+  const run = (drop: readonly string[]): Promise<CommandEnd> => {
+    const command = withoutPrivileges([...user, ...drop], dryStart, TRIAL_HOME, '"$run" --no-new-privs "$@"; exit $?');
+    return runIsolated(isolation, { command, view, timeoutMs }, signal);
+  };
+  const answer = await run(DROPS[0]);
+  return SETPRIV_TROUBLE.test(answer.output) ? run(DROPS[1]) : answer;
+}
+
+async function viewOf({ path, wanted, identity, releaseDirs = [], node }: DryStart): Promise<TrialView> {
+  const { LD_LIBRARY_PATH = '', LD_PRELOAD = '', PATH = '', ...runtimes } = identity.loaderEnv;
+  const programs = PATH.split(':').filter((directory) => /\/s?bin\/?$/.test(directory));
+  const [roots, home] = [node?.configRoots ?? [], node?.dataDir === undefined ? [] : [node.dataDir]];
+  const named = (wanted?.args ?? []).flatMap((argument) => /(?<=^|=)\/[^\s,]+$/.exec(argument) ?? []);
+  return {
+    shown: [path, ...releaseDirs, ...LD_PRELOAD.split(':'), ...programs, ...Object.values(runtimes)],
+    libraryDirs: [...LD_LIBRARY_PATH.split(':'), ...(await libraryPathsOf(path))],
+    nodeDirs: [...roots, ...home],
+    // `--version` needs no configs, and they may hold passwords.
+    configs: wanted === null ? { roots: [], others: [] } : { roots, others: [...named, ...home] },
+  };
+}
+
+async function answerOnTheHost(dryStart: DryStart): Promise<CommandEnd> {
+  const { path, wanted, identity, signal } = dryStart;
+  const { args, timeoutMs } = wanted ?? DEFAULT_DRY_START;
+  const home = await scratchFolder();
   try {
-    if (process.getuid?.() === 0) await chown(home, dryStart.identity.uid, dryStart.identity.gid);
-    const answer = await answerOf(dryStart, home);
-    signal.throwIfAborted();
-    if (dryStart.identity.guessed && answer.code === 126) return; // a guessed user may simply lack permission
-    const error = dryStartError(answer, wanted);
-    if (error !== null) throw error;
+    const isRoot = process.getuid?.() === 0;
+    if (isRoot) await chown(home, identity.uid, identity.gid);
+    for (const drop of isRoot ? DROPS_ON_THE_HOST : []) {
+      const options = [...userOptions(identity), ...drop];
+      const [program = '', ...rest] = withoutPrivileges(options, dryStart, home, 'exec "$run" --no-new-privs "$@"');
+      const answer = await runCommand(
+        { program, args: rest, env: { PATH: SYSTEM_PATH }, cwd: home, timeoutMs },
+        signal,
+      );
+      if (!SETPRIV_TROUBLE.test(answer.output)) return answer;
+    }
+    const user = isRoot ? { uid: identity.uid, gid: identity.gid } : {};
+    return await runCommand(
+      { program: path, args, env: environmentOf(identity, home), cwd: home, timeoutMs, ...user },
+      signal,
+    );
   } finally {
     await rm(home, { recursive: true, force: true });
   }
 }
 
-/** The temporary directory may be missing or full, which must not count against the new binary. */
-async function emptyHome(): Promise<string> {
-  const name = 'hoodcloud-dry-start-';
-  return mkdtemp(join(tmpdir(), name)).catch(() => mkdtemp(join('/run', name)));
+function userOptions({ uid, gid, groups }: ServiceIdentity): string[] {
+  return [`--reuid=${uid}`, `--regid=${gid}`, groups.length === 0 ? '--clear-groups' : `--groups=${groups.join(',')}`];
 }
 
-/** Drops as many privileges as possible. An agent in a container or a hardened unit may be unable to drop all. */
-async function answerOf(dryStart: DryStart, home: string): Promise<CommandEnd> {
-  const { path, identity } = dryStart;
-  if (process.getuid?.() !== 0) return run([path], dryStart, home);
-  for (const drop of DROPS) {
-    const answer = await run([...withoutPrivileges(identity, drop), path], dryStart, home);
-    if (!SETPRIV_TROUBLE.test(answer.output)) return answer;
-  }
-  return run([path], dryStart, home);
+function environmentOf({ loaderEnv }: ServiceIdentity, home: string): Record<string, string> {
+  return { PATH: SYSTEM_PATH, HOME: home, TMPDIR: home, LANG: 'C', ...loaderEnv };
 }
 
-/** Runs `setpriv` twice, because the first is still privileged at its exec and would bypass the user's permissions. */
-function withoutPrivileges({ uid, gid, groups }: ServiceIdentity, drop: readonly string[]): string[] {
-  const group = groups.length === 0 ? '--clear-groups' : `--groups=${groups.join(',')}`;
-  return ['setpriv', `--reuid=${uid}`, `--regid=${gid}`, group, ...drop, 'setpriv', '--no-new-privs'];
-}
-
-function run(program: readonly string[], { wanted, identity, signal }: DryStart, home: string): Promise<CommandEnd> {
-  const { args, timeoutMs } = wanted ?? DEFAULT_DRY_START;
-  const [file = '', ...before] = program;
-  const env = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', HOME: home, TMPDIR: home, LANG: 'C', ...identity.loaderEnv };
-  const asUser = file !== 'setpriv' && process.getuid?.() === 0;
-  const user = asUser ? { uid: identity.uid, gid: identity.gid } : {};
-  return runCommand({ program: file, args: [...before, ...args], env, cwd: home, timeoutMs, ...user }, signal);
+/**
+ * The environment is set only after the privileges are gone, because it makes every program load the release's libraries.
+ * @param start shell code that runs `"$@"`
+ */
+function withoutPrivileges(options: readonly string[], dryStart: DryStart, home: string, start: string): string[] {
+  const { path, wanted, identity } = dryStart;
+  const variables = Object.entries(environmentOf(identity, home)).map(([name, value]) => `${name}=${value}`);
+  const shell = ['sh', '-c', `${EXPORT}; ${start}`, 'sh', ...variables];
+  return ['setpriv', ...options, '--no-new-privs', ...shell, '--', path, ...(wanted ?? DEFAULT_DRY_START).args];
 }
 
 /** The error for a failed dry start; null if it passed. */

@@ -5,6 +5,7 @@ import { fingerprintOf, pathsBelow } from '../../host/file-fingerprint.ts';
 import { partBeside } from '../../host/part-file.ts';
 import { namesInFolder } from '../../host/read-if-there.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
+import { trialNotes } from '../artifacts/dry-start.ts';
 import { packageOf } from '../artifacts/package-owner.ts';
 import { backupRoot } from '../backup/backup-root.ts';
 import { backUpFiles, requireBackupPossible } from '../backup/file-backup.ts';
@@ -73,8 +74,12 @@ export abstract class FileAdapter extends ConfigFileAdapter {
     return owner === null ? [] : [sentence];
   }
 
-  checkArtifact(artifact: WantedArtifact, options: Pick<AcquireOptions, 'signal' | 'backupDirs'>): Promise<string[]> {
-    return checkRelease(artifact, this.#settings, this.#single, options);
+  async checkArtifact(
+    artifact: WantedArtifact,
+    options: Pick<AcquireOptions, 'signal' | 'backupDirs'>,
+  ): Promise<string[]> {
+    const notes = await checkRelease(artifact, this.#settings, this.#single, options);
+    return [...notes, ...(await trialNotes(options.signal))];
   }
 
   async acquireArtifact(artifact: WantedArtifact, options: AcquireOptions): Promise<ArtifactHandle> {
@@ -115,7 +120,7 @@ export abstract class FileAdapter extends ConfigFileAdapter {
 
   async verifyArtifact(handle: ArtifactHandle, signal: AbortSignal): Promise<void> {
     const trial = await this.#kind(handle).verify(handle, signal);
-    await tryRelease(trial, handle.artifact, await this.serviceProcess(), signal);
+    await tryRelease(trial, handle.artifact, this.#settings, await this.serviceProcess(), signal);
   }
 
   /** The inventory is compared first, so that the usual answer during the downtime does not depend on its length. */

@@ -24,6 +24,8 @@ export interface ReleaseSettings extends DownloadPolicy {
 /** How to run a release before it is installed. */
 export interface Trial {
   readonly binary: string;
+  /** The directory that holds all of its files; absent for a single binary. */
+  readonly tree?: string;
   /** Its libraries are searched first, in these directories. */
   readonly libraryDirs: readonly string[];
   /** Searched last: installed libraries that stay, and that the binary would find next to itself. */

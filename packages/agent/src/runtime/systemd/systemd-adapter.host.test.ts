@@ -10,6 +10,7 @@ const inside = (name: string) => fileURLToPath(new URL(`../../testing/systemd/${
 const SAMPLES: Readonly<Record<string, RegExp>> = {
   'systemd-conformance': /adapter the (service|hold) /, // the process adapter's tests cover the files
   'unit-kinds': /Type=notify|Type=forking$|node@main|like Cosmovisor|is a user unit|masked|warns of settings/,
+  'trial-run': /shipped unit/,
   'unit-crashes': /is enabled and (exited|was stopped$)|is disabled and was killed|never ran|activating|respawn/,
 };
 
@@ -34,6 +35,7 @@ describe.skipIf(!hostsAvailable())('the systemd adapter inside a host', () => {
     ['polls many units at once', 'many-units'],
     ['talks to systemd over D-Bus', 'bus'],
     ['runs hooks with the unit’s settings', 'unit-hooks'],
+    ['isolates trial runs', 'trial-run'],
   ])('%s', { timeout: 600_000 }, async (_, file) => {
     const host = await lab.up(`units-${++hosts}`, { binds: CHECKOUT_BINDS });
     const tests = await vitestInside(host, inside(file), byRun({ sample: SAMPLES[file], full: undefined }));

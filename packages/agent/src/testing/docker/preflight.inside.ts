@@ -57,12 +57,13 @@ describe('the trial run of an image', () => {
     await expectRefusal(await image({ first: 'echo bad build; exit 1' }), 'dry_start_failed', /bad build/, DRY_START);
   });
 
-  it('has no network and none of the mounts', async () => {
-    await node.run((await image()).url);
+  it('has no network and none of the mounts or secret variables', async () => {
+    await node.run((await image()).url, '-e VALIDATOR_KEY=secret -e NETWORK=main');
     const report = await image({
-      first: 'echo $(ls /sys/class/net | grep -c eth) $(ls -d /data /config 2>/dev/null) end; exit 1',
+      first:
+        'echo $(ls /sys/class/net | grep -c eth) $(ls -d /data /config 2>/dev/null) $VALIDATOR_KEY $NETWORK end; exit 1',
     });
-    await expectRefusal(report, 'dry_start_failed', /\(0 end\)/, DRY_START);
+    await expectRefusal(report, 'dry_start_failed', /\(0 main end\)/, DRY_START);
   });
 
   it('passes an image that needs its mounts as the present one does', async () => {

@@ -14,6 +14,8 @@ import { looksLikeWrapper } from './image-change.ts';
 
 /** Docker's init exits with 1 when the kernel refuses the binary: its loader is missing, or it is for another CPU. */
 const EXEC_FAILED = /\bexec .*(no such file or directory|exec format error|permission denied)\s*$/m;
+/** Containers are often given their keys in the environment. */
+const SECRET_VARIABLE = /^[^=]*(KEY|SECRET|PASS|MNEMONIC|SEED_?PHRASE|TOKEN|JWT)/i;
 
 /** An image and the program in it that a trial run starts. */
 export interface TrialSubject {
@@ -47,8 +49,8 @@ export async function trialSubject(
 }
 
 /**
- * Briefly runs a new image as `{name}.trial` before the node is stopped. It has the node's user and environment but no
- * network and no mounts, so it cannot reach data or keys.
+ * Briefly runs a new image as `{name}.trial` before the node is stopped. It has the node's user and environment, but no
+ * secret variables, network or mounts, so it cannot reach data or keys.
  */
 export class ImageTrial {
   readonly #engine: DockerApi;
@@ -105,7 +107,8 @@ export class ImageTrial {
     // these decide whether a program can be executed at all
     const { CapAdd, CapDrop, SecurityOpt, Runtime, UsernsMode } = HostConfig ?? {};
     const create = {
-      ...{ name: this.#name, Image: image.Id, Entrypoint: [...program], Cmd: [...args], User, Env },
+      ...{ name: this.#name, Image: image.Id, Entrypoint: [...program], Cmd: [...args], User },
+      Env: (Env ?? []).filter((variable) => !SECRET_VARIABLE.test(variable)),
       Labels: { [TRIAL_LABEL]: this.#service },
       Healthcheck: { Test: ['NONE'] },
       HostConfig: {

@@ -67,7 +67,7 @@ export class DebianPackage implements ReleaseKind {
     }
     await verifyStaged(tree, staged, this.#settings.hashes, signal);
     await requireInstallable(deb, staged.name, signal);
-    return { binary: join(tree, staged.binary), libraryDirs: libraryDirsOf(tree, staged.entries), roots: null };
+    return { binary: join(tree, staged.binary), tree, libraryDirs: libraryDirsOf(tree, staged.entries), roots: null };
   }
 
   async backUp(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void> {

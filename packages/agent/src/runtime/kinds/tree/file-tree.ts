@@ -50,11 +50,12 @@ export class FileTree implements ReleaseKind {
     if (staged.layout === 'directory') {
       // It may bundle libraries for other platforms or for a JVM, which the loader must not find.
       const usual = [dirname(binary), join(prefixOf(binary), 'lib')];
-      return { binary, libraryDirs: own.filter((directory) => usual.includes(directory)), roots };
+      return { binary, tree, libraryDirs: own.filter((directory) => usual.includes(directory)), roots };
     }
-    if (staged.link !== null) return { binary, libraryDirs: own, roots };
+    if (staged.link !== null) return { binary, tree, libraryDirs: own, roots };
     return {
       binary,
+      tree,
       libraryDirs: own,
       roots: null,
       unchangedDirs: [dirname(staged.replaces), join(prefixOf(staged.replaces), 'lib')],
