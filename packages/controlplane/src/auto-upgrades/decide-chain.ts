@@ -9,6 +9,7 @@ import type {
 } from '@hoodcloud/domain/automatic/automatic-facts';
 import { type AutomaticDecision, coversComponent, decideAutomatic } from '@hoodcloud/domain/automatic/decide-automatic';
 import { forkAheadOf } from '@hoodcloud/domain/automatic/fork-signs';
+import { medianOf } from '@hoodcloud/domain/health/agreement';
 import { compareVersions } from '@hoodcloud/domain/release/find/compare-versions';
 import type { FleetComponent } from '@hoodcloud/domain/upcoming/calendar-facts';
 import type { UpgradeAnnouncement } from '@hoodcloud/domain/upcoming/upgrade-announcement';
@@ -104,7 +105,7 @@ function nodeTypesOf(
     return {
       nodeType,
       versions: [...new Set(nodes.map(({ version }) => version))].sort(),
-      bestHeight: nodes.reduce((best, { height }) => Math.max(best, height ?? 0), 0),
+      bestHeight: medianOf(nodes.map(({ height }) => height)) ?? 0,
       manifest: await ownManifest(files, upgrade, nodeType),
     };
   };
