@@ -107,6 +107,7 @@ it('works without the temporary directory', async () => {
 it('learns user, groups and library path from the process of the service', async () => {
   const identity = await identityOfProcess(process.pid);
   expect(identity).toMatchObject({ uid: process.getuid?.(), gid: process.getgid?.() });
+  expect(identity?.groups.filter(Number.isNaN)).toEqual([]);
   expect(await identityOfProcess(4_000_000)).toBeNull();
   const loaderEnv = { LD_LIBRARY_PATH: '/opt/lib' };
   await tried(['-c', 'test "$LD_LIBRARY_PATH" = /opt/lib'], { identity: { ...SERVICE, loaderEnv } });

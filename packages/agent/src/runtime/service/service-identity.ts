@@ -29,7 +29,7 @@ export async function identityOfProcess(pid: number): Promise<ServiceIdentity | 
     const status = await readFile(`/proc/${pid}/status`, 'utf8');
     const environ = await readFile(`/proc/${pid}/environ`, 'utf8');
     const numbers = (name: string) =>
-      (new RegExp(`^${name}:\\s*(.*)$`, 'm').exec(status)?.[1] ?? '').split(/\s+/).filter(Boolean).map(Number);
+      (new RegExp(`^${name}:(.*)$`, 'm').exec(status)?.[1] ?? '').split(/\s+/).filter(Boolean).map(Number);
     const pairs = environ
       .split('\0')
       .map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]);

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
-import { chmod, chown, copyFile, mkdir, symlink, writeFile } from 'node:fs/promises';
+import { chmod, chown, mkdir, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, normalize } from 'node:path';
-import { namesInFolder } from '../../../host/read-if-there.ts';
+import { namesInFolder, readBytesIfThere } from '../../../host/read-if-there.ts';
 import { ancestorsOf, isWithin, resolveLinks } from '../../../host/resolve-links.ts';
 import { type ConfigEntry, findConfigs } from './node-configs.ts';
 
@@ -125,7 +125,9 @@ class Skeleton {
   async copy({ path, source, stats }: ConfigEntry, hasContent: boolean): Promise<void> {
     const at = join(this.#files, path);
     await (stats.isDirectory() ? this.directory(path) : this.file(path));
-    if (stats.isFile() && hasContent) await copyFile(source, at);
+    // The running node may have removed a temporary file since it was found.
+    const content = stats.isFile() && hasContent ? await readBytesIfThere(source) : null;
+    if (content !== null) await writeFile(at, content);
     const isRoot = process.getuid?.() === 0;
     if (isRoot) await chown(at, stats.uid, stats.gid);
     await chmod(at, (stats.mode & 0o777) | (isRoot ? 0 : 0o700));
