@@ -62,11 +62,7 @@ async function cross(fleet: SdkFleet, number: number, way: typeof byScript): Pro
   await way(fleet, { binary, height });
   await chain.untilHeight(height + 1);
   await fleet.untilHealthy(binary.release);
-  const started = `systemctl show ${unit} -p ExecMainStartTimestamp --value --timestamp=us+utc`;
-  const secondsOf = (script: string) => chain.onEveryHost(async (host) => Number(await host.sh(script)));
-  const halts = await secondsOf(`date -r ${PLAN_FILE} +%s.%N`);
-  const starts = await secondsOf(`date -d "$(${started})" +%s.%N`);
-  return (Math.max(...starts) - Math.min(...halts)) * 1000;
+  return chain.millisecondsDown();
 }
 
 async function byRollout({ chain, plane: { hoodctl } }: SdkFleet, { binary, height }: Fork): Promise<void> {

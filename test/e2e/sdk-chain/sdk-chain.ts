@@ -1,7 +1,7 @@
 import { DEFAULT_PORTS } from '@hoodcloud/testkit/chains/cometbft-network';
 import { height, rpc } from '@hoodcloud/testkit/chains/cometbft-rpc';
 import { FORKD_ON_HOST, installForkd, setPauseAfter } from '@hoodcloud/testkit/chains/sdk-chain-host';
-import { appToml, SdkNetwork } from '@hoodcloud/testkit/chains/sdk-chain-network';
+import { appToml, SdkNetwork, type SdkPlace } from '@hoodcloud/testkit/chains/sdk-chain-network';
 import type { Proposal } from '@hoodcloud/testkit/chains/sdk-proposals';
 import type { HostLab } from '@hoodcloud/testkit/host-lab/host-lab';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
@@ -12,8 +12,11 @@ import type { FleetNode } from '../cometbft-fleet.ts';
 const BLOCKS_UNTIL_FORK = 8;
 const CURRENT_PLAN = 'abci_query?path="/cosmos.upgrade.v1beta1.Query/CurrentPlan"';
 
+type Vote = { validator_address: string; block_id_flag: number };
+type Commit = { signed_header: { commit: { signatures: Vote[] } } };
+
 /**
- * A live Cosmos SDK chain with one validator per systemd host. Once a fork is announced, the chain pauses at the block
+ * A live Cosmos SDK chain with one node per systemd host. Once a fork is announced, the chain pauses at the block
  * before it until `resume` is called, so no test races against the height.
  */
 export class SdkChain {
@@ -25,9 +28,14 @@ export class SdkChain {
     this.#network = network;
   }
 
-  static async start(lab: HostLab, names: readonly string[], binary: string, dir: string): Promise<SdkChain> {
-    const hosts = await Promise.all(names.map((name) => lab.up(name)));
-    const places = hosts.map(({ name, ip }) => ({ name, host: ip, ...DEFAULT_PORTS }));
+  static async start(
+    lab: HostLab,
+    layout: readonly Pick<SdkPlace, 'name' | 'follower' | 'peers'>[],
+    binary: string,
+    dir: string,
+  ): Promise<SdkChain> {
+    const hosts = await Promise.all(layout.map(({ name }) => lab.up(name)));
+    const places = hosts.map(({ name, ip }, index) => ({ ...layout[index], name, host: ip, ...DEFAULT_PORTS }));
     const network = await SdkNetwork.create(binary, dir, places);
     const nodes = network.validators.map((validator, index) => ({ host: hosts[index] as Host, validator }));
     await Promise.all(nodes.map(({ host, validator }) => installForkd(host, validator, binary)));
@@ -104,6 +112,25 @@ export class SdkChain {
   async secondsHalted(fork: number): Promise<number> {
     await this.untilHeight(fork + 2);
     return ((await this.#timeOf(fork + 2)) - (await this.#timeOf(fork + 1))) / 1000;
+  }
+
+  /** From the first of these nodes writing its plan file to the last of them starting its new process. */
+  async millisecondsDown(nodes: readonly FleetNode[] = this.nodes): Promise<number> {
+    const started = `systemctl show ${FORKD_ON_HOST.unit} -p ExecMainStartTimestamp --value --timestamp=us+utc`;
+    const secondsOf = (script: string) => Promise.all(nodes.map(async ({ host }) => Number(await host.sh(script))));
+    const halts = await secondsOf(`date -r ${FORKD_ON_HOST.planFile} +%s.%N`);
+    const starts = await secondsOf(`date -d "$(${started})" +%s.%N`);
+    return (Math.max(...starts) - Math.min(...halts)) * 1000;
+  }
+
+  /** Whether a node has voted for one of the blocks from `height` on. The newest commit may still be incomplete. */
+  async hasSignedSince({ validator }: FleetNode, height: number): Promise<boolean> {
+    for (let block = Math.min(...(await this.heights())) - 1; block >= height; block -= 1) {
+      const { signed_header } = (await this.#rpc(`commit?height=${block}`)) as Commit;
+      const isItsVote = (vote: Vote) => vote.validator_address === validator.address && vote.block_id_flag === 2;
+      if (signed_header.commit.signatures.some(isItsVote)) return true;
+    }
+    return false;
   }
 
   /** Pauses the chain. @returns its height; one more block may already have been agreed on */

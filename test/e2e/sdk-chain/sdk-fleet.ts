@@ -24,9 +24,21 @@ export const HEALTH_WAIT_SECONDS = 5;
 /** The manifest's config change that takes a halt height out of `app.toml`. */
 export const REMOVE_HALT_HEIGHT = { path: FORKD_ON_HOST.appToml, template: 'app.toml.tmpl' };
 
-/** Four validators of the SDK chain, whose agents have joined a control plane. */
+/** A node of the chain. Without a type it is another operator's validator, which has no agent. */
+export interface LaidOutNode {
+  readonly name: string;
+  readonly type?: string;
+  /** The names of its only peers; by default all others. */
+  readonly peers?: readonly string[];
+}
+
+const FOUR_VALIDATORS: readonly LaidOutNode[] = [...'abcd'].map((name) => ({ name, type: NODE_TYPE }));
+
+/** Nodes of the SDK chain, of which four have agents that have joined a control plane. */
 export interface SdkFleet {
   readonly chain: SdkChain;
+  /** The nodes that have an agent. */
+  readonly ours: readonly FleetNode[];
   readonly plane: ControlPlane;
   /** Publishes a release without telling the control plane. */
   publish(release: SdkRelease): Promise<SdkBinary & { readonly url: string }>;
@@ -42,7 +54,11 @@ export interface SdkFleet {
  * Starts the fleet on release v1. The profile guards the quorum, which no fork may be held up by.
  * @param profileFields added to the chain's profile
  */
-export async function startSdkFleet(prefix: string, profileFields: object = {}): Promise<SdkFleet> {
+export async function startSdkFleet(
+  prefix: string,
+  profileFields: object = {},
+  layout = FOUR_VALIDATORS,
+): Promise<SdkFleet> {
   const undo: (() => unknown)[] = [];
   const dispose = async () => {
     for (const step of undo.reverse()) await step();
@@ -55,7 +71,11 @@ export async function startSdkFleet(prefix: string, profileFields: object = {}):
     undo.push(() => lab.clean());
     const chain = await SdkChain.start(
       lab,
-      [...'abcd'].map((letter) => `${prefix}-${letter}`),
+      layout.map(({ name, type = NODE_TYPE, peers }) => ({
+        name: `${prefix}-${name}`,
+        follower: type !== NODE_TYPE,
+        ...(peers && { peers: peers.map((peer) => `${prefix}-${peer}`) }),
+      })),
       v1.path,
       folder,
     );
@@ -68,9 +88,14 @@ export async function startSdkFleet(prefix: string, profileFields: object = {}):
     const plane = await ControlPlane.start({ programs, ...stores, bind: lab.controlAddress, heartbeatSeconds: 2 });
     undo.push(() => plane.dispose());
     await writeProfile(plane.configDir, v1, profileFields);
-    await Promise.all(chain.nodes.map((node) => joinNode(node, plane, lab.controlAddress)));
+    const ours = chain.nodes.flatMap((node, index) => {
+      const type = layout[index]?.type;
+      return type === undefined ? [] : [{ ...node, type }];
+    });
+    await Promise.all(ours.map((node) => joinNode(node, plane, lab.controlAddress)));
     const fleet: SdkFleet = {
       chain,
+      ours,
       plane,
       publish: async (release) => publish(artifacts, (await ensureSdkReleases([release]))[release]),
       offer: async (release, fields = {}) => {
@@ -99,8 +124,12 @@ async function writeProfile(configDir: string, running: SdkBinary, fields: objec
   await writeFile(join(configDir, CHAIN, 'templates', REMOVE_HALT_HEIGHT.template), appToml(0));
 }
 
-async function joinNode({ host, validator }: FleetNode, plane: ControlPlane, artifactHost: string): Promise<void> {
-  const token = await plane.hoodctl.register(host.name, CHAIN, NODE_TYPE);
+async function joinNode(
+  { host, validator, type }: FleetNode & { type: string },
+  plane: ControlPlane,
+  artifactHost: string,
+): Promise<void> {
+  const token = await plane.hoodctl.register(host.name, CHAIN, type);
   const config = `control_plane: { address: '${plane.gateway}' }
 state_dir: /var/lib/hoodcloud
 allow_http_hosts: [${artifactHost}]

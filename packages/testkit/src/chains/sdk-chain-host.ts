@@ -9,6 +9,7 @@ export const FORKD_ON_HOST = {
   binary: '/usr/local/bin/forkd',
   home: '/var/lib/forkd',
   appToml: '/var/lib/forkd/config/app.toml',
+  planFile: '/var/lib/forkd/data/upgrade-info.json',
 } as const;
 
 const ENVIRONMENT = '/etc/forkd.env';

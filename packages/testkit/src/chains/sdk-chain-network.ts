@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -19,6 +20,13 @@ export interface GovernancePeriods {
   readonly depositSeconds?: number;
 }
 
+export interface SdkPlace extends ValidatorPlace {
+  /** It follows the chain without a stake, as a sentry or an RPC node does. */
+  readonly follower?: boolean;
+  /** The names of its only peers. By default it is connected to every other node. */
+  readonly peers?: readonly string[];
+}
+
 interface TransactionResult {
   readonly code: number;
   readonly log: string;
@@ -31,7 +39,8 @@ export function appToml(haltHeight: number): string {
 
 /** The files and accounts of a new Cosmos SDK chain whose validators have equal stakes. */
 export class SdkNetwork {
-  readonly validators: Validator[] = [];
+  /** Every node, including those without a stake. */
+  readonly validators: (Validator & SdkPlace)[] = [];
   readonly #binary: string;
   readonly #dir: string;
   #proposals = 0;
@@ -45,14 +54,15 @@ export class SdkNetwork {
   static async create(
     binary: string,
     dir: string,
-    places: readonly ValidatorPlace[],
+    places: readonly SdkPlace[],
     periods: GovernancePeriods = {},
   ): Promise<SdkNetwork> {
     const network = new SdkNetwork(binary, dir);
     await network.#writeGenesis(places, periods);
-    const peers = await Promise.all(places.map((place) => network.#peerAddress(place)));
-    for (const [index, place] of places.entries()) {
-      network.validators.push(await network.#configure(place, peers.toSpliced(index, 1)));
+    for (const place of places) {
+      const peers = places.filter(({ name }) => place.peers?.includes(name) ?? name !== place.name);
+      const addresses = await Promise.all(peers.map((peer) => network.#peerAddress(peer)));
+      network.validators.push(await network.#configure(place, addresses));
     }
     return network;
   }
@@ -63,7 +73,7 @@ export class SdkNetwork {
    */
   async propose(proposal: Proposal): Promise<void> {
     await this.#broadcastProposal(proposal);
-    for (const { name: voter } of this.validators) await this.#transact(voter, 'vote', String(this.#proposals), 'yes');
+    for (const { name: voter } of this.#voters) await this.#transact(voter, 'vote', String(this.#proposals), 'yes');
   }
 
   /** As `propose`, for an upgrade plan. */
@@ -80,7 +90,7 @@ export class SdkNetwork {
   /** Casts the vote of every validator and waits for its block. The result comes when the voting period ends. */
   async vote(proposal: number, option: 'yes' | 'no'): Promise<void> {
     const cast = ({ name }: Validator) => this.#transact(name, 'vote', String(proposal), option);
-    for (const hash of await Promise.all(this.validators.map(cast))) await this.#included(hash);
+    for (const hash of await Promise.all(this.#voters.map(cast))) await this.#included(hash);
   }
 
   /** Cancels an open proposal as its proposer, which removes it from the chain's state. */
@@ -120,7 +130,7 @@ export class SdkNetwork {
   }
 
   async #writeGenesis(
-    places: readonly ValidatorPlace[],
+    places: readonly SdkPlace[],
     { votingSeconds = 1, depositSeconds = 172_800 }: GovernancePeriods,
   ): Promise<void> {
     const names = places.map(({ name }) => name);
@@ -133,7 +143,7 @@ export class SdkNetwork {
     }
     const genesis = this.#config('client', 'genesis.json');
     await mkdir(this.#config('client', 'gentx'));
-    for (const { name, host } of places) {
+    for (const { name, host } of places.filter(({ follower }) => !follower)) {
       await copyFile(genesis, this.#config(name, 'genesis.json'));
       const output = ['--output-document', this.#config('client', `gentx/${name}.json`)];
       const flags = ['--chain-id', CHAIN_ID, '--ip', host, ...output, ...this.#keyring];
@@ -150,11 +160,13 @@ export class SdkNetwork {
   }
 
   async #peerAddress({ name, host, p2pPort }: ValidatorPlace): Promise<string> {
-    const { body } = JSON.parse(await readFile(this.#config('client', `gentx/${name}.json`), 'utf8'));
-    return `${String(body.memo).split('@')[0]}@${host}:${p2pPort}`;
+    const { priv_key } = JSON.parse(await readFile(this.#config(name, 'node_key.json'), 'utf8'));
+    // A node's ID is the start of the hash of its public key, which is the second half of the private one.
+    const id = createHash('sha256').update(Buffer.from(priv_key.value, 'base64').subarray(32)).digest('hex');
+    return `${id.slice(0, 40)}@${host}:${p2pPort}`;
   }
 
-  async #configure(place: ValidatorPlace, peers: readonly string[]): Promise<Validator> {
+  async #configure(place: SdkPlace, peers: readonly string[]): Promise<Validator & SdkPlace> {
     const { name, host, p2pPort, rpcPort, metricsPort } = place;
     const settings = [
       ['rpc', 'laddr', `tcp://${host}:${rpcPort}`],
@@ -162,6 +174,7 @@ export class SdkNetwork {
       ['p2p', 'laddr', `tcp://${host}:${p2pPort}`],
       ['p2p', 'persistent_peers', peers.join(',')],
       ['p2p', 'addr_book_strict', false],
+      ['p2p', 'pex', place.peers === undefined],
       ['consensus', 'timeout_commit', '1500ms'],
       // Rounds stay short, so that a paused chain continues promptly.
       ['consensus', 'timeout_propose_delta', '0s'],
@@ -178,6 +191,10 @@ export class SdkNetwork {
     const { address } = JSON.parse(await readFile(this.#config(name, 'priv_validator_key.json'), 'utf8'));
     const urls = { rpcUrl: `http://${host}:${rpcPort}`, metricsUrl: `http://${host}:${metricsPort}/metrics` };
     return { ...place, ...urls, address, home: join(this.#dir, name) };
+  }
+
+  get #voters(): Validator[] {
+    return this.validators.filter(({ follower }) => !follower);
   }
 
   get #keyring(): string[] {

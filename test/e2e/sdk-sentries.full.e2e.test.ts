@@ -1,0 +1,126 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Page } from '@hoodcloud/contracts/common/fields';
+import type { IncidentView } from '@hoodcloud/contracts/http/incidents';
+import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
+import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
+import { ensureSdkReleases, type SdkBinary } from '@hoodcloud/testkit/chains/sdk-chain-binaries';
+import { FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
+import { binaryInfo, softwareUpgrade } from '@hoodcloud/testkit/chains/sdk-proposals';
+import { hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
+import { until } from '@hoodcloud/testkit/until';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { FleetNode } from './cometbft-fleet.ts';
+import { ForkRollout } from './sdk-chain/fork-rollout.ts';
+import { CHAIN, type SdkFleet, startSdkFleet } from './sdk-chain/sdk-fleet.ts';
+import { ROLES } from './stack/control-plane.ts';
+
+const MINUTE = 60_000;
+const BLOCKS_AHEAD = 12;
+const OTHERS = ['x', 'y', 'z'];
+
+/** The other operators hold three quarters of the stake, and our validator reaches them only through its sentries. */
+const LAYOUT = [
+  ...OTHERS.map((name) => ({ name, peers: OTHERS.filter((other) => other !== name) })),
+  { name: 's1', type: 'sentry', peers: ['x', 'y'] },
+  { name: 's2', type: 'sentry', peers: ['y', 'z'] },
+  { name: 'rpc', type: 'rpc', peers: ['z'] },
+  { name: 'val', type: 'validator', peers: ['s1', 's2'] },
+];
+
+// The tests share one chain and run in order.
+describe.skipIf(!hostsAvailable())('a validator behind two sentries, and an RPC node', { timeout: 12 * MINUTE }, () => {
+  let fleet: SdkFleet;
+
+  beforeAll(async () => {
+    await ensureSdkReleases(['v2', 'v4', 'v5']);
+    const profile = { node_types: ['validator', 'sentry', 'rpc'], watch: { governance: { poll_seconds: 1 } } };
+    fleet = await startSdkFleet('sen', profile, LAYOUT);
+    const file = join(fleet.plane.configDir, '..', 'policy.yaml');
+    await writeFile(file, `kind: automatic_upgrade\nname: forks\nspec: { scope: { chains: [${CHAIN}] }, forks: {} }\n`);
+    await fleet.plane.hoodctl.does('apply', '-f', file);
+  }, 20 * MINUTE);
+  afterAll(() => fleet?.dispose());
+
+  const list = async <Item>(path: string) => (await fleet.plane.hoodctl.get<Page<Item>>(path)).items;
+
+  /** Passes a proposal, and leaves the chain paused. @returns the plan's height */
+  async function pass(plan: string, info: string): Promise<number> {
+    const height = (await fleet.chain.pause()) + BLOCKS_AHEAD;
+    await fleet.chain.openVote({ title: plan, messages: [softwareUpgrade(plan, height, info)] });
+    await fleet.chain.closeVote();
+    await untilState(plan, (state) => state !== 'proposed');
+    return height;
+  }
+
+  const untilState = (plan: string, holds: (state: string) => boolean) =>
+    until(`the calendar to follow ${plan}`, async () =>
+      (await list<UpcomingUpgradeView>('/upcoming-upgrades?state=all')).some(
+        (one) => one.plan === plan && holds(one.state),
+      ),
+    );
+
+  async function armed(release: SdkBinary, height: number): Promise<ForkRollout> {
+    const find = async () => (await list<RolloutView>('/rollouts')).find((one) => one.start_at_height === height);
+    const { id } = await until('a rollout for the fork', find, 2 * MINUTE);
+    const rollout = await ForkRollout.follow(fleet, release, id);
+    await rollout.untilArmed();
+    return rollout;
+  }
+
+  /** Lets the chain run into the fork. The other operators restart their validators when these halt. */
+  async function cross(plan: string, release: SdkBinary, height: number): Promise<void> {
+    const { binary, unit, planFile } = FORKD_ON_HOST;
+    const others = fleet.chain.nodes.slice(0, OTHERS.length);
+    const content = await readFile(release.path);
+    for (const { host } of others) await host.writeFile(`${binary}.new`, content, 0o755);
+    await fleet.chain.resume();
+    const restart = async ({ host }: FleetNode) => {
+      await until('the halt', async () => (await host.sh(`cat ${planFile} || true`)).includes(plan), 3 * MINUTE);
+      await host.sh(`mv ${binary}.new ${binary}; systemctl restart ${unit}`);
+    };
+    await Promise.all(others.map(restart));
+    await fleet.chain.untilHeight(height + 2, 3 * MINUTE);
+    const validator = fleet.ours.at(-1) as FleetNode;
+    await until('the validator to sign', () => fleet.chain.hasSignedSince(validator, height + 1), MINUTE);
+    console.log(
+      `${plan}: all four ran ${Math.round(await fleet.chain.millisecondsDown(fleet.ours))} ms after the first of them halted`,
+    );
+  }
+
+  async function expectDone(plan: string, rollout: ForkRollout): Promise<void> {
+    await rollout.expectCompleted();
+    expect(await rollout.exits()).toEqual(LAYOUT.map(() => 1));
+    await untilState(plan, (state) => state === 'done');
+    const isQuiet = async () => (await list<IncidentView>('/incidents?status=open')).length === 0;
+    await until('every incident to be resolved', isQuiet);
+  }
+
+  it('cross the fork of a proposal while nobody touches the product', async () => {
+    const release = await fleet.publish('v2');
+    const height = await pass('V2 Lambda', binaryInfo(release.url, release.sha256));
+    const rollout = await armed(release, height);
+    await cross('V2 Lambda', release, height);
+    await expectDone('V2 Lambda', rollout);
+  });
+
+  it('cross a fork that names no binary, after one command with a file', async () => {
+    const { v4 } = await ensureSdkReleases(['v4']);
+    const height = await pass('v4', 'Build it yourself.');
+    await fleet.plane.hoodctl.does('upgrade', CHAIN, 'v4', '--file', v4.path, '--yes', '--no-watch');
+    const rollout = await armed(v4, height);
+    await cross('v4', v4, height);
+    await expectDone('v4', rollout);
+  });
+
+  it('cross a fork with an uploaded file while the control plane is down', async () => {
+    const { v5 } = await ensureSdkReleases(['v5']);
+    const height = await pass('v5', '');
+    await fleet.plane.hoodctl.does('upgrade', CHAIN, 'v5', '--file', v5.path, '--yes', '--no-watch');
+    const rollout = await armed(v5, height);
+    await fleet.plane.killRoles(...ROLES);
+    await cross('v5', v5, height);
+    await fleet.plane.startRoles(...ROLES);
+    await expectDone('v5', rollout);
+  });
+});
