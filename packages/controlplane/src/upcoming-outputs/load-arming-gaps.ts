@@ -65,6 +65,7 @@ async function stagedRollouts(db: Db, { rollouts, height }: UpcomingUpgradeView)
     .select(sql<string | null>`status_reason_params ->> 'actor'`.as('actor'))
     .where('id', '=', sql<string>`any(${rollouts.map(({ id }) => id)}::uuid[])`)
     .where('stage', '=', true)
+    .where('targets_resolved_at', 'is not', null)
     .execute();
   return rows.filter(({ status, start_at_height: scheduled, actor }) => {
     if (height === null) return !isEndedRollout(status);

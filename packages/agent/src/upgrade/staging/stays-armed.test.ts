@@ -35,6 +35,7 @@ interface Release {
   readonly attemptId: string;
   readonly url: string;
   readonly checksum: string;
+  readonly files?: { path: string; url: string; checksum: string }[];
 }
 
 async function publish(name: string, content?: Buffer, stalls = false): Promise<Release> {
@@ -43,9 +44,9 @@ async function publish(name: string, content?: Buffer, stalls = false): Promise<
   return { attemptId: name, url, checksum: checksumOf(file) };
 }
 
-function send(operation: Operation, { attemptId, url, checksum }: Release, activation?: typeof PLAN) {
+function send(operation: Operation, { attemptId, ...files }: Release, activation?: typeof PLAN) {
   const commandId = randomUUID();
-  const artifact = { kind: ArtifactKind.FILE, url, checksum };
+  const artifact = { kind: ArtifactKind.FILE, ...files };
   const upgrade = { attemptId, operation, binaryName: 'node', artifact, budgets: { stableMs: 300 } };
   const armed = { ...upgrade, ...(activation && { activation }) };
   host.gateway.command({ commandId, type: CommandType.UPGRADE, expiresInMs: 120_000, upgrade: armed });
@@ -94,6 +95,18 @@ test('a replacement that is staged takes over', async () => {
   expect(await send(Operation.STAGE, hotfix, PLAN)).toMatchObject(COMPLETED);
   await send(Operation.UNSTAGE, fork);
   await expectSwapTo(hotfix);
+});
+
+test('a release of several files outlasts a patch and a failed replacement', async () => {
+  const { url, checksum } = await publish('library', Buffer.from('a library'));
+  const tree = { ...(await publish('tree')), files: [{ path: 'libvm.so', url, checksum }] };
+  expect(await send(Operation.STAGE, tree, PLAN)).toMatchObject(COMPLETED);
+  expect(await send(Operation.UPGRADE, await publish('patch'))).toMatchObject(COMPLETED);
+  await send(Operation.STAGE, { ...(await publish('hotfix')), checksum: checksumOf('another build') }, PLAN);
+  await writeWithFolders(join(host.folder, 'halt'), '', 0o644);
+  const swap = await resultThat(({ attemptId, operation }) => attemptId === 'tree' && operation === Operation.UPGRADE);
+  expect([swap, await host.file('bin', 'libvm.so')]).toMatchObject([COMPLETED, 'a library']);
+  expect(host.releases.requestsFor('library').filter(({ method }) => method === 'GET')).toHaveLength(1);
 });
 
 test('a release for another height disarms the earlier one, even if it cannot be staged', async () => {
