@@ -3,6 +3,7 @@ import { chmod, copyFile, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeF
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { BINDS_LOW_PORTS, setExtendedAttributes } from '@hoodcloud/testkit/extended-attributes';
+import { longTest } from '@hoodcloud/testkit/full-run';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { identityOfProcess, ownerOf, type ServiceIdentity } from '../service/service-identity.ts';
 import { requireStarts } from './dry-start.ts';
@@ -119,7 +120,7 @@ it.runIf(asRoot)('gives no more to a binary that prints what a failing setpriv w
   await expect(tried(['-c', line])).rejects.toThrow('(setpriv: no .)');
 });
 
-it('finds the libraries that the binary names by its own path, behind links', async () => {
+longTest('finds the libraries that the binary names by its own path, behind links', async () => {
   await mkdir(join(folder, 'libs'));
   await symlink('libs', join(folder, 'lib'));
   await writeFile(join(folder, 'lib.c'), 'int answer(void) { return 0; }');
