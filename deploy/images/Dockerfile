@@ -10,9 +10,13 @@ COPY deploy/debian deploy/debian
 COPY deploy/systemd deploy/systemd
 COPY tsconfig.json LICENSE ./
 RUN npm ci --no-audit --no-fund && npm run build:controlplane
+# gpgv verifies the signatures of releases. The final image has only its C library.
+RUN mkdir -p /gpgv/usr/bin /gpgv/usr/lib && cp /usr/bin/gpgv /gpgv/usr/bin/ \
+  && ldd /usr/bin/gpgv | awk '/=>/ && $1 !~ /^libc\./ { print $3 }' | xargs cp -L -t /gpgv/usr/lib
 
 FROM gcr.io/distroless/cc-debian12:nonroot
 COPY --from=build /usr/local/bin/node /usr/bin/node
+COPY --from=build /gpgv/ /
 COPY --from=build /src/dist/controlplane /opt/hoodcloud
 COPY deploy/images/ready.mjs /opt/hoodcloud/ready.mjs
 ENV NODE_ENV=production

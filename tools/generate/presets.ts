@@ -15,6 +15,12 @@ function downloadsOf({ releases: { assets, base_url, github, image } }: Preset):
   return [files, image && 'image'].filter(Boolean).join(', ') || 'give a URL';
 }
 
+function signatureOf({ releases: { signature } }: Preset): string {
+  if (signature === undefined) return '';
+  const key = signature.fingerprints ? 'pinned key' : signature.key_url ? 'you confirm the key' : 'you give the key';
+  return `${signature.format}, ${key}`;
+}
+
 const presetsByHazard = new Map<string, string[]>();
 for (const [name, { hazards }] of presets) {
   for (const hazard of hazards) presetsByHazard.set(hazard, [...(presetsByHazard.get(hazard) ?? []), code(name)]);
@@ -27,6 +33,7 @@ writePage('reference/presets.md', [
 agent.yaml, where \`metrics\` is \`metrics_url\`.`,
   `The last column names the real clients that the health probes were run against. The other presets, and all release locations, rest on
 documentation and source code.`,
+  `Only a pinned key verifies a release without your help. For the others, see [keys of presets](../guides/downloads.md#keys-of-presets).`,
   table(
     ['Preset', 'Binary', 'Endpoints', 'Releases', 'Signature', 'Run against'],
     presets.map(([name, preset]) => [
@@ -34,7 +41,7 @@ documentation and source code.`,
       preset.binary === undefined ? 'any' : code(preset.binary),
       endpointsOf(preset),
       downloadsOf(preset),
-      preset.releases.signature?.format ?? '',
+      signatureOf(preset),
       preset.tested_with.join(', '),
     ]),
   ),

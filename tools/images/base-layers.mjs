@@ -10,11 +10,11 @@ const SUITE = 'bookworm';
 const MIRROR = 'http://deb.debian.org/debian'; // apt checks every package against Debian's keys
 const NOBODY = 'nonroot:x:65532:65532::/nonexistent:/usr/sbin/nologin';
 
-/** Root file systems: only what Node needs, or a small Debian with the servers of a full stack. */
+/** Root file systems: only what Node and signature checks need, or a small Debian with the servers of a full stack. */
 const ROOTS = {
   controlplane: [
     '--variant=extract',
-    '--include=libc6,libstdc++6,libgcc-s1',
+    '--include=libc6,libstdc++6,libgcc-s1,gpgv',
     `--customize-hook=mkdir -p "$1/etc" "$1/tmp" && chmod 1777 "$1/tmp" && echo "${NOBODY}" >"$1/etc/passwd" && echo nonroot:x:65532: >"$1/etc/group"`,
   ],
   'stand-ins': [

@@ -75,7 +75,7 @@ containers:
       - {{ toJson . }}
       {{- end }}
 volumes:
-  - { name: tmp, emptyDir: { sizeLimit: 64Mi } }
+  - { name: tmp, emptyDir: { sizeLimit: 2Gi } }
   {{- range $inputs.volumes }}
   - {{ toJson . }}
   {{- end }}

@@ -60,4 +60,5 @@ spec:
         # Your chain profiles and manifests, on a volume that the pods of every role share.
         - { name: chains, persistentVolumeClaim: { claimName: hoodcloud-chains, readOnly: true } }
         - { name: secrets, secret: { secretName: hoodcloud, defaultMode: 0440 } }
-        - { name: tmp, emptyDir: { sizeLimit: 64Mi } }
+        # A draft's download of up to 1 GiB is kept here while it is verified.
+        - { name: tmp, emptyDir: { sizeLimit: 2Gi } }

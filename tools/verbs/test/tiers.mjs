@@ -15,6 +15,7 @@ const RELEASE_PACKAGES = {
   gpg: 'gpg',
   'gpg-agent': 'gpg-agent',
   gpgv: 'gpgv',
+  minisign: 'minisign',
   openssl: 'openssl',
   bzip2: 'bzip2',
   zstd: 'zstd',

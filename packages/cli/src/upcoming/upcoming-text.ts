@@ -87,7 +87,8 @@ export function nextCommand(upgrade: UpcomingUpgradeView): string | null {
   }
   const rollout = live.at(-1);
   if (rollout) return `hoodctl rollout status ${rollout.id}`;
-  if (draft?.files.some(({ checksum }) => checksum === null)) return `hoodctl upcoming accept-hash ${id}`;
+  const isUnread = upgrade.problems.some(({ code }) => code === 'archive_member_missing');
+  if (draft?.files.some(({ checksum }) => checksum === null || isUnread)) return `hoodctl upcoming accept-hash ${id}`;
   return draft?.usable ? `hoodctl upcoming adopt ${id}` : 'hoodctl upcoming announce --help, or write a manifest';
 }
 
@@ -105,9 +106,18 @@ export function renderSources(sources: readonly UpgradeSourceView[], now: Date):
   return renderTable(['chain', 'source', 'component', 'status', 'last success', 'error'], rows);
 }
 
-function draftLines({ source, files, signed, changed }: NonNullable<UpcomingUpgradeView['draft']>): string[] {
+const PROOFS = { signed_release: 'signed by a pinned key', governance_plan: "the chain's plan names its checksums" };
+
+function draftLines({
+  source,
+  files,
+  signed,
+  changed,
+  verified_by = [],
+}: NonNullable<UpcomingUpgradeView['draft']>): string[] {
   return [
     `from ${source}, ${signed ? 'signed' : 'not signed'}${changed ? '; a file was replaced after it was first seen' : ''}`,
+    ...verified_by.map((proof) => `verified: ${PROOFS[proof]}`),
     ...files.flatMap(({ platform, url, checksum, accepted_by }) => [
       `${platform}: ${url}`,
       `  ${checksum ?? 'no checksum'}${accepted_by === null ? '' : `, accepted by ${accepted_by}`}`,

@@ -3,6 +3,7 @@ import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { forkOfRelease, type KnownFork, knownForkText } from '@hoodcloud/domain/fork/known-fork';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import { allPages } from '../api/all-pages.ts';
+import { ApiError } from '../api/problem.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';
 import { confirm } from './questions.ts';
 import type { Upgrade } from './upgrade-manifest.ts';
@@ -24,14 +25,18 @@ export interface CalendarFork {
 export async function calendarFork({ io, api, target, version, flags }: Upgrade): Promise<CalendarFork | null> {
   if ((flags.forkHeight ?? flags.haltHeight ?? flags.atHeight) !== undefined) return null;
   const chain = target.chain.chain_profile_id;
-  const dated = (await allPages<UpcomingUpgradeView>(api, PATHS.upcoming, { chain_profile_id: chain })).flatMap(
-    (upcoming) => {
-      const { id, binary_name, plan, height, fork_release: release } = upcoming;
-      return binary_name === target.binary && height !== null && release
-        ? [{ ...release, id, plan, height, upcoming }]
-        : [];
+  const calendar = await allPages<UpcomingUpgradeView>(api, PATHS.upcoming, { chain_profile_id: chain }).catch(
+    (error) => {
+      if (error instanceof ApiError && error.status === 404) return []; // a control plane without a calendar
+      throw error;
     },
   );
+  const dated = calendar.flatMap((upcoming) => {
+    const { id, binary_name, plan, height, fork_release: release } = upcoming;
+    return binary_name === target.binary && height !== null && release
+      ? [{ ...release, id, plan, height, upcoming }]
+      : [];
+  });
   if (flags.forkPlan !== undefined) return namedFork(dated, flags.forkPlan);
   const match = forkOfRelease({ version, checksums: [], running: runningVersions(target) }, dated);
   const fork = dated.find((one) => one === match?.fork);

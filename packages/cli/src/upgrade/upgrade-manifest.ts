@@ -112,7 +112,7 @@ async function storeManifest(upgrade: Upgrade): Promise<ManifestView> {
   const upgradeId = upgradeIdOf(target, version);
   if (target.settings.unsigned_manifests === 'deny') {
     throw new CliError('This control plane takes manifests only from its configuration source, or with a signature.', {
-      next: `add --out ${upgradeId}.yaml, then commit that file, or sign it and run "hoodctl manifest push"`,
+      next: `add --out ${upgradeId}.yaml, then commit that file, or sign it and run "hoodctl manifest push". For a draft in "hoodctl upcoming", use its adopt or sign`,
     });
   }
   const { content, waivers } = await draftManifest(upgrade);

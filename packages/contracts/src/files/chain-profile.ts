@@ -2,6 +2,7 @@ import { MAX_PROBE_TIMEOUT_MS } from '@hoodcloud/domain/health/probe-limits';
 import { parseSeriesSelector, SELECTOR_SYNTAX } from '@hoodcloud/domain/health/series-selector';
 import { parseShare } from '@hoodcloud/domain/policy/quorum-facts';
 import { parseAllowedOrigin } from '@hoodcloud/domain/release/allowed-origin';
+import { DRAFT_PROOFS } from '@hoodcloud/domain/upcoming/draft-trust';
 import { z } from 'zod';
 import { endpointNameSchema, probesSchema, referenceSchema } from './profile-probes.ts';
 import { profileWatchSchema } from './profile-watch.ts';
@@ -119,6 +120,15 @@ const chainTrustSchema = z.strictObject({
     .describe(
       'URL prefixes or registries that artifacts may come from, matched by ' +
         'server and whole path segments. If omitted, any origin is allowed.',
+    ),
+  drafts: z
+    .array(z.enum(DRAFT_PROOFS))
+    .max(DRAFT_PROOFS.length)
+    .optional()
+    .describe(
+      'The drafts that may be adopted where unsigned manifests are refused. `signed_release`: signed by a key that ' +
+        "the preset or `runtime.yaml` pins. `governance_plan`: the plan that the chain's nodes agree on names the " +
+        'checksums. With `HOODCLOUD_MANIFEST_KEYS`, this file needs a `profile.yaml.minisig`. Default: none.',
     ),
   approvals: z
     .enum(['two_persons'])

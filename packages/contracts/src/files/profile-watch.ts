@@ -15,7 +15,7 @@ export const profileWatchSchema = z.strictObject({
     .boolean()
     .optional()
     .describe(
-      'Whether the control plane requests the URLs of drafts, to look up missing checksums and to find the binary in ' +
-        'an archive. Default: true if `releases` or `registry` is set.',
+      'Whether the control plane requests the URLs of drafts, to look up checksums, verify signatures and find the binary in ' +
+        'an archive. Default: true if `releases`, `registry` or `trust.drafts` is set.',
     ),
 });

@@ -52,7 +52,7 @@ export const PATHS = {
   upcoming: '/api/v1/upcoming-upgrades',
   upcomingUpgrade: (id: string) => `/api/v1/upcoming-upgrades/${id}`,
   upcomingAcceptHash: (id: string) => `/api/v1/upcoming-upgrades/${id}/accept-hash`,
-  upcomingControl: (id: string, control: 'adopt' | 'dismiss' | 'restore') =>
+  upcomingControl: (id: string, control: 'adopt' | 'manifest' | 'dismiss' | 'restore') =>
     `/api/v1/upcoming-upgrades/${id}/${control}`,
   calendarFeed: '/api/v1/calendar.ics',
   upgradeSources: '/api/v1/upgrade-sources',

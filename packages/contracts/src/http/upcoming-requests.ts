@@ -96,6 +96,26 @@ export const adoptDraftSchema = z
   .meta({ id: 'AdoptDraft', examples: [{ reason: 'checked against the release notes' }] });
 export type AdoptDraftRequest = z.infer<typeof adoptDraftSchema>;
 
+/** Body of `POST /upcoming-upgrades/{id}/manifest`. */
+export const draftManifestRequestSchema = adoptDraftSchema
+  .omit({ node_types: true, reason: true })
+  .meta({ id: 'DraftManifestRequest', examples: [{ migration_type: 'compatible' }] });
+export type DraftManifestRequest = z.infer<typeof draftManifestRequestSchema>;
+
+export const draftManifestSchema = z
+  .object({
+    chain_profile_id: z.string().describe('The chain.'),
+    upgrade_id: z.string().describe('The ID to store the manifest under.'),
+    content: z
+      .string()
+      .describe('The manifest as YAML, for every node type. A signature must cover exactly this text.'),
+    manifest_keys: z
+      .array(z.string())
+      .describe('The IDs of the keys in `HOODCLOUD_MANIFEST_KEYS`; empty if it is not set.'),
+  })
+  .meta({ id: 'DraftManifest' });
+export type DraftManifestView = z.infer<typeof draftManifestSchema>;
+
 /** Body of `POST /upcoming-upgrades/{id}/dismiss` and `/restore`. */
 export const dismissUpcomingSchema = z
   .strictObject({ reason })

@@ -1,6 +1,7 @@
 import { FORK_AUTHORITIES } from '@hoodcloud/domain/fork/known-fork';
 import { RELEASE_LAYOUTS } from '@hoodcloud/domain/release/target-artifact';
 import { ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
+import { DRAFT_PROOFS } from '@hoodcloud/domain/upcoming/draft-trust';
 import { CANCEL_CAUSES, UPCOMING_STATES } from '@hoodcloud/domain/upcoming/upcoming-state';
 import { ANNOUNCEMENT_STATUSES, UPGRADE_SOURCES } from '@hoodcloud/domain/upcoming/upgrade-announcement';
 import { z } from 'zod';
@@ -35,6 +36,13 @@ const draftSchema = z.object({
   layout: z.enum(RELEASE_LAYOUTS).nullable().describe("The manifest's `layout`; null for the default."),
   usable: z.boolean().describe('Whether it can be adopted. If not, `problems` says why.'),
   signed: z.boolean().describe('Whether every download has a published signature.'),
+  verified_by: z
+    .array(z.enum(DRAFT_PROOFS))
+    .optional()
+    .describe(
+      'What vouches for every file. `signed_release`: the control plane has verified its signature with a pinned ' +
+        "key. `governance_plan`: the chain's current plan names its checksum. A chain accepts these in `trust.drafts`.",
+    ),
   changed: z.boolean().describe('Whether a file was replaced after it was first seen.'),
 });
 

@@ -98,6 +98,7 @@ const NEEDED: Readonly<Record<Scope, readonly string[]>> = {
     'deleteAutomaticUpgrade',
     'announceUpgrade',
     'adoptDraft',
+    'renderDraftManifest',
     'acceptDownloadHash',
     'dismissUpcomingUpgrade',
     'restoreUpcomingUpgrade',

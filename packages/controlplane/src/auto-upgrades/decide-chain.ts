@@ -80,18 +80,21 @@ function announcedFacts(upgrade: UpcomingUpgradeView, all: readonly UpgradeAnnou
     hasDeadline: due_at !== null,
     isCurrentPlan: currentPlan !== undefined,
     knownSince: Math.max(Date.parse(created_at), Date.parse(released_at ?? created_at)),
-    draft: draftFacts(upgrade, currentPlan),
+    draft: draftFacts(upgrade),
     manifestMismatch: problems.find(({ code }) => code === 'manifest_mismatch')?.message ?? null,
   };
 }
 
-/** The chain has not voted on a checksum that was looked up, accepted, or read from a file that could have changed. */
-function draftFacts({ draft }: UpcomingUpgradeView, plan: UpgradeAnnouncement | undefined): DraftFacts | null {
+function draftFacts({ draft }: UpcomingUpgradeView): DraftFacts | null {
   if (draft === null) return null;
-  const isPinned = !plan?.problems?.some(({ code }) => code === 'plan_info_unchecked');
-  const voted = isPinned ? (plan?.draft?.files.map(({ checksum }) => checksum) ?? []) : [];
-  const namedByPlan = draft.files.every(({ checksum }) => voted.includes(checksum ?? ''));
-  return { usable: draft.usable, signed: draft.signed, changed: draft.changed, namedByPlan };
+  const { usable, signed, changed, verified_by: proofs = [] } = draft;
+  return {
+    usable,
+    signed,
+    changed,
+    verified: proofs.includes('signed_release'),
+    namedByPlan: proofs.includes('governance_plan'),
+  };
 }
 
 function nodeTypesOf(

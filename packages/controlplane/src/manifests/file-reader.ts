@@ -3,11 +3,12 @@ import { decodeText } from '@hoodcloud/contracts/common/decode-text';
 import type { UpgradeManifest } from '@hoodcloud/contracts/files/upgrade-manifest';
 import { FileFormatError } from '@hoodcloud/contracts/files/yaml-file';
 import { type MinisignKey, minisignSigner, whyNotMinisigned } from '@hoodcloud/contracts/signature/minisign';
-import { chainPathOf } from '@hoodcloud/domain/chain-config/chain-paths';
+import { chainPathOf, isDefinition } from '@hoodcloud/domain/chain-config/chain-paths';
 import type { ChainFile, FilesByPath } from '@hoodcloud/domain/chain-config/next-snapshot';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { assertSafeName, ConfigFileNotFoundError } from './config-dir.ts';
 import { type ConfigDirProvider, type ConfigFiles, configFilesOf } from './config-files.ts';
+import { trustingProfile } from './draft-proof.ts';
 import type { InspectedManifest, ManifestReader, StoredManifest } from './manifest-reader.ts';
 import { manifestOf, upgradeIdOf } from './parse-file.ts';
 
@@ -16,7 +17,7 @@ export class ManifestSignatureError extends DomainError {
   constructor(file: string, why: string) {
     super(
       'manifest_signature',
-      `${file} is rejected because HOODCLOUD_MANIFEST_KEYS requires a signature: ${why}. Sign it with minisign -Sm and publish both files.`,
+      `${isDefinition(file) ? `trust.drafts in ${file}` : file} is rejected because HOODCLOUD_MANIFEST_KEYS requires a signature: ${why}. Sign it with minisign -Sm and publish both files.`,
       { file },
     );
   }
@@ -64,8 +65,16 @@ export class FileReader implements ManifestReader {
   }
 
   async #usable(files: FilesByPath, file: ChainFile): Promise<StoredManifest> {
-    const signedBy = await this.#requireSigned(files, file);
-    return { manifest: manifestOf(file), contentHash: file.hash, file: file.path, origin: file.origin, signedBy };
+    const signedBy = await this.#requireVouched(files, file);
+    const { hash: contentHash, path, origin } = file;
+    const isTrustedDraft = trustingProfile(files, file) !== null;
+    return { manifest: manifestOf(file), contentHash, file: path, origin, signedBy, isTrustedDraft };
+  }
+
+  /** A trusted draft rests on the signature of the profile that trusts it, so that editing a profile is not enough. */
+  #requireVouched(files: FilesByPath, file: ChainFile): Promise<string | null> {
+    const profile = files.has(`${file.path}.minisig`) ? null : trustingProfile(files, file);
+    return this.#requireSigned(files, profile ?? file);
   }
 
   /**
@@ -94,7 +103,7 @@ export class FileReader implements ManifestReader {
   }
 
   async #inspectOne(files: FilesByPath, file: ChainFile): Promise<InspectedManifest> {
-    const unsigned = await problemsOf(() => this.#requireSigned(files, file));
+    const unsigned = await problemsOf(() => this.#requireVouched(files, file));
     const parsed: { manifest?: UpgradeManifest } = {};
     const unreadable = await problemsOf(async () => {
       parsed.manifest = manifestOf(file);

@@ -11,8 +11,10 @@ export interface StoredManifest {
   /** Path relative to the config directory, for messages. */
   readonly file: string;
   readonly origin: ChainFile['origin'];
-  /** The ID of the minisign key that signed it. Null when no signature is required. */
+  /** The ID of the minisign key that signed it, or a trusted draft's profile. Null when no signature is required. */
   readonly signedBy: string | null;
+  /** It was adopted from a draft of a kind that `trust.drafts` accepts. */
+  readonly isTrustedDraft?: boolean;
 }
 
 /** A manifest file for display, whether valid or not. */

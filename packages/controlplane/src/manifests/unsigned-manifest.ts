@@ -4,10 +4,10 @@ import type { StoredManifest } from './manifest-reader.ts';
 
 /**
  * Whether only an API key vouches for a manifest. It then has the authority of a manual rollout, not that of the
- * configuration source or of a signing key.
+ * configuration source, of a signing key or of the chain's `trust.drafts`.
  */
-export function restsOnApiKey({ origin, signedBy }: StoredManifest): boolean {
-  return origin === 'stored' && signedBy === null;
+export function restsOnApiKey({ origin, signedBy, isTrustedDraft }: StoredManifest): boolean {
+  return origin === 'stored' && signedBy === null && !isTrustedDraft;
 }
 
 /** Why a manifest may not be used. Checked when it is stored, and again for each rollout, as settings may change. */

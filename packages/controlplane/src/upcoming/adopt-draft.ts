@@ -1,14 +1,20 @@
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
-import type { AdoptDraftRequest } from '@hoodcloud/contracts/http/upcoming-requests';
+import type {
+  AdoptDraftRequest,
+  DraftManifestRequest,
+  DraftManifestView,
+} from '@hoodcloud/contracts/http/upcoming-requests';
+import { withoutGaps } from '@hoodcloud/domain/release-watch/draft-gaps';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import type { ChosenDraft } from '@hoodcloud/domain/upcoming/choose-draft';
+import { trustInDraft } from '@hoodcloud/domain/upcoming/draft-trust';
 import type { CalendarEntry } from '@hoodcloud/domain/upcoming/evaluate-upgrade';
 import { isClosed } from '@hoodcloud/domain/upcoming/upcoming-state';
 import type { Db } from '../db/database.ts';
 import type { ChainReaders } from '../manifests/chain-files.ts';
+import { proofFile } from '../manifests/draft-proof.ts';
 import { contentHashOf } from '../manifests/manifest-reader.ts';
 import { storeChainFiles } from '../manifests/stored-files.ts';
-import { unsignedManifestProblems } from '../manifests/unsigned-manifest.ts';
 import { draftManifest } from './draft-manifest.ts';
 import { requireUpcoming } from './read-upcoming.ts';
 import { refreshCalendar } from './refresh-calendar.ts';
@@ -19,7 +25,7 @@ export interface AdoptionFiles extends ChainReaders {
 }
 
 /**
- * Stores an upgrade's draft as an unsigned manifest, in the caller's transaction, which must be rolled back after an
+ * Stores an upgrade's draft as a manifest, in the caller's transaction, which must be rolled back after an
  * error. A node type that has a manifest keeps it.
  * @param together node types that one rollout will take, and that therefore need one manifest between them
  * @throws ProblemError 404; DomainError `upcoming_closed`, `upcoming_changed`, `draft_unusable`, `draft_changed`,
@@ -32,30 +38,29 @@ export async function adoptDraft(
   request: AdoptDraftRequest & { readonly actor: string },
   together?: readonly string[],
 ): Promise<UpcomingUpgradeView> {
-  const { actor, reason, revision } = request;
-  const chain = (await requireUpcoming(tx, id)).chain_profile_id;
-  const entry = (await refreshCalendar(tx, files, chain)).get(id);
-  const view = await requireUpcoming(tx, id);
-  if (view.timed_fork)
-    throw new DomainError('draft_unusable', 'A fork by time has no draft. Roll out a release that knows it.');
-  if (entry === undefined || isClosed(view.state)) {
-    throw new DomainError('upcoming_closed', `This upgrade is ${view.state}, so its draft cannot be adopted.`);
-  }
-  if (revision !== undefined && revision !== view.revision) {
-    throw new DomainError('upcoming_changed', 'This upgrade has changed since you read it. Review it again.');
-  }
+  const { actor, reason } = request;
+  const { chain, entry, view } = await openEntry(tx, files, id, request);
   const { profile } = await files.chains.profile(chain);
   const nodeTypes = lackingManifests(entry, together ?? wantedTypes(entry, profile.node_types, request), request);
   if (nodeTypes.length === 0) return view;
 
   const draft = adoptable(entry, request);
   const manifests = nodeTypes.map((nodeType) => draftManifest(entry, draft, { ...request, chain, nodeType }));
-  const added = manifests.map(({ upgradeId, content }) => ({ path: `upgrades/${chain}/${upgradeId}.yaml`, content }));
-  const readers = await storeChainFiles(tx, files.chains, { chainProfileId: chain, files: added, actor, reason });
-  for (const { upgradeId } of manifests) {
-    const [problem] = unsignedManifestProblems(await readers.manifests.get(chain, upgradeId), files.manualRollouts);
-    if (problem !== undefined) throw new DomainError(problem.code, problem.message);
-  }
+  const trust = trustInDraft(entry, profile.trust.drafts ?? []);
+  const needsKey = (await files.chains.trustRules(chain, entry.binary))?.manifestKeys ?? null;
+  if ('why' in trust && (needsKey !== null || files.manualRollouts === 'deny'))
+    throw refusal(id, trust.why, needsKey !== null);
+  const added = manifests
+    .map(({ upgradeId, content }) => ({ path: `upgrades/${chain}/${upgradeId}.yaml`, content }))
+    .flatMap((file) => ('proof' in trust ? [file, proofFile(file, trust.proof)] : [file]));
+  // The ID ends in a hash of the content, so this replaces at most the record of an earlier proof.
+  const readers = await storeChainFiles(tx, files.chains, {
+    chainProfileId: chain,
+    files: added,
+    replace: 'proof' in trust,
+    actor,
+    reason,
+  });
   await markAdopted(
     tx,
     chain,
@@ -63,6 +68,47 @@ export async function adoptDraft(
   );
   await refreshCalendar(tx, readers, chain, { request: { id, actor, reason } });
   return requireUpcoming(tx, id);
+}
+
+/** The manifest that a person would sign or commit in place of adopting the draft. @throws as `adoptDraft` */
+export async function draftAsManifest(
+  tx: Db,
+  files: ChainReaders,
+  id: string,
+  request: DraftManifestRequest,
+): Promise<DraftManifestView> {
+  const { chain, entry } = await openEntry(tx, files, id, request);
+  const { upgradeId, content } = draftManifest(entry, adoptable(entry, request), { ...request, chain, nodeType: null });
+  const keys = (await files.chains.trustRules(chain, entry.binary))?.manifestKeys ?? [];
+  return { chain_profile_id: chain, upgrade_id: upgradeId, content, manifest_keys: [...keys] };
+}
+
+async function openEntry(tx: Db, files: ChainReaders, id: string, { revision }: AdoptDraftRequest) {
+  const chain = (await requireUpcoming(tx, id)).chain_profile_id;
+  const entry = (await refreshCalendar(tx, files, chain)).get(id);
+  const view = await requireUpcoming(tx, id);
+  if (view.timed_fork) {
+    throw new DomainError('draft_unusable', 'A fork by time has no draft. Roll out a release that knows it.');
+  }
+  if (entry === undefined || isClosed(view.state)) {
+    throw new DomainError('upcoming_closed', `This upgrade is ${view.state}, so its draft cannot be adopted.`);
+  }
+  if (revision !== undefined && revision !== view.revision) {
+    throw new DomainError('upcoming_changed', 'This upgrade has changed since you read it. Review it again.');
+  }
+  return { chain, entry, view };
+}
+
+function refusal(id: string, why: string, needsKey: boolean): DomainError {
+  const short = id.slice(0, 8);
+  const [code, setting, wayOut] = needsKey
+    ? ['manifest_signature', 'HOODCLOUD_MANIFEST_KEYS', `sign it: hoodctl upcoming sign ${short}`]
+    : [
+        'manual_rollouts_denied',
+        'HOODCLOUD_MANUAL_ROLLOUTS=deny',
+        `put it in the config directory: hoodctl upcoming export ${short} --out FILE`,
+      ];
+  return new DomainError(code, `${setting} refuses this draft. ${why} After reviewing it, you can ${wayOut}`);
 }
 
 /** The `node_type` of each manifest to store. Unless the request lists types, one without a type serves them all. */
@@ -107,8 +153,14 @@ function adoptable({ draft }: CalendarEntry, { accept_changed }: AdoptDraftReque
     );
   }
   const obstacles = draft.problems.filter(({ stops }) => stops).map(({ message }) => message);
-  if (obstacles.length > 0)
-    throw new DomainError('draft_unusable', `The draft cannot be adopted. ${obstacles.join(' ')}`);
+  if (obstacles.length > 0) {
+    const hasOnlyGaps = !withoutGaps(draft.problems).some(({ stops }) => stops);
+    const advice = 'To have its files read, run "hoodctl upcoming accept-hash", or set watch.lookups in profile.yaml.';
+    throw new DomainError(
+      'draft_unusable',
+      ['The draft cannot be adopted.', ...obstacles, ...(hasOnlyGaps ? [advice] : [])].join(' '),
+    );
+  }
   if (draft.changed && !accept_changed) {
     const message = 'A file of this draft was replaced after it was first seen. Find out why, then set accept_changed.';
     throw new DomainError('draft_changed', message);

@@ -2,6 +2,7 @@ import { ANY_NODE_TYPE, nodeTypeFields } from '@hoodcloud/domain/node/node-types
 import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 import { oldestFirst, type RolloutFacts } from '@hoodcloud/domain/upcoming/calendar-facts';
 import { type ChosenDraft, isUsable } from '@hoodcloud/domain/upcoming/choose-draft';
+import { draftProofs } from '@hoodcloud/domain/upcoming/draft-trust';
 import type { CalendarEntry } from '@hoodcloud/domain/upcoming/evaluate-upgrade';
 import { CANCELLED_TEXT } from '@hoodcloud/domain/upcoming/readiness';
 import { type CancelCause, isClosed } from '@hoodcloud/domain/upcoming/upcoming-state';
@@ -65,7 +66,7 @@ function detailsOf(entry: CalendarEntry): EntryDetails {
       link: link ?? null,
       first_seen_at: new Date(firstSeenAt).toISOString(),
     })),
-    draft: draft && draftOf(draft),
+    draft: draft && { ...draftOf(draft), verified_by: draftProofs(entry) },
     ...(forkRelease && {
       fork_release: {
         authority: forkRelease.authority,
@@ -92,7 +93,7 @@ function manifestsOf({ manifests, nodeTypes }: CalendarEntry): EntryDetails['man
   });
 }
 
-function draftOf(draft: ChosenDraft): EntryDetails['draft'] {
+function draftOf(draft: ChosenDraft): NonNullable<EntryDetails['draft']> {
   const { source, layout, changed } = draft;
   const files = draft.files.map(({ platform, url, checksum, member = null, signature, files = [], acceptedBy }) => ({
     platform,

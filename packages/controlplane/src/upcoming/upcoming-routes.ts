@@ -10,6 +10,8 @@ import {
   announcementParamsSchema,
   announceSchema,
   dismissUpcomingSchema,
+  draftManifestRequestSchema,
+  draftManifestSchema,
 } from '@hoodcloud/contracts/http/upcoming-requests';
 import type { FastifyInstance } from 'fastify';
 import type { Database } from '../db/database.ts';
@@ -19,7 +21,7 @@ import { decodeCursor, toPage } from '../http/page-cursor.ts';
 import { notFound } from '../http/problem-error.ts';
 import { needs } from '../http/route-scope.ts';
 import { typedRoutes } from '../http/typed-routes.ts';
-import { type AdoptionFiles, adoptDraft } from './adopt-draft.ts';
+import { type AdoptionFiles, adoptDraft, draftAsManifest } from './adopt-draft.ts';
 import { announce } from './announce.ts';
 import { dismissUpcoming } from './dismiss-upcoming.ts';
 import { withLiveReadiness } from './live-readiness.ts';
@@ -155,6 +157,24 @@ function addAnnounce(api: FastifyInstance, db: Database, files: AdoptionFiles): 
 
 function addAdopt(api: FastifyInstance, db: Database, files: AdoptionFiles): void {
   typedRoutes(api).post(
+    '/upcoming-upgrades/:id/manifest',
+    {
+      ...needs('admin'),
+      schema: {
+        operationId: 'renderDraftManifest',
+        summary: 'Write the draft of an upcoming upgrade as a manifest',
+        description:
+          'Returns the manifest that the draft would become, to review and then to sign or commit. It stores nothing. ' +
+          'Fails as adopting does if the draft is incomplete or a file was replaced.',
+        tags,
+        params: idParamsSchema,
+        body: draftManifestRequestSchema,
+        response: { 200: draftManifestSchema },
+      },
+    },
+    ({ params, body }) => db.transaction().execute((tx) => draftAsManifest(tx, files, params.id, body)),
+  );
+  typedRoutes(api).post(
     '/upcoming-upgrades/:id/adopt',
     {
       ...needs('admin'),
@@ -163,7 +183,8 @@ function addAdopt(api: FastifyInstance, db: Database, files: AdoptionFiles): voi
         summary: 'Adopt the draft of an upcoming upgrade',
         description:
           'Stores the draft as an unsigned manifest for each node type that has none, and lists them in `manifests`. ' +
-          'It starts nothing, and is refused wherever an unsigned manifest is. Fails with `draft_unusable` if the ' +
+          'It starts nothing, and is refused wherever an unsigned manifest is, ' +
+          'unless `trust.drafts` in the chain’s profile accepts what vouches for the draft. Fails with `draft_unusable` if the ' +
           'draft is incomplete, and with `draft_changed` if a file was replaced.',
         tags,
         params: idParamsSchema,

@@ -49,6 +49,8 @@ export interface DraftFacts {
   readonly usable: boolean;
   /** Every download has a published signature. */
   readonly signed: boolean;
+  /** The control plane has verified those signatures with pinned keys. */
+  readonly verified?: boolean;
   readonly changed: boolean;
   /** The chain's current plan itself names every checksum. */
   readonly namedByPlan: boolean;

@@ -56,11 +56,13 @@ function forkHold(
 export function filesHold({ draft, verifiesSignatures }: AutomaticFacts, { manifest }: NodeTypeFacts): Reason | null {
   if (draft?.changed) return reason('automatic_files_replaced');
   if (manifest === null && !draft?.usable) return reason('automatic_no_binary');
-  if (manifest?.verified) return null;
+  if ((manifest ?? draft)?.verified) return null;
   if (!(manifest?.artifactsSigned ?? draft?.signed))
     return reason('automatic_unsigned', { why: 'it has no signature' });
   if (verifiesSignatures) return null;
-  return reason('automatic_unsigned', { why: "the chain's runtime.yaml does not require signatures" });
+  return reason('automatic_unsigned', {
+    why: "no pinned key has verified its signature, and the chain's runtime.yaml does not require signatures",
+  });
 }
 
 function cooldownHold({ cooldown }: ReleasePolicy, { knownSince }: AutomaticFacts, now: number): Reason | null {

@@ -5,7 +5,7 @@ export function isSafeName(name: string): boolean {
   return SAFE_NAME.test(name);
 }
 
-export type ChainFileKind = 'profile' | 'runtime' | 'template' | 'manifest' | 'signature';
+export type ChainFileKind = 'profile' | 'runtime' | 'template' | 'manifest' | 'signature' | 'proof';
 
 /** What a path in the config directory is. */
 export interface ChainPath {
@@ -17,6 +17,8 @@ export interface ChainPath {
 const LAYOUT: readonly (readonly [ChainFileKind, RegExp])[] = [
   ['manifest', /^upgrades\/([^/]+)\/[^/.][^/]*\.yaml$/],
   ['signature', /^upgrades\/([^/]+)\/[^/.][^/]*\.yaml\.minisig$/],
+  ['signature', /^([^/]+)\/profile\.yaml\.minisig$/],
+  ['proof', /^upgrades\/([^/]+)\/[^/.][^/]*\.yaml\.proof$/],
   ['profile', /^([^/]+)\/profile\.yaml$/],
   ['runtime', /^([^/]+)\/runtime\.yaml$/],
   ['template', /^([^/]+)\/templates\/[A-Za-z0-9][A-Za-z0-9._-]*$/],

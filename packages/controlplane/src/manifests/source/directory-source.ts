@@ -56,7 +56,7 @@ export class DirectorySource implements ConfigSource {
         (await this.#names(folder)).map((name) => `${folder}/${name}`),
       ),
     );
-    const paths = [`${chain}/profile.yaml`, `${chain}/runtime.yaml`, ...listed.flat()];
+    const paths = [`${chain}/profile.yaml`, `${chain}/profile.yaml.minisig`, `${chain}/runtime.yaml`, ...listed.flat()];
     const ours = paths.filter((path) => chainPathOf(path)?.chain === chain);
     return (await Promise.all(ours.map((path) => this.#entry(chain, path)))).flat();
   }

@@ -17,7 +17,7 @@ import { sendStageCommands } from '../../staging/send-stage-commands.ts';
 import { readUpcoming } from '../../upcoming/read-upcoming.ts';
 import { refreshCalendar } from '../../upcoming/refresh-calendar.ts';
 import { recordAnnouncements } from '../../upcoming/store/announcements.ts';
-import { type ApiFixture, TEST_PROFILE } from '../http/api-fixture.ts';
+import { type ApiFixture, type ApiFixtureOptions, TEST_PROFILE } from '../http/api-fixture.ts';
 
 interface ChainOptions {
   /** Further lines of profile.yaml and runtime.yaml. */
@@ -25,6 +25,8 @@ interface ChainOptions {
   readonly runtime?: string;
   /** The spec of its policy, without the scope. */
   readonly policy?: object;
+  /** The reconciler's settings. */
+  readonly settings?: Pick<ApiFixtureOptions, 'manualRollouts' | 'manifestKeys'>;
 }
 
 const HEIGHT = 100;
@@ -38,19 +40,19 @@ export class AutomaticChain {
   readonly #loop: Reconciler;
   readonly #nodeIds: string[] = [];
 
-  private constructor(api: ApiFixture) {
+  private constructor(api: ApiFixture, settings: ChainOptions['settings']) {
     const keep = (fields: object): void => void api.logged.push(fields);
     this.#api = api;
     this.#log = { info: () => undefined, warn: keep, error: keep };
-    this.#sources = sourcesOf(api);
+    this.#sources = sourcesOf(api, settings);
     this.#loop = this.newLoop();
   }
 
   static async create(
     api: ApiFixture,
-    { profile = '', runtime = '', policy }: ChainOptions = {},
+    { profile = '', runtime = '', policy, settings }: ChainOptions = {},
   ): Promise<AutomaticChain> {
-    const chain = new AutomaticChain(api);
+    const chain = new AutomaticChain(api, settings);
     await chain.writeProfile(profile);
     await api.writeConfig(`${chain.id}/runtime.yaml`, `runtime: { type: process }\n${runtime}\n`);
     const row = { chain_profile_id: chain.id, platform: 'linux/amd64', height: HEIGHT };
@@ -175,11 +177,14 @@ export class AutomaticChain {
 }
 
 /** What the loops and workflow steps read, from the fixture's files. */
-export function sourcesOf({ snapshots }: ApiFixture): AutomaticSources {
-  const chains = new ChainFiles(snapshots);
+export function sourcesOf(
+  { snapshots }: ApiFixture,
+  { manualRollouts = 'allow', manifestKeys }: ChainOptions['settings'] = {},
+): AutomaticSources {
+  const chains = new ChainFiles(snapshots, manifestKeys);
   const renderer = new GoTemplateRenderer();
   return {
-    files: { chains, manifests: new FileReader(snapshots), manualRollouts: 'allow' },
+    files: { chains, manifests: new FileReader(snapshots, manifestKeys), manualRollouts },
     targets: { chains, renderConfigs: renderForNodes(renderer) },
     plans: { renderer, probeArtifact: () => Promise.reject(new Error('only a plan probes artifacts')) },
   };

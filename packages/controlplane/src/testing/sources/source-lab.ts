@@ -9,13 +9,17 @@ import { FileReader } from '../../manifests/file-reader.ts';
 import { readUpcoming, readUpgradeSources } from '../../upcoming/read-upcoming.ts';
 import { refreshCalendar } from '../../upcoming/refresh-calendar.ts';
 import { internetSourcesFeature } from '../../upgrade-sources/internet-sources-feature.ts';
-import { ApiFixture, TEST_PROFILE } from '../http/api-fixture.ts';
+import { ApiFixture, type ApiFixtureOptions, TEST_PROFILE } from '../http/api-fixture.ts';
+
+type Trust = Pick<ApiFixtureOptions, 'manualRollouts' | 'manifestKeys'>;
 
 export interface WatchingChain {
   /** The `watch` block of profile.yaml. */
   readonly watch: object;
   /** Fields of its binary, such as `releases`. */
   readonly binary?: object;
+  /** The `trust` block. */
+  readonly trust?: object;
   readonly platforms?: readonly string[];
 }
 
@@ -38,15 +42,18 @@ export class SourceLab {
   readonly #chains = new Set<string>();
   #aheadMs = 0;
 
-  private constructor(api: ApiFixture, github: GithubServer, settings: SourceSettings) {
+  private constructor(api: ApiFixture, github: GithubServer, settings: SourceSettings, { manifestKeys }: Trust) {
     this.api = api;
     this.github = github;
     this.#settings = settings;
-    this.#files = { chains: new ChainFiles(api.snapshots), manifests: new FileReader(api.snapshots, []) };
+    this.#files = {
+      chains: new ChainFiles(api.snapshots, manifestKeys),
+      manifests: new FileReader(api.snapshots, manifestKeys),
+    };
     this.restart();
   }
 
-  static async create(): Promise<SourceLab> {
+  static async create(trust: Trust = {}): Promise<SourceLab> {
     const github = await GithubServer.listen();
     const settings = {
       githubApiUrl: github.apiUrl,
@@ -54,7 +61,7 @@ export class SourceLab {
       registryUrl: `${github.origin}/registry`,
       privateOrigins: [github.origin],
     };
-    return new SourceLab(await ApiFixture.create({ sourceSettings: settings }), github, settings);
+    return new SourceLab(await ApiFixture.create({ sourceSettings: settings, ...trust }), github, settings, trust);
   }
 
   /** Loses everything that is not in the database. */
@@ -77,11 +84,14 @@ export class SourceLab {
     return id;
   }
 
-  writeProfile(id: string, { watch, binary }: WatchingChain): Promise<void> {
+  writeProfile(id: string, { watch, binary, trust = {} }: WatchingChain): Promise<void> {
     this.#chains.add(id);
     const entry = JSON.stringify({ name: 'cometbft', ...binary });
     const profile = TEST_PROFILE.replace('testchain', id).replace('name: cometbft', entry);
-    return this.api.writeConfig(`${id}/profile.yaml`, `${profile}watch: ${JSON.stringify(watch)}\n`);
+    return this.api.writeConfig(
+      `${id}/profile.yaml`,
+      `${profile}watch: ${JSON.stringify(watch)}\ntrust: ${JSON.stringify(trust)}\n`,
+    );
   }
 
   /** Switches off the chains of the last test. */

@@ -64,8 +64,8 @@ export function completionLoop({ db, log }: Services, chains: ChainFiles, access
 async function findGaps(db: Db, chains: ChainFiles): Promise<Gap[]> {
   const profiles = await readProfiles(chains);
   const optedIn = [...profiles.keys()].filter((chain) => {
-    const watch = profiles.get(chain)?.watch;
-    return watch?.lookups ?? watch?.releases ?? watch?.registry;
+    const { watch, trust } = profiles.get(chain) ?? {};
+    return watch?.lookups ?? watch?.releases ?? watch?.registry ?? trust?.drafts?.length;
   });
   const gaps: Gap[] = [];
   for (const view of optedIn.length === 0 ? [] : await readUpcoming(db)) {
