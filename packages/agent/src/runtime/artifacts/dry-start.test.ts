@@ -3,7 +3,7 @@ import { chmod, copyFile, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeF
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { BINDS_LOW_PORTS, setExtendedAttributes } from '@hoodcloud/testkit/extended-attributes';
-import { longTest } from '@hoodcloud/testkit/full-run';
+import { longTest } from '@hoodcloud/testkit/long-test';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { identityOfProcess, ownerOf, type ServiceIdentity } from '../service/service-identity.ts';
 import { requireStarts } from './dry-start.ts';
