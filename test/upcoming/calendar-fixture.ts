@@ -76,7 +76,7 @@ export async function startCalendarFixture() {
     },
     /** Runs the reminders as a newly started process would at that time, and delivers what they raise. */
     async remindAt(time: number): Promise<void> {
-      await reminders(db).run(new Date(time));
+      await reminders(db, files.chains).run(new Date(time));
       await publishEvents(db);
       await Promise.all(
         loops.map(async ({ run }) => {

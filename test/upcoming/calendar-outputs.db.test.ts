@@ -1,5 +1,6 @@
 import { resolveIncident } from '@hoodcloud/controlplane/incidents/incident-service';
 import { openIncident } from '@hoodcloud/controlplane/incidents/open-incident';
+import { ChainFiles } from '@hoodcloud/controlplane/manifests/chain-files';
 import { recordSourcePoll } from '@hoodcloud/controlplane/upcoming/store/source-status';
 import { calendarMetrics } from '@hoodcloud/controlplane/upcoming-outputs/calendar-metrics';
 import { checksumOf } from '@hoodcloud/testkit/rows';
@@ -182,7 +183,7 @@ it('reports a source that keeps failing once, in hoodctl, the channels and the m
 
   await fixture.govern('blind', plan());
   const registry = new Registry();
-  await calendarMetrics(db, registry).run(new Date(START + 47 * HOUR));
+  await calendarMetrics(db, new ChainFiles(fixture.api.snapshots), registry).run(new Date(START + 47 * HOUR));
   expect((await registry.metrics()).split('\n').filter((line) => line.includes('"blind"'))).toEqual([
     'hoodcloud_upcoming_upgrades{chain="blind",state="needs_binary"} 1',
     'hoodcloud_next_upgrade_seconds{chain="blind",prepared="false"} 3600',

@@ -82,7 +82,7 @@ describe('with a fleet', () => {
     await insertExampleFleet(api.database.db);
     await insertExampleCalendar(api);
     const later = new Date(Date.now() + 100 * 60_000); // reminders wait until a change has settled
-    await remindOfUpgrades(api.database.db, later);
+    await remindOfUpgrades(api.database.db, new ChainFiles(api.snapshots), later);
     await reportFailingSources(api.database.db, later);
     await api.database.pool.query(`update nodes set state = 'healthy' where name like 'full-%' and name > 'full-0040'`);
     await keepAlive(api.database.db);

@@ -104,7 +104,7 @@ export function composeFeatures(parts: Parts): Feature[] {
     { name: 'auto-upgrades', reconcilers: [automaticUpgrades(parts, sourcesOf(parts))] },
     retentionFeature(parts),
     tracingFeature(parts),
-    upcomingOutputsFeature(db, metrics),
+    upcomingOutputsFeature(db, chains, metrics),
   ];
 }
 

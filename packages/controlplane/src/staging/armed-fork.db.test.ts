@@ -265,6 +265,14 @@ describe('a node that is not ready', () => {
       expect.stringMatching(/^critical: .*a has an offline agent; late is not armed: it is in no rollout/),
     ]);
   });
+
+  it('pages minutes before the fork if it is armed but has stopped', async () => {
+    const { chain } = await armed({ a: {}, b: {} });
+    await chain.moveTo(FORK_HEIGHT - 20);
+    expect(await chain.incidents(MINUTE)).toEqual([]);
+    await sql('update node_components set active = false where node_id = $1', chain.nodes.get('a'));
+    expect(await chain.incidents(MINUTE)).toEqual([expect.stringMatching(/^critical: .*a is not running/)]);
+  });
 });
 
 describe('a restart for the halt height', () => {

@@ -3,6 +3,8 @@ import { FORK_GAPS } from '@hoodcloud/domain/timed-fork/node-standing';
 import { Gauge, type Registry } from 'prom-client';
 import type { Database } from '../db/database.ts';
 import type { Reconciler } from '../feature/feature.ts';
+import type { ChainLimits } from '../rollouts/snapshot/load-rollout-snapshot.ts';
+import { withLiveReadiness } from '../upcoming/live-readiness.ts';
 import { readUpcoming, readUpgradeSources } from '../upcoming/read-upcoming.ts';
 
 const INTERVAL_MS = 10_000;
@@ -48,7 +50,7 @@ export function calendarInstruments(registry: Registry, lead: () => boolean = ()
 type Instruments = ReturnType<typeof calendarInstruments>;
 
 /** Exports the calendar. It runs only on the leader, so that sums over instances are correct. */
-export function calendarMetrics(db: Database, registry: Registry): Reconciler {
+export function calendarMetrics(db: Database, chains: ChainLimits, registry: Registry): Reconciler {
   // Created on the first run: features are composed once per role, and only one role may register the metrics.
   let instruments: Instruments | null = null;
   let shownAt = 0;
@@ -59,7 +61,8 @@ export function calendarMetrics(db: Database, registry: Registry): Reconciler {
     runs: 'leader',
     run: async (now) => {
       instruments ??= calendarInstruments(registry, () => Date.now() - shownAt < LEAD_IS_OVER_MS);
-      const [upgrades, sources] = [await readUpcoming(db), await readUpgradeSources(db)];
+      const upgrades = await Promise.all((await readUpcoming(db)).map((one) => withLiveReadiness(db, chains, one)));
+      const sources = await readUpgradeSources(db);
       for (const gauge of Object.values(instruments)) gauge.reset();
       showUpgrades(instruments, upgrades, now);
       showForks(instruments, upgrades);

@@ -1,11 +1,14 @@
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { isSameHeight } from '@hoodcloud/domain/fork/fork-position';
+import { FORK_PROBLEMS } from '@hoodcloud/domain/fork/fork-readiness';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import { type ArmingGap, type ArmingRow, armingGapOf } from '@hoodcloud/domain/upcoming/arming-gap';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { databaseNow } from '../db/database-clock.ts';
 import { isOnline, silenceCountsFrom } from '../nodes/liveness.ts';
+import type { ChainLimits } from '../rollouts/snapshot/load-rollout-snapshot.ts';
+import { unreadyFork } from '../upcoming/live-readiness.ts';
 
 export interface ArmingGaps {
   /** Those that will not recover by themselves come first. */
@@ -22,7 +25,7 @@ interface NodeRow {
 }
 
 /** Why nodes of the chain are not ready for an upgrade that has a staged rollout, whether they are in it or not. */
-export async function loadArmingGaps(db: Db, upgrade: UpcomingUpgradeView): Promise<ArmingGaps> {
+export async function loadArmingGaps(db: Db, chains: ChainLimits, upgrade: UpcomingUpgradeView): Promise<ArmingGaps> {
   const rollouts = await stagedRollouts(db, upgrade);
   if (rollouts.length === 0) return { gaps: [], startedAt: 0 };
   const { rows: nodes } = await sql<NodeRow>`
@@ -50,10 +53,19 @@ export async function loadArmingGaps(db: Db, upgrade: UpcomingUpgradeView): Prom
     const online = !isBack || isOnline(node.heartbeatAt, new Date(now));
     return armingGapOf({ name: node.name, online, isThrough, rows }, now) ?? [];
   });
+  if (gaps.length === 0 && isBack) gaps.push(...(await gapsOnTheWay(db, chains, upgrade)));
   return {
     gaps: gaps.sort((one, other) => Number(one.brokeAt === null) - Number(other.brokeAt === null)),
     startedAt: Math.max(...rollouts.map(({ started_at, created_at }) => (started_at ?? created_at).getTime())),
   };
+}
+
+/** An armed node still misses the fork if it has stopped or fallen behind, which the fork's own readiness shows. */
+async function gapsOnTheWay(db: Db, chains: ChainLimits, upgrade: UpcomingUpgradeView): Promise<ArmingGap[]> {
+  const nodes = (await unreadyFork(db, chains, upgrade))?.nodes ?? [];
+  return nodes.flatMap(({ node_name, problem }) =>
+    problem === null ? [] : [{ text: `${node_name} ${FORK_PROBLEMS[problem]}`, brokeAt: null }],
+  );
 }
 
 /** A rollout that the control plane canceled itself was not needed any more, so its nodes have lost nothing. */

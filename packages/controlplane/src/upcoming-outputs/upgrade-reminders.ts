@@ -16,6 +16,7 @@ import { isClosed } from '@hoodcloud/domain/upcoming/upcoming-state';
 import type { Db } from '../db/database.ts';
 import { resolveIncident } from '../incidents/incident-service.ts';
 import { type NewIncident, openIncident, restateIncident } from '../incidents/open-incident.ts';
+import type { ChainLimits } from '../rollouts/snapshot/load-rollout-snapshot.ts';
 import { readUpcoming, readUpcomingUpgrade } from '../upcoming/read-upcoming.ts';
 import { CALENDAR_ACTOR as actor, type CalendarIncident, readCalendarIncidents } from './calendar-incidents.ts';
 import { type ArmingGaps, loadArmingGaps } from './load-arming-gaps.ts';
@@ -35,10 +36,10 @@ type Upgrade = UpcomingUpgradeView & ArmingGaps;
  * rings again although the last one was acknowledged. The incidents are the only record of what has been raised.
  * @returns how many reminders were raised or ended
  */
-export async function remindOfUpgrades(tx: Db, now: Date): Promise<number> {
+export async function remindOfUpgrades(tx: Db, chains: ChainLimits, now: Date): Promise<number> {
   const unready: Upgrade[] = [];
   for (const view of await readUpcoming(tx)) {
-    const upgrade = { ...view, ...(await loadArmingGaps(tx, view)) };
+    const upgrade = { ...view, ...(await loadArmingGaps(tx, chains, view)) };
     if (isUnready(factsOf(upgrade)) && !isMissedFork(upgrade)) unready.push(upgrade);
   }
   const keys = new Set(unready.flatMap((upgrade) => REMINDER_STEPS.map((step) => keyOf(upgrade, step))));

@@ -1,3 +1,4 @@
+import type { ForkProgress } from '@hoodcloud/contracts/http/fork-progress';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { Db } from '../db/database.ts';
@@ -13,13 +14,23 @@ export async function withLiveReadiness(
   chains: ChainLimits,
   upgrade: UpcomingUpgradeView,
 ): Promise<UpcomingUpgradeView> {
+  const fork = await unreadyFork(db, chains, upgrade);
+  if (fork === null) return upgrade;
+  const { ready, total } = fork.readiness;
+  return { ...upgrade, prepared: false, readiness: `${upgrade.readiness}, but only ${ready} of ${total} ready` };
+}
+
+/** Where the fork of an entry that claims to be prepared stands; null if the claim holds, or if it makes none. */
+export async function unreadyFork(
+  db: Db,
+  chains: ChainLimits,
+  upgrade: UpcomingUpgradeView,
+): Promise<ForkProgress | null> {
   const newest = upgrade.rollouts.findLast(({ status }) => !isEndedRollout(status));
-  if (!upgrade.prepared || upgrade.height === null || upgrade.state === 'running' || !newest) return upgrade;
+  if (!upgrade.prepared || upgrade.height === null || upgrade.state === 'running' || !newest) return null;
   const now = new Date();
   const rollout = await db.selectFrom('rollouts').selectAll().where('id', '=', newest.id).executeTakeFirst();
   const snapshot = await loadRolloutSnapshot(db, newest.id, chains, now, DECISION);
   const fork = rollout && snapshot && (await findForkProgress(db, rollout, snapshot, now));
-  if (!fork || fork.readiness.all_ready) return upgrade;
-  const { ready, total } = fork.readiness;
-  return { ...upgrade, prepared: false, readiness: `${upgrade.readiness}, but only ${ready} of ${total} ready` };
+  return fork && !fork.readiness.all_ready ? fork : null;
 }

@@ -176,7 +176,9 @@ export class ArmedChain {
 
   /** Runs the reminders this much later. @returns `severity: summary` of the chain's open incidents */
   async incidents(laterMs = 0): Promise<string[]> {
-    await this.#db.transaction().execute((tx) => remindOfUpgrades(tx, new Date(Date.now() + laterMs)));
+    await this.#db
+      .transaction()
+      .execute((tx) => remindOfUpgrades(tx, this.#sources.targets.chains, new Date(Date.now() + laterMs)));
     const { body } = await this.#api.call<Page<IncidentView>>('GET', '/incidents?status=open');
     const own = body.items.filter(({ summary }) => summary.includes(this.id));
     return own.map(({ severity, summary }) => `${severity}: ${summary.replaceAll(`.${this.id}`, '')}`);
