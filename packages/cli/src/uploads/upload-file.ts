@@ -68,7 +68,7 @@ export async function uploadFile(
     return { ...known, name, url };
   }
   io.remark(`Uploading ${path} (${sizeText(size)})`);
-  const content = createReadStream(path);
+  const content = { [Symbol.asyncIterator]: () => createReadStream(path)[Symbol.asyncIterator]() };
   try {
     return await api.putFile<UploadView>(PATHS.chainUpload(chain, sha256, name), { content, size }, { reason });
   } catch (error) {
@@ -76,7 +76,5 @@ export async function uploadFile(
     throw new UsageError(`A proxy in front of the control plane refused ${path} as too large.`, {
       next: 'raise its limit for request bodies, such as client_max_body_size in nginx',
     });
-  } finally {
-    content.destroy();
   }
 }

@@ -3,7 +3,7 @@ import { type RawBuilder, sql } from 'kysely';
 /**
  * What needs the stored file `f`, as an SQL array of phrases. Texts are searched for the checksum, so that every field
  * that can name a file counts, such as a signature or a library. A fetched file is kept only for rollouts and upcoming
- * upgrades, because its origin still has it.
+ * upgrades, because its origin still has it. Zero bytes are removed from a manifest, which may be in UTF-16.
  */
 export const NEEDED_BY: RawBuilder<string[]> = sql<string[]>`array(
   select 'rollout ' || r.id from rollouts r
@@ -20,7 +20,9 @@ export const NEEDED_BY: RawBuilder<string[]> = sql<string[]>`array(
         where a.chain_profile_id = u.chain_profile_id and a.source || ':' || a.key = any(u.members)
           and ${names(sql`a.content::text`)}))
   union all
-  select 'manifest ' || m.path from chain_snapshot_files m
+  select distinct 'manifest ' || m.path
+    from (select path, origin, content from chain_snapshot_files
+          union all select path, 'stored', content from stored_chain_files) m
    where f.origin is null and m.path like 'upgrades/%'
      and ${names(sql`replace(encode(m.content, 'escape'), '\\000', '')`)} and not ${isSuperseded()}
   union all
@@ -35,7 +37,6 @@ export const NEEDED_BY: RawBuilder<string[]> = sql<string[]>`array(
          where later.node_id = n.node_id and later.created_at > n.created_at and later.status = 'succeeded'
            and lr.binary_name = r.binary_name)))`;
 
-/** For a manifest in UTF-16, the caller removes the zero bytes first. */
 function names(text: RawBuilder<unknown>): RawBuilder<boolean> {
   return sql<boolean>`position(substr(f.checksum, 8) in ${text}) > 0`;
 }
