@@ -63,6 +63,20 @@ describe('hoodctl upgrade --file', () => {
     expect(await uploads()).toMatchObject([{ url: urlOf('cometbft', BUILD) }]);
   });
 
+  it('does not take a rollout of an earlier build of the version for this one', async () => {
+    const chain = await rig.chain({ nodes: [AMD64] });
+    const run = (content: Buffer) => upgrade(chain, '--file', file('cometbft', content), '--yes', '--no-watch');
+    expect([(await run(BUILD)).code, (await run(BUILD)).code]).toEqual([0, 0]);
+    expect(await run(elf('rebuilt'))).toMatchObject(refusal('another build'));
+  });
+
+  it('does not say that nodes run a build because they run its version', async () => {
+    const chain = await rig.chain({ nodes: [{ ...AMD64, version: 'v2' }] });
+    const { code, out } = await upgrade(chain, '--file', file('cometbft', BUILD));
+    expect(out).not.toContain('Nothing to do');
+    expect(code).not.toBe(0);
+  });
+
   it('uploads nothing that does not fit the nodes', async () => {
     const [chain, mixed] = [await rig.chain({ nodes: [AMD64] }), await rig.chain({ nodes: [AMD64, ARM64] })];
     const good = file('cometbft', BUILD);
@@ -166,10 +180,11 @@ describe('hoodctl upcoming announce --file', () => {
 describe('hoodctl upload', () => {
   it('adds, lists and removes a file', async () => {
     const chain = await rig.chain();
-    const added = await rig.hoodctl(['upload', 'add', chain, file('cometbft', BUILD)]);
-    expect(added.out).toContain(urlOf('cometbft', BUILD));
+    const content = elf('in no manifest');
+    const added = await rig.hoodctl(['upload', 'add', chain, file('cometbft', content)]);
+    expect(added.out).toContain(urlOf('cometbft', content));
     expect((await rig.hoodctl(['upload', 'list'])).out).toMatch(/cometbft .* until /);
-    expect(await rig.hoodctl(['upload', 'remove', sha256(BUILD).slice(0, 8)])).toMatchObject({ code: 0 });
+    expect(await rig.hoodctl(['upload', 'remove', sha256(content).slice(0, 8)])).toMatchObject({ code: 0 });
     expect(await uploads()).toEqual([]);
   });
 

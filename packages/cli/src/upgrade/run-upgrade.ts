@@ -14,6 +14,7 @@ import { writeNewFile } from '../imports/finish-import.ts';
 import { asCliError, releaseAccess } from '../imports/release-access.ts';
 import { renderPlan } from '../rollouts/plan-text.ts';
 import { rolloutRequest } from '../rollouts/rollout-request.ts';
+import { installsBuilds } from '../uploads/upload-file.ts';
 import { endLines, type WatchEnd } from '../watch/rollout-views.ts';
 import { watchRollout } from '../watch/watch-rollout.ts';
 import { calendarFork } from './calendar-fork.ts';
@@ -55,7 +56,7 @@ async function writeManifest(upgrade: Upgrade, file: string): Promise<ExitCode> 
 async function roll(upgrade: Upgrade): Promise<ExitCode> {
   const { target, version, flags } = upgrade;
   if (target.chain.active !== null) return continueActive(upgrade, target.chain.active);
-  if (!flags.replace && typesBehind(target, version).length === 0) {
+  if (!flags.replace && !flags.file && typesBehind(target, version).length === 0) {
     const sentence = `Nothing to do: every ${target.nodeTypes.join(', ')} node already runs ${target.binary} ${version}.`;
     return end(upgrade, { exitCode: EXIT.done, sentence, next: null });
   }
@@ -78,6 +79,11 @@ async function continueActive(upgrade: Upgrade, { type, id }: { type: string; id
     const what = active === null ? `Group ${id}` : `Rollout ${id} (${active.binary_name} ${active.target_version})`;
     throw new CliError(`${what} is active on ${target.chain.chain_profile_id}. Wait for it to finish, or cancel it.`, {
       next: `hoodctl ${active === null ? 'group' : 'rollout'} status ${id}`,
+    });
+  }
+  if (!(await installsBuilds(active, flags.file ?? [], io.context.interrupted))) {
+    throw new CliError(`Rollout ${id} installs another build of ${version}.`, {
+      next: `cancel it, or wait for it to finish, and run this again with --replace`,
     });
   }
   io.remark(`Rollout ${id} already installs this version. It keeps the manifest and options that it was created with.`);

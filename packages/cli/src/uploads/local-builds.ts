@@ -1,23 +1,17 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { AgentError } from '@hoodcloud/agent/errors/agent-error';
-import { readContents } from '@hoodcloud/agent/runtime/artifacts/archive/read-contents';
-import { readHostKey } from '@hoodcloud/agent/runtime/artifacts/signature/public-key';
-import { type SignatureDemand, signatureDemand } from '@hoodcloud/agent/runtime/artifacts/signature/require-signature';
+import { openKeyring, readContents } from '@hoodcloud/agent/runtime/artifacts/host-checks';
 import type { ReleaseSettingsView } from '@hoodcloud/contracts/http/stored-manifests';
+import type { Keyring } from '@hoodcloud/contracts/signature/keyring';
 import { bareSha256 } from '@hoodcloud/domain/release/checksum';
 import { builtPlatforms } from '@hoodcloud/domain/release/find/built-platform';
-import {
-  chooseMember,
-  type DownloadContents,
-  needsDirectory,
-  runsOn,
-} from '@hoodcloud/domain/release/find/choose-member';
+import { type DownloadContents, findBinary } from '@hoodcloud/domain/release/find/choose-member';
 import type { ArtifactSignature, ReleaseFile, ReleaseLayout } from '@hoodcloud/domain/release/target-artifact';
 import type { CommandIo } from '../command/command-io.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';
 import { localSignature } from './local-signature.ts';
-import { type LocalFile, readLocalFile, uploadFile } from './upload-file.ts';
+import { type LocalFile, readLocalFile, splitPlatform, uploadFile } from './upload-file.ts';
 
 /** Each list holds `[platform=]value`. */
 export interface BuildFlags {
@@ -69,11 +63,6 @@ interface Build {
   readonly contents: DownloadContents;
 }
 
-function splitPlatform(text: string): { readonly platform: string | undefined; readonly value: string } {
-  const [, platform, value = ''] = /^(?:([a-z0-9]+\/[a-z0-9]+)=)?(.*)$/s.exec(text) ?? [];
-  return { platform, value };
-}
-
 function valueFor(given: readonly string[] = [], wanted: string | undefined): string | undefined {
   const all = given.map(splitPlatform);
   return (all.find(({ platform }) => platform === wanted) ?? all.find(({ platform }) => !platform))?.value;
@@ -101,10 +90,10 @@ async function checkAndUpload(io: CommandIo, target: BuildTarget, flags: BuildFl
   const builds: Build[] = [];
   for (const text of flags.file ?? []) builds.push(...(await readBuilds(text, target, flags, signal)));
   requirePlatforms(builds, target);
-  const demand = demandOf(target, flags);
+  const keys = keysOf(target, flags);
   const toUpload = new Map<string, LocalFile>();
   const signed = async (file: LocalFile, given?: string) => {
-    const found = await localSignature(file, given, demand, signal);
+    const found = await localSignature(file, given, keys, signal);
     for (const one of [file, ...(found?.files ?? [])]) toUpload.set(one.url, one);
     return { url: file.url, checksum: file.checksum, signature: found?.signature };
   };
@@ -116,17 +105,17 @@ async function checkAndUpload(io: CommandIo, target: BuildTarget, flags: BuildFl
     if (stated !== undefined && bareSha256(stated) !== bareSha256(file.checksum)) {
       throw new CliError(`${file.path} has the checksum ${file.checksum}, but --checksum says ${stated}.`);
     }
-    const member = memberOf(build, target, valueFor(flags.member, platform));
+    const { member, needsDirectory } = binaryOf(build, target, valueFor(flags.member, platform));
     const main = await signed(file, valueFor(flags.signature, platform));
     const files: ReleaseFile[] = [];
     for (const { path } of contents.kind === 'package' ? [] : (target.settings.releases.files ?? [])) {
       const found = furtherFile(build, member, path, target.binary);
       files.push({ path, ...('member' in found ? found : await signed(await readLocalFile(found.beside, signal))) });
     }
-    isDirectory ||= contents.kind === 'archive' && files.length === 0 && needsDirectory(contents.files, member ?? '');
+    isDirectory ||= needsDirectory && files.length === 0;
     artifacts[platform] = { ...main, member, files: files.length === 0 ? undefined : files };
   }
-  const evidence = demand === null ? [] : [`The signature is valid, by a key from ${demand.by}.`];
+  const evidence = keys === null ? [] : [`The signature is valid, by a key from ${keys.by}.`];
   for (const line of evidence) io.remark(`  ✓ ${line}`);
   if (!flags.dryRun)
     for (const file of toUpload.values()) await uploadFile(io, file, { ...target, reason: flags.reason });
@@ -178,42 +167,26 @@ function requirePlatforms(builds: readonly Build[], { platforms, exact, binary }
 }
 
 /** The preset's keys do not apply, because its project has not signed the operator's build. */
-function demandOf(
-  { settings: { signatures } }: BuildTarget,
-  { key = [], skipSignature }: BuildFlags,
-): SignatureDemand | null {
-  if (skipSignature) return null;
-  if (signatures === null) {
-    return key.length === 0 ? null : { keys: key.map((file) => readHostKey(resolve(file))), threshold: 1, by: '--key' };
-  }
+function keysOf({ settings: { signatures } }: BuildTarget, { key = [], skipSignature }: BuildFlags): Keyring | null {
+  if (skipSignature || (signatures === null && key.length === 0)) return null;
+  if (signatures === null) return openKeyring({ by: '--key', files: key.map((file) => resolve(file)) }, new Map());
   if (key.length > 0) throw new UsageError("--key cannot replace the keys in the chain's runtime.yaml.");
-  return signatureDemand({ signedBy: signatures.public_keys, signatureThreshold: signatures.threshold }, {});
+  const { public_keys: texts, threshold } = signatures;
+  return openKeyring({ by: "the chain's runtime.yaml", texts, threshold }, new Map());
 }
 
-function memberOf(
+function binaryOf(
   { platform, file, contents }: Build,
   { binary, settings }: BuildTarget,
   given: string | undefined,
-): string | undefined {
-  if (contents.kind !== 'archive') {
-    if (given === undefined) return undefined;
+): { readonly member: string | undefined; readonly needsDirectory: boolean } {
+  if (contents.kind !== 'archive' && given !== undefined) {
     throw new UsageError(`${file.path} is not an archive, so it has no --member.`);
   }
   const pattern = settings.releases.member?.replace(/\{\w+\}/g, '*') ?? null;
-  const found =
-    given === undefined
-      ? chooseMember(contents.files, { binary, platform, pattern })
-      : { member: given.replace(/^\.\//, '') };
-  const runnable = contents.files.filter((one) => runsOn(one, platform)).map(({ name }) => name);
-  if ('member' in found && runnable.includes(found.member)) return found.member;
-  if (runnable.length === 0) throw new CliError(`${file.path} contains no binary for ${platform}.`);
-  throw new CliError(
-    `${file.path} does not contain exactly one ${given ?? binary} for ${platform}. Its binaries are:`,
-    {
-      details: runnable.slice(0, 20),
-      next: 'name the right one with --member',
-    },
-  );
+  const found = findBinary(file.path, contents, { binary, platform, pattern }, given);
+  if ('code' in found) throw new CliError(found.message, { next: 'name the binary with --member PATH' });
+  return found;
 }
 
 /** A file that must be replaced together with the binary: in its archive, or else in its directory. */

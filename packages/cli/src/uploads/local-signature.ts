@@ -1,14 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import {
-  readPublishedSignature,
-  requireListed,
-} from '@hoodcloud/agent/runtime/artifacts/signature/published-signature';
-import {
-  requireValidSignature,
-  type SignatureDemand,
-} from '@hoodcloud/agent/runtime/artifacts/signature/require-signature';
+import type { Keyring } from '@hoodcloud/contracts/signature/keyring';
 import type { ArtifactSignature } from '@hoodcloud/domain/release/target-artifact';
 import { CliError, UsageError } from '../core/cli-error.ts';
 import { type LocalFile, readLocalFile } from './upload-file.ts';
@@ -36,14 +29,14 @@ function formatOf(path: string): ArtifactSignature['format'] {
 export async function localSignature(
   file: LocalFile,
   given: string | undefined,
-  demand: SignatureDemand | null,
+  keys: Keyring | null,
   signal: AbortSignal,
 ): Promise<LocalSignature | null> {
-  const hasKey = (path: string): boolean => demand?.keys.some(({ kind }) => formatOf(path).startsWith(kind)) ?? true;
+  const hasKey = (path: string): boolean => keys?.formats.includes(formatOf(path)) ?? true;
   const path = given ?? ENDINGS.map((ending) => file.path + ending).find((one) => existsSync(one) && hasKey(one));
   if (path === undefined) {
-    if (demand === null) return null;
-    throw new CliError(`${file.path} must be signed by a key from ${demand.by}, and no such signature is beside it.`, {
+    if (keys === null) return null;
+    throw new CliError(`${file.path} must be signed by a key from ${keys.by}, and no such signature is beside it.`, {
       next: `sign it (minisign -Sm ${file.path}, or gpg --detach-sign), or name the signature with --signature FILE`,
     });
   }
@@ -60,11 +53,6 @@ export async function localSignature(
   const large = files.find(({ size }) => size > MAX_BYTES);
   if (large) throw new UsageError(`${large.path} is too large to be a signature or a checksum list.`);
   const format = formatOf(path);
-  if (demand !== null) {
-    const found = await readPublishedSignature({ format, url: path, checksumsUrl: list?.path }, (one) => readFile(one));
-    if (found.list === null)
-      await requireValidSignature({ path: file.path, url: file.path }, found.signature, demand, signal);
-    else await requireListed(file, found.list, found.signature, demand, signal);
-  }
+  await keys?.verify(file, { format, url: path, checksums_url: list?.path }, (one) => readFile(one), signal);
   return { signature: { format, url: own.url, ...(list && { checksums_url: list.url }) }, files };
 }

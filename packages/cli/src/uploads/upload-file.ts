@@ -3,6 +3,7 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import type { UploadView } from '@hoodcloud/contracts/http/uploads';
 import { bareSha256 } from '@hoodcloud/domain/release/checksum';
 import { MAX_STORED_BYTES, type UploadAddress, uploadName, uploadUrl } from '@hoodcloud/domain/release/stored-file';
@@ -26,6 +27,12 @@ export interface UploadOptions {
 }
 
 export const sizeText = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MB`;
+
+/** Reads `[platform=]value`. */
+export function splitPlatform(text: string): { readonly platform: string | undefined; readonly value: string } {
+  const [, platform, value = ''] = /^(?:([a-z0-9]+\/[a-z0-9]+)=)?(.*)$/s.exec(text) ?? [];
+  return { platform, value };
+}
 
 /** Hashes a file. @throws UsageError if it cannot be read or is too large */
 export async function readLocalFile(path: string, signal: AbortSignal): Promise<LocalFile> {
@@ -77,4 +84,16 @@ export async function uploadFile(
       next: 'raise its limit for request bodies, such as client_max_body_size in nginx',
     });
   }
+}
+
+/** Whether a rollout installs exactly these `--file` builds. A version may be rebuilt, so its name does not say. */
+export async function installsBuilds(
+  rollout: RolloutDetail,
+  given: readonly string[],
+  signal: AbortSignal,
+): Promise<boolean> {
+  const artifacts = Object.values(rollout.artifacts ?? {});
+  const installed = [rollout.target_binary_checksum, ...artifacts.map(({ checksum }) => checksum)];
+  const files = await Promise.all(given.map((text) => readLocalFile(splitPlatform(text).value, signal)));
+  return files.every(({ checksum }) => installed.includes(checksum));
 }

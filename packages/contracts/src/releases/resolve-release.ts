@@ -3,6 +3,7 @@ import { findBinary } from '@hoodcloud/domain/release/find/choose-member';
 import { fillTemplate } from '@hoodcloud/domain/release/find/name-template';
 import { decodedName } from '@hoodcloud/domain/release/import/checksum-list';
 import { archiveKind } from '@hoodcloud/domain/release/import/download-address';
+import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
 import { lacksMember } from '@hoodcloud/domain/release-watch/draft-gaps';
 import { checkDownload, type FoundFile, keysFor, type Run } from './check-download.ts';
 import { DownloadFinder, fillName } from './find-download.ts';
@@ -102,7 +103,8 @@ async function findUrl(run: Run, url: string, wanted: WantedFile): Promise<Found
   const isOwn = urlsFrom === 'answer' || isProjectUrl(run, run.source, url);
   const file = { name: decodedName(url), url, isOwn, location: directoryOf(url, versionValues(run)) };
   const known = withFacts(file, wanted);
-  if (depth === 'offline' && !run.published) return known;
+  // Nothing is published beside an upload.
+  if (isUploadUrl(url) || (depth === 'offline' && !run.published)) return known;
   if (depth === 'fill_gaps') {
     const formats = (await keysFor(run, file))?.formats;
     const isUnsigned = formats !== undefined && !known.signatures.some(({ format }) => formats.includes(format));

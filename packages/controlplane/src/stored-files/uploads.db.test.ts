@@ -1,15 +1,21 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { request as httpRequest } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { buffer, json as readJson } from 'node:stream/consumers';
 import type { Problem } from '@hoodcloud/contracts/http/problem';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { UploadView } from '@hoodcloud/contracts/http/uploads';
 import { MAX_STORED_BYTES } from '@hoodcloud/domain/release/stored-file';
+import { createTestDatabase } from '@hoodcloud/testkit/postgres';
 import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { until } from '@hoodcloud/testkit/until';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { openDatabase, openPool } from '../db/database.ts';
 import { retention } from '../retention/retention-loop.ts';
+import { loadDatabase, saveDatabase } from '../server/backup/database-copy.ts';
 import { ApiFixture, TEST_PROFILE } from '../testing/http/api-fixture.ts';
 import { KEEP } from '../testing/retention/retention-fixture.ts';
 import { CHUNK_BYTES, findUpload, readContent } from './file-store.ts';
@@ -115,6 +121,22 @@ describe('an upload', () => {
     request.destroy();
     await until('the part to be removed', async () => (await stored()) === 0);
     expect((await put(content)).status).toBe(200);
+  });
+
+  it('is part of a server backup', async () => {
+    const content = randomBytes(2 * CHUNK_BYTES + 1);
+    const { checksum } = (await put(content)).body;
+    const folder = await mkdtemp(join(tmpdir(), 'hoodcloud-uploads-'));
+    const target = await createTestDatabase({ template: 'empty', migrate: async () => undefined });
+    const restored = openDatabase(openPool(target.url, { max: 1, onIdleError: () => undefined }));
+    try {
+      await loadDatabase(target.url, folder, await saveDatabase(api.database.url, folder));
+      const file = await findUpload(restored, checksum);
+      expect((await buffer(readContent(restored, file?.id ?? ''))).equals(content)).toBe(true);
+    } finally {
+      await restored.destroy();
+      await Promise.all([target.drop(), rm(folder, { recursive: true })]);
+    }
   });
 
   it('above the limit is refused before it is stored', async () => {

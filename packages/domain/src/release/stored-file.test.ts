@@ -7,11 +7,14 @@ const HEX = 'ab'.repeat(32);
 const URL = `hoodcloud://uploads/${HEX}/gaiad`;
 
 it('any file name gives a URL that reads back the same, and keeps its ending', () => {
-  const property = fc.property(fc.string({ unit: fc.constantFrom(...'aZ0._-+ /\\%?#\né😀'), maxLength: 300, size: 'max' }), (start) => {
-    const address = { checksum: `sha256:${HEX}`, name: uploadName(`${start}x.tar.gz`) };
-    expect(parseUploadUrl(uploadUrl(address))).toEqual(address);
-    expect(address.name).toMatch(/x\.tar\.gz$/);
-  });
+  const property = fc.property(
+    fc.string({ unit: fc.constantFrom(...'aZ0._-+ /\\%?#\né😀'), maxLength: 300, size: 'max' }),
+    (start) => {
+      const address = { checksum: `sha256:${HEX}`, name: uploadName(`${start}x.tar.gz`) };
+      expect(parseUploadUrl(uploadUrl(address))).toEqual(address);
+      expect(address.name).toMatch(/x\.tar\.gz$/);
+    },
+  );
   fc.assert(property, { seed: 7 });
 });
 

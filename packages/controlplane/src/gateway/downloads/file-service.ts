@@ -9,7 +9,7 @@ import {
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { urlsOf } from '@hoodcloud/contracts/wire/artifact-urls';
 import { decodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-codec';
-import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
+import { isUploadUrl, MAX_STORED_BYTES } from '@hoodcloud/domain/release/stored-file';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { sql } from 'kysely';
 import { takeTurns } from '../../db/take-turns.ts';
@@ -19,7 +19,7 @@ import { chunksOf, type ReadChunk, readContent, type StoredFile } from '../../st
 import { type OriginAccess, SharedDownloads } from '../../stored-files/shared-downloads.ts';
 import { lookUpUpload } from '../../stored-files/upload-problems.ts';
 import type { AuthenticateAgent } from '../sessions/authenticate-agent.ts';
-import { GatewayError } from '../sessions/gateway-error.ts';
+import { BadMessageError, GatewayError } from '../sessions/gateway-error.ts';
 
 /** Each transfer holds about two chunks, so this bounds the memory. Further ones wait. */
 const MOST_TRANSFERS = 128;
@@ -82,7 +82,8 @@ export class FileService {
     await this.#shared?.stop();
   }
 
-  async #find(nodeId: string, { url, checksum }: DownloadRequest): Promise<StoredFile> {
+  async #find(nodeId: string, { url, checksum, offset }: DownloadRequest): Promise<StoredFile> {
+    if (offset > MAX_STORED_BYTES) throw new BadMessageError('the offset is beyond the largest file');
     const isUpload = isUploadUrl(url);
     if (!isUpload && this.#shared === null) throw new GatewayError(status.NOT_FOUND, 'shared downloads are off');
     const isNamed = (artifact: Artifact): boolean =>

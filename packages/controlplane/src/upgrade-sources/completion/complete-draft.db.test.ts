@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { GithubServer } from '@hoodcloud/testkit/github-server';
+import { manifestSigner } from '@hoodcloud/testkit/manifest-signer';
 import { packFiles } from '@hoodcloud/testkit/release-files';
 import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { binaryOf, SourceLab, sha256Of } from '../../testing/sources/source-lab.ts';
@@ -105,4 +106,29 @@ it('accepts no hash of a web page, and sends nothing to a private address that a
   const refusal = (why: string) => ({ status: 409, body: { detail: expect.stringContaining(why) } });
   expect(await accept(page)).toMatchObject(refusal('not a binary'));
   expect(await accept(internal)).toMatchObject(refusal('inside a private network'));
+});
+
+it('reads an uploaded archive and checks its uploaded signature, without an opt-in or a request', async () => {
+  const [ours, stranger] = [manifestSigner(), manifestSigner()];
+  const announced = async (signer: typeof ours): Promise<string> => {
+    const chain = await lab.addChain({ watch: {} });
+    const runtime = { runtime: { type: 'process' }, signatures: { policy: 'required', public_keys: [ours.publicKey] } };
+    await lab.api.writeConfig(`${chain}/runtime.yaml`, JSON.stringify(runtime));
+    const upload = async (name: string, content: Buffer) =>
+      (await lab.api.call('PUT', `/chains/${chain}/uploads/${sha256Of(content).slice(7)}/${name}`, content)).body;
+    const { url, checksum } = await upload('demo.tar.gz', archive);
+    const signature = {
+      format: 'minisign',
+      url: (await upload('demo.minisig', Buffer.from(signer.sign(archive)))).url,
+    };
+    const artifacts = { 'linux/amd64': { url, checksum, signature } };
+    await lab.api.call('PUT', `/chains/${chain}/announcements/v2`, { version: 'v2.0.0', artifacts });
+    return chain;
+  };
+  const [good, forged] = [await announced(ours), await announced(stranger)];
+  expect(await lab.poll()).toEqual([]);
+  expect((await upgradeOf(good)).draft).toMatchObject({ usable: true, files: [{ member: 'demo/bin/cometbft' }] });
+  expect((await upgradeOf(forged)).problems).toContainEqual(
+    expect.objectContaining({ code: 'signature_invalid', stops: true }),
+  );
 });

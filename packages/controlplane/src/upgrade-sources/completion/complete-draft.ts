@@ -4,6 +4,7 @@ import type { ReleaseProblem, WantedFile } from '@hoodcloud/contracts/releases/r
 import { resolveRelease } from '@hoodcloud/contracts/releases/resolve-release';
 import type { Signers } from '@hoodcloud/contracts/signature/keyring';
 import { decodedName } from '@hoodcloud/domain/release/import/checksum-list';
+import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
 import type { ReleaseFile } from '@hoodcloud/domain/release/target-artifact';
 import { lacksMember, memberMissing, withoutGaps } from '@hoodcloud/domain/release-watch/draft-gaps';
 import type {
@@ -54,7 +55,7 @@ export async function completeDraft(completion: Completion): Promise<CompletedDr
     accepted: accepted?.get(url ?? ''),
   });
   const open = (draft?.files ?? []).filter(
-    (file) => /^https?:/i.test(file.url) && (!file.verified || lacksMember(file)),
+    (file) => (/^https?:/i.test(file.url) || isUploadUrl(file.url)) && (!file.verified || lacksMember(file)),
   );
   const answer = await resolveRelease(access, {
     source: preset,

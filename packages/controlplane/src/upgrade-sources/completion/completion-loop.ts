@@ -1,7 +1,9 @@
 import { backoffMs } from '@hoodcloud/domain/network/backoff';
 import { archiveKind } from '@hoodcloud/domain/release/import/download-address';
+import { isUploadUrl, UPLOADS_ORIGIN } from '@hoodcloud/domain/release/stored-file';
 import { draftOutlook, withoutGaps } from '@hoodcloud/domain/release-watch/draft-gaps';
 import type { RecordedAnnouncement } from '@hoodcloud/domain/upcoming/upgrade-announcement';
+import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import type { Reconciler, Services } from '../../feature/feature.ts';
 import type { ChainFiles } from '../../manifests/chain-files.ts';
@@ -68,17 +70,39 @@ async function findGaps(db: Db, chains: ChainFiles): Promise<Gap[]> {
     return watch?.lookups ?? watch?.releases ?? watch?.registry ?? trust?.drafts?.length;
   });
   const gaps: Gap[] = [];
-  for (const view of optedIn.length === 0 ? [] : await readUpcoming(db)) {
+  const watched = [...optedIn, ...(await chainsWithUploads(db)).filter((chain) => profiles.has(chain))];
+  for (const view of watched.length === 0 ? [] : await readUpcoming(db)) {
     const { chain_profile_id: chain, draft } = view;
-    if (!optedIn.includes(chain) || draft === null) continue;
+    if (!watched.includes(chain) || draft === null) continue;
     const { announcements, ...facts } = await completionFacts(db, chains, view);
     const keys = keysOf(facts);
     const isComplete =
       draft.usable && !draft.files.some(({ url, member }) => member === null && archiveKind(url) === 'archive');
-    const incomplete = announcements.filter((one) => isWorthTrying(one, keys, isComplete));
+    const incomplete = announcements.filter(
+      (one) => (optedIn.includes(chain) || namesOnlyUploads(one)) && isWorthTrying(one, keys, isComplete),
+    );
     gaps.push(...incomplete.map((announcement) => ({ ...facts, chain, announcement })));
   }
   return gaps;
+}
+
+async function chainsWithUploads(db: Db): Promise<string[]> {
+  const rows = await db
+    .selectFrom('upgrade_announcements')
+    .select('chain_profile_id')
+    .distinct()
+    .where('source', '=', 'api')
+    .where(sql<boolean>`position(${UPLOADS_ORIGIN} in content::text) > 0`)
+    .execute();
+  return rows.map(({ chain_profile_id }) => chain_profile_id);
+}
+
+/** Reading these needs no request on the internet, and so no opt-in. */
+function namesOnlyUploads({ draft }: RecordedAnnouncement): boolean {
+  return (draft?.files ?? [])
+    .flatMap((file) => [file, ...(file.files ?? [])])
+    .flatMap(({ url, signature }) => [url, signature?.url, signature?.checksums_url])
+    .every((url) => url === undefined || isUploadUrl(url));
 }
 
 /** @param isComplete the upgrade has a complete draft, though maybe from another source */
