@@ -83,7 +83,7 @@ async function continueActive(upgrade: Upgrade, { type, id }: { type: string; id
   }
   if (!(await installsBuilds(active, flags.file ?? [], io.context.interrupted))) {
     throw new CliError(`Rollout ${id} installs another build of ${version}.`, {
-      next: `cancel it, or wait for it to finish, and run this again with --replace`,
+      next: 'add --replace. Unless it is an armed fork, first cancel it or wait for it to finish',
     });
   }
   io.remark(`Rollout ${id} already installs this version. It keeps the manifest and options that it was created with.`);
