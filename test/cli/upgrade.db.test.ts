@@ -109,6 +109,51 @@ describe('hoodctl upgrade', () => {
       expect(await rig.rollouts(chain)).toMatchObject(ARMED);
     });
 
+    it("takes the plan's own files if the chain has no other source", async () => {
+      const chain = await rig.chain({ binary: { releases: undefined }, nodes: [{}, { node_type: 'full' }] });
+      const files = [
+        '--artifact',
+        'linux/amd64=https://example.org/v2',
+        '--checksum',
+        `linux/amd64=${checksumOf('b')}`,
+      ];
+      await rig.hoodctl(['upcoming', 'announce', chain, 'v2.0.0', '--plan', 'Lambda', '--height', '500', ...files]);
+      const run = await upgrade(chain, '--yes', '--fork-plan', 'Lambda');
+      expect(run.code, run.err).toBe(0);
+      expect(await rig.rollouts(chain)).toMatchObject([{ ...ARMED[0], target_binary_url: 'https://example.org/v2' }]);
+    });
+
+    it('does not use a manifest from before the fork was known', async () => {
+      const chain = await released({ nodes: [{}, { node_type: 'full' }] });
+      expect((await upgrade(chain)).code).toBe(4);
+      await rig.hoodctl(['upcoming', 'announce', chain, 'v2.0.0', '--plan', 'Lambda', '--height', '500']);
+      expect(await upgrade(chain, '--yes')).toMatchObject({
+        code: 1,
+        err: expect.stringContaining('but not for plan'),
+      });
+      expect((await upgrade(chain, '--yes', '--replace')).code).toBe(0);
+      expect(await rig.rollouts(chain)).toMatchObject(ARMED);
+    });
+
+    it('replaces the armed release with a fix, and takes a patch of the running version', async () => {
+      const chain = await announced('v2.0.0');
+      for (const tag of ['v2.0.1', 'v1.0.1']) rig.github.release(`o/${chain}`, { tag, assets: { [AMD]: elf(tag) } });
+      await rig.api.database.db
+        .insertInto('chain_heights')
+        .values({ chain_profile_id: chain, best_height: 100, grew_at: new Date(), block_interval_ms: 6000 })
+        .execute();
+      const roll = (...words: string[]) => rig.hoodctl(['upgrade', chain, ...words, '--yes', '--no-watch']);
+      for (const words of [['v2.0.0'], ['v1.0.1'], ['v2.0.1', '--fork-plan', 'Lambda']]) {
+        const run = await roll(...words);
+        expect(run.code, run.out + run.err).toBe(0);
+      }
+      expect(await rig.rollouts(chain)).toMatchObject([
+        { target_version: 'v2.0.1', start_at_height: 500 },
+        { target_version: 'v1.0.1', start_at_height: null },
+        { target_version: 'v2.0.0', start_at_height: 500 },
+      ]);
+    });
+
     it('does not guess if nothing names its release, but asks or takes --fork-plan', async () => {
       const [refused, asked] = [await announced(), await announced()];
       const run = await upgrade(refused, '--yes');

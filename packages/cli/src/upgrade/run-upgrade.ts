@@ -40,7 +40,10 @@ export async function runUpgrade(
   try {
     const version = typed === 'latest' ? await latestVersion(access.github, access.source) : typed;
     const asked = { io, api, access, target, version, flags };
-    const upgrade = { ...asked, fork: await calendarFork(asked) };
+    const fork = await calendarFork(asked);
+    // A plan that the calendar has selects a fork, and says nothing about the release that a manifest could contradict.
+    const { forkPlan: _, ...others } = flags;
+    const upgrade = { ...asked, fork, flags: fork === null ? flags : others };
     return await (flags.out === undefined ? roll(upgrade) : writeManifest(upgrade, flags.out));
   } catch (error) {
     throw asCliError(error);
@@ -71,11 +74,9 @@ async function continueActive(upgrade: Upgrade, { type, id }: { type: string; id
     active.binary_name === target.binary &&
     typesBehind(target, version).every((type) => hasNodeType(nodeTypesOf(active), type)) &&
     bareVersion(active.target_version) === bareVersion(version);
-  const height = flags.forkHeight ?? flags.haltHeight ?? flags.atHeight;
+  const height = flags.forkHeight ?? flags.haltHeight ?? flags.atHeight ?? upgrade.fork?.height;
   if (!isThis || flags.replace || (height !== undefined && height !== active.start_at_height)) {
-    // An armed fork may yield to a patch or a replacement, which the control plane decides.
-    if (active?.direction === 'upgrade' && active.activation !== 'rollout' && active.status !== 'pending')
-      return planAndStart(upgrade, await ensureManifest(upgrade));
+    if (mayYield(upgrade, active, height)) return planAndStart(upgrade, await ensureManifest(upgrade));
     const what = active === null ? `Group ${id}` : `Rollout ${id} (${active.binary_name} ${active.target_version})`;
     throw new CliError(`${what} is active on ${target.chain.chain_profile_id}. Wait for it to finish, or cancel it.`, {
       next: `hoodctl ${active === null ? 'group' : 'rollout'} status ${id}`,
@@ -88,6 +89,14 @@ async function continueActive(upgrade: Upgrade, { type, id }: { type: string; id
   }
   io.remark(`Rollout ${id} already installs this version. It keeps the manifest and options that it was created with.`);
   return follow(upgrade, active);
+}
+
+/** An armed fork may give way to a patch, or to another release for its height. The control plane decides that. */
+function mayYield({ fork }: Upgrade, active: RolloutDetail | null, height: number | undefined): boolean {
+  if (active?.direction !== 'upgrade') return false;
+  // The active rollout may be a patch to which the armed one has yielded.
+  if (active.activation === 'rollout') return Boolean(fork);
+  return active.status !== 'pending' && (height === undefined || height === active.start_at_height);
 }
 
 async function planAndStart(upgrade: Upgrade, manifest: ManifestView): Promise<ExitCode> {

@@ -1,8 +1,10 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { ManifestView } from '@hoodcloud/contracts/http/chains';
 import type { PutManifestInput } from '@hoodcloud/contracts/http/stored-manifests';
+import { knownForkText } from '@hoodcloud/domain/fork/known-fork';
 import { ANY_NODE_TYPE, VALIDATOR } from '@hoodcloud/domain/node/node-types';
 import { bareVersion } from '@hoodcloud/domain/release/import/version-text';
+import { oneLine } from '@hoodcloud/domain/text/printable';
 import type { ApiClient } from '../api/api-client.ts';
 import { ApiError } from '../api/problem.ts';
 import type { CommandIo } from '../command/command-io.ts';
@@ -55,10 +57,19 @@ export async function ensureManifest(upgrade: Upgrade): Promise<ManifestView> {
     });
   }
   const existing = describesRelease(flags) ? undefined : await usableManifest(upgrade, matching);
+  if (existing !== undefined) requireFork(existing, upgrade.fork ?? null);
   const manifest = existing ?? (await adoptedDraft(upgrade)) ?? (await storeManifest(upgrade));
   io.remark(existing ? `Using the existing manifest ${manifest.file}` : `Stored the manifest ${manifest.file}`);
   io.report({ type: 'manifest', reused: existing !== undefined, manifest });
   return manifest;
+}
+
+/** A manifest may be from before the fork was known, or from before its plan was moved. */
+function requireFork({ file, upgrade }: ManifestView, fork: CalendarFork | null): void {
+  if (fork === null || upgrade?.fork?.height === fork.height) return;
+  throw new CliError(oneLine(`${file} is for this version, but not for ${knownForkText(fork)}.`), {
+    next: 'correct its fork, or add --replace to find the release again',
+  });
 }
 
 async function matchingManifests({ api, target, version }: Upgrade): Promise<ManifestView[]> {
@@ -79,13 +90,12 @@ async function matchingManifests({ api, target, version }: Upgrade): Promise<Man
   return [...best, ...ofVersion.filter(({ upgrade }) => upgrade === null)];
 }
 
-/** The files that the chain's plan names, for a component that has no other place to look for releases. */
+/** The files that the chain's plan names, where no release can be looked up or no manifest may be stored. */
 async function adoptedDraft(upgrade: Upgrade): Promise<ManifestView | undefined> {
-  const { api, access, fork, flags } = upgrade;
+  const { api, access, fork, flags, target } = upgrade;
   const { github, base_url } = access.source;
-  if (!fork?.upcoming.draft?.usable || describesRelease(flags) || flags.replace || (github ?? base_url) !== undefined) {
-    return undefined;
-  }
+  const canLookUp = (github ?? base_url) !== undefined && target.settings.unsigned_manifests === 'allow';
+  if (!fork?.upcoming.draft?.usable || describesRelease(flags) || flags.replace || canLookUp) return undefined;
   const { id, revision, version } = fork.upcoming;
   if (bareVersion(version ?? '') !== bareVersion(upgrade.version)) return undefined;
   await api.post(PATHS.upcomingControl(id, 'adopt'), { revision, reason: flags.reason });
