@@ -105,7 +105,7 @@ it('names the nodes that do not know the fork in hoodctl, the feed and the metri
   });
   expect(event.DESCRIPTION).toContain('Not ready: mix-b (does not know it)');
   const registry = new Registry();
-  await calendarMetrics(db, new ChainFiles(api.snapshots), registry).run(new Date(AT - HOUR));
+  await calendarMetrics(db, new ChainFiles(fixture.api.snapshots), registry).run(new Date(AT - HOUR));
   expect((await registry.metrics()).split('\n')).toEqual(
     expect.arrayContaining([
       'hoodcloud_next_upgrade_seconds{chain="mix",prepared="false"} 3600',

@@ -130,7 +130,7 @@ it('form errors and rule violations are shown at their fields and prevent saving
   await page.getByText('Choose a chain.').waitFor();
   await page.goto(`${url}/chains/testchain`);
   await page.getByRole('link', { name: 'Plan a rollout of v3' }).click();
-  await page.getByText('cometbft v3 for nodes of type validator, migration breaking').waitFor();
+  await page.getByText('cometbft v3 for validator nodes, migration breaking').waitFor();
   await page.getByLabel('Batch size').fill('none');
   await button(page, 'Show the plan').click();
   await page.getByText('It must be a whole number from 1 to 100000.').waitFor();

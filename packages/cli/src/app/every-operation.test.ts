@@ -99,6 +99,7 @@ const COMMANDS: Readonly<Record<string, string>> = {
   listUpgradeSources: 'upcoming sources',
   announceUpgrade: 'upcoming announce demo v2',
   adoptDraft: `upcoming adopt ${ID}`,
+  renderDraftManifest: `upcoming export ${ID}`,
   acceptDownloadHash: `upcoming accept-hash ${ID} --yes`,
   dismissUpcomingUpgrade: `upcoming dismiss ${ID}`,
   restoreUpcomingUpgrade: `upcoming restore ${ID}`,

@@ -10,7 +10,7 @@ it('exits 2 for a wrong command line and sends nothing', async () => {
   expect(unknown.err).toContain('start');
   const missing = await runWith(() => null, 'rollout', 'create', '--chain', 'demo');
   expect(missing).toMatchObject({ code: 2, requests: [] });
-  expect(missing.err).toContain('--type, --strategy');
+  expect(missing.err).toContain('needs --strategy');
   expect((await runWith(() => null, 'rollout', 'create', '--threshold', '3')).code).toBe(2);
 });
 

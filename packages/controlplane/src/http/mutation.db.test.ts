@@ -23,7 +23,7 @@ describe('every mutation', () => {
     const lacking: string[] = [];
     for (const [path, methods] of Object.entries<Record<string, { parameters?: { name: string }[] }>>(paths)) {
       for (const [method, { parameters = [] }] of Object.entries(methods)) {
-        if (method === 'get' || path.endsWith('/plan')) continue; // a plan changes nothing
+        if (method === 'get' || /\/(plan|manifest)$/.test(path)) continue; // a plan or a rendered draft changes nothing
         const names = parameters.map(({ name }) => name);
         for (const name of ['dry_run', 'idempotency-key']) if (!names.includes(name)) lacking.push(`${path} ${name}`);
       }

@@ -34,7 +34,7 @@ it('counts a zone over all chains: nodes in flight, offline, unhealthy or down, 
     scope: { chains: ['testchain'], node_types: ['validator'], labels: { zone: ['north', 'west'] } },
     max_unavailable: 2,
   });
-  const budgets = await loadBudgets(db, 'testchain', new Date());
+  const budgets = await loadBudgets(db, { chain_profile_id: 'testchain', node_type: 'validator' }, new Date());
   expect(budgets.map(({ name }) => name)).toEqual(['north', 'zones']);
   const [north, zones] = budgets;
   expect(north?.groups.get('')).toEqual({ members: 4, unavailable: 3, names: ['behind', 'ill', 'silent'] });
@@ -52,7 +52,9 @@ it('counts 10,000 nodes in the database within milliseconds', async () => {
       from generate_series(1, 10000) i`.execute(db);
   await insertPolicy(db, 'disruption_budget', 'racks', { scope: {}, per: 'rack', max_unavailable: 1 });
   const began = performance.now();
-  const [racks] = (await loadBudgets(db, 'many', new Date())).filter(({ name }) => name === 'racks');
+  const [racks] = (await loadBudgets(db, { chain_profile_id: 'many', node_type: 'validator' }, new Date())).filter(
+    ({ name }) => name === 'racks',
+  );
   const tookMs = performance.now() - began;
   expect(racks?.groups.size).toBe(100);
   expect(racks?.groups.get('7')).toEqual({ members: 100, unavailable: 0, names: [] });

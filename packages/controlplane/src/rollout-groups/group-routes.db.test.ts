@@ -86,11 +86,12 @@ describe('schedule, order and staging', () => {
   const start_at = '2099-01-05T10:00:00.000Z'; // a Monday
   const windows = [{ time_zone: 'UTC', weekly: [{ days: ['wed' as const], from: '02:00', to: '04:00' }] }];
 
-  it('a group or its components take every field of a rollout, except for its name and version', () => {
+  it('a group or its components take every field of a rollout, except for its name, version and list of types', () => {
     const { shape } = createRolloutGroupSchema;
     const taken = { ...shape, ...shape.component_order.element.shape };
     expect(Object.keys(createRolloutSchema.shape).filter((field) => !(field in taken))).toEqual([
       'name',
+      'node_types',
       'target_version',
     ]);
   });
