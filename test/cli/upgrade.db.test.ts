@@ -135,6 +135,14 @@ describe('hoodctl upgrade', () => {
       expect(await rig.rollouts(chain)).toMatchObject(ARMED);
     });
 
+    it('does not take a rollout from before the fork was known for an armed one', async () => {
+      const chain = await released();
+      expect((await upgrade(chain, '--yes')).code).toBe(0);
+      await rig.hoodctl(['upcoming', 'announce', chain, '--plan', 'Lambda', '--height', '500']);
+      const run = await upgrade(chain, '--yes', '--fork-plan', 'Lambda');
+      expect(run).toMatchObject({ code: 1, err: expect.stringContaining('No node is armed') });
+    });
+
     it('replaces the armed release with a fix, and takes a patch of the running version', async () => {
       const chain = await announced('v2.0.0');
       for (const tag of ['v2.0.1', 'v1.0.1']) rig.github.release(`o/${chain}`, { tag, assets: { [AMD]: elf(tag) } });

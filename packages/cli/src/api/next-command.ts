@@ -17,6 +17,7 @@ const BY_CODE: Readonly<Record<string, string>> = {
   incident_not_found: 'hoodctl incident list',
   api_key_not_found: 'hoodctl api-key list',
   manifest_needs_signature: 'commit the manifest to the config directory, or sign it: minisign -Sm FILE',
+  notification_channel_not_found: 'hoodctl notification list',
   plan_not_found: 'hoodctl plan list',
 };
 

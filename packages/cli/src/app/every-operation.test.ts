@@ -148,6 +148,7 @@ function answer({ method, path }: SentRequest): { status?: number; body: unknown
   if (/plan$/.test(bare)) return { body: planView() };
   if (/(test|deliveries.*retry)$/.test(bare)) return { body: { ...ITEM, status: 'due' } };
   if (/deliveries\/[^/]+$/.test(bare)) return { body: { ...ITEM, status: 'delivered' } };
+  if (/upcoming-upgrades\/[^/]+\/manifest$/.test(bare)) return { body: { upgrade_id: 'v2', content: '' } };
   if (/summary$/.test(bare)) return { body: { chains: [], states: [], zones: [], versions: [] } };
   if (/(audit|upgrades|sources)$/.test(bare)) return { body: { items: [], next_cursor: null } };
   if (/chains$/.test(bare)) return { body: { items: [CHAIN] } };
@@ -159,7 +160,7 @@ function answer({ method, path }: SentRequest): { status?: number; body: unknown
   if (/logs$/.test(bare)) return { body: { node_name: 'a', lines: [] } };
   if (method === 'GET' && /(nodes|incidents|rollouts|groups|channels|deliveries|api-keys|grants|tokens)$/.test(bare))
     return { body: { items: [ITEM], next_cursor: null } };
-  return { body: { ...ITEM, ...rolloutView({ status: 'canceled', direction: 'rollback' }) } };
+  return { body: { ...ITEM, problems: [], ...rolloutView({ status: 'canceled', direction: 'rollback' }) } };
 }
 
 it.each(operations)('hoodctl has a command for $operationId', async ({ operationId, method, path }) => {

@@ -43,7 +43,7 @@ export async function calendarFork({ io, api, target, version, flags }: Upgrade)
   if (fork === undefined) return null;
   const text = oneLine(knownForkText(fork));
   if (match?.evidence === 'version') {
-    io.remark(`${version} is the release for ${text}. The nodes are armed now, and switch there.`);
+    io.remark(`${version} is the release for ${text}, so it has to wait for that height.`);
     return fork;
   }
   if (!flags.yes && (await confirm(io, `Is ${version} the release for ${text}?`))) return fork;

@@ -75,6 +75,11 @@ async function continueActive(upgrade: Upgrade, { type, id }: { type: string; id
     typesBehind(target, version).every((type) => hasNodeType(nodeTypesOf(active), type)) &&
     bareVersion(active.target_version) === bareVersion(version);
   const height = flags.forkHeight ?? flags.haltHeight ?? flags.atHeight ?? upgrade.fork?.height;
+  if (isThis && upgrade.fork && active.start_at_height === null) {
+    throw new CliError(`Rollout ${id} installs ${version} without waiting for its fork. No node is armed.`, {
+      next: `hoodctl rollout cancel ${id}, then repeat this command with --replace`,
+    });
+  }
   if (!isThis || flags.replace || (height !== undefined && height !== active.start_at_height)) {
     if (mayYield(upgrade, active, height)) return planAndStart(upgrade, await ensureManifest(upgrade));
     const what = active === null ? `Group ${id}` : `Rollout ${id} (${active.binary_name} ${active.target_version})`;

@@ -2,7 +2,7 @@ import type { Problem } from '@hoodcloud/contracts/http/problem';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
-import { checksumOf, insertNode } from '@hoodcloud/testkit/rows';
+import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { AutomaticChain } from '../testing/automatic/automatic-chain.ts';
 import { ApiFixture, TEST_PROFILE } from '../testing/http/api-fixture.ts';
@@ -194,6 +194,33 @@ describe("a fork's release", () => {
     expect(await offered()).toEqual([]);
     const arrived = await chain.moveOneNodeTo(499);
     expect(await offered()).toEqual([arrived]);
+  });
+
+  it.each([
+    ['has passed', PLAN, ['release_before_fork']],
+    ['is only proposed', { ...PLAN, status: 'proposed', currentPlan: false }, []],
+  ] as const)('is guessed in an earlier rollout if a plan without a release %s', async (_, announced, held) => {
+    const chain = await sentryChain();
+    await manifest(chain, 'v2.0.0');
+    await create(chain, { strategy: 'rolling' });
+    await chain.announce('governance', announced);
+    await chain.control('start');
+    const [{ id = '' } = {}] = await chain.rollouts();
+    expect((await waitingFor(id)).filter((code) => code === 'release_before_fork')).toEqual(held);
+  });
+
+  it('is armed on a node that failed it when it was installed early', async () => {
+    const chain = await sentryChain();
+    const { db } = api.database;
+    const early = await insertRollout(db, { chain_profile_id: chain.id, status: 'canceled', target_version: 'v2.0.0' });
+    const failed = { status: 'failed', upgrade_outcome: 'failed', upgrade_outcome_at: new Date() } as const;
+    await insertRolloutNode(db, early, await chain.moveOneNodeTo(100), { ...failed, previous_version: 'v1.0.0' });
+    await manifest(chain, 'v2.0.0');
+    expect((await plan(chain, { strategy: 'rolling' })).ineligible).toMatchObject([
+      { reason: { code: 'failed_this_version' } },
+    ]);
+    await manifest(chain, 'v2.0.0', FORK);
+    expect((await plan(chain)).ineligible).toEqual([]);
   });
 
   it('is not armed for an earlier height once the plan is known', async () => {

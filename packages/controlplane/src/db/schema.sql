@@ -65,7 +65,6 @@ CREATE UNIQUE INDEX agent_commands_attempt_id_operation_key ON public.agent_comm
 CREATE INDEX agent_commands_by_end ON public.agent_commands USING btree (ended_at) WHERE ((ended_at IS NOT NULL) AND (((operation)::text <> 'UPGRADE'::text) OR ((outcome)::text IS DISTINCT FROM 'completed'::text)));
 CREATE INDEX agent_commands_by_rollout ON public.agent_commands USING btree (rollout_id, created_at);
 CREATE INDEX agent_commands_by_rollout_node ON public.agent_commands USING btree (rollout_node_id, created_at);
-CREATE INDEX agent_commands_deadline ON public.agent_commands USING btree (deadline_at) WHERE ((status)::text = ANY ((ARRAY['pending'::character varying, 'delivered'::character varying, 'acknowledged'::character varying])::text[]));
 CREATE INDEX agent_commands_of_staging ON public.agent_commands USING btree (ended_at) WHERE (((operation)::text = ANY ((ARRAY['STAGE'::character varying, 'UNSTAGE'::character varying])::text[])) AND (result_taken_at IS NULL));
 CREATE INDEX agent_commands_open ON public.agent_commands USING btree (node_id) WHERE ((status)::text = ANY ((ARRAY['pending'::character varying, 'delivered'::character varying, 'acknowledged'::character varying])::text[]));
 CREATE INDEX agent_commands_untaken ON public.agent_commands USING btree (ended_at) WHERE ((result_taken_at IS NULL) AND (ended_at IS NOT NULL));

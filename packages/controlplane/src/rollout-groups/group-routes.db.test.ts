@@ -54,6 +54,7 @@ beforeAll(async () => {
 afterAll(() => api.dispose());
 beforeEach(async () => {
   const { db } = api.database;
+  await db.updateTable('nodes').set({ last_heartbeat_at: new Date() }).execute();
   await db.deleteFrom('active_chains').execute();
   await db.deleteFrom('agent_commands').execute();
   await db.deleteFrom('rollouts').execute();

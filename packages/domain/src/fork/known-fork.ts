@@ -14,6 +14,8 @@ export interface KnownFork {
   readonly plan: string | null;
   /** Null for a plan that has no height yet. */
   readonly height: number | null;
+  /** It is still being voted on. */
+  readonly isProposed?: boolean;
   readonly authority: (typeof FORK_AUTHORITIES)[number];
   /** What its sources and manifests name as its release. Both are empty if nothing does. */
   readonly versions: readonly string[];

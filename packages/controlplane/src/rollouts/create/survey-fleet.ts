@@ -111,6 +111,7 @@ export function targetSpecOf(
     hooks: upgrade.hooks,
     offline_policy: request.offline_policy,
     retry_failed: request.retry_failed,
+    activation: request.activation,
     config_changes: configChanges,
     node_ids: request.node_ids ?? null,
   };

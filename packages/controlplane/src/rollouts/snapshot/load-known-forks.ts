@@ -16,7 +16,8 @@ import { loadForkPositions } from './load-fork-positions.ts';
 /** The open upgrades of a component whose release must wait for their height, the soonest first. */
 export async function loadKnownForks(db: Db, chain: string, binaryName: string): Promise<KnownFork[]> {
   const { rows } = await sql<{ fork: KnownFork }>`
-    select details->'fork_release' || jsonb_build_object('id', id, 'plan', details->'plan', 'height', details->'height') as fork
+    select details->'fork_release' || jsonb_build_object('id', id, 'plan', details->'plan', 'height', details->'height',
+                                                         'isProposed', state = 'proposed') as fork
       from upcoming_upgrades
      where chain_profile_id = ${chain} and state not in ('done', 'cancelled')
        and details->>'binary_name' = ${binaryName} and details->'fork_release' is not null
@@ -24,7 +25,7 @@ export async function loadKnownForks(db: Db, chain: string, binaryName: string):
   return rows.map(({ fork }) => fork);
 }
 
-/** Marks the nodes on which the rollout's release would be ahead of a fork. A guess holds no rollout that exists. */
+/** Marks the nodes on which the rollout's release would be ahead of a fork. */
 export async function withAwaitedForks(
   db: Db,
   rollout: RolloutRow,
@@ -42,7 +43,9 @@ export async function withAwaitedForks(
   const matches = new Map<string, ForkMatch>();
   for (const { version, ids: alike } of rows) {
     const match = forkOfRelease({ ...release, running: [version] }, forks);
-    if (match !== null && match.evidence !== 'unnamed') for (const id of alike) matches.set(id, match);
+    // Anyone can submit a proposal, and a rollout with a height has said which fork it is for.
+    const isDoubted = match?.evidence === 'unnamed' && (match.fork.isProposed || rollout.start_at_height !== null);
+    if (match !== null && !isDoubted) for (const id of alike) matches.set(id, match);
   }
   if (matches.size === 0) return fleet;
   const positions = await loadForkPositions(db, rollout, [...matches.keys()]);

@@ -1,3 +1,4 @@
+import type { ActivationMode } from '@hoodcloud/domain/fork/staging';
 import type { ComponentFacts, FailedVersion, NodeEligibilityFacts } from '@hoodcloud/domain/node/eligibility';
 import { isReconnecting } from '@hoodcloud/domain/node/silence';
 import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
@@ -12,6 +13,7 @@ import { loadTargetGroups, selectTargets, type TargetChoice, type TargetGroup } 
 export interface FactsQuery extends TargetChoice {
   readonly id: string;
   readonly target_version: string;
+  readonly activation?: ActivationMode;
 }
 
 /** What `evaluateEligibility` needs to know of a node, and what a plan shows of it. */
@@ -104,6 +106,8 @@ async function loadFailedVersions(db: Db, query: FactsQuery): Promise<Map<string
     .where('n.error_code', 'is distinct from', 'probe_unmatched')
     .where('n.error_code', 'is distinct from', 'agent_outdated')
     .where('n.error_code', 'is distinct from', 'observe_only')
+    // A fork's release fails when it is installed early, and a node that is left out of its fork halts.
+    .$if((query.activation ?? 'rollout') !== 'rollout', (select) => select.where('r.start_at_height', 'is not', null))
     // While the chain is still halted at the failed fork, another attempt cannot do any harm.
     .where(sql<boolean>`not exists (select 1 from chain_heights h where h.chain_profile_id = r.chain_profile_id
       and h.best_height <= r.start_at_height and h.grew_at < n.upgrade_outcome_at)`)
