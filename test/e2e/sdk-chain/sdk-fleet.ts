@@ -87,7 +87,7 @@ export async function startSdkFleet(
     undo.push(() => stores.dispose());
     const plane = await ControlPlane.start({ programs, ...stores, bind: lab.controlAddress, heartbeatSeconds: 2 });
     undo.push(() => plane.dispose());
-    await writeProfile(plane.configDir, v1, profileFields);
+    await writeProfile(plane.configDir, v1, profileFields, layout);
     const ours = chain.nodes.flatMap((node, index) => {
       const type = layout[index]?.type;
       return type === undefined ? [] : [{ ...node, type }];
@@ -115,9 +115,21 @@ export async function startSdkFleet(
   }
 }
 
-async function writeProfile(configDir: string, running: SdkBinary, fields: object): Promise<void> {
+async function writeProfile(
+  configDir: string,
+  running: SdkBinary,
+  fields: object,
+  layout: readonly LaidOutNode[],
+): Promise<void> {
   const chain = cometbftChain(CHAIN, 'systemd');
-  const health = { ...chain.health, health_wait_seconds: HEALTH_WAIT_SECONDS, stable_seconds: 2 };
+  // Only a validator has the metric that says when it last signed.
+  const { ready_expression: _, ...ofAnyNode } = chain.health;
+  const allSign = layout.every(({ type = NODE_TYPE }) => type === NODE_TYPE);
+  const health = {
+    ...(allSign ? chain.health : ofAnyNode),
+    health_wait_seconds: HEALTH_WAIT_SECONDS,
+    stable_seconds: 2,
+  };
   const known = { version: running.release, checksum: `sha256:${running.sha256}` };
   await writeRealChain(configDir, { ...chain, binary: 'forkd', health, quorum: {}, fields }, known, []);
   await mkdir(join(configDir, CHAIN, 'templates'));
