@@ -15,12 +15,20 @@ export function withPresetBudgets(runtime: UpgradeSteps | null, preset: Preset |
   return { binaries: {}, hooks: [], show_config_drift: 'lines', ...runtime, budgets };
 }
 
-/** How to test-run a new binary before the node is stopped; null uses the agent's default. */
+/** Every Cosmos SDK application has this command. */
+const SDK_DRY_START = { args: ['version'], timeout_seconds: 30 };
+
+/**
+ * How to test-run a new binary before the node is stopped; null uses the agent's default, which accepts any answer.
+ * @param isSdkFork a fork has no canary, so the trial run is all that can find a binary that fails at once
+ */
 export function dryStartOf(
   runtime: UpgradeSteps | null,
   binaryName: string,
+  isSdkFork = false,
 ): { readonly args: readonly string[]; readonly timeoutMs: number } | null {
-  const said = runtime?.binaries[binaryName]?.dry_start ?? runtime?.dry_start;
+  const said =
+    runtime?.binaries[binaryName]?.dry_start ?? runtime?.dry_start ?? (isSdkFork ? SDK_DRY_START : undefined);
   return said === undefined ? null : { args: said.args, timeoutMs: Math.round(said.timeout_seconds * 1000) };
 }
 

@@ -84,6 +84,21 @@ describe('a manifest with a fork', () => {
     expect(decodeUpgradePayload(payload)).toMatchObject({ activation: fork, fork });
   });
 
+  it('has the binary of a Cosmos SDK chain prove that it runs, since no canary will', async () => {
+    await api.writeConfig(
+      'testchain/profile.yaml',
+      'chain_profile_id: testchain\nextends: cosmos-sdk\nbinaries: [{ name: cometbft }]\n',
+    );
+    await manifest(PLAN);
+    await api.database.pool.query(`update nodes set agent_capabilities = '{"probes"}'`);
+    await run((await create()).body.id);
+    const log = { info: () => undefined, warn: () => undefined, error: () => undefined };
+    const sources = { chains: chains(), renderConfigs: async () => new Map() };
+    await sendStageCommands(api.database.db, sources, log, new Date());
+    const { payload } = await api.database.db.selectFrom('agent_commands').select('payload').executeTakeFirstOrThrow();
+    expect(decodeUpgradePayload(payload).dryStart).toMatchObject({ args: ['version'] });
+  });
+
   it('is shown in the list of manifests, in the plan and in a saved plan', async () => {
     await manifest(PLAN);
     const fork = { plan: 'V2 Lambda', height: 500 };

@@ -87,6 +87,7 @@ export function commandBudgetMs(
 
 /** The fields of a rollout's row, or of a plan's draft, from which a command is built. */
 export type CommandRollout = NamedArtifacts &
+  Partial<Pick<RolloutRow, 'activation'>> &
   Pick<
     RolloutRow,
     | 'upgrade_id'
@@ -160,6 +161,7 @@ function chosenArtifact(rollout: NamedArtifacts, row: CommandNode): TargetArtifa
 
 /** What the chain's files contribute to a command. They are read when it is built, not stored with the rollout. */
 export interface CommandSettings {
+  readonly isSdkApplication?: boolean;
   readonly runtime: UpgradeSteps | null;
   readonly stableMs: number | null;
   readonly healthProbes?: HealthProbes | null;
@@ -177,8 +179,10 @@ export async function loadCommandSettings(
   chains: SettingsSource,
   { chain_profile_id: chain, binary_name: binary }: Pick<RolloutRow, 'chain_profile_id' | 'binary_name'>,
 ): Promise<CommandSettings> {
+  const preset = (await chains.preset?.(chain, binary)) ?? null;
   return {
-    runtime: withPresetBudgets(await chains.runtime(chain), (await chains.preset?.(chain, binary)) ?? null),
+    runtime: withPresetBudgets(await chains.runtime(chain), preset),
+    isSdkApplication: preset?.has_governance ?? false,
     stableMs: await chains.stableMs(chain),
     // Upgrading the agent is how a host gains the probes, so it must not depend on them.
     healthProbes: binary === AGENT_BINARY_NAME ? null : ((await chains.healthProbes?.(chain, binary)) ?? null),
@@ -208,7 +212,9 @@ export function upgradePayload(input: CommandInput): Buffer {
   const { rollout, row } = input;
   const wanted = wantedVersion(rollout, row);
   const isUpgrade = row.attempt_direction === 'upgrade';
-  const dryStart = dryStartOf(input.runtime, rollout.binary_name);
+  const isArmed = (rollout.activation ?? 'rollout') !== 'rollout';
+  const isSdkFork = input.isSdkApplication && isUpgrade && rollout.artifact_kind === 'file' && isArmed;
+  const dryStart = dryStartOf(input.runtime, rollout.binary_name, isSdkFork);
   // One URL cannot bring back a release of several files, so only the host's backups may.
   const url = !isUpgrade && wanted.contents !== null ? '' : wanted.url;
   const payload: UpgradePayload = create(UpgradePayloadSchema, {
