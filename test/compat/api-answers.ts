@@ -57,6 +57,8 @@ function cursorOf(answer: unknown): number {
 function comparable(answer: unknown): unknown {
   return JSON.parse(JSON.stringify(answer), (key, value) => {
     if (LIVE.has(key) && value !== FORK_HEIGHT) return 'any value';
+    // A calendar entry is revised when it gains a field.
+    if (value?.announcements && value.revision) return { ...value, revision: 'any value', updated_at: 'any value' };
     // Messages are rendered from a code and its parameters, which are compared. Their wording may improve.
     if (key === 'sentence' && typeof value === 'string') return /^[^{}]+$/.test(value) ? 'a complete message' : value;
     // 0.2.0 judged a fork by the nodes of its rollout alone. Nothing of that judgement is stored.

@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { randomInt } from 'node:crypto';
 import { chmodSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +9,7 @@ import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { NodeView } from '@hoodcloud/contracts/http/nodes';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import { freePorts } from '@hoodcloud/controlplane/dev/child-server';
+import { allFree } from '@hoodcloud/controlplane/dev/child-server';
 import type { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { until } from '@hoodcloud/testkit/until';
 import { ROOT } from '../../tools/bootstrap/paths.mjs';
@@ -51,7 +52,7 @@ export class Installation {
     );
     this.#fixtures = Object.assign({}, ...(await Promise.all(fixtures)));
     await this.exporter.listen();
-    this.#ports = await freePorts(3);
+    this.#ports = await lastingPorts();
     this.plane = new DevPlane(root, this.#dataDir, this.#ports);
     const cli = join(this.#folder, 'hoodctl.mjs');
     await Promise.all([bundle(root, 'cli', cli), bundle(root, 'agent', this.#agent), this.plane.start()]);
@@ -176,4 +177,13 @@ async function bundle(root: string, program: 'cli' | 'agent', file: string): Pro
 /** `until` at a slower pace: seven rollouts are polled at once, and one process runs every role. */
 export function poll<T>(what: string, probe: () => Promise<T | false>): Promise<T> {
   return until(what, () => sleep(POLL_MS).then(probe));
+}
+
+/** Three ports below the range for outgoing connections, so that none is taken while the control plane is replaced. */
+async function lastingPorts(): Promise<number[]> {
+  for (;;) {
+    const first = randomInt(10_000, 20_000);
+    const ports = [first, first + 1, first + 2];
+    if (await allFree(ports)) return ports;
+  }
 }
