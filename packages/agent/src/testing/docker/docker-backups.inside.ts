@@ -65,17 +65,19 @@ describe('the backup of a container', () => {
     await sh(`docker save -o ${saved} "$(docker inspect -f '{{.Id}}' ${v2.url})"; docker rmi ${v2.url}`);
     const killed = new AbortController();
     const options = { signal: soon(), backupDirs: [], onProgress: () => undefined };
-    let cutShort: Promise<unknown> = Promise.resolve();
     await withoutRegistry(async () => {
       const first = node.agent.adapter().acquireArtifact(v2, { ...options, signal: killed.signal });
-      cutShort = first.catch(() => undefined);
+      const cutShort = first.catch(() => undefined);
       await expect.poll(() => sh(`cat ${node.folder}/state/*/*/images.json`), { timeout: 30_000 }).toContain(v2.url);
+      // A power loss ends the pull and leaves its record as it is. A pull that lived on would race with the next one.
+      await sh(`cp -a ${node.folder}/state ${node.folder}/state-at-the-loss`);
+      killed.abort();
+      await cutShort;
+      await sh(`cp -a ${node.folder}/state-at-the-loss/. ${node.folder}/state`);
       await sh(`docker load -i ${saved}`); // Docker stores an image before it gives it its name
       expect(await node.agent.adapter().findAcquiredArtifact(v2)).toBeNull();
     });
     expect(await node.agent.adapter().acquireArtifact(v2, options)).toMatchObject({ location: v2.url });
-    killed.abort();
-    await cutShort;
   });
 
   it('restores the files that were in the container itself, and none of its volumes', async () => {
