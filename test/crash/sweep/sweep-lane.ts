@@ -21,10 +21,12 @@ const matters = (path: string) =>
   /^\/(etc|opt|var|run\/systemd)\//.test(path) && !/^\/var\/log\/|\/\.?images\.json/.test(path) && !FILLER.test(path);
 /**
  * What a power cut must not lose: not what the kernel keeps in memory anyway, not a backup that is being removed, since
- * one that is half removed is none, and not the rollback reserve, which only saves a wait for disk space.
+ * one that is half removed is none, not the rollback reserve, which only saves a wait for disk space, and not the scratch
+ * directory of a trial run.
  */
 const isNeeded = (path: string) =>
-  !/^\/(proc|dev|sys|run)\/|\/\.upgrade-backup\/kept-|\/reserve\/|\/\.download-reserve\./.test(path);
+  !/^\/(proc|dev|sys|run)\/|\/\.upgrade-backup\/kept-|\/reserve\/|\/\.download-reserve\./.test(path) &&
+  !path.startsWith('/tmp/hoodcloud-dry-start-');
 
 export type Direction = 'upgrade' | 'undo';
 
