@@ -180,7 +180,7 @@ describe('a published release', () => {
     expect(ranges()).toHaveLength(2);
   });
 
-  it('is resumed at the origin when the gateway stops halfway, and another gateway fetches it anew', async () => {
+  it('is resumed at the origin when the gateway stops halfway, and another gateway fetches it again', async () => {
     const via = await sharingGateway();
     const url = publish({ kind: 'stall', afterBytes: CHUNK_BYTES + 1 }, { kind: 'serve', ranges: true });
     expect(await download(url, { via, onProgress: () => void via.stop() })).toBe(true);

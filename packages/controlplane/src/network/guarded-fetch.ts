@@ -12,7 +12,7 @@ const REMEDY = 'add its origin to HOODCLOUD_SOURCE_PRIVATE_ORIGINS to permit thi
 /**
  * A `fetch` for GET requests to URLs that strangers may have chosen. Each request, also after a redirect, must use
  * https and a public address, unless its origin is allowed. Credentials do not follow a redirect to another origin.
- * @param headersFor further headers, which are chosen anew for each request
+ * @param headersFor further headers, which are chosen again for each request
  */
 export function guardedFetch(
   allowedOrigins: readonly string[],
