@@ -14,6 +14,7 @@ import {
   uuidSchema,
 } from '../common/fields.ts';
 import { nodeHoldSchema } from './node-holds.ts';
+import { missedTurnsSchema, signingSchema } from './signing.ts';
 
 export const createNodeSchema = z
   .strictObject({
@@ -124,6 +125,7 @@ export const nodeSchema = z
       .describe("The node's health according to the chain's `healthy_expression`."),
     sync_status: z.enum(SYNC_STATUSES).describe('Whether the node is keeping up with its chain.'),
     height: z.number().int().nullable().describe('The block height that the node last reported; null if unknown.'),
+    signing: signingSchema.nullable().optional().describe('Whether it signs; null for a node that is no validator.'),
     online: z.boolean().describe("Whether the node's agent has sent a heartbeat recently."),
     last_heartbeat_at: timestampSchema
       .nullable()
@@ -262,6 +264,7 @@ export const nodeUpgradeSchema = z
     downtime_ms: count
       .nullable()
       .describe('How long the node was not running, in milliseconds; null if the agent has not reported it.'),
+    missed: missedTurnsSchema,
     has_log: z
       .boolean()
       .describe('Whether `GET /rollouts/{id}/nodes/{nodeId}/logs` has the last log lines of the failed version.'),

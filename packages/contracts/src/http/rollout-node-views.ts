@@ -13,6 +13,7 @@ import {
   timestampSchema,
   uuidSchema,
 } from '../common/fields.ts';
+import { missedTurnsSchema } from './signing.ts';
 
 /** The progress of the agent's current command. */
 export const commandProgressSchema = z.object({
@@ -124,6 +125,7 @@ export const rolloutNodeSchema = z
       .int()
       .nullable()
       .describe('How long the attempt took, in milliseconds; null until it finishes.'),
+    missed: missedTurnsSchema,
     downtime_ms: z
       .number()
       .int()

@@ -1004,6 +1004,20 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
    * @generated from field: hoodcloud.agent.v1.ForkSchedule fork_schedule = 30;
    */
   forkSchedule?: ForkSchedule | undefined;
+
+  /**
+   * Present for a client that can sign, also while it is down or has no stake. Agents before 0.3.0 never send it.
+   *
+   * @generated from field: hoodcloud.agent.v1.SigningReport signing = 31;
+   */
+  signing?: SigningReport | undefined;
+
+  /**
+   * The chain that the running process says it is on, such as a chain ID or genesis root. Empty if it has not said.
+   *
+   * @generated from field: string network = 32;
+   */
+  network: string;
 };
 
 /**
@@ -1011,6 +1025,127 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
  * Use `create(ComponentReportSchema)` to create a new message.
  */
 export declare const ComponentReportSchema: GenMessage<ComponentReport>;
+
+/**
+ * Who a validator is, and what the chain has recorded of its work. A turn is one occasion to sign.
+ *
+ * @generated from message hoodcloud.agent.v1.SigningReport
+ */
+export declare type SigningReport = Message<"hoodcloud.agent.v1.SigningReport"> & {
+  /**
+   * What a turn is: `block`, `epoch`, or `check` for the time between two readings of a vote counter.
+   *
+   * @generated from field: string unit = 1;
+   */
+  unit: string;
+
+  /**
+   * Why keys or turns could not be read; empty if they were.
+   *
+   * @generated from field: string error = 2;
+   */
+  error: string;
+
+  /**
+   * Absent unless the running process has named its keys. It is never carried over from an earlier process.
+   *
+   * @generated from field: hoodcloud.agent.v1.SigningKeys keys = 3;
+   */
+  keys?: SigningKeys | undefined;
+
+  /**
+   * `active`, `inactive` (outside the active set, or no validator), `jailed` or `slashed`. Empty if unknown.
+   *
+   * @generated from field: string standing = 4;
+   */
+  standing: string;
+
+  /**
+   * One mark for each of up to 100 turns, oldest first: S signed, P proposed, N voted nil, F some of its keys missed,
+   * M missed, - not due, ? not read. They are kept across restarts of the node.
+   *
+   * @generated from field: string turns = 5;
+   */
+  turns: string;
+
+  /**
+   * The number of the last of `turns`.
+   *
+   * @generated from field: uint64 last_turn = 6;
+   */
+  lastTurn: bigint;
+
+  /**
+   * The turn in progress as this report was made, so that no later one was signed before it. Absent while the node is
+   * down or catching up.
+   *
+   * @generated from field: optional uint64 current_turn = 7;
+   */
+  currentTurn?: bigint | undefined;
+
+  /**
+   * How many more blocks it can miss before it is jailed. Absent if the chain does not say.
+   *
+   * @generated from field: optional uint64 missable_blocks = 8;
+   */
+  missableBlocks?: bigint | undefined;
+
+  /**
+   * Absent: unchanged or unknown. A long list is sent after a change and then once a minute.
+   *
+   * @generated from field: hoodcloud.agent.v1.LocalKeys local_keys = 9;
+   */
+  localKeys?: LocalKeys | undefined;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.SigningReport.
+ * Use `create(SigningReportSchema)` to create a new message.
+ */
+export declare const SigningReportSchema: GenMessage<SigningReport>;
+
+/**
+ * @generated from message hoodcloud.agent.v1.SigningKeys
+ */
+export declare type SigningKeys = Message<"hoodcloud.agent.v1.SigningKeys"> & {
+  /**
+   * The validator's address, or a digest of the sorted public keys of a client that loads several.
+   *
+   * @generated from field: string identity = 1;
+   */
+  identity: string;
+
+  /**
+   * @generated from field: uint32 count = 2;
+   */
+  count: number;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.SigningKeys.
+ * Use `create(SigningKeysSchema)` to create a new message.
+ */
+export declare const SigningKeysSchema: GenMessage<SigningKeys>;
+
+/**
+ * The keys whose private half is on this host, and not with a remote signer.
+ *
+ * @generated from message hoodcloud.agent.v1.LocalKeys
+ */
+export declare type LocalKeys = Message<"hoodcloud.agent.v1.LocalKeys"> & {
+  /**
+   * Addresses, or the first 16 hex digits of public keys.
+   *
+   * @generated from field: repeated string ids = 1;
+   */
+  ids: string[];
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.LocalKeys.
+ * Use `create(LocalKeysSchema)` to create a new message.
+ */
+export declare const LocalKeysSchema: GenMessage<LocalKeys>;
 
 /**
  * The forks by time that the running process of a client knows.

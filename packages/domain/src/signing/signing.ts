@@ -1,0 +1,30 @@
+import type { Turns, TurnUnit } from './turns.ts';
+
+export const SIGNING_STATUSES = ['signing', 'not_signing', 'jailed', 'slashed', 'inactive', 'unknown'] as const;
+export type SigningStatus = (typeof SIGNING_STATUSES)[number];
+
+/** A validator's place on its chain. `inactive` is outside the active set, or no validator at all. */
+export const STANDINGS = ['active', 'inactive', 'jailed', 'slashed'] as const;
+export type Standing = (typeof STANDINGS)[number];
+
+export interface SigningKeys {
+  /** The validator's address, or a digest of several public keys. */
+  readonly identity: string;
+  readonly count: number;
+}
+
+/** What one heartbeat shows of a validator. Null fields could not be read. */
+export interface SigningFacts extends Turns {
+  readonly unit: TurnUnit;
+  readonly keys: SigningKeys | null;
+  readonly standing: Standing | null;
+  /** The turn in progress; null while the node is down or catching up. */
+  readonly currentTurn: number | null;
+  /** How many more blocks it can miss before it is jailed. */
+  readonly missableBlocks: number | null;
+  readonly error: string | null;
+}
+
+export interface Signing extends SigningFacts {
+  readonly status: SigningStatus;
+}
