@@ -25,6 +25,7 @@ import { isOwnComponent, ownComponent } from '../self-upgrade/own-component.ts';
 import type { RestartGate } from '../self-upgrade/restart-gate.ts';
 import { SelfUpgrade } from '../self-upgrade/self-upgrade.ts';
 import { markSession } from '../self-upgrade/session-mark.ts';
+import { SigningWatch } from '../signing/signing-watch.ts';
 import { type AgentCredential, loadCredential } from '../state/agent-credential.ts';
 import { lockAgent } from '../state/agent-lock.ts';
 import { ContactLog } from '../state/gateway-contact.ts';
@@ -100,7 +101,10 @@ async function prepareComponents(config: AgentConfig, shared: SharedByAdapters, 
     if (needsPreparing) await runtime.prepare();
     for (const warning of await runtime.warnings()) log.warn({ component: binaryName }, warning);
   }
-  return components;
+  return components.map((component) => ({
+    ...component,
+    signing: new SigningWatch({ component, siblings: components.filter((other) => other !== component) }),
+  }));
 }
 
 interface PreparedNode {

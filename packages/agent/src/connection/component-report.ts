@@ -12,6 +12,7 @@ import { describeError } from '../errors/agent-error.ts';
 import { type ComponentProbes, selectSamples, type WantedValues } from '../probes/component-probes.ts';
 import { readConsensusVotes } from '../probes/consensus-votes.ts';
 import type { RuntimeAdapter } from '../runtime/contract/runtime-adapter.ts';
+import type { SigningWatch } from '../signing/signing-watch.ts';
 import { checksumsOf } from '../upgrade/record/attempt-result.ts';
 
 const RUNTIME_TYPES: Readonly<Record<RuntimeAdapter['runtimeType'], RuntimeType>> = {
@@ -30,6 +31,7 @@ export interface ReportedComponent {
   readonly binaryName: string;
   readonly runtime: RuntimeAdapter;
   readonly probes: ComponentProbes;
+  readonly signing?: SigningWatch;
   /**
    * What the node has announced about stopping for a fork.
    * @param height its height now; null if that can't be read
@@ -77,6 +79,8 @@ export async function reportOn(
       status.state === 'running' ? [status.mainPid, status.mainPidStartedAt, status.runningChecksum].join() : null,
     answers: metrics.error === '',
   });
+  // It follows the status, so that an answer is never credited to a later process.
+  const signing = await component.signing?.report(wanted === NOTHING ? null : wanted.probes, status);
   const report = {
     binaryName,
     runtimeType: RUNTIME_TYPES[runtime.runtimeType],
@@ -100,6 +104,7 @@ export async function reportOn(
     startPeriodMs: Math.min(Math.round(status.healthCheck?.startPeriodMs ?? 0), 2 ** 32 - 1),
     ...(notice && { haltNotice: { height: BigInt(notice.height), planName: notice.planName } }),
     ...(forkSchedule && { forkSchedule }),
+    ...signing,
     ...(votes && { consensusVotes: wireVotes(votes) }),
   };
   return { report, height };

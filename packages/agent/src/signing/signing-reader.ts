@@ -1,0 +1,53 @@
+import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
+import type { SigningKeys, Standing } from '@hoodcloud/domain/signing/signing';
+import type { TurnUnit } from '@hoodcloud/domain/signing/turns';
+import type { ComponentProbes } from '../probes/component-probes.ts';
+import type { TurnLog } from './turn-log.ts';
+
+export interface SigningComponent {
+  readonly probes: ComponentProbes;
+  readonly dataDir?: string;
+}
+
+/** What a reader is chosen by, and what it may ask. */
+export interface SigningSource {
+  readonly component: SigningComponent;
+  /** The node's other components, such as the beacon node of a validator client. */
+  readonly siblings: readonly SigningComponent[];
+  /** The profile's probes for the component. */
+  readonly probes: readonly Probe[];
+}
+
+/** One start of the component. It is the same object until the next start, so a reader can key a cache by it. */
+export interface RunningProcess {
+  /** The node's own process, or else the main one, as the host numbers it. */
+  readonly pid: number | null;
+}
+
+/** What the running process has just said. Whatever it did not say is left out. */
+export interface SigningReading {
+  readonly network?: string;
+  readonly keys?: SigningKeys;
+  readonly standing?: Standing;
+  /** Left out while the node catches up. */
+  readonly currentTurn?: number;
+  readonly missableBlocks?: number;
+  /** The whole list, in a stable order. */
+  readonly localKeys?: readonly string[];
+  /** Why a part is missing. */
+  readonly error?: string;
+}
+
+/** Reads one component, across its restarts. */
+export interface SigningReader {
+  /** Null for a component that does not sign, of which only the network is reported. */
+  readonly unit: TurnUnit | null;
+  /**
+   * Asks the node, and records the turns that have ended. It is called for each heartbeat, unless the last call for
+   * this process is still running. Every request needs a timeout. The message of a rejection is shown to the operator.
+   */
+  read(process: RunningProcess, turns: TurnLog): Promise<SigningReading>;
+}
+
+/** Returns a reader if the component is of its kind. It sends no request. */
+export type ReaderFactory = (source: SigningSource) => SigningReader | null;
