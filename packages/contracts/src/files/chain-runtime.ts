@@ -27,6 +27,9 @@ export const chainRuntimeSchema = z.strictObject({
       acquire_seconds: timeout.describe('Timeout for downloading the artifact, in seconds. Default: 300.'),
       verify_seconds: timeout.describe('Timeout for verifying the artifact, in seconds. Default: 30.'),
       stop_seconds: timeout.describe('Timeout for stopping the node, in seconds. Default: 60.'),
+      checkpoint_seconds: timeout.describe(
+        'Time for copying files into a checkpoint of the chain data, in seconds: once before the stop and once after it. Default: 60.',
+      ),
       install_seconds: timeout.describe('Timeout for installing the artifact, in seconds. Default: 30.'),
       configs_seconds: timeout.describe('Timeout for writing the config files, in seconds. Default: 30.'),
       reload_seconds: timeout.describe('Timeout for reloading the service manager, in seconds. Default: 10.'),

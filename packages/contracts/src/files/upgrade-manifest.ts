@@ -1,3 +1,4 @@
+import { CHECKPOINT_MODES } from '@hoodcloud/domain/release/checkpoint-policy';
 import { RELEASE_LAYOUTS } from '@hoodcloud/domain/release/target-artifact';
 import { MIGRATION_TYPES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { z } from 'zod';
@@ -98,6 +99,21 @@ const manifestFields = z.strictObject({
         .describe(
           '`none`: the data is not migrated. `compatible`: the old version can ' +
             'read the migrated data. `breaking`: it may not be able to.',
+        ),
+      checkpoint: z
+        .enum(CHECKPOINT_MODES)
+        .optional()
+        .describe(
+          'Whether each host saves its chain data at the stop, so that a rollback can restore it. `auto`: where that ' +
+            'is possible. `required`: a node where it is not possible is not upgraded. Default: `auto` for a breaking ' +
+            'migration, where a downgrade damages the data, and for a fork of a client with a preset; otherwise `off`.',
+        ),
+      downgrade_damages_data: z
+        .boolean()
+        .optional()
+        .describe(
+          'The old version damages data that the new one has written. Without a checkpoint, a node whose upgrade ' +
+            "fails then stays down until a person decides. Default: what the client's preset says, or false.",
         ),
       notes: z.string().optional().describe('Free text about the migration, for operators. Optional.'),
     })

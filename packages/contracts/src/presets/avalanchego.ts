@@ -3,6 +3,7 @@ import { NODE_TYPES, type Preset } from './preset.ts';
 export const avalanchego: Preset = {
   title: 'AvalancheGo',
   binary: 'avalanchego',
+  chain_data: { paths: ['db', 'chainData'] },
   tested_with: [],
   node_types: NODE_TYPES,
   endpoints: [{ name: 'rpc', required: true, how_to_enable: 'On by default, on port 9650. Give the URL no path.' }],

@@ -3,6 +3,7 @@ import { NODE_TYPES, type Preset } from './preset.ts';
 export const bitcoinCore: Preset = {
   title: 'Bitcoin Core',
   binary: 'bitcoind',
+  chain_data: { paths: ['blocks', 'chainstate', 'indexes', '*/blocks', '*/chainstate', '*/indexes'] },
   tested_with: [],
   node_types: NODE_TYPES,
   endpoints: [

@@ -37,6 +37,7 @@ export const lighthouse: Preset = {
   ...beaconNode('Start the beacon node with --http. It listens on port 5052.'),
   title: 'Lighthouse',
   binary: 'lighthouse',
+  chain_data: { paths: ['beacon', '*/beacon'], exclude: ['beacon/network', '*/beacon/network'] },
   releases: {
     github: 'sigp/lighthouse',
     assets: {
@@ -92,6 +93,7 @@ export const prysm: Preset = {
   ...beaconNode('On by default, on port 3500.'),
   title: 'Prysm beacon node',
   binary: 'beacon-chain',
+  chain_data: { paths: ['beaconchaindata'] },
   releases: prysmReleases('beacon-chain'),
   hazards: [PRYSM_SCRIPT],
 };
@@ -108,6 +110,7 @@ export const teku: Preset = {
   ...beaconNode('Start Teku with --rest-api-enabled. It listens on port 5051.'),
   title: 'Teku',
   binary: 'teku',
+  chain_data: { paths: ['beacon'], exclude: ['beacon/kvstore'] },
   releases: {
     github: 'Consensys/teku',
     tag: '{version}',
@@ -144,6 +147,7 @@ export const nimbus: Preset = {
   ...beaconNode('Start the beacon node with --rest. It listens on port 5052.'),
   title: 'Nimbus beacon node',
   binary: 'nimbus_beacon_node',
+  chain_data: { paths: ['db'] },
   releases: nimbusReleases('nimbus_beacon_node', 'statusim/nimbus-eth2'),
   hazards: [NIMBUS_DOPPELGANGER, 'A rollback is safe only within one hard fork.'],
 };
@@ -160,6 +164,7 @@ export const lodestar: Preset = {
   ...beaconNode('On by default, on port 9596.'),
   title: 'Lodestar',
   binary: 'lodestar',
+  chain_data: { paths: ['chain-db'], exclude: ['peerstore'] },
   releases: {
     github: 'ChainSafe/lodestar',
     assets: {

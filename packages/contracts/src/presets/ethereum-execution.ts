@@ -31,6 +31,7 @@ export const geth: Preset = {
   ...executionClient('Start geth with --http. It listens on port 8545.'),
   title: 'go-ethereum',
   binary: 'geth',
+  chain_data: { paths: ['geth'], downgrade_damages_data: true },
   tested_with: ['geth v1.16.9', 'geth v1.17.10'],
   releases: {
     github: 'ethereum/go-ethereum',
@@ -56,6 +57,7 @@ export const nethermind: Preset = {
   ...executionClient('Set JsonRpc.Enabled to true. It listens on port 8545.'),
   title: 'Nethermind',
   binary: 'nethermind',
+  chain_data: { paths: ['nethermind_db', 'mainnet', 'sepolia', 'hoodi', 'gnosis'] },
   releases: {
     github: 'NethermindEth/nethermind',
     tag: '{version}',
@@ -80,6 +82,7 @@ export const besu: Preset = {
   ...executionClient('Start Besu with --rpc-http-enabled. It listens on port 8545.'),
   title: 'Besu',
   binary: 'besu',
+  chain_data: { paths: ['database', 'caches', 'DATABASE_METADATA.json', 'VERSION_METADATA.json'] },
   releases: {
     github: 'besu-eth/besu',
     tag: '{version}',
@@ -96,6 +99,7 @@ export const reth: Preset = {
   ...executionClient('Start reth with --http. It listens on port 8545.'),
   title: 'reth',
   binary: 'reth',
+  chain_data: { paths: ['db', 'static_files', 'rocksdb'] },
   releases: {
     github: 'paradigmxyz/reth',
     assets: {
@@ -118,6 +122,7 @@ export const erigon: Preset = {
   ...executionClient('Add eth and net to --http.api. It listens on port 8545.'),
   title: 'Erigon',
   binary: 'erigon',
+  chain_data: { paths: ['chaindata', 'snapshots', 'downloader', 'caplin', 'txpool', 'nodes'] },
   releases: {
     github: 'erigontech/erigon',
     assets: {

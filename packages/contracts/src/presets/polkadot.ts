@@ -3,6 +3,7 @@ import { NODE_TYPES, type Preset } from './preset.ts';
 export const polkadot: Preset = {
   title: 'Polkadot',
   binary: 'polkadot',
+  chain_data: { paths: ['chains/*/db', 'chains/*/paritydb'], signs_in_database: true },
   tested_with: [],
   node_types: NODE_TYPES,
   endpoints: [{ name: 'rpc', required: true, how_to_enable: 'On by default, on port 9944.' }],

@@ -1,3 +1,4 @@
+import type { ChainData } from '@hoodcloud/domain/release/checkpoint-policy';
 import type { ChainProfile, ComponentHealthRules } from '../files/chain-profile.ts';
 import type { ChainRuntime } from '../files/chain-runtime.ts';
 import type { ReleaseSource } from '../files/release-source.ts';
@@ -23,6 +24,8 @@ export interface Preset {
   /** Defaults for the `budgets` of runtime.yaml. */
   readonly budgets: ChainRuntime['budgets'];
   readonly releases: ReleaseSource;
+  /** What a checkpoint covers. Without it, the client gets none by default. */
+  readonly chain_data?: ChainData;
   /** The client is a Cosmos SDK application, so `watch.governance` is on by default. */
   readonly has_governance?: true;
   /** One release runs both the old and the new rules, so it is installed before an upgrade's height. */

@@ -3,6 +3,7 @@ import { NODE_TYPES, type Preset } from './preset.ts';
 export const sui: Preset = {
   title: 'Sui',
   binary: 'sui-node',
+  chain_data: { paths: ['*'], signs_in_database: true },
   tested_with: [],
   node_types: NODE_TYPES,
   endpoints: [{ name: 'metrics', required: true, how_to_enable: 'On by default, on port 9184.' }],

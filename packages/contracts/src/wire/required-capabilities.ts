@@ -1,6 +1,6 @@
 import type { AgentCapability } from '@hoodcloud/domain/node/agent-capability';
 import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
-import { Operation, ReleaseLayout, SignatureFormat, type UpgradePayload } from './agent-v1.ts';
+import { DataRestore, Operation, ReleaseLayout, SignatureFormat, type UpgradePayload } from './agent-v1.ts';
 import { urlsOf } from './artifact-urls.ts';
 
 /**
@@ -18,6 +18,11 @@ const NEEDED_IF: Readonly<
   openpgp: usesOpenPgp,
   json_probes: ({ healthProbes }) => (healthProbes?.probes.length ?? 0) > 0,
   beacon_duties: ({ hooks }) => hooks.some(({ beacon }) => beacon !== undefined),
+  // Only what a manifest demands: an upgrade that older agents have always taken is not refused now.
+  checkpoints: ({ checkpoint, restoreData, undoesAttemptId }) =>
+    undoesAttemptId === ''
+      ? checkpoint?.mode === 'required' || checkpoint?.damageStatedBy === 'manifest'
+      : restoreData === DataRestore.REQUIRED,
   prefetch: ({ prefetch }) => prefetch,
   // A rollback looks in the host's backups first, which any agent can do.
   uploads: ({ artifact, undoesAttemptId }) =>

@@ -1,4 +1,6 @@
+import type { CheckpointView } from '@hoodcloud/contracts/http/checkpoints';
 import { ArtifactKind, type ComponentReport, RuntimeType } from '@hoodcloud/contracts/wire/agent-v1';
+import { CHECKPOINT_METHODS } from '@hoodcloud/domain/release/checkpoint-policy';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { storableJson, storableText } from '../db/storable-json.ts';
@@ -39,11 +41,11 @@ export async function upsertComponents(tx: Db, reports: readonly NodeComponents[
   }
   if (latest.size === 0) return;
   await sql`
-    insert into node_components as old (node_id, binary_name, runtime_type, artifact_kind, active, main_pid,
+    insert into node_components as old (node_id, binary_name, runtime_type, artifact_kind, active, main_pid, checkpoints,
            main_pid_started_at, restarts, running_checksum, installed_checksum, reported_version, config_checksums,
            crashed, other_instances, health_error, halt_height, halt_plan, fork_schedule)
     select c.* from jsonb_to_recordset(${storableJson([...latest.values()])}::jsonb) as c(node_id uuid,
-           binary_name text, runtime_type text, artifact_kind text, active bool, main_pid int,
+           binary_name text, runtime_type text, artifact_kind text, active bool, main_pid int, checkpoints jsonb,
            main_pid_started_at bigint, restarts int, running_checksum text, installed_checksum text,
            reported_version text, config_checksums jsonb, crashed bool, other_instances text[], health_error text,
            halt_height bigint, halt_plan text, fork_schedule jsonb)
@@ -62,6 +64,7 @@ export async function upsertComponents(tx: Db, reports: readonly NodeComponents[
         else (array_fill(now(), array[least(excluded.restarts - old.restarts, ${RESTARTS_KEPT})])
               || old.restart_times)[1:${RESTARTS_KEPT}]
       end,
+      checkpoints = excluded.checkpoints,
       updated_at = now()`.execute(tx);
 }
 
@@ -79,6 +82,17 @@ export async function dropMissingComponents(tx: Db, reports: readonly NodeCompon
   );
 }
 
+function checkpointViews({ checkpoints }: ComponentReport): CheckpointView[] {
+  const time = (ms: bigint): string => new Date(Math.min(Number(ms), Date.UTC(9999, 0))).toISOString();
+  return checkpoints.slice(0, 20).map((checkpoint) => ({
+    attempt_id: storableText(checkpoint.attemptId, 200),
+    method: CHECKPOINT_METHODS.find((method) => method === checkpoint.method) ?? 'copy',
+    taken_at: time(checkpoint.takenAtMs),
+    expires_at: time(checkpoint.expiresAtMs),
+    size_bytes: Number(checkpoint.sizeBytes),
+  }));
+}
+
 function componentRow(nodeId: string, report: ComponentReport, healthError = '') {
   return {
     node_id: nodeId,
@@ -94,6 +108,7 @@ function componentRow(nodeId: string, report: ComponentReport, healthError = '')
     installed_checksum: report.installedChecksum || null,
     reported_version: storableText(report.reportedVersion, 50) || null,
     config_checksums: report.configChecksums,
+    checkpoints: checkpointViews(report),
     crashed: report.crashed,
     other_instances: report.otherInstances.slice(0, 20).map((name) => storableText(name, 200)),
     health_error: storableText(healthError, 1000) || null,

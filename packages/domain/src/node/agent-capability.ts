@@ -12,6 +12,7 @@ const CAPABILITIES = {
   beacon_duties: 'duty checks by the Beacon API',
   hook_exit_codes: 'accepted exit codes of hooks',
   uploads: 'files that were uploaded to the control plane',
+  checkpoints: 'checkpoints of chain data',
   prefetch: 'downloads ahead of a batch',
   stays_armed: 'staying armed during a patch or a replacement',
   governance: 'reading governance proposals and plans',

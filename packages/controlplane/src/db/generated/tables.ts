@@ -278,6 +278,7 @@ export interface NodeComponentsTable {
   halt_height: number | null;
   halt_plan: string | null;
   fork_schedule: unknown;
+  checkpoints: Generated<unknown>;
 }
 
 export interface NodeConfigStateTable {

@@ -1,6 +1,7 @@
 import { type WireConfigEdit, wireConfigEdit, wireHaltConfig } from '@hoodcloud/contracts/files/config-edit';
 import { type WireArgsChange, wireArgsChange } from '@hoodcloud/contracts/files/container-change';
 import type { UpgradeManifest } from '@hoodcloud/contracts/files/upgrade-manifest';
+import type { CheckpointMode } from '@hoodcloud/domain/release/checkpoint-policy';
 import type { ReleaseFile, ReleaseLayout } from '@hoodcloud/domain/release/target-artifact';
 
 /**
@@ -9,6 +10,8 @@ import type { ReleaseFile, ReleaseLayout } from '@hoodcloud/domain/release/targe
  */
 export interface ReleaseSpec {
   readonly layout?: ReleaseLayout;
+  readonly checkpoint?: CheckpointMode;
+  readonly downgrade_damages_data?: boolean;
   /** Artifacts by platform have their own files. */
   readonly target_files?: readonly ReleaseFile[];
   readonly config_edits?: readonly WireConfigEdit[];
@@ -26,7 +29,10 @@ export interface WithReleaseSpec {
 /** Null for a manifest that uses none of the fields. */
 export function releaseSpecOfManifest(manifest: UpgradeManifest): ReleaseSpec | null {
   const { layout, target_files, config_edits = [], container, drift, fork } = manifest;
+  const { checkpoint, downgrade_damages_data } = manifest.state_compatibility;
   const spec: ReleaseSpec = {
+    ...(checkpoint && { checkpoint }),
+    ...(downgrade_damages_data !== undefined && { downgrade_damages_data }),
     ...(layout && { layout }),
     ...(target_files && { target_files }),
     ...(config_edits.length > 0 && { config_edits: config_edits.map(wireConfigEdit) }),

@@ -4,6 +4,7 @@ import type { Preset } from '@hoodcloud/contracts/presets/preset';
 import {
   type Activation,
   BudgetsSchema,
+  DataRestore,
   DriftPolicy,
   type HealthProbes,
   HookPoint,
@@ -32,6 +33,7 @@ import { dryStartOf, signaturesOf, type UpgradeSteps, withPresetBudgets } from '
 import type { RolloutNodeRow, RolloutRow } from '../store/rollout-row.ts';
 import { releaseSpecOf } from './release-spec.ts';
 import type { CommandConfig } from './rollback-configs.ts';
+import { checkpointPolicyOf } from './rollout-checkpoints.ts';
 import { storedHooks } from './rollout-hooks.ts';
 import { type NamedArtifacts, targetArtifacts } from './target-artifacts.ts';
 import { wireArtifact } from './wire-artifact.ts';
@@ -87,7 +89,7 @@ export function commandBudgetMs(
 
 /** The fields of a rollout's row, or of a plan's draft, from which a command is built. */
 export type CommandRollout = NamedArtifacts &
-  Partial<Pick<RolloutRow, 'activation'>> &
+  Partial<Pick<RolloutRow, 'activation' | 'migration_type'>> &
   Pick<
     RolloutRow,
     | 'upgrade_id'
@@ -162,6 +164,7 @@ function chosenArtifact(rollout: NamedArtifacts, row: CommandNode): TargetArtifa
 /** What the chain's files contribute to a command. They are read when it is built, not stored with the rollout. */
 export interface CommandSettings {
   readonly isSdkApplication?: boolean;
+  readonly preset?: Preset | null;
   readonly runtime: UpgradeSteps | null;
   readonly stableMs: number | null;
   readonly healthProbes?: HealthProbes | null;
@@ -182,6 +185,7 @@ export async function loadCommandSettings(
   const preset = (await chains.preset?.(chain, binary)) ?? null;
   return {
     runtime: withPresetBudgets(await chains.runtime(chain), preset),
+    preset,
     isSdkApplication: preset?.has_governance ?? false,
     stableMs: await chains.stableMs(chain),
     // Upgrading the agent is how a host gains the probes, so it must not depend on them.
@@ -205,6 +209,8 @@ interface CommandInput extends CommandSettings {
   readonly prefetch?: boolean;
   /** For a rollback: the attempt that it reverts. */
   readonly undoesAttemptId?: string | null;
+  /** For a rollback: what it does with the chain data. */
+  readonly restoreData?: DataRestore;
 }
 
 /** Serializes the command payload: artifact references, rendered configs, hooks and timeouts. */
@@ -217,6 +223,8 @@ export function upgradePayload(input: CommandInput): Buffer {
   const dryStart = dryStartOf(input.runtime, rollout.binary_name, isSdkFork);
   // One URL cannot bring back a release of several files, so only the host's backups may.
   const url = !isUpgrade && wanted.contents !== null ? '' : wanted.url;
+  const checkpoint = checkpointPolicyOf(rollout, input.preset ?? null, row.previous_version, Boolean(input.fork));
+  const timeoutMs = Math.ceil(1000 * (input.runtime?.budgets.checkpoint_seconds ?? 0));
   const payload: UpgradePayload = create(UpgradePayloadSchema, {
     attemptId: input.attemptId,
     operation: OPERATION_ON_WIRE[input.operation],
@@ -241,6 +249,8 @@ export function upgradePayload(input: CommandInput): Buffer {
       ? forNewVersion(rollout, input, input.lastWritten)
       : { undoesAttemptId: input.undoesAttemptId ?? '' }),
     ...(input.fork && isUpgrade && { fork: { height: BigInt(input.fork.height), planName: input.fork.plan ?? '' } }),
+    ...(checkpoint && { checkpoint: { ...checkpoint, timeoutMs } }),
+    restoreData: input.restoreData ?? DataRestore.UNSPECIFIED,
     prefetch: input.prefetch ?? false,
     ...(input.activation && { activation: input.activation }),
     // A request may override the manifest's `drift`.
@@ -256,9 +266,11 @@ export function capabilitiesFor(
   artifact: TargetArtifact,
   settings: CommandSettings,
 ): string[] {
+  const checkpoint = checkpointPolicyOf(rollout, null, null);
   return requiredCapabilities(
     create(UpgradePayloadSchema, {
       operation: Operation.UPGRADE,
+      ...(checkpoint && { checkpoint }),
       artifact: wireArtifact('file', artifact, null),
       signaturePolicy: wireSignatures(settings.runtime, rollout.binary_name),
       ...forNewVersion(rollout, settings, {}),

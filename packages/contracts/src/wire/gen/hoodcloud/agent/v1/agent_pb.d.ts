@@ -999,6 +999,13 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
   consensusVotes?: ConsensusVotes | undefined;
 
   /**
+   * The checkpoints of chain data that can be restored, newest first. Agents before 0.3.0 have none.
+   *
+   * @generated from field: repeated hoodcloud.agent.v1.Checkpoint checkpoints = 60;
+   */
+  checkpoints: Checkpoint[];
+
+  /**
    * Present only for an Ethereum client. Agents before 0.3.0 never send it.
    *
    * @generated from field: hoodcloud.agent.v1.ForkSchedule fork_schedule = 30;
@@ -1562,6 +1569,20 @@ export declare type UpgradePayload = Message<"hoodcloud.agent.v1.UpgradePayload"
   undoesAttemptId: string;
 
   /**
+   * Absent: the chain data is neither saved nor restored. A rollback has the policy of the upgrade that it reverts.
+   *
+   * @generated from field: hoodcloud.agent.v1.CheckpointPolicy checkpoint = 60;
+   */
+  checkpoint?: CheckpointPolicy | undefined;
+
+  /**
+   * For a rollback that has `checkpoint`.
+   *
+   * @generated from field: hoodcloud.agent.v1.DataRestore restore_data = 61;
+   */
+  restoreData: DataRestore;
+
+  /**
    * For a STAGE: only download and verify the release, ahead of the node's batch. No UNSTAGE follows, so the agent
    * discards it after some hours. It never replaces a staged upgrade.
    *
@@ -1575,6 +1596,107 @@ export declare type UpgradePayload = Message<"hoodcloud.agent.v1.UpgradePayload"
  * Use `create(UpgradePayloadSchema)` to create a new message.
  */
 export declare const UpgradePayloadSchema: GenMessage<UpgradePayload>;
+
+/**
+ * How an upgrade protects the node's chain data.
+ *
+ * @generated from message hoodcloud.agent.v1.CheckpointPolicy
+ */
+export declare type CheckpointPolicy = Message<"hoodcloud.agent.v1.CheckpointPolicy"> & {
+  /**
+   * `auto`: take a checkpoint if one is possible. `required`: otherwise fail. `off`: take none. `implied`: as `auto`,
+   * but Cosmovisor is not kept from switching by itself.
+   *
+   * @generated from field: string mode = 1;
+   */
+  mode: string;
+
+  /**
+   * What may be restored, relative to the data directory. `*` matches within a name. Empty: everything. The agent
+   * never restores keys or signing state, whatever this says.
+   *
+   * @generated from field: repeated string paths = 2;
+   */
+  paths: string[];
+
+  /**
+   * What stays live within `paths`.
+   *
+   * @generated from field: repeated string exclude = 3;
+   */
+  exclude: string[];
+
+  /**
+   * A validator of this client keeps its signing state inside the chain database.
+   *
+   * @generated from field: bool signs_in_database = 4;
+   */
+  signsInDatabase: boolean;
+
+  /**
+   * Who says that the old release damages data of the new one: `manifest` or `preset`. Empty: nobody does.
+   *
+   * @generated from field: string damage_stated_by = 5;
+   */
+  damageStatedBy: string;
+
+  /**
+   * The limit for copying, once before the stop and once after it. 0: the agent's default.
+   *
+   * @generated from field: uint32 timeout_ms = 6;
+   */
+  timeoutMs: number;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.CheckpointPolicy.
+ * Use `create(CheckpointPolicySchema)` to create a new message.
+ */
+export declare const CheckpointPolicySchema: GenMessage<CheckpointPolicy>;
+
+/**
+ * The chain data as it was when an attempt stopped the node.
+ *
+ * @generated from message hoodcloud.agent.v1.Checkpoint
+ */
+export declare type Checkpoint = Message<"hoodcloud.agent.v1.Checkpoint"> & {
+  /**
+   * @generated from field: string attempt_id = 1;
+   */
+  attemptId: string;
+
+  /**
+   * `reflinks`, `hard_links` or `copy`.
+   *
+   * @generated from field: string method = 2;
+   */
+  method: string;
+
+  /**
+   * Epoch milliseconds, by the host's clock.
+   *
+   * @generated from field: uint64 taken_at_ms = 3;
+   */
+  takenAtMs: bigint;
+
+  /**
+   * @generated from field: uint64 expires_at_ms = 4;
+   */
+  expiresAtMs: bigint;
+
+  /**
+   * The size of the data, most of which may be shared with the live files.
+   *
+   * @generated from field: uint64 size_bytes = 5;
+   */
+  sizeBytes: bigint;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.Checkpoint.
+ * Use `create(CheckpointSchema)` to create a new message.
+ */
+export declare const CheckpointSchema: GenMessage<Checkpoint>;
 
 /**
  * @generated from message hoodcloud.agent.v1.Fork
@@ -3002,6 +3124,46 @@ export enum Operation {
  * Describes the enum hoodcloud.agent.v1.Operation.
  */
 export declare const OperationSchema: GenEnum<Operation>;
+
+/**
+ * What a rollback does with the chain data. A refusal comes before the stop.
+ *
+ * @generated from enum hoodcloud.agent.v1.DataRestore
+ */
+export enum DataRestore {
+  /**
+   * Restore the checkpoint. Without one, refuse if the old release damages newer data.
+   *
+   * @generated from enum value: DATA_RESTORE_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * Restore the checkpoint, and refuse without one.
+   *
+   * @generated from enum value: DATA_RESTORE_REQUIRED = 1;
+   */
+  REQUIRED = 1,
+
+  /**
+   * Restore the checkpoint, and go on without one: the operator has accepted the risk.
+   *
+   * @generated from enum value: DATA_RESTORE_IF_POSSIBLE = 2;
+   */
+  IF_POSSIBLE = 2,
+
+  /**
+   * Leave the data as it is: the operator has accepted the risk.
+   *
+   * @generated from enum value: DATA_RESTORE_NEVER = 3;
+   */
+  NEVER = 3,
+}
+
+/**
+ * Describes the enum hoodcloud.agent.v1.DataRestore.
+ */
+export declare const DataRestoreSchema: GenEnum<DataRestore>;
 
 /**
  * @generated from enum hoodcloud.agent.v1.HookPoint

@@ -1,0 +1,29 @@
+import type { Preset } from '@hoodcloud/contracts/presets/preset';
+import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
+import { type CheckpointPolicy, checkpointPolicy } from '@hoodcloud/domain/release/checkpoint-policy';
+import type { RolloutRow } from '../store/rollout-row.ts';
+import { releaseSpecOf, type WithReleaseSpec } from './release-spec.ts';
+
+type Upgrade = WithReleaseSpec &
+  Partial<Pick<RolloutRow, 'binary_name' | 'migration_type' | 'target_version' | 'activation'>>;
+
+/**
+ * How a rollout protects the data of one node; null if it does not.
+ * @param from the node's version before the rollout
+ */
+export function checkpointPolicyOf(
+  rollout: Upgrade,
+  preset: Preset | null,
+  from: string | null,
+  isFork = false,
+): CheckpointPolicy | null {
+  if (rollout.binary_name === AGENT_BINARY_NAME) return null;
+  return checkpointPolicy({
+    migrationType: rollout.migration_type ?? 'none',
+    isFork: isFork || (rollout.activation ?? 'rollout') !== 'rollout',
+    manifest: releaseSpecOf(rollout),
+    preset,
+    from,
+    to: rollout.target_version ?? '',
+  });
+}
