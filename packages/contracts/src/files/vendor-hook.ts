@@ -22,7 +22,7 @@ const vendorHookSchema = z
       .describe('Identifies the hook in plans and messages. It must be unique.'),
     at: z
       .enum(HOOK_POINTS)
-      .exclude(['duty'])
+      .exclude(['duty', 'before_install'])
       .describe(
         'When the hook runs: before the node stops, between install and start, after ' +
           'the health check passes, or after a failure and before the rollback.',
@@ -45,11 +45,22 @@ const vendorHookSchema = z
         'If true, the hook runs again when an agent crash leaves its ' +
           'outcome unknown. Otherwise it counts as failed.',
       ),
+    drains: z
+      .boolean()
+      .optional()
+      .describe(
+        'Marks a hook that takes the node out of a load balancer or puts it back, so that it runs around rollbacks too. ' +
+          'Default: true for a `before_stop` hook whose `undo` is the command of an `after_health` hook, and for that hook.',
+      ),
     accepted_exit_codes: z
       .array(z.number().int().min(0).max(255))
       .max(256)
       .optional()
       .describe('Exit codes of `command` that count as success in addition to 0. Default: none.'),
+  })
+  .refine(({ at, drains }) => !drains || at === 'before_stop' || at === 'after_health', {
+    path: ['drains'],
+    message: 'is allowed only at before_stop and after_health',
   })
   .refine(({ at, undo }) => at !== 'on_error' || undo === 'none', {
     path: ['undo'],

@@ -136,6 +136,7 @@ function beginText({ schedule }: RolloutPlanView): string {
 const HOOK_POINT_TEXTS: Readonly<Record<PlanHookView['at'], string>> = {
   before_stop: 'before the stop',
   duty: 'right before the stop, until the node is free',
+  before_install: 'after the stop, before the install',
   after_install: 'after the install, before the start',
   after_health: 'after the health check',
   on_error: 'after a failure, before the rollback',
@@ -145,13 +146,13 @@ const HOOK_POINT_TEXTS: Readonly<Record<PlanHookView['at'], string>> = {
 export function hooksText({ hooks = [] }: Pick<RolloutPlanView, 'hooks'>): string | null {
   if (hooks.length === 0) return null;
   return hooks
-    .map(({ name, at, command, timeout_ms, undo, ask_again, accepted_exit_codes = [], beacon }) => {
+    .map(({ name, at, command, timeout_ms, undo, ask_again, accepted_exit_codes = [], beacon, drains }) => {
       if (beacon) return `${name} ${HOOK_POINT_TEXTS[at]}: ${beaconText(beacon, ask_again?.longest_wait_ms ?? 0)}`;
       const called = `${name} ${HOOK_POINT_TEXTS[at]}: ${command.join(' ')}`;
       if (ask_again) return `${called} (exit status ${askAgainText(ask_again)})`;
       const back = undo === null ? 'cannot be undone' : `undone by ${undo.join(' ')}`;
       const accepted = accepted_exit_codes.length > 0 ? `accepts exit status ${accepted_exit_codes.join(', ')}; ` : '';
-      return `${called} (timeout ${timeout_ms / 1000} s; ${accepted}${back})`;
+      return `${called} (timeout ${timeout_ms / 1000} s; ${drains ? 'drain hook; ' : ''}${accepted}${back})`;
     })
     .join('; ');
 }

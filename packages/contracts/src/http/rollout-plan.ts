@@ -152,6 +152,7 @@ const planHookSchema = z
       .array(z.string())
       .nullable()
       .describe('The command that reverts it during a rollback; null if there is none.'),
+    drains: z.boolean().optional().describe('True if it takes the node out of a load balancer or puts it back.'),
     accepted_exit_codes: z
       .array(z.number().int())
       .optional()

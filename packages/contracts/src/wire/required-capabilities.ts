@@ -23,6 +23,7 @@ const NEEDED_IF: Readonly<
     undoesAttemptId === ''
       ? checkpoint?.mode === 'required' || checkpoint?.damageStatedBy === 'manifest'
       : restoreData === DataRestore.REQUIRED,
+  rollback_hooks: ({ hooks }) => hooks.some(({ inRollback }) => inRollback),
   prefetch: ({ prefetch }) => prefetch,
   // A rollback looks in the host's backups first, which any agent can do.
   uploads: ({ artifact, undoesAttemptId }) =>

@@ -11,6 +11,7 @@ const CAPABILITIES = {
   json_probes: 'HTTP JSON and JSON-RPC probes',
   beacon_duties: 'duty checks by the Beacon API',
   hook_exit_codes: 'accepted exit codes of hooks',
+  rollback_hooks: 'hooks in a requested rollback',
   uploads: 'files that were uploaded to the control plane',
   checkpoints: 'checkpoints of chain data',
   prefetch: 'downloads ahead of a batch',

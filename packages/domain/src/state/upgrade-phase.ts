@@ -53,11 +53,12 @@ export const PHASE_OF_ACTION: Readonly<Record<UpgradeActionName, UpgradePhase>> 
 };
 
 /** One step of an attempt: an action primitive or a hook. */
-export type UpgradeStepName = UpgradeActionName | HookStepName;
+export type UpgradeStepName = UpgradeActionName | 'drain_node' | HookStepName;
 
 const PHASE_OF_HOOK: Readonly<Record<HookPoint, UpgradePhase>> = {
   before_stop: 'PREPARING',
   duty: 'PREPARING',
+  before_install: 'MUTATING',
   after_install: 'MUTATING',
   after_health: 'VERIFYING',
   on_error: 'ROLLBACKING',
@@ -67,6 +68,7 @@ const PHASE_OF_HOOK: Readonly<Record<HookPoint, UpgradePhase>> = {
 export function phaseOfStep(name: UpgradeStepName): UpgradePhase;
 export function phaseOfStep(name: string): UpgradePhase | null;
 export function phaseOfStep(name: string): UpgradePhase | null {
+  if (name === 'drain_node') return 'PREPARING';
   const point = hookPointOf(name);
   if (point !== null) return PHASE_OF_HOOK[point];
   return UPGRADE_ACTION_NAMES.some((action) => action === name) ? PHASE_OF_ACTION[name as UpgradeActionName] : null;

@@ -1,5 +1,12 @@
-/** The points in an upgrade at which a hook can run. */
-export const HOOK_POINTS = ['before_stop', 'after_install', 'duty', 'after_health', 'on_error'] as const;
+/** The points in an upgrade at which a hook can run. `before_install` is where a rollback undoes a migration. */
+export const HOOK_POINTS = [
+  'before_stop',
+  'after_install',
+  'duty',
+  'after_health',
+  'on_error',
+  'before_install',
+] as const;
 export type HookPoint = (typeof HOOK_POINTS)[number];
 
 /** A hook: a command that runs once between the upgrade's own steps, such as `geth db compact`. */
@@ -22,8 +29,12 @@ export interface VendorHook {
   readonly askAgain?: AskAgain | null;
   /** Only for a duty check, which then asks a beacon node instead of running a command. */
   readonly beacon?: BeaconDuty;
-  /** Exit statuses of `command` that count as success besides 0. They do not apply to `undo`. */
+  /** Exit statuses of `command` that count as success besides 0. At `before_install` they are those of `undo`. */
   readonly acceptedExitCodes?: number[];
+  /** Whether it takes the node out of a load balancer or puts it back. If absent, `isDrainHook` infers it. */
+  readonly drains?: boolean;
+  /** It is one of `rollbackHooks`. */
+  readonly inRollback?: boolean;
 }
 
 /** When to repeat a duty check that answered "not yet". */
@@ -64,4 +75,20 @@ export function confirmationRunsSteps(hooks: readonly Pick<VendorHook, 'at'>[]):
 /** The hook point in a step's name; null for the upgrade's own steps. */
 export function hookPointOf(stepName: string): HookPoint | null {
   return HOOK_POINTS.find((point) => stepName.startsWith(`${point}:`)) ?? null;
+}
+
+/**
+ * Whether the hook changes the node's traffic and not the node. Unless it says so itself, it must be half of a pair
+ * around the restart. The undo of any other `before_stop` hook may restore data, and so needs the node stopped.
+ * @param hooks all hooks of the upgrade
+ */
+export function isDrainHook(hook: VendorHook, hooks: readonly VendorHook[]): boolean {
+  return hook.drains ?? hooks.some((other) => other.drains !== false && (isPair(hook, other) || isPair(other, hook)));
+}
+
+/** A pair ends the same way whether the upgrade passes or is undone, which no change to the node's data does. */
+function isPair(out: VendorHook, back: VendorHook): boolean {
+  return (
+    out.at === 'before_stop' && back.at === 'after_health' && JSON.stringify(out.undo) === JSON.stringify(back.command)
+  );
 }

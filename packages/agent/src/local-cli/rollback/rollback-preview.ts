@@ -1,10 +1,11 @@
+import { HookPoint } from '@hoodcloud/contracts/wire/agent-v1';
 import { backupDirOf } from '../../upgrade/attempt/attempt-run.ts';
 import { shouldRun } from '../../upgrade/attempt/begin-attempt.ts';
 import type { Component } from '../../upgrade/executor/component.ts';
 import type { AttemptRecord } from '../../upgrade/record/attempt-record.ts';
 import { recordedRequest } from '../../upgrade/record/upgrade-request.ts';
 import type { RollbackPlan } from './rollback-plan.ts';
-import { payloadOf } from './rollback-request.ts';
+import { drainHooksOf, payloadOf } from './rollback-request.ts';
 import { versionNames } from './version-names.ts';
 
 /** What a rollback would do, shown to the operator for confirmation. */
@@ -42,6 +43,9 @@ export async function describeRollback(
   const target = plan.kind === 'finish' ? payloadOf(record).artifact?.checksum : record.before.installedChecksum;
   const configs = configPaths(plan);
   const willRun = plan.kind === 'go_back' ? shouldRun(status) : record.before.wantedRunning;
+  const hooks = plan.kind === 'go_back' ? drainHooksOf(record) : [];
+  const hooksAt = (at: HookPoint): string[] =>
+    hooks.filter(({ point }) => point === at).map(({ name }) => `run the drain hook ${name}`);
   const service = component.runtime.serviceName();
   return {
     binary_name: component.binaryName,
@@ -55,10 +59,12 @@ export async function describeRollback(
     backup: backupDirOf(component, record.attemptId),
     steps: [
       ...(plan.kind === 'go_back' ? ['back up the current files, so that the rollback can be undone'] : []),
+      ...hooksAt(HookPoint.BEFORE_STOP),
       `stop ${service} and wait for it to exit; it is never killed`,
       `restore ${component.binaryName} as it was before the attempt`,
       ...configs.map((path) => `restore ${path}, or remove it if it did not exist`),
       willRun ? `start ${service} and check that it stays up` : `leave ${service} stopped, as it was before`,
+      ...(willRun ? hooksAt(HookPoint.AFTER_HEALTH) : []),
     ],
   };
 }

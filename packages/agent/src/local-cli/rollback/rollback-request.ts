@@ -1,10 +1,17 @@
 import { randomUUID } from 'node:crypto';
 import { create, fromJson, toJson } from '@bufbuild/protobuf';
-import { ArtifactKind, Operation, type UpgradePayload, UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import {
+  ArtifactKind,
+  type Hook,
+  Operation,
+  type UpgradePayload,
+  UpgradePayloadSchema,
+} from '@hoodcloud/contracts/wire/agent-v1';
+import { isDrainHook } from '@hoodcloud/domain/state/vendor-hook';
 import type { Component } from '../../upgrade/executor/component.ts';
 import type { AttemptCommand } from '../../upgrade/record/attempt-command.ts';
 import type { AttemptRecord } from '../../upgrade/record/attempt-record.ts';
-import { readPayload } from '../../upgrade/record/upgrade-request.ts';
+import { readPayload, recordedRequest } from '../../upgrade/record/upgrade-request.ts';
 import type { ConfigToPutBack } from './rollback-plan.ts';
 
 /** A manual rollback never expires: after any interruption, the agent resumes it at its next start. */
@@ -34,6 +41,7 @@ export function rollbackOrder(
       checksum: undone.before.installedChecksum ?? '',
     },
     configFiles: configs.map(({ path, attemptId }) => ({ path, restoreAttemptId: attemptId })),
+    hooks: drainHooksOf(undone),
     undoesAttemptId: undone.attemptId,
     ...(budgets && { budgets }),
   });
@@ -45,6 +53,15 @@ export function rollbackOrder(
     component,
     undoes: undone.attemptId,
   };
+}
+
+/** The only hooks of a local rollback. They may be repeated, because no interruption must reverse it. */
+export function drainHooksOf(undone: AttemptRecord): Hook[] {
+  const { hooks } = recordedRequest(undone);
+  const names = hooks.filter((hook) => isDrainHook(hook, hooks)).map(({ name }) => name);
+  return payloadOf(undone)
+    .hooks.filter(({ name }) => names.includes(name))
+    .map((hook) => ({ ...hook, drains: true, inRollback: true, repeatable: true }));
 }
 
 /** The UPGRADE payload stored in a record. */

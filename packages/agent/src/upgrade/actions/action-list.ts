@@ -41,7 +41,7 @@ export function actionsWith(hooks: readonly VendorHook[]): readonly UpgradeActio
   // Duty checks run last, so that the stop follows immediately.
   const questions = hooks.filter((hook) => hook.at === 'duty').map(dutyQuestion);
   return UPGRADE_ACTIONS.flatMap((action) => {
-    if (action === stopNode) return [...at('before_stop'), ...questions, action];
+    if (action === stopNode) return [...at('before_stop'), ...questions, action, ...at('before_install')];
     if (action === startNode) return [...at('after_install'), action];
     return [action];
   });

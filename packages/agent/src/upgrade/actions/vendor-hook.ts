@@ -15,6 +15,7 @@ import { ensureStopped } from './ensure-stopped.ts';
  * with the node stopped and held, and with the new binary and configs installed.
  */
 export function vendorHookAction(hook: VendorHook): UpgradeAction {
+  const needsStop = hook.at === 'after_install' || hook.at === 'before_install';
   return {
     name: hookStepName(hook),
     timeoutMs: () => hook.timeoutMs + HOOK_END_MS,
@@ -24,13 +25,13 @@ export function vendorHookAction(hook: VendorHook): UpgradeAction {
       if (inDoubt) await runtime.hooks.end(hook.name); // it may have outlived the agent that started it
       // The agent cannot know what an interrupted hook left half done, so it does not repeat it by default.
       if (inDoubt && !hook.repeatable) throw interrupted(hook);
-      if (hook.at === 'after_install') await ensureStopped(params);
+      if (needsStop) await ensureStopped(params);
       await runVendorCommand(hook, hook.command, params, 'step');
     },
     compensate: async (params) => {
       await params.runtime.hooks.end(hook.name);
       if (hook.undo === null) return; // acknowledged when the rollout was created
-      if (hook.at === 'after_install') await ensureStopped(params);
+      if (needsStop) await ensureStopped(params);
       await runVendorCommand(hook, hook.undo, params, 'undo');
     },
   };
@@ -61,9 +62,11 @@ export async function runVendorCommand(
   await keepWords(file, command, end).catch((error: unknown) => {
     if (kind === 'step' || !isDiskTrouble(error)) throw error; // a lost log must not stop a rollback
   });
-  const accepted = [0, ...(kind === 'step' ? (hook.acceptedExitCodes ?? []) : [])];
+  // A requested rollback runs the undo of a hook as its step.
+  const isOriginal = kind === (hook.inRollback && hook.drains === false ? 'undo' : 'step');
+  const accepted = [0, ...(isOriginal ? (hook.acceptedExitCodes ?? []) : [])];
   if (end.code !== null && accepted.includes(end.code) && end.killedBy === null && !end.timedOut) return;
-  const what = kind === 'undo' ? `the undo of the hook ${name}` : `the hook ${name}`;
+  const what = isOriginal ? `the hook ${name}` : `the undo of the hook ${name}`;
   throw new AgentError('hook_failed', `${what} (${command.join(' ')}) ${howItEnded(end, timeoutMs)}; see ${file}`);
 }
 

@@ -210,7 +210,10 @@ export class AttemptOperations {
     const report = (progress: ExecutionProgress) => this.#onProgress(commandId, record.attemptId, progress);
     this.#underWay.add(record.attemptId);
     try {
-      const outcome = await runAttempt(this.#environment, component, record, upgrade, report, { way: 'confirmation' });
+      const outcome = await runAttempt(this.#environment, component, record, upgrade, report, {
+        way: 'confirmation',
+        due: order.armed?.due,
+      });
       if (outcome === 'completed') return null;
       record.outcome = outcome;
       return await this.#settle(record, { ...order, request: { ...upgrade, operation: 'CONFIRM' } }, outcome);

@@ -18,12 +18,14 @@ import { underCosmovisor } from '../cosmovisor/cosmovisor-actions.ts';
 import { artifactFor } from '../cosmovisor/cosmovisor-fork.ts';
 import type { UpgradeAction } from '../executor/action.ts';
 import type { Component } from '../executor/component.ts';
-import { type ExecutionOutcome, type ExecutionParams, type ExecutionProgress, execute } from '../executor/executor.ts';
+import type { Execution, ExecutionOutcome, ExecutionParams, ExecutionProgress } from '../executor/executor.ts';
 import type { AttemptRecord } from '../record/attempt-record.ts';
 import type { AttemptStore } from '../record/attempt-store.ts';
 import { listBackups } from '../record/backup-retention.ts';
 import { recordedRequest, type UpgradeRequest } from '../record/upgrade-request.ts';
+import { Draining, type Rotation } from './draining.ts';
 import { runErrorSteps } from './error-steps.ts';
+import { inRollback } from './rollback-hook-actions.ts';
 import { reserveOf, withReservation } from './rollback-reserve.ts';
 
 /** The failed version's last lines, beside its backup. */
@@ -37,6 +39,8 @@ export interface RunEnvironment {
   readonly log: Logger;
   readonly faultPoint: FaultPoint;
   readonly now: () => number;
+  /** Absent where the agent upgrades itself, which stops no node. */
+  readonly rotation?: Rotation;
 }
 
 interface RunOptions {
@@ -62,10 +66,11 @@ export async function runAttempt(
   const actions =
     way === 'upgrade' ? givingWay(adapted(actionsWith(request.hooks)), due) : actionsOfConfirmation(request.hooks);
   const params = { ...(await paramsOfAttempt(environment, component, record, request)), atFork: request.isFork };
-  return execute({
-    actions: withReservation(actions, store, component, record),
+  const { hooks } = request;
+  const execution: Execution = {
+    actions: withReservation(inRollback(actions, hooks, record, store), store, component, record),
     reserve: reserveOf(store, component),
-    undo: adapted(undoableActions(request.hooks)),
+    undo: inRollback(adapted(undoableActions(hooks)), hooks, record, store),
     params,
     progress: record.progress,
     save: () => store.save(record),
@@ -86,7 +91,15 @@ export async function runAttempt(
     onProgress,
     faultPoint,
     now,
-  });
+  };
+  const draining = new Draining(execution, { ...environment, hooks, due });
+  if (way === 'confirmation' && hooks.some((hook) => hook.inRollback)) {
+    await draining.putBack();
+    return 'completed';
+  }
+  const outcome = await draining.execute();
+  if (outcome === 'completed' && record.undoes !== undefined) await draining.tryPutBack();
+  return outcome;
 }
 
 /** The actions that the attempt's UPGRADE goes through. */

@@ -6,6 +6,7 @@ const NAME = /^[a-z0-9][a-z0-9-]{0,39}$/;
 const POINTS: Readonly<Partial<Record<HookPoint, VendorHook['at']>>> = {
   [HookPoint.BEFORE_STOP]: 'before_stop',
   [HookPoint.AFTER_INSTALL]: 'after_install',
+  [HookPoint.BEFORE_INSTALL]: 'before_install',
   [HookPoint.DUTY]: 'duty',
   [HookPoint.AFTER_HEALTH]: 'after_health',
   [HookPoint.ON_ERROR]: 'on_error',
@@ -44,6 +45,7 @@ export function readHooks(hooks: readonly Hook[]): VendorHook[] {
     return {
       ...(acceptedExitCodes.length > 0 && { acceptedExitCodes }),
       ...(beacon && { beacon }),
+      ...roleOf(hook),
       name,
       at,
       command,
@@ -59,6 +61,10 @@ export function readHooks(hooks: readonly Hook[]): VendorHook[] {
         : null,
     };
   });
+}
+
+function roleOf({ drains, inRollback }: Hook): Pick<VendorHook, 'drains' | 'inRollback'> {
+  return { ...(drains !== undefined && { drains }), ...(inRollback && { inRollback }) };
 }
 
 function isCommand([program = '']: readonly string[]): boolean {

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { fromJson, type JsonValue } from '@bufbuild/protobuf';
 import { UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { type KeyPath, keyText } from '@hoodcloud/domain/config/config-key';
+import { phaseOfStep } from '@hoodcloud/domain/state/upgrade-phase';
 import { hookPointOf } from '@hoodcloud/domain/state/vendor-hook';
 import type { ConfigValue, FileEdit } from '../../config-edits/formats/config-syntax.ts';
 import { AgentError } from '../../errors/agent-error.ts';
@@ -92,12 +93,13 @@ async function finish(environment: RunEnvironment, component: Component, record:
   if (open === undefined) return;
   const failure = await runRestart(environment, component, open.restart, () => writeRecord(component, record));
   const wasOnDuty = hookPointOf(failure?.action ?? '') === 'duty';
-  const isSet = open.sets ? failure === null : wasOnDuty;
+  const isUntouched = phaseOfStep(failure?.action ?? '') === 'PREPARING';
+  const isSet = open.sets ? failure === null : isUntouched;
   await (isSet ? writeRecord(component, settled) : removeDurably(recordPath(component)));
   if (failure === null) return;
   const message = `the halt height could not be ${open.sets ? 'set' : 'cleared'}: ${failure.message}`;
   // Any other failure is permanent, or the node would be restarted again every minute.
-  throw new AgentError(wasOnDuty ? 'still_on_duty' : 'config_edit_refused', message);
+  throw new AgentError(wasOnDuty ? 'still_on_duty' : isUntouched ? 'hook_failed' : 'config_edit_refused', message);
 }
 
 function settingOf(payload: JsonValue): HaltSetting | null {

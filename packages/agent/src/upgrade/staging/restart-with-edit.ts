@@ -1,4 +1,4 @@
-import { hookPointOf } from '@hoodcloud/domain/state/vendor-hook';
+import { hookPointOf, isDrainHook } from '@hoodcloud/domain/state/vendor-hook';
 import type { ConfigValue, FileEdit } from '../../config-edits/formats/config-syntax.ts';
 import type { RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
 import { actionsWith } from '../actions/action-list.ts';
@@ -7,10 +7,11 @@ import { startNode } from '../actions/start-node.ts';
 import { stopNode } from '../actions/stop-node.ts';
 import { paramsOfAttempt, type RunEnvironment } from '../attempt/attempt-run.ts';
 import { beginAttempt } from '../attempt/begin-attempt.ts';
+import { Draining } from '../attempt/draining.ts';
 import type { UpgradeAction } from '../executor/action.ts';
 import type { AttemptFailure } from '../executor/attempt-progress.ts';
 import type { Component } from '../executor/component.ts';
-import { execute } from '../executor/executor.ts';
+import type { Execution } from '../executor/executor.ts';
 import type { AttemptCommand } from '../record/attempt-command.ts';
 import type { AttemptRecord } from '../record/attempt-record.ts';
 import { recordedRequest } from '../record/upgrade-request.ts';
@@ -40,7 +41,7 @@ export async function beginRestart(
 }
 
 /**
- * Changes the key and restarts the node on its present release, after the chain's duty checks. A node that is down only
+ * Changes the key and restarts the node on its present release, after its drain and duty checks. A node that is down only
  * gets the key. If the restart fails, the key is reverted and the node is started again.
  * @param save writes `restart`, whose progress changes in place
  * @returns null on success
@@ -53,10 +54,11 @@ export async function runRestart(
 ): Promise<AttemptFailure | null> {
   const { record } = restart;
   const request = recordedRequest(record);
-  const duties = actionsWith(request.hooks).filter(({ name }) => hookPointOf(name) === 'duty');
+  const hooks = request.hooks.filter((hook) => hook.at === 'duty' || isDrainHook(hook, request.hooks));
+  const first = actionsWith(hooks).filter(({ name }) => hookPointOf(name) !== null);
   const isUp = record.before.wantedRunning && !record.before.crashed;
-  await execute({
-    actions: isUp ? [...duties, editAction(restart), stopNode, startNode] : [editAction(restart)],
+  const execution: Execution = {
+    actions: isUp ? [...first, editAction(restart), stopNode, startNode] : [editAction(restart)],
     params: await paramsOfAttempt(environment, component, record, request),
     progress: record.progress,
     save,
@@ -65,7 +67,11 @@ export async function runRestart(
     onProgress: () => undefined,
     faultPoint: environment.faultPoint,
     now: environment.now,
-  });
+  };
+  const draining = new Draining(execution, { ...environment, hooks });
+  if ((await draining.execute()) === 'completed' && isUp) await draining.tryPutBack();
+  // The control plane restarts the next node as soon as this one has answered.
+  await environment.rotation?.waitUntil('back', { report: () => undefined });
   return record.progress.failure;
 }
 

@@ -1,6 +1,8 @@
+import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
 import { type AgentOperation, attemptId } from '@hoodcloud/domain/state/agent-operation';
 import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
-import { confirmationRunsSteps } from '@hoodcloud/domain/state/vendor-hook';
+import { rollbackHooks } from '@hoodcloud/domain/state/rollback-hooks';
+import { confirmationRunsSteps, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import { sql } from 'kysely';
 import { insertCommands, type QueuedCommand } from '../../commands/command-store.ts';
 import type { Db } from '../../db/database.ts';
@@ -20,9 +22,11 @@ export interface NodeStepSources {
   readonly payloads?: PayloadCipher;
 }
 
-/** A confirmation is awaited only if it runs hooks, and hooks run only in the upgrade direction. */
+/** A confirmation is awaited only if it may run hooks. */
 export function isAwaited(operation: AgentOperation, rollout: RolloutRow, row: RolloutNodeRow): boolean {
-  return operation === 'CONFIRM' && row.attempt_direction === 'upgrade' && confirmationRunsSteps(storedHooks(rollout));
+  if (operation !== 'CONFIRM') return false;
+  const hooks = storedHooks(rollout);
+  return confirmationRunsSteps(row.attempt_direction === 'upgrade' ? hooks : rollbackHooks(hooks, AGENT_CAPABILITIES));
 }
 
 /**
@@ -42,6 +46,7 @@ export async function writeCommands(
   const changes = operation === 'UPGRADE' ? await changesFor(tx, sources, rollout, rows) : null;
   const lastWritten = await lastWrittenChecksums(tx, nodeIds, rollout.binary_name);
   const forks = await loadForksOfNodes(tx, rollout, nodeIds);
+  const hooks = await hooksOfRollbacks(tx, rollout, rows);
   const commands = rows.map((row) => {
     const { node_id: nodeId } = row;
     const attempt = attemptId(rollout.id, nodeId, row.attempt_count);
@@ -53,6 +58,7 @@ export async function writeCommands(
       ...settings,
       ...(changes?.get(nodeId) ?? { configs: [] }),
       lastWritten: lastWritten.get(nodeId) ?? {},
+      rollbackHooks: hooks.get(nodeId) ?? [],
       fork: forks.get(nodeId) ?? null,
     });
     return {
@@ -66,6 +72,23 @@ export async function writeCommands(
   });
   const budgetMs = commandBudgetMs(operation, settings.runtime, storedHooks(rollout));
   return insertCommands(tx, { rolloutId: rollout.id, operation, budgetMs }, commands);
+}
+
+/** By node id, for the rows that are rolled back. */
+async function hooksOfRollbacks(
+  tx: Db,
+  rollout: RolloutRow,
+  rows: readonly RolloutNodeRow[],
+): Promise<Map<string, VendorHook[]>> {
+  const hooks = storedHooks(rollout);
+  const ids = rows.filter((row) => row.attempt_direction === 'rollback').map(({ node_id }) => node_id);
+  if (ids.length === 0 || hooks.length === 0) return new Map();
+  const nodes = await tx
+    .selectFrom('nodes')
+    .select(['id', 'agent_capabilities'])
+    .where('id', '=', sql<string>`any(${ids}::uuid[])`)
+    .execute();
+  return new Map(nodes.map((node) => [node.id, rollbackHooks(hooks, node.agent_capabilities)]));
 }
 
 /** By node id: the configs that an upgrade writes or a rollback restores. */

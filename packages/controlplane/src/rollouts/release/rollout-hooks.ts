@@ -15,13 +15,14 @@ export function hooksOf(
   ofManifest: readonly VendorHookFile[],
 ): VendorHook[] {
   const files = [...(runtime?.hooks ?? []), ...(runtime?.binaries[binaryName]?.hooks ?? []), ...ofManifest];
-  return files.map(({ name, at, command, timeout_seconds, undo, repeatable, accepted_exit_codes }) => ({
+  return files.map(({ name, at, command, timeout_seconds, undo, repeatable, accepted_exit_codes, drains }) => ({
     name,
     at,
     command,
     timeoutMs: Math.round(timeout_seconds * 1000),
     undo: undo === 'none' ? null : undo,
     repeatable,
+    ...(drains !== undefined && { drains }),
     ...(accepted_exit_codes && { acceptedExitCodes: accepted_exit_codes }),
   }));
 }

@@ -209,6 +209,8 @@ interface CommandInput extends CommandSettings {
   readonly prefetch?: boolean;
   /** For a rollback: the attempt that it reverts. */
   readonly undoesAttemptId?: string | null;
+  /** For a rollback: see `rollbackHooks`. */
+  readonly rollbackHooks?: readonly VendorHook[];
   /** For a rollback: what it does with the chain data. */
   readonly restoreData?: DataRestore;
 }
@@ -247,7 +249,7 @@ export function upgradePayload(input: CommandInput): Buffer {
     budgets: wireBudgets(input.runtime, input.stableMs),
     ...(isUpgrade
       ? forNewVersion(rollout, input, input.lastWritten)
-      : { undoesAttemptId: input.undoesAttemptId ?? '' }),
+      : { undoesAttemptId: input.undoesAttemptId ?? '', hooks: wireHooks(input.rollbackHooks ?? []) }),
     ...(input.fork && isUpgrade && { fork: { height: BigInt(input.fork.height), planName: input.fork.plan ?? '' } }),
     ...(checkpoint && { checkpoint: { ...checkpoint, timeoutMs } }),
     restoreData: input.restoreData ?? DataRestore.UNSPECIFIED,
@@ -313,6 +315,7 @@ function wireSignatures(runtime: UpgradeSteps | null, binaryName: string) {
 
 const HOOK_POINTS: Readonly<Record<VendorHook['at'], HookPoint>> = {
   before_stop: HookPoint.BEFORE_STOP,
+  before_install: HookPoint.BEFORE_INSTALL,
   after_install: HookPoint.AFTER_INSTALL,
   duty: HookPoint.DUTY,
   after_health: HookPoint.AFTER_HEALTH,

@@ -441,6 +441,14 @@ export declare type ConnectResponse = Message<"hoodcloud.agent.v1.ConnectRespons
      */
     value: GovernanceQuery;
     case: "governanceQuery";
+  } | {
+    /**
+     * Sent only in answer to a heartbeat with `rotation`.
+     *
+     * @generated from field: hoodcloud.agent.v1.SyncVerdict sync_verdict = 45;
+     */
+    value: SyncVerdict;
+    case: "syncVerdict";
   } | { case: undefined; value?: undefined };
 };
 
@@ -751,6 +759,79 @@ export declare type HealthProbes = Message<"hoodcloud.agent.v1.HealthProbes"> & 
 export declare const HealthProbesSchema: GenMessage<HealthProbes>;
 
 /**
+ * Whether load balancers should send traffic to the node.
+ *
+ * @generated from message hoodcloud.agent.v1.RotationReport
+ */
+export declare type RotationReport = Message<"hoodcloud.agent.v1.RotationReport"> & {
+  /**
+   * `in`, `out`, or `returning` from a drain until balancers have had time to take it back. Empty without an endpoint.
+   *
+   * @generated from field: string state = 1;
+   */
+  state: string;
+
+  /**
+   * Why it is not `in`.
+   *
+   * @generated from field: string reason = 2;
+   */
+  reason: string;
+
+  /**
+   * Identifies the processes of the node's components. The verdict repeats it.
+   *
+   * @generated from field: string processes = 3;
+   */
+  processes: string;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.RotationReport.
+ * Use `create(RotationReportSchema)` to create a new message.
+ */
+export declare const RotationReportSchema: GenMessage<RotationReport>;
+
+/**
+ * How a heartbeat compares with the chain. The agent has neither the profile's expressions nor the other nodes.
+ *
+ * @generated from message hoodcloud.agent.v1.SyncVerdict
+ */
+export declare type SyncVerdict = Message<"hoodcloud.agent.v1.SyncVerdict"> & {
+  /**
+   * @generated from field: string processes = 1;
+   */
+  processes: string;
+
+  /**
+   * Why the node may not enter the rotation; empty if it may.
+   *
+   * @generated from field: string reason = 2;
+   */
+  reason: string;
+
+  /**
+   * It must also leave the rotation.
+   *
+   * @generated from field: bool behind = 3;
+   */
+  behind: boolean;
+
+  /**
+   * For when the control plane is unreachable; 0 if unknown.
+   *
+   * @generated from field: uint32 block_interval_ms = 4;
+   */
+  blockIntervalMs: number;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.SyncVerdict.
+ * Use `create(SyncVerdictSchema)` to create a new message.
+ */
+export declare const SyncVerdictSchema: GenMessage<SyncVerdict>;
+
+/**
  * @generated from message hoodcloud.agent.v1.GoAway
  */
 export declare type GoAway = Message<"hoodcloud.agent.v1.GoAway"> & {
@@ -833,6 +914,13 @@ export declare type Heartbeat = Message<"hoodcloud.agent.v1.Heartbeat"> & {
    * @generated from field: repeated hoodcloud.agent.v1.ComponentReport components = 2;
    */
   components: ComponentReport[];
+
+  /**
+   * Present if the node has a readiness endpoint, or while a hook waits for it to catch up.
+   *
+   * @generated from field: hoodcloud.agent.v1.RotationReport rotation = 45;
+   */
+  rotation?: RotationReport | undefined;
 };
 
 /**
@@ -1830,6 +1918,20 @@ export declare type Hook = Message<"hoodcloud.agent.v1.Hook"> & {
    * @generated from field: hoodcloud.agent.v1.BeaconDuty beacon = 9;
    */
   beacon?: BeaconDuty | undefined;
+
+  /**
+   * It takes the node out of a load balancer or puts it back. Absent: the agent infers that from the other hooks.
+   *
+   * @generated from field: optional bool drains = 45;
+   */
+  drains?: boolean | undefined;
+
+  /**
+   * It is part of a requested rollback, which a failure after the health check does not reverse.
+   *
+   * @generated from field: bool in_rollback = 46;
+   */
+  inRollback: boolean;
 };
 
 /**
@@ -3208,6 +3310,14 @@ export enum HookPoint {
    * @generated from enum value: HOOK_POINT_ON_ERROR = 5;
    */
   ON_ERROR = 5,
+
+  /**
+   * In a requested rollback, right after the stop: `command` undoes a migration, and `undo` is that migration, to which
+   * `accepted_exit_codes` then applies.
+   *
+   * @generated from enum value: HOOK_POINT_BEFORE_INSTALL = 6;
+   */
+  BEFORE_INSTALL = 6,
 }
 
 /**
