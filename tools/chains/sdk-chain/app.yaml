@@ -4,9 +4,9 @@ modules:
     config:
       "@type": cosmos.app.runtime.v1alpha1.Module
       app_name: forkd
-      init_genesis: [auth, bank, distribution, staking, gov, genutil, upgrade]
+      init_genesis: [auth, bank, distribution, staking, slashing, gov, genutil, evidence, upgrade]
       pre_blockers: [upgrade, auth]
-      begin_blockers: [distribution, staking]
+      begin_blockers: [distribution, slashing, evidence, staking]
       end_blockers: [bank, gov, staking]
       override_store_keys:
         - module_name: auth
@@ -33,12 +33,18 @@ modules:
   - name: distribution
     config:
       "@type": cosmos.distribution.module.v1.Module
+  - name: evidence
+    config:
+      "@type": cosmos.evidence.module.v1.Module
   - name: genutil
     config:
       "@type": cosmos.genutil.module.v1.Module
   - name: gov
     config:
       "@type": cosmos.gov.module.v1.Module
+  - name: slashing
+    config:
+      "@type": cosmos.slashing.module.v1.Module
   - name: staking
     config:
       "@type": cosmos.staking.module.v1.Module

@@ -4,12 +4,14 @@ import { type ChainBinary, ensureBinaries, type GoProgram } from './go-binaries.
 interface SdkBuild {
   /** The upgrade plans it can apply. A Cosmos binary also has to know the plan that was applied last. */
   readonly plans: readonly string[];
-  readonly migration?: 'at-start' | 'crashes';
+  readonly migration?: 'at-start' | 'crashes' | 'damages' | 'damages-at-start';
 }
 
 /** The releases of one chain, in the order of its forks. `v3` is for a halt height; the others are for a plan each. */
 export const SDK_RELEASES = {
   v1: { plans: [] },
+  'v1-damages': { plans: [], migration: 'damages-at-start' },
+  'v2-damages': { plans: ['V2 Lambda'], migration: 'damages' },
   v2: { plans: ['V2 Lambda'] },
   v3: { plans: ['V2 Lambda'], migration: 'at-start' },
   v4: { plans: ['V2 Lambda', 'v4'] },

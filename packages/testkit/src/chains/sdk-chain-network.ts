@@ -12,12 +12,13 @@ import { setTomlKey } from './toml-edit.ts';
 const run = promisify(execFile);
 const CHAIN_ID = 'forkd-1';
 
-/** How long the periods of a proposal last. */
-export interface GovernancePeriods {
+export interface ChainParameters {
   /** 1 by default. `submit` and `vote` each wait for a block, so they need 10 or more. */
   readonly votingSeconds?: number;
   /** Two days by default. */
   readonly depositSeconds?: number;
+  /** A validator that misses more than half of this many blocks is jailed. By default, no test lasts that long. */
+  readonly signedBlocksWindow?: number;
 }
 
 export interface SdkPlace extends ValidatorPlace {
@@ -55,10 +56,10 @@ export class SdkNetwork {
     binary: string,
     dir: string,
     places: readonly SdkPlace[],
-    periods: GovernancePeriods = {},
+    parameters: ChainParameters = {},
   ): Promise<SdkNetwork> {
     const network = new SdkNetwork(binary, dir);
-    await network.#writeGenesis(places, periods);
+    await network.#writeGenesis(places, parameters);
     for (const place of places) {
       const peers = places.filter(({ name }) => place.peers?.includes(name) ?? name !== place.name);
       const addresses = await Promise.all(peers.map((peer) => network.#peerAddress(peer)));
@@ -73,7 +74,7 @@ export class SdkNetwork {
    */
   async propose(proposal: Proposal): Promise<void> {
     await this.#broadcastProposal(proposal);
-    for (const { name: voter } of this.#voters) await this.#transact(voter, 'vote', String(this.#proposals), 'yes');
+    for (const { name: voter } of this.#voters) await this.#transact(voter, 'gov', 'vote', String(this.#proposals), 'yes');
   }
 
   /** As `propose`, for an upgrade plan. */
@@ -89,19 +90,30 @@ export class SdkNetwork {
 
   /** Casts the vote of every validator and waits for its block. The result comes when the voting period ends. */
   async vote(proposal: number, option: 'yes' | 'no'): Promise<void> {
-    const cast = ({ name }: Validator) => this.#transact(name, 'vote', String(proposal), option);
+    const cast = ({ name }: Validator) => this.#transact(name, 'gov', 'vote', String(proposal), option);
     for (const hash of await Promise.all(this.#voters.map(cast))) await this.#included(hash);
   }
 
   /** Cancels an open proposal as its proposer, which removes it from the chain's state. */
   async withdraw(proposal: number): Promise<void> {
-    await this.#included(await this.#transact('proposer', 'cancel-proposal', String(proposal)));
+    await this.#included(await this.#transact('proposer', 'gov', 'cancel-proposal', String(proposal)));
+  }
+
+  /** Changes a validator's own stake, which starts at 100,000,000. Below 1,000,000 it has no voting power. */
+  async changeStake(name: string, by: number): Promise<void> {
+    const operator = await this.#cli('client', 'keys', 'show', name, '--bech', 'val', '--address', ...this.#keyring);
+    const verb = by < 0 ? 'unbond' : 'delegate';
+    await this.#included(await this.#transact(name, 'staking', verb, operator.trim(), `${Math.abs(by)}stake`));
+  }
+
+  async unjail(name: string): Promise<void> {
+    await this.#included(await this.#transact(name, 'unjail'));
   }
 
   async #broadcastProposal(proposal: Proposal): Promise<string> {
     const file = join(this.#dir, 'proposal.json');
     await writeFile(file, proposalJson(proposal));
-    const hash = await this.#transact('proposer', 'submit-proposal', file);
+    const hash = await this.#transact('proposer', 'gov', 'submit-proposal', file);
     this.#proposals += 1;
     return hash;
   }
@@ -123,15 +135,15 @@ export class SdkNetwork {
   async #transact(from: string, ...words: string[]): Promise<string> {
     const [first] = this.validators;
     const flags = ['--from', from, '--node', first?.rpcUrl ?? '', '--gas', '5000000', '--yes', '--output', 'json'];
-    const answer = await this.#cli('client', 'gov', ...words, ...flags, '--chain-id', CHAIN_ID, ...this.#keyring);
+    const answer = await this.#cli('client', ...words, ...flags, '--chain-id', CHAIN_ID, ...this.#keyring);
     const { code, txhash } = JSON.parse(answer);
-    if (code !== 0) throw new Error(`gov ${words.join(' ')} was refused: ${answer}`);
+    if (code !== 0) throw new Error(`${words.join(' ')} was refused: ${answer}`);
     return txhash;
   }
 
   async #writeGenesis(
     places: readonly SdkPlace[],
-    { votingSeconds = 1, depositSeconds = 172_800 }: GovernancePeriods,
+    { votingSeconds = 1, depositSeconds = 172_800, signedBlocksWindow = 10_000 }: ChainParameters,
   ): Promise<void> {
     const names = places.map(({ name }) => name);
     await Promise.all(['client', ...names].map((name) => this.#cli(name, 'init', name, '--chain-id', CHAIN_ID)));
@@ -155,6 +167,10 @@ export class SdkNetwork {
       voting_period: `${votingSeconds}s`,
       expedited_voting_period: `${votingSeconds / 2}s`,
       max_deposit_period: `${depositSeconds}s`,
+    });
+    Object.assign(document.app_state.slashing.params, {
+      signed_blocks_window: String(signedBlocksWindow),
+      downtime_jail_duration: '1s',
     });
     for (const name of names) await writeFile(this.#config(name, 'genesis.json'), JSON.stringify(document));
   }
