@@ -25,7 +25,7 @@ import { isOwnComponent, ownComponent } from '../self-upgrade/own-component.ts';
 import type { RestartGate } from '../self-upgrade/restart-gate.ts';
 import { SelfUpgrade } from '../self-upgrade/self-upgrade.ts';
 import { markSession } from '../self-upgrade/session-mark.ts';
-import { SigningWatch } from '../signing/signing-watch.ts';
+import { SigningWatch } from '../signing/watch/signing-watch.ts';
 import { type AgentCredential, loadCredential } from '../state/agent-credential.ts';
 import { lockAgent } from '../state/agent-lock.ts';
 import { ContactLog } from '../state/gateway-contact.ts';

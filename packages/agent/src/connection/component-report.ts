@@ -12,7 +12,7 @@ import { describeError } from '../errors/agent-error.ts';
 import { type ComponentProbes, selectSamples, type WantedValues } from '../probes/component-probes.ts';
 import { readConsensusVotes } from '../probes/consensus-votes.ts';
 import type { RuntimeAdapter } from '../runtime/contract/runtime-adapter.ts';
-import type { SigningWatch } from '../signing/signing-watch.ts';
+import type { SigningWatch } from '../signing/watch/signing-watch.ts';
 import { checksumsOf } from '../upgrade/record/attempt-result.ts';
 
 const RUNTIME_TYPES: Readonly<Record<RuntimeAdapter['runtimeType'], RuntimeType>> = {

@@ -15,7 +15,8 @@ export const cometbft: Preset = {
     {
       name: 'metrics',
       required: false,
-      how_to_enable: 'To check that a validator signs, set prometheus = true under [instrumentation] in config.toml.',
+      how_to_enable:
+        'Only agents before 0.3.0 need it, to check signing: prometheus = true under [instrumentation] in config.toml.',
     },
   ],
   health: {
@@ -42,7 +43,7 @@ export const cometbft: Preset = {
     // The only validator of a chain needs no peer.
     healthy_expression: 'metrics.comet_peers >= 1 || (metrics.comet_validators == 1 && metrics.comet_voting_power > 0)',
     synced_expression: 'metrics.comet_catching_up == 0',
-    // The last signed height appears with the process's first signature. Without metrics, signing is not checked.
+    // For agents that do not read commits. The last signed height appears with the process's first signature.
     ready_expression:
       'metrics.comet_voting_power == 0 || !has(metrics.cometbft_consensus_latest_block_height) || ' +
       '(has(metrics.cometbft_consensus_validator_last_signed_height) && ' +

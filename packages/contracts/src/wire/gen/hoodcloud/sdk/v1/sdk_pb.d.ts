@@ -352,3 +352,84 @@ export declare type LegacyContent = Message<"hoodcloud.sdk.v1.LegacyContent"> & 
  */
 export declare const LegacyContentSchema: GenMessage<LegacyContent>;
 
+/**
+ * @generated from message hoodcloud.sdk.v1.SlashingParamsResponse
+ */
+export declare type SlashingParamsResponse = Message<"hoodcloud.sdk.v1.SlashingParamsResponse"> & {
+  /**
+   * @generated from field: hoodcloud.sdk.v1.SlashingParamsResponse.Params params = 1;
+   */
+  params?: SlashingParamsResponse_Params | undefined;
+};
+
+/**
+ * Describes the message hoodcloud.sdk.v1.SlashingParamsResponse.
+ * Use `create(SlashingParamsResponseSchema)` to create a new message.
+ */
+export declare const SlashingParamsResponseSchema: GenMessage<SlashingParamsResponse>;
+
+/**
+ * @generated from message hoodcloud.sdk.v1.SlashingParamsResponse.Params
+ */
+export declare type SlashingParamsResponse_Params = Message<"hoodcloud.sdk.v1.SlashingParamsResponse.Params"> & {
+  /**
+   * @generated from field: int64 signed_blocks_window = 1;
+   */
+  signedBlocksWindow: bigint;
+
+  /**
+   * The decimal digits of the share times 10^18.
+   *
+   * @generated from field: string min_signed_per_window = 2;
+   */
+  minSignedPerWindow: string;
+};
+
+/**
+ * Describes the message hoodcloud.sdk.v1.SlashingParamsResponse.Params.
+ * Use `create(SlashingParamsResponse_ParamsSchema)` to create a new message.
+ */
+export declare const SlashingParamsResponse_ParamsSchema: GenMessage<SlashingParamsResponse_Params>;
+
+/**
+ * @generated from message hoodcloud.sdk.v1.ValidatorSigningInfo
+ */
+export declare type ValidatorSigningInfo = Message<"hoodcloud.sdk.v1.ValidatorSigningInfo"> & {
+  /**
+   * @generated from field: google.protobuf.Timestamp jailed_until = 4;
+   */
+  jailedUntil?: Timestamp | undefined;
+
+  /**
+   * @generated from field: bool tombstoned = 5;
+   */
+  tombstoned: boolean;
+
+  /**
+   * @generated from field: int64 missed_blocks_counter = 6;
+   */
+  missedBlocksCounter: bigint;
+};
+
+/**
+ * Describes the message hoodcloud.sdk.v1.ValidatorSigningInfo.
+ * Use `create(ValidatorSigningInfoSchema)` to create a new message.
+ */
+export declare const ValidatorSigningInfoSchema: GenMessage<ValidatorSigningInfo>;
+
+/**
+ * @generated from message hoodcloud.sdk.v1.Validator
+ */
+export declare type Validator = Message<"hoodcloud.sdk.v1.Validator"> & {
+  /**
+   * @generated from field: bool jailed = 3;
+   */
+  jailed: boolean;
+};
+
+/**
+ * Describes the message hoodcloud.sdk.v1.Validator.
+ * Use `create(ValidatorSchema)` to create a new message.
+ */
+export declare const ValidatorSchema: GenMessage<Validator>;
+

@@ -1,10 +1,10 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import type { Probe, SigningReportSchema } from '@hoodcloud/contracts/wire/agent-v1';
-import { describeError } from '../errors/agent-error.ts';
-import type { RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
+import { describeError } from '../../errors/agent-error.ts';
+import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
+import type { ReaderFactory, RunningProcess, SigningReader, SigningReading, SigningSource } from '../signing-reader.ts';
+import { TurnLog } from '../turn-log.ts';
 import { READERS } from './readers.ts';
-import type { ReaderFactory, RunningProcess, SigningReader, SigningReading, SigningSource } from './signing-reader.ts';
-import { TurnLog } from './turn-log.ts';
 
 /** How long a heartbeat waits for a reading. A later one goes out with the next heartbeat. */
 const WAIT_MS = 500;

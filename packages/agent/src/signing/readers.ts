@@ -1,4 +1,0 @@
-import type { ReaderFactory } from './signing-reader.ts';
-
-/** The first that recognises a component reads it. */
-export const READERS: readonly ReaderFactory[] = [];
