@@ -9,7 +9,7 @@ import { checksumOf } from './rows.ts';
 export async function placeHealthHolds(
   db: Database,
   rolloutId: string,
-  { stalledChecks = [], catchingUp = [] }: RolloutSnapshot,
+  { stalledChecks = [], catchingUp = [], troubled = [] }: RolloutSnapshot,
   idOf: (nodeId: string) => string,
 ): Promise<void> {
   const checks = [
@@ -17,6 +17,12 @@ export async function placeHealthHolds(
       nodeId,
       stalled_at: new Date(),
       reasons: json([reason('health_regressed')]),
+    })),
+    ...troubled.map(({ nodeId, regressedAt }) => ({
+      nodeId,
+      status: 'passed' as const,
+      watch_reason: json(reason('health_regressed')),
+      regressed_at: regressedAt === null ? null : new Date(regressedAt),
     })),
     ...catchingUp.map(({ nodeId, deadline }) => ({
       nodeId,

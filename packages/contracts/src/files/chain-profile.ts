@@ -86,6 +86,21 @@ export const chainHealthSchema = componentHealthSchema.extend({
     .max(2_592_000)
     .optional()
     .describe('How long the next batch waits for an upgraded node to sync, in seconds. Default: 3600.'),
+  watch_seconds: z
+    .number()
+    .nonnegative()
+    .max(2_592_000)
+    .optional()
+    .describe(
+      'How long an upgraded node is watched after its health check, in seconds, and at least until its rollout ends. ' +
+        '0 turns the watch off. Default: 3600.',
+    ),
+  signing_expression: cel
+    .optional()
+    .describe(
+      "CEL expression over the node's `metrics` that is true while a validator signs. " +
+        'Omit it for CometBFT, Ethereum, Solana and Polkadot, whose signing the agent reads by itself.',
+    ),
   tolerate_degraded: z
     .boolean()
     .optional()

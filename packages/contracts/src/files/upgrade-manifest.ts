@@ -115,6 +115,12 @@ const manifestFields = z.strictObject({
           'The old version damages data that the new one has written. Without a checkpoint, a node whose upgrade ' +
             "fails then stays down until a person decides. Default: what the client's preset says, or false.",
         ),
+      resync: z
+        .boolean()
+        .optional()
+        .describe(
+          'Set true if the new version syncs from scratch. Otherwise a much lower height or another chain ID fails the node.',
+        ),
       notes: z.string().optional().describe('Free text about the migration, for operators. Optional.'),
     })
     .default({ migration_type: 'none' })

@@ -18,6 +18,11 @@ export const INCIDENT_CATEGORIES = [
   ...CALENDAR_INCIDENTS,
   'automatic_upgrade',
   'node_disagrees',
+  'validator_not_signing',
+  'validator_jailed',
+  'duplicate_key',
+  'crash_loop',
+  'upgrade_regressed',
 ] as const;
 /** The default location of the runbooks, in the source tree. */
 export const DEFAULT_RUNBOOKS = 'docs/runbooks';

@@ -92,6 +92,10 @@ export const nodeComponentSchema = z.object({
   other_instances: z
     .array(z.string())
     .describe('Names of additional running instances of it. Any is a risk of double signing.'),
+  health: z
+    .enum(APPLICATION_HEALTHS)
+    .optional()
+    .describe('Its own health. It is `unknown` for a component without a probe.'),
   health_error: z.string().nullable().describe('Why its health or height is unknown; null if there is no such error.'),
   drift: z
     .enum(DRIFT_KINDS)

@@ -126,6 +126,14 @@ export const rolloutNodeSchema = z
       .nullable()
       .describe('How long the attempt took, in milliseconds; null until it finishes.'),
     missed: missedTurnsSchema,
+    watched_until: timestampSchema
+      .nullable()
+      .optional()
+      .describe('It is watched after its health check until then, and while the rollout runs; null if it is not.'),
+    regression: reasonSchema
+      .nullable()
+      .optional()
+      .describe('What went wrong after it passed its health check; null if nothing did.'),
     downtime_ms: z
       .number()
       .int()

@@ -273,6 +273,9 @@ create table health_validations (
   baseline jsonb,
   stalled_at timestamp with time zone,
   catch_up_by timestamp with time zone,
+  watch_until timestamp with time zone,
+  watch_reason jsonb,
+  regressed_at timestamp with time zone,
   constraint health_validations_attempt_id_key UNIQUE (attempt_id),
   constraint health_validations_pkey PRIMARY KEY (id),
   constraint health_validations_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id),
@@ -284,7 +287,9 @@ CREATE INDEX health_validations_by_end ON public.health_validations USING btree 
 CREATE INDEX health_validations_by_rollout_node ON public.health_validations USING btree (rollout_node_id, created_at);
 CREATE INDEX health_validations_holding ON public.health_validations USING btree (rollout_id) WHERE ((catch_up_by IS NOT NULL) OR (((status)::text = 'open'::text) AND (stalled_at IS NOT NULL)));
 CREATE INDEX health_validations_open ON public.health_validations USING btree (created_at) WHERE ((status)::text = 'open'::text);
+CREATE INDEX health_validations_troubled ON public.health_validations USING btree (rollout_id) WHERE (watch_reason IS NOT NULL);
 CREATE INDEX health_validations_untaken ON public.health_validations USING btree (ended_at) WHERE ((result_taken_at IS NULL) AND (ended_at IS NOT NULL));
+CREATE INDEX health_validations_watched ON public.health_validations USING btree (watch_until) WHERE (watch_until IS NOT NULL);
 
 create table idempotency_keys (
   key text not null,
@@ -317,7 +322,7 @@ create table incidents (
   constraint incidents_pkey PRIMARY KEY (id),
   constraint incidents_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id),
   constraint incidents_rollout_id_fkey FOREIGN KEY (rollout_id) REFERENCES rollouts(id),
-  constraint incidents_category_check CHECK (((category)::text = ANY ((ARRAY['upgrade_failed'::character varying, 'upgrade_rollback_failed'::character varying, 'upgrade_stalled'::character varying, 'identity_cloned'::character varying, 'height_passed'::character varying, 'stop_timed_out'::character varying, 'duplicate_instance'::character varying, 'version_drift'::character varying, 'config_invalid'::character varying, 'upgrade_not_ready'::character varying, 'source_failing'::character varying, 'automatic_upgrade'::character varying, 'node_disagrees'::character varying, 'fork_missed'::character varying])::text[]))),
+  constraint incidents_category_check CHECK (((category)::text = ANY ((ARRAY['upgrade_failed'::character varying, 'upgrade_rollback_failed'::character varying, 'upgrade_stalled'::character varying, 'identity_cloned'::character varying, 'height_passed'::character varying, 'stop_timed_out'::character varying, 'duplicate_instance'::character varying, 'version_drift'::character varying, 'config_invalid'::character varying, 'upgrade_not_ready'::character varying, 'source_failing'::character varying, 'automatic_upgrade'::character varying, 'node_disagrees'::character varying, 'fork_missed'::character varying, 'validator_not_signing'::character varying, 'validator_jailed'::character varying, 'duplicate_key'::character varying, 'crash_loop'::character varying, 'upgrade_regressed'::character varying])::text[]))),
   constraint incidents_severity_check CHECK (((severity)::text = ANY ((ARRAY['info'::character varying, 'warning'::character varying, 'critical'::character varying])::text[]))),
   constraint incidents_status_check CHECK (((status)::text = ANY ((ARRAY['open'::character varying, 'acknowledged'::character varying, 'resolved'::character varying])::text[])))
 );
@@ -367,6 +372,8 @@ create table node_components (
   halt_height bigint,
   halt_plan text,
   fork_schedule jsonb,
+  health text,
+  local_keys text[],
   checkpoints jsonb default '[]'::jsonb not null,
   constraint node_components_pkey PRIMARY KEY (node_id, binary_name),
   constraint node_components_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id) ON DELETE CASCADE,
@@ -466,6 +473,8 @@ create table nodes (
   removed_at timestamp with time zone,
   reference_height bigint,
   reference_grew_at timestamp with time zone,
+  signing jsonb,
+  signed_at timestamp with time zone,
   constraint nodes_name_key UNIQUE (name),
   constraint nodes_pkey PRIMARY KEY (id),
   constraint nodes_application_health_check CHECK (((application_health)::text = ANY ((ARRAY['ok'::character varying, 'degraded'::character varying, 'critical'::character varying, 'unknown'::character varying])::text[]))),
@@ -654,6 +663,7 @@ create table rollout_nodes (
   awaits_workflow boolean default false not null,
   workflow_offered_at timestamp with time zone,
   was_armed boolean default false not null,
+  missed jsonb,
   constraint rollout_nodes_rollout_id_node_id_key UNIQUE (rollout_id, node_id),
   constraint rollout_nodes_pkey PRIMARY KEY (id),
   constraint rollout_nodes_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id),
@@ -673,6 +683,7 @@ CASE
     ELSE batch_index
 END));
 CREATE INDEX rollout_nodes_by_batch ON public.rollout_nodes USING btree (rollout_id, batch_index);
+CREATE INDEX rollout_nodes_by_end ON public.rollout_nodes USING btree (ended_at) WHERE (ended_at IS NOT NULL);
 CREATE INDEX rollout_nodes_by_node ON public.rollout_nodes USING btree (node_id, created_at DESC);
 CREATE INDEX rollout_nodes_by_running_checksum ON public.rollout_nodes USING btree (running_checksum, ended_at) WHERE ((status)::text = 'succeeded'::text);
 CREATE INDEX rollout_nodes_of_stage_command ON public.rollout_nodes USING btree (stage_command_id) WHERE (stage_command_id IS NOT NULL);
@@ -776,6 +787,7 @@ create table rollouts (
   release_spec jsonb,
   node_types text[],
   yielded boolean default false not null,
+  resync boolean default false not null,
   constraint rollouts_name_key UNIQUE (name),
   constraint rollouts_pkey PRIMARY KEY (id),
   constraint rollouts_group_id_fkey FOREIGN KEY (group_id) REFERENCES rollout_groups(id),

@@ -29,13 +29,25 @@ interface CheckResult {
   readonly reasons: readonly Reason[];
   /** The next batch waits until then for a node that is still syncing. */
   readonly catchUpBy: Date | null;
+  /** The node is watched until then, and for as long as its rollout runs. */
+  readonly watchUntil: Date | null;
 }
 
 /** @returns false when the check had already finished */
-export async function finishCheck(tx: Db, id: string, { status, reasons, catchUpBy }: CheckResult): Promise<boolean> {
+export async function finishCheck(
+  tx: Db,
+  id: string,
+  { status, reasons, catchUpBy, watchUntil }: CheckResult,
+): Promise<boolean> {
   const row = await tx
     .updateTable('health_validations')
-    .set({ status, reasons: json(reasons), ended_at: sql<Date>`clock_timestamp()`, catch_up_by: catchUpBy })
+    .set({
+      status,
+      reasons: json(reasons),
+      ended_at: sql<Date>`clock_timestamp()`,
+      catch_up_by: catchUpBy,
+      watch_until: watchUntil,
+    })
     .where('id', '=', id)
     .where('status', '=', 'open')
     .returning('id')
@@ -56,14 +68,18 @@ export async function noteStalled(tx: Db, id: string, reasons: readonly Reason[]
   return row !== undefined;
 }
 
-/** Stops waiting for nodes that have caught up or are gone, and for rollouts that have finished. */
+/**
+ * Stops waiting for nodes that have caught up or are gone, and for rollouts that have finished. A node at the edge of
+ * its lag limit is synced in one heartbeat and not in the next, so it takes three in a row.
+ */
 export async function endCatchUps(tx: Db): Promise<{ rollout_id: string; active: boolean }[]> {
   const { rows } = await sql<{ rollout_id: string; active: boolean }>`
     update health_validations v set catch_up_by = null
       from nodes n, rollouts o
      where v.catch_up_by is not null and n.id = v.node_id and o.id = v.rollout_id
-       and (n.sync_status = 'synced' or n.state in ('terminated', 'failed')
-            or o.status not in ('running', 'paused'))
+       and (n.state in ('terminated', 'failed') or o.status not in ('running', 'paused')
+            or (select bool_and(h.judged ->> 'sync_status' = 'synced')
+                  from (select judged from node_heartbeats where node_id = n.id order by received_at desc limit 3) h))
     returning v.rollout_id, o.status in ('running', 'paused') as active`.execute(tx);
   return rows;
 }

@@ -1,7 +1,9 @@
 import { NO_PROBE } from '@hoodcloud/domain/health/probe-limits';
 import { heightOf, wholeValues } from '@hoodcloud/domain/health/series-selector';
 import type { NodeDuty } from '@hoodcloud/domain/node/node-duty';
+import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
+import type { Signing } from '@hoodcloud/domain/signing/signing';
 import type { ApplicationHealth, SyncStatus } from '@hoodcloud/domain/state/node-state';
 import {
   compileHealthExpression,
@@ -25,6 +27,7 @@ export interface EvaluatedComponent extends ProbeFacts {
   readonly mainPid: number;
   readonly activating?: boolean;
   readonly metricsError?: string;
+  readonly signing?: { readonly keys?: object | undefined } | undefined;
   readonly metrics: readonly {
     readonly name: string;
     readonly labels: Readonly<Record<string, string>>;
@@ -38,6 +41,10 @@ export interface Evaluation extends ComponentEvaluation {
   readonly components?: readonly (ComponentEvaluation & { readonly binary_name: string })[];
   /** Absent when the chain has no duties. */
   readonly duties?: readonly NodeDuty[];
+  /** The value of `signing_expression`; null if its metrics are missing, and absent if the chain has none. */
+  readonly signs?: boolean | null;
+  /** Depends on earlier heartbeats, and is added later. */
+  readonly signing?: Signing;
 }
 
 const UNKNOWN = { application_health: 'unknown', sync_status: 'unknown', height: null, ready: null } as const;
@@ -71,6 +78,8 @@ export function compileChainEvaluator(health: ChainHealth): ChainEvaluator {
   );
   const duties = (health.duties ?? []).flatMap(compileDuty);
   const names = new Set([ofChain, ...ofBinaries.values(), ...duties].flatMap(({ metricNames }) => metricNames));
+  const signs = health.signing_expression ? compileHealthExpression(health.signing_expression) : null;
+  for (const name of signs?.metricNames ?? []) names.add(name);
   const { quorum } = health;
   if (quorum) names.add(metricNameOf(quorum.power_metric)).add(metricNameOf(quorum.total_power_metric));
 
@@ -97,16 +106,17 @@ export function compileChainEvaluator(health: ChainHealth): ChainEvaluator {
       const behind = results.find((one) => one.height === height && one.behind !== undefined)?.behind;
       const worst = results.length === 0 ? unprobed(components) : worstOf(results);
       const node = { ...worst, height, ...(behind !== undefined && { behind }) };
-      // A component without its own probe inherits the node's health.
+      // A component without its own probe is judged by its node in a health check, but never shown as healthy.
       const each = components.map((one) => ({
         binary_name: one.binaryName,
-        ...(judged.get(one) ?? node),
+        ...(judged.get(one) ?? { ...node, ...unprobedMark(one) }),
         ...down(one),
       }));
       return {
         ...node,
         ...components.map(down).find((found) => found !== undefined),
         ...(each.length > 1 && { components: each }),
+        ...(signs && { signs: signs.evaluate(all) }),
         ...(duties.length > 0 && { duties: duties.map(({ evaluate }) => evaluate(all)) }),
       };
     },
@@ -159,6 +169,12 @@ const WORST_SYNC: readonly SyncStatus[] = ['unknown', 'syncing', 'synced'];
 function unprobed(components: readonly EvaluatedComponent[]): ComponentEvaluation {
   const [cause = NO_PROBE] = components.flatMap(({ valueErrors = {} }) => Object.values(valueErrors));
   return { ...UNKNOWN, error: cause.slice(0, MAX_CAUSE_LENGTH) };
+}
+
+/** The agent is checked by its heartbeats, and a validator client by its key list. */
+function unprobedMark(component: EvaluatedComponent): Pick<ComponentEvaluation, 'unprobed'> {
+  if (component.binaryName === AGENT_BINARY_NAME || component.signing?.keys) return {};
+  return { unprobed: `it cannot be checked: ${unprobed([component]).error}` };
 }
 
 /** A node's health is that of its worst component with a probe. */

@@ -17,6 +17,8 @@ export interface EvaluatedNode {
   readonly lastHeartbeatAt: number | null;
   readonly applicationHealth: ApplicationHealth;
   readonly syncStatus: SyncStatus;
+  /** Neither its chain's height nor its reference is ahead of it by more than the block that a halt may leave. */
+  readonly isAtHead: boolean;
   readonly running: boolean | null;
   /** For each component that has restarted, when it did, newest first. */
   readonly restartTimes: readonly (readonly number[])[];
@@ -65,6 +67,9 @@ export class ChangedNodes {
       with changed as (
         select n.id, n.name, n.state, n.chain_profile_id, n.last_heartbeat_at, n.application_health, n.sync_status,
                n.updated_at,
+               n.sync_status = 'stalled' and exists (
+                 select from chain_heights h where h.chain_profile_id = n.chain_profile_id
+                    and greatest(h.best_height, n.reference_height) <= n.height + 1) as at_head,
                (select s.id from agent_sessions s
                  where s.node_id = n.id and s.ended_at is null and n.last_heartbeat_at < ${silentSince}
                    and s.connected_at < ${silentSince}) as session_id
@@ -75,7 +80,7 @@ export class ChangedNodes {
       select n.id, n.name, n.state, n.chain_profile_id as "chainProfileId",
              extract(epoch from n.last_heartbeat_at)::float8 * 1000 as "lastHeartbeatAt",
              extract(epoch from n.updated_at)::float8 * 1000 as "updatedAt",
-             n.application_health as "applicationHealth", n.sync_status as "syncStatus",
+             n.application_health as "applicationHealth", n.sync_status as "syncStatus", n.at_head as "isAtHead",
              c.running, coalesce(c.restart_times, '[]') as "restartTimes", n.session_id as "silentSessionId"
         from changed n
        cross join lateral (

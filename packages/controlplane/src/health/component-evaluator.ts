@@ -25,6 +25,8 @@ export interface ComponentEvaluation {
   readonly behind?: number;
   /** Why part of the result is unknown; absent when everything is known. */
   readonly error?: string;
+  /** Why the component cannot be checked. If it is set, the other fields are those of its node. */
+  readonly unprobed?: string;
 }
 
 /** What an agent reports about a component's probes, besides their values. */

@@ -1,14 +1,18 @@
+import { isCrashLooping } from '@hoodcloud/domain/health/crash-loop';
 import { DRIFT_TEXTS, driftOf } from '@hoodcloud/domain/health/version-drift';
 import { messageOf, reason } from '@hoodcloud/domain/reasons/reasons';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
-import { resolveIncidentOf } from '../incidents/incident-service.ts';
-import { type NewIncident, openIncident } from '../incidents/open-incident.ts';
+import { type Finding, LastingIncidents } from '../incidents/lasting-incidents.ts';
+import type { NewIncident } from '../incidents/open-incident.ts';
 
 const ACTOR = 'system:component-watch';
 /** A manual deploy replaces the file and then restarts the node, so only drift that lasts longer is reported. */
 const DRIFT_LASTS_MS = 10_000;
+/** A heartbeat after a rollback must have had time to arrive. */
+const LOOP_LASTS_MS = 10_000;
+const CRASHED_LASTS_MS = 60_000;
 
 interface Suspect {
   readonly nodeId: string;
@@ -21,39 +25,31 @@ interface Suspect {
   /** A rollout is changing it, or has done so since its last report. */
   readonly changing: boolean;
   readonly versionSetAt: Date | null;
+  readonly restartTimes: readonly Date[];
+  readonly crashed: boolean;
+  readonly inMaintenance: boolean;
 }
 
-/** Opens an incident for a second instance and for version drift, and resolves it when the host no longer shows it. */
+/** Opens an incident for a second instance, a crash loop and version drift, until the host no longer shows it. */
 export function componentIncidents({ db }: Services): Reconciler {
-  let driftingSince = new Map<string, number>();
+  const incidents = new LastingIncidents(db, ACTOR, ['duplicate_instance', 'version_drift', 'crash_loop']);
   return {
     name: 'component-incidents',
     intervalMs: 5_000,
     wokenBy: null,
     runs: 'leader',
     run: async (now) => {
-      const suspects = await loadSuspects(db);
-      const open = await openKeys(db);
-      const duplicates = suspects.flatMap(duplicateIncident);
-      const drifts = suspects.flatMap((suspect) => driftIncident(suspect).map((incident) => ({ suspect, incident })));
-      const settled = drifts.filter(({ suspect }) => !suspect.changing);
-      driftingSince = new Map(
-        settled.map(({ incident: { dedupeKey: key } }) => [key, driftingSince.get(key) ?? now.getTime()]),
-      );
-      const due = duplicates.filter(({ dedupeKey }) => !open.has(dedupeKey));
-      for (const { suspect, incident } of settled) {
-        const lasts = now.getTime() - (driftingSince.get(incident.dedupeKey) ?? 0) >= DRIFT_LASTS_MS;
-        if (lasts && !open.has(incident.dedupeKey) && !(await wasAccepted(db, incident, suspect))) due.push(incident);
-      }
-      const current = new Set([...duplicates, ...drifts.map(({ incident }) => incident)].map((one) => one.dedupeKey));
-      const over = [...open].filter((key) => !current.has(key));
-      if (due.length + over.length === 0) return 0;
-      await db.transaction().execute(async (tx) => {
-        for (const incident of due) await openIncident(tx, incident);
-        for (const key of over)
-          await resolveIncidentOf(tx, key, { actor: ACTOR, reason: 'The host no longer reports the problem.' });
-      });
-      return due.length + over.length;
+      const findings = (await loadSuspects(db)).flatMap((suspect): Finding[] => [
+        ...duplicateIncident(suspect).map((incident) => ({ incident })),
+        ...crashFinding(suspect, now.getTime()),
+        ...driftIncident(suspect).map((incident) => ({
+          incident,
+          lastsMs: DRIFT_LASTS_MS,
+          isExcused: suspect.changing,
+          acceptedAfter: suspect.versionSetAt ?? new Date(0),
+        })),
+      ]);
+      return incidents.update(findings, now);
     },
   };
 }
@@ -63,7 +59,8 @@ async function loadSuspects(db: Db): Promise<Suspect[]> {
   const { rows } = await sql<Suspect>`
     select c.node_id as "nodeId", n.name as node, c.binary_name as binary, c.other_instances as "otherInstances",
            s.rolled_out_checksum as "rolledOut", c.running_checksum as running, c.installed_checksum as installed,
-           s.updated_at as "versionSetAt",
+           s.updated_at as "versionSetAt", c.restart_times as "restartTimes", c.crashed,
+           n.state = 'maintenance' as "inMaintenance",
            n.state = 'maintenance' or coalesce(c.updated_at < s.updated_at, false) or exists (
              select from rollouts o join rollout_nodes rn on rn.rollout_id = o.id and rn.node_id = n.id
               where o.chain_profile_id = n.chain_profile_id and o.status in ('pending', 'running', 'paused')
@@ -73,31 +70,27 @@ async function loadSuspects(db: Db): Promise<Suspect[]> {
       left join node_config_state s on s.node_id = c.node_id and s.binary_name = c.binary_name
      where n.state not in ('terminating', 'terminated', 'failed')
        and (c.other_instances <> '{}' or c.running_checksum <> c.installed_checksum
+            or c.crashed or c.restart_times[1] > now() - interval '1 hour'
             or s.rolled_out_checksum <> coalesce(c.running_checksum, c.installed_checksum))`.execute(db);
   return rows;
 }
 
-async function openKeys(db: Db): Promise<Set<string>> {
-  const rows = await db
-    .selectFrom('incidents')
-    .select('dedupe_key')
-    .where('status', '<>', 'resolved')
-    .where('category', 'in', ['duplicate_instance', 'version_drift'])
-    .execute();
-  return new Set(rows.map(({ dedupe_key }) => dedupe_key));
-}
-
-/** A person has resolved this very drift since the version was last recorded, so it is not reported again. */
-async function wasAccepted(db: Db, { dedupeKey }: NewIncident, { nodeId, versionSetAt }: Suspect): Promise<boolean> {
-  const found = await db
-    .selectFrom('incidents')
-    .select('id')
-    .where('node_id', '=', nodeId)
-    .where('dedupe_key', '=', dedupeKey)
-    .where('resolved_by', '<>', ACTOR)
-    .where('resolved_at', '>', versionSetAt ?? new Date(0))
-    .executeTakeFirst();
-  return found !== undefined;
+/** A runtime gives up on a node that crashes quickly, so one that stays down after a crash counts too. */
+function crashFinding({ nodeId, node, binary, restartTimes, crashed, inMaintenance }: Suspect, now: number): Finding[] {
+  const isLooping = isCrashLooping(restartTimes.map(Number), now);
+  if (!isLooping && !crashed) return [];
+  const what = isLooping ? 'keeps crashing and restarting' : 'has crashed and was not restarted';
+  const incident: NewIncident = {
+    category: 'crash_loop',
+    severity: 'warning',
+    nodeId,
+    rolloutId: null,
+    dedupeKey: `crash_loop:${nodeId}:${binary}`,
+    summary: `${binary} on ${node} ${what}. Read its log.`,
+    reason: reason(isLooping ? 'crash_looping' : 'component_not_running', { node }),
+    actor: ACTOR,
+  };
+  return [{ incident, lastsMs: isLooping ? LOOP_LASTS_MS : CRASHED_LASTS_MS, isExcused: inMaintenance }];
 }
 
 function duplicateIncident({ nodeId, node, binary, otherInstances }: Suspect): NewIncident[] {

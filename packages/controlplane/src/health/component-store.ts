@@ -1,12 +1,14 @@
 import type { CheckpointView } from '@hoodcloud/contracts/http/checkpoints';
 import { ArtifactKind, type ComponentReport, RuntimeType } from '@hoodcloud/contracts/wire/agent-v1';
 import { CHECKPOINT_METHODS } from '@hoodcloud/domain/release/checkpoint-policy';
+import type { ApplicationHealth } from '@hoodcloud/domain/state/node-state';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { storableJson, storableText } from '../db/storable-json.ts';
 import { storedForkReport } from './fork-reports.ts';
 
 const MAX_INT4 = 2_147_483_647;
+const MAX_LOCAL_KEYS = 100_000;
 
 /** The stored name of each runtime; null marks a value that is not valid for a component. */
 export const RUNTIME_NAMES: Readonly<Record<RuntimeType, 'systemd' | 'docker' | 'process' | null>> = {
@@ -23,8 +25,13 @@ const RESTARTS_KEPT = 5;
 export interface NodeComponents {
   readonly nodeId: string;
   readonly components: readonly ComponentReport[];
-  /** By component: why its health or height is unknown. */
-  readonly healthErrors?: ReadonlyMap<string, string>;
+  readonly healths?: ReadonlyMap<string, ComponentHealth>;
+}
+
+export interface ComponentHealth {
+  readonly health: ApplicationHealth;
+  /** Why its health or height is unknown; empty if neither is. */
+  readonly error: string;
 }
 
 /**
@@ -33,9 +40,9 @@ export interface NodeComponents {
  */
 export async function upsertComponents(tx: Db, reports: readonly NodeComponents[]): Promise<void> {
   const latest = new Map<string, ReturnType<typeof componentRow>>();
-  for (const { nodeId, components, healthErrors } of reports) {
+  for (const { nodeId, components, healths } of reports) {
     for (const component of components) {
-      const row = componentRow(nodeId, component, healthErrors?.get(component.binaryName));
+      const row = componentRow(nodeId, component, healths?.get(component.binaryName));
       latest.set(`${nodeId} ${component.binaryName}`, row);
     }
   }
@@ -43,12 +50,12 @@ export async function upsertComponents(tx: Db, reports: readonly NodeComponents[
   await sql`
     insert into node_components as old (node_id, binary_name, runtime_type, artifact_kind, active, main_pid, checkpoints,
            main_pid_started_at, restarts, running_checksum, installed_checksum, reported_version, config_checksums,
-           crashed, other_instances, health_error, halt_height, halt_plan, fork_schedule)
+           crashed, other_instances, health_error, halt_height, halt_plan, health, local_keys, fork_schedule)
     select c.* from jsonb_to_recordset(${storableJson([...latest.values()])}::jsonb) as c(node_id uuid,
            binary_name text, runtime_type text, artifact_kind text, active bool, main_pid int, checkpoints jsonb,
            main_pid_started_at bigint, restarts int, running_checksum text, installed_checksum text,
            reported_version text, config_checksums jsonb, crashed bool, other_instances text[], health_error text,
-           halt_height bigint, halt_plan text, fork_schedule jsonb)
+           halt_height bigint, halt_plan text, health text, local_keys text[], fork_schedule jsonb)
      order by c.node_id, c.binary_name
     on conflict (node_id, binary_name) do update set
       runtime_type = excluded.runtime_type, artifact_kind = excluded.artifact_kind, active = excluded.active,
@@ -57,6 +64,7 @@ export async function upsertComponents(tx: Db, reports: readonly NodeComponents[
       reported_version = excluded.reported_version, config_checksums = excluded.config_checksums,
       crashed = excluded.crashed, other_instances = excluded.other_instances, health_error = excluded.health_error,
       halt_height = excluded.halt_height, halt_plan = excluded.halt_plan, fork_schedule = excluded.fork_schedule,
+      health = excluded.health, local_keys = coalesce(excluded.local_keys, old.local_keys),
       restart_times = case
         when excluded.restarts < old.restarts or excluded.installed_checksum is distinct from old.installed_checksum
           then '{}'
@@ -93,7 +101,7 @@ function checkpointViews({ checkpoints }: ComponentReport): CheckpointView[] {
   }));
 }
 
-function componentRow(nodeId: string, report: ComponentReport, healthError = '') {
+function componentRow(nodeId: string, report: ComponentReport, judged?: ComponentHealth) {
   return {
     node_id: nodeId,
     binary_name: report.binaryName,
@@ -111,7 +119,9 @@ function componentRow(nodeId: string, report: ComponentReport, healthError = '')
     checkpoints: checkpointViews(report),
     crashed: report.crashed,
     other_instances: report.otherInstances.slice(0, 20).map((name) => storableText(name, 200)),
-    health_error: storableText(healthError, 1000) || null,
+    health: judged?.health ?? null,
+    local_keys: report.signing?.localKeys?.ids.slice(0, MAX_LOCAL_KEYS).map((id) => storableText(id, 100)) ?? null,
+    health_error: storableText(judged?.error ?? '', 1000) || null,
     halt_height: report.haltNotice ? Math.min(Number(report.haltNotice.height), Number.MAX_SAFE_INTEGER) : null,
     halt_plan: storableText(report.haltNotice?.planName ?? '', 200) || null,
     fork_schedule: storedForkReport(report.forkSchedule),

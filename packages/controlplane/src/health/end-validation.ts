@@ -12,7 +12,18 @@ const ACTOR = 'system:health-validation';
 const WHAT_TO_DO =
   'The node keeps running and the check continues. Read its log, then wait, accept it (force), roll it back (rollback) or leave it as it is (cancel).';
 
-const incidentKey = ({ attemptId }: OpenValidation): string => `upgrade_stalled:${attemptId}`;
+const STALLED = 'has neither passed nor failed its health check';
+
+/** A stall that turns critical gets an incident of its own, so that it pages someone. */
+function incidentKey({ attemptId }: OpenValidation, isCritical: boolean): string {
+  return `upgrade_stalled:${attemptId}${isCritical ? ':signing' : ''}`;
+}
+
+function isAboutSigning(reasons: readonly Reason[]): boolean {
+  return reasons.some(({ code }) =>
+    ['stopped_signing', 'keys_changed', 'keys_added', 'waiting_for_signature'].includes(code),
+  );
+}
 
 /**
  * Finishes the check and notifies Temporal in one transaction.
@@ -22,18 +33,35 @@ export async function endValidation(
   db: Database,
   validation: OpenValidation,
   verdict: Extract<HealthVerdict, { kind: 'healthy' | 'failed' }>,
-  { input, catchUpMs }: { readonly input: HealthInput; readonly catchUpMs: number },
+  { input, watchMs }: { readonly input: HealthInput; readonly watchMs: number },
 ): Promise<boolean> {
   const reasons = verdict.kind === 'failed' ? verdict.reasons : [verdict.reason];
   return db.transaction().execute(async (tx) => {
-    const catchUpBy = verdict.kind === 'healthy' && verdict.catchingUp ? new Date(input.now + catchUpMs) : null;
+    const catchUpBy =
+      verdict.kind === 'healthy' && verdict.catchingUp ? new Date(input.now + input.policy.catchUpMs) : null;
     const status = verdict.kind === 'healthy' ? 'passed' : 'failed';
-    if (!(await finishCheck(tx, validation.id, { status, reasons, catchUpBy }))) return false;
-    if (verdict.kind === 'failed' && showsLife(input)) {
+    const isWatched = status === 'passed' && validation.direction === 'upgrade' && watchMs > 0;
+    const watchUntil = isWatched ? new Date(input.now + watchMs) : null;
+    if (!(await finishCheck(tx, validation.id, { status, reasons, catchUpBy, watchUntil }))) return false;
+    // Keys that appeared at a restart are still on the disk after the rollback.
+    if (reasons.some(({ code }) => code === 'keys_added')) {
+      await openStalled(
+        tx,
+        validation,
+        reasons,
+        'failed its health check',
+        'A rollback does not remove keys: check them now.',
+      );
+    } else if (verdict.kind === 'failed' && showsLife(input) && !isAboutSigning(reasons)) {
       await openStalled(tx, validation, reasons, 'runs the new version but did not pass its health check in time');
     }
     if (verdict.kind === 'healthy' && validation.stalledAt !== null) {
-      await resolveIncidentOf(tx, incidentKey(validation), { actor: ACTOR, reason: messageOf(verdict.reason) });
+      for (const isCritical of [false, true]) {
+        await resolveIncidentOf(tx, incidentKey(validation, isCritical), {
+          actor: ACTOR,
+          reason: messageOf(verdict.reason),
+        });
+      }
     }
     await completeActivity(tx, validation.workflowId, validation.id);
     return true;
@@ -44,9 +72,21 @@ export async function endValidation(
 export async function markStalled(db: Database, validation: OpenValidation, reasons: readonly Reason[]): Promise<void> {
   await db.transaction().execute(async (tx) => {
     if (!(await noteStalled(tx, validation.id, reasons))) return;
-    await openStalled(tx, validation, reasons, 'has neither passed nor failed its health check', WHAT_TO_DO);
+    await openStalled(tx, validation, reasons, STALLED, WHAT_TO_DO);
     await wakeRollout(tx, validation.rolloutId);
   });
+}
+
+/** A check that stalled while its chain stood still may later show that the validator does not sign. */
+export async function escalateStall(
+  db: Database,
+  validation: OpenValidation,
+  reasons: readonly Reason[],
+): Promise<void> {
+  if (!isAboutSigning(reasons)) return;
+  const key = incidentKey(validation, true);
+  if (await db.selectFrom('incidents').select('id').where('dedupe_key', '=', key).executeTakeFirst()) return;
+  await db.transaction().execute((tx) => openStalled(tx, validation, reasons, STALLED, WHAT_TO_DO));
 }
 
 /** Whether the wait has elapsed and the process is still running: stuck, not crashed (spec "upgrade_stalled"). */
@@ -69,10 +109,10 @@ async function openStalled(
   const why = reasons.map(messageOf).join(' ');
   await openIncident(tx, {
     category: 'upgrade_stalled',
-    severity: 'warning',
+    severity: isAboutSigning(reasons) ? 'critical' : 'warning',
     nodeId: validation.nodeId,
     rolloutId: validation.rolloutId,
-    dedupeKey: incidentKey(validation),
+    dedupeKey: incidentKey(validation, isAboutSigning(reasons)),
     summary: `${validation.nodeName} ${what}. ${why} ${whatToDo}`.trim(),
     reason: reasons[0] ?? reason('health_failed', { error: why }),
     actor: ACTOR,

@@ -6,6 +6,9 @@ import { componentIncidents } from './component-incidents.ts';
 import { healthValidation } from './health-validation.ts';
 import { heartbeatEvaluator } from './heartbeat-evaluator.ts';
 import { heightDisagreements } from './height-disagreements.ts';
+import { missedTurns } from './missed-turns.ts';
+import { upgradeWatch } from './upgrade-watch.ts';
+import { duplicateKeys, validatorIncidents } from './validator-incidents.ts';
 
 /** Derives node states and health check results from heartbeats. */
 export function healthFeature(services: Services, chainHealth: ChainHealthSource): Feature {
@@ -16,7 +19,11 @@ export function healthFeature(services: Services, chainHealth: ChainHealthSource
       healthValidation(services, evaluators),
       heartbeatEvaluator(services, evaluators),
       catchUpWatch(services),
+      upgradeWatch(services, evaluators),
+      missedTurns(services),
       componentIncidents(services),
+      validatorIncidents(services),
+      duplicateKeys(services),
       heightDisagreements(services),
     ],
   };

@@ -1,5 +1,6 @@
 import type { HealthInput, PeerHeights } from '@hoodcloud/domain/health/health-input';
 import { evaluateHealth, type HealthVerdict } from '@hoodcloud/domain/health/health-verdict';
+import { DEFAULT_WATCH_SECONDS } from '@hoodcloud/domain/health/upgrade-watch';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import { answerToStall } from '@hoodcloud/domain/rollout/decide/stalled-answer';
 import type { Database } from '../db/database.ts';
@@ -8,14 +9,13 @@ import { keepReasons } from '../health-checks/check-results.ts';
 import { silenceCountsFrom } from '../nodes/liveness.ts';
 import { loadControls } from '../rollouts/snapshot/load-rollout-snapshot.ts';
 import type { ChainEvaluators } from './chain-evaluators.ts';
-import { endValidation, markStalled } from './end-validation.ts';
+import { endValidation, escalateStall, markStalled } from './end-validation.ts';
 import { maxBlockIntervalMs, READINGS_CHANNEL } from './heartbeat-ingest.ts';
 import { type OpenValidation, openValidations } from './open-validations.ts';
 import { loadPeerHeights } from './peer-heights.ts';
 import { recordBaselines } from './record-baselines.ts';
 import { inputOf } from './validation-input.ts';
 
-const DEFAULT_CATCH_UP_SECONDS = 3_600;
 const INTERVAL_MS = 1_000;
 /** However many heartbeats arrive, runs are at least this far apart and use at most a fifth of the time. */
 const REST_MS = 100;
@@ -60,8 +60,8 @@ export function healthValidation({ db, log }: Services, evaluators: ChainEvaluat
             nextMs = Math.min(nextMs, verdict.until - shared.now);
           continue;
         }
-        const catchUpMs = (chain?.health.catch_up_timeout_seconds ?? DEFAULT_CATCH_UP_SECONDS) * 1000;
-        if (!(await endValidation(db, validation, verdict, { input, catchUpMs }))) continue;
+        const watchMs = (chain?.health.watch_seconds ?? DEFAULT_WATCH_SECONDS) * 1000;
+        if (!(await endValidation(db, validation, verdict, { input, watchMs }))) continue;
         ended += 1;
         const sentences = verdict.kind === 'failed' ? verdict.reasons.map(messageOf) : [];
         log.info(
@@ -92,6 +92,7 @@ async function verdictOf(db: Database, validation: OpenValidation, verdict: Heal
     if (verdict.kind === 'stalled') await markStalled(db, validation, verdict.reasons);
     return verdict;
   }
+  if (verdict.kind === 'stalled') await escalateStall(db, validation, verdict.reasons);
   const stalled = { kind: 'stalled', reasons: verdict.reasons } as const;
   return answerToStall(stalled, { ...validation, stalledAt }, await loadControls(db, validation.rolloutId));
 }

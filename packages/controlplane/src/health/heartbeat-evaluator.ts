@@ -62,6 +62,7 @@ function factsOf(node: EvaluatedNode, now: Date, judged: boolean): NodeHealthFac
     lastHeartbeatAt: node.lastHeartbeatAt,
     offlineAfterMs: OFFLINE_AFTER_MS,
     running: node.running,
+    chainHalted: node.isAtHead,
     crashLooping: node.restartTimes.some((times) => isCrashLooping(times, now.getTime())),
     applicationHealth: node.applicationHealth,
     syncStatus: node.syncStatus,

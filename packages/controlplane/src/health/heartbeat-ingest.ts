@@ -2,15 +2,16 @@ import { toJson } from '@bufbuild/protobuf';
 import { type ComponentReport, ComponentReportSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { STALL_TOLERANCE_MS } from '@hoodcloud/domain/health/baseline';
 import { blockIntervalAfter } from '@hoodcloud/domain/health/block-rate';
-import { advanceChainHeight, isStalled, type NodeHeight } from '@hoodcloud/domain/health/chain-height';
+import { advanceChainHeight, isStalled, type NodeHeight, standsStill } from '@hoodcloud/domain/health/chain-height';
 import { agreedHeight } from '@hoodcloud/domain/health/height-witnesses';
 import { isStalledBehindReference } from '@hoodcloud/domain/health/reference-height';
+import { isSigningFault } from '@hoodcloud/domain/signing/signing-status';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
 import { storableJson } from '../db/storable-json.ts';
 import { type Evaluation, UNJUDGED } from './chain-evaluator.ts';
 import type { ChainEvaluators, KnownChain } from './chain-evaluators.ts';
-import { upsertComponents } from './component-store.ts';
+import { type ComponentHealth, upsertComponents } from './component-store.ts';
 import {
   type ChainPace,
   lockChainHeights,
@@ -20,6 +21,7 @@ import {
   writeNodes,
 } from './heartbeat-rows.ts';
 import { loadWitnesses } from './load-witnesses.ts';
+import { signingOf } from './reported-signing.ts';
 
 /** A heartbeat as a gateway received it. */
 export interface ReceivedHeartbeat {
@@ -58,7 +60,7 @@ export async function storeHeartbeats(
     await insertHeartbeats(tx, judged);
     await upsertComponents(
       tx,
-      judged.map((heartbeat) => ({ ...heartbeat, healthErrors: errorsOf(heartbeat) })),
+      judged.map((heartbeat) => ({ ...heartbeat, healths: componentHealths(heartbeat) })),
     );
     await writeNodes(tx, [...nodes.values()]);
     await writeChainHeights(tx, heights);
@@ -133,7 +135,7 @@ async function advanceHeights(
   }
 }
 
-/** Adds whether the node is stalled. */
+/** Adds whether the node is stalled and whether it signs. */
 function judgeOne(
   { heartbeat, node, seen, own }: ReadHeartbeat,
   chains: Chains,
@@ -150,8 +152,22 @@ function judgeOne(
   const stalled =
     isStalled(own, facts, node.now, tolerance) || isStalledBehindReference(own, seen.behind ?? 0, node.now, tolerance);
   const evaluation: Evaluation = stalled ? asStalled(seen) : seen;
-  node.applyEvaluation(evaluation, heartbeat.clockSkewMs);
-  return { ...heartbeat, evaluation };
+  const isStuck = stalled || standsStill(own, facts.maxBlockIntervalMs && tolerance, node.now);
+  const signing = signingOf(heartbeat.components, seen, { isStuck, previous: node.signing });
+  node.signing = signing;
+  const judged = { ...evaluation, ...(signing && { signing }) };
+  node.applyEvaluation(asShown(judged, isStuck), heartbeat.clockSkewMs);
+  return { ...heartbeat, evaluation: judged };
+}
+
+/** The fleet also shows lost signing and a halt. Health checks have their own rules for both, and read the heartbeat. */
+function asShown(evaluation: Evaluation, isStuck: boolean): Evaluation {
+  const { application_health: health, sync_status: sync, signing } = evaluation;
+  return {
+    ...evaluation,
+    application_health: health === 'ok' && isSigningFault(signing?.status) ? 'degraded' : health,
+    sync_status: sync === 'synced' && isStuck ? 'stalled' : sync,
+  };
 }
 
 /** The node's height is that of the components that report it. */
@@ -162,10 +178,15 @@ function asStalled(seen: Evaluation): Evaluation {
   return { ...seen, sync_status: 'stalled', ...(components && { components }) };
 }
 
-function errorsOf({ components, evaluation }: EvaluatedHeartbeat): Map<string, string> {
+function componentHealths({ components, evaluation }: EvaluatedHeartbeat): Map<string, ComponentHealth> {
   const each =
     evaluation.components ?? components.map(({ binaryName }) => ({ ...evaluation, binary_name: binaryName }));
-  return new Map(each.map(({ binary_name, error = '' }) => [binary_name, error]));
+  return new Map(
+    each.map(({ binary_name, application_health: health, error = '', unprobed }) => [
+      binary_name,
+      unprobed && health !== 'critical' ? { health: 'unknown', error: unprobed } : { health, error },
+    ]),
+  );
 }
 
 /** The longest normal time between blocks in milliseconds; null when the profile does not set it. */
@@ -178,8 +199,8 @@ async function insertHeartbeats(tx: Db, judged: readonly EvaluatedHeartbeat[]): 
   const rows = judged.map(({ nodeId, sessionId, components, evaluation }) => ({
     node_id: nodeId,
     session_id: sessionId,
-    // Only the latest fork schedule matters, and the component's row has that.
-    components: components.map(({ forkSchedule: _latest, ...component }) =>
+    // Only the latest fork schedule matters, and the component's row has that. Signing is in `judged`.
+    components: components.map(({ forkSchedule: _latest, signing: _judged, ...component }) =>
       toJson(ComponentReportSchema, component, { useProtoFieldName: true, alwaysEmitImplicit: true }),
     ),
     judged: evaluation,

@@ -1,5 +1,6 @@
 import type { ChainHeight } from '@hoodcloud/domain/health/chain-height';
 import type { HeightWitness, Sighting } from '@hoodcloud/domain/health/height-witnesses';
+import type { Signing } from '@hoodcloud/domain/signing/signing';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { storableJson } from '../db/storable-json.ts';
@@ -17,6 +18,7 @@ interface LockedNode {
   readonly grewAt: number | null;
   readonly referenceHeight: number | null;
   readonly referenceGrewAt: number | null;
+  readonly signing: Signing | null;
   readonly now: number;
 }
 
@@ -30,6 +32,7 @@ export class NodeRow {
   height: number | null;
   heightGrewAt: number | null;
   reference: Sighting | null;
+  signing: Signing | null;
   evaluation: Evaluation | null = null;
   clockSkewMs: number | null = null;
   power: ReportedPower = { own: null, total: null };
@@ -40,6 +43,7 @@ export class NodeRow {
     this.height = row.height;
     this.heightGrewAt = row.grewAt;
     this.reference = row.referenceHeight === null ? null : { height: row.referenceHeight, grewAt: row.referenceGrewAt };
+    this.signing = row.signing;
     this.now = row.now;
     this.inMaintenance = row.inMaintenance;
   }
@@ -75,7 +79,7 @@ export async function lockNodesOfSessions(tx: Db, sessionIds: readonly string[])
   const { rows } = await sql<LockedNode>`
     select s.id as session_id, n.id, n.chain_profile_id as "chainProfileId", n.height,
            n.state = 'maintenance' as "inMaintenance", extract(epoch from n.height_grew_at)::float8 * 1000 as "grewAt",
-           n.reference_height as "referenceHeight",
+           n.reference_height as "referenceHeight", n.signing,
            extract(epoch from n.reference_grew_at)::float8 * 1000 as "referenceGrewAt",
            extract(epoch from clock_timestamp())::float8 * 1000 as now
       from agent_sessions s join nodes n on n.id = s.node_id
@@ -114,6 +118,7 @@ export async function writeNodes(tx: Db, nodes: readonly NodeRow[]): Promise<voi
     clock_skew_ms: node.clockSkewMs,
     voting_power: node.power.own,
     chain_power: node.power.total,
+    signing: node.signing,
   }));
   await writeNodeReadings(tx, rows);
 }

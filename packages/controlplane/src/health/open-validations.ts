@@ -3,7 +3,7 @@ import type { HealthReading } from '@hoodcloud/domain/health/health-input';
 import type { NodeState } from '@hoodcloud/domain/state/node-state';
 import type { RolloutDirection, RolloutStatus } from '@hoodcloud/domain/state/rollout-status';
 import type { MigrationType, RolloutStrategyName } from '@hoodcloud/domain/state/rollout-strategy-name';
-import { sql } from 'kysely';
+import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { StoredBaseline } from './record-baselines.ts';
 import { readingsOf, type StoredReading, toReading } from './stored-readings.ts';
@@ -38,6 +38,8 @@ export interface OpenValidation {
   readonly strategy: RolloutStrategyName;
   readonly activation: ActivationMode;
   readonly startAtHeight: number | null;
+  readonly resync: boolean;
+  readonly nodeType: string;
   readonly readings: readonly HealthReading[];
 }
 
@@ -48,17 +50,31 @@ const PAGE = 1_000;
  * Yields every open health check that has a baseline, with its component's heartbeats since the command's result, one
  * page per query. For a check that has been open for hours, only the last few hours are read.
  */
-export async function* openValidations(db: Db, now: Date): AsyncGenerator<OpenValidation> {
+export function openValidations(db: Db, now: Date): AsyncGenerator<OpenValidation> {
+  const oldest = sql`${now}::timestamptz - interval '2 hours' - v.health_wait_ms * interval '2 milliseconds'`;
+  return loadValidations(db, sql`status = 'open'`, oldest);
+}
+
+/** Yields the checks that meet the condition `which`, with their heartbeats since the time `oldest`. */
+export async function* loadValidations(
+  db: Db,
+  which: RawBuilder<unknown>,
+  oldest: RawBuilder<unknown>,
+): AsyncGenerator<OpenValidation> {
   let after: string | undefined;
   do {
-    const page = await pageAfter(db, now, after);
+    const page = await pageAfter(db, which, oldest, after);
     yield* page;
     after = page[PAGE - 1]?.id;
   } while (after);
 }
 
-async function pageAfter(db: Db, now: Date, id: string | undefined): Promise<OpenValidation[]> {
-  const oldest = sql`${now}::timestamptz - interval '2 hours' - v.health_wait_ms * interval '2 milliseconds'`;
+async function pageAfter(
+  db: Db,
+  which: RawBuilder<unknown>,
+  oldest: RawBuilder<unknown>,
+  id: string | undefined,
+): Promise<OpenValidation[]> {
   const { rows } = await sql<Omit<OpenValidation, 'readings'> & { readings: StoredReading[] | null }>`
     select v.id, v.node_id as "nodeId", n.name as "nodeName", v.rollout_id as "rolloutId",
            v.attempt_id as "attemptId", v.workflow_id as "workflowId", n.chain_profile_id as "chainProfileId",
@@ -68,11 +84,11 @@ async function pageAfter(db: Db, now: Date, id: string | undefined): Promise<Ope
            c.block_interval_ms as "blockIntervalMs", v.baseline,
            extract(epoch from v.stalled_at)::float8 * 1000 as "stalledAt", rn.attempt_direction as direction,
            o.status as "rolloutStatus", o.migration_type as "migrationType", o.strategy, o.activation,
-           o.start_at_height as "startAtHeight",
+           o.start_at_height as "startAtHeight", o.resync, n.node_type as "nodeType",
            (select (a.result ->> 'restarts')::int from agent_commands a
              where a.attempt_id = v.attempt_id and a.operation = 'UPGRADE') as "restartsAtStart", r.readings
       from (select * from health_validations
-             where status = 'open' and baseline is not null and ${id ? sql`id > ${id}` : sql`true`}
+             where ${which} and baseline is not null and ${id ? sql`id > ${id}` : sql`true`}
              order by id limit ${PAGE}) v
       join nodes n on n.id = v.node_id
       join rollouts o on o.id = v.rollout_id

@@ -1,6 +1,8 @@
 import type { HealthReading } from '@hoodcloud/domain/health/health-input';
+import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import { type RawBuilder, sql } from 'kysely';
 import type { Evaluation } from './chain-evaluator.ts';
+import type { ComponentEvaluation } from './component-evaluator.ts';
 
 /** One component's part of a stored heartbeat. Fields that 0.1.0 did not store are null. */
 export interface StoredReading {
@@ -20,6 +22,8 @@ export interface StoredReading {
     readonly start_period_ms?: number;
     readonly reference_height?: string;
     readonly reference_error?: string;
+    readonly network?: string;
+    readonly consensus_votes?: { readonly own_vote?: boolean };
     readonly halt_notice?: { readonly height: string; readonly plan_name: string };
   };
   readonly judged: Partial<Evaluation>;
@@ -49,6 +53,11 @@ export function readingsOf(when: RawBuilder<unknown>): RawBuilder<unknown> {
 export function toReading({ received_at, session_id, report, judged }: StoredReading): HealthReading {
   const { components = [] } = judged;
   const own = components.find(({ binary_name }) => binary_name === report.binary_name) ?? judged;
+  const probed = components.filter(
+    (other) => other !== own && !other.unprobed && other.binary_name !== AGENT_BINARY_NAME,
+  );
+  const isWell = ({ application_health, ready }: ComponentEvaluation): boolean =>
+    application_health === 'ok' && ready !== false;
   return {
     receivedAt: received_at,
     sessionId: session_id,
@@ -69,6 +78,14 @@ export function toReading({ received_at, session_id, report, judged }: StoredRea
     runtimeHealth: RUNTIME_HEALTHS[report.runtime_health ?? ''] ?? null,
     startPeriodMs: report.start_period_ms ?? 0,
     otherInstances: report.other_instances ?? [],
+    unprobed: own.unprobed !== undefined,
+    network: report.network?.slice(0, 100) || null,
+    signing: judged.signing ?? null,
+    ownVote: report.consensus_votes?.own_vote ?? null,
+    othersWell: probed.filter(isWell).map(({ binary_name }) => binary_name),
+    othersUnwell: probed
+      .filter((other) => !isWell(other) && other.application_health !== 'critical')
+      .map(({ binary_name }) => binary_name),
     othersDown: components
       .filter((other) => other !== own && other.application_health === 'critical')
       .map(({ binary_name }) => binary_name),

@@ -1,15 +1,22 @@
 import { DEFAULT_HEALTH_POLICY, type HealthInput, type HealthPolicy } from '@hoodcloud/domain/health/health-input';
 import type { UpgradeKind } from '@hoodcloud/domain/health/startup';
+import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import type { KnownChain } from './chain-evaluators.ts';
 import { rulesOf } from './chain-health.ts';
 import { maxBlockIntervalMs } from './heartbeat-ingest.ts';
 import type { OpenValidation } from './open-validations.ts';
 
-type PolicyFacts = Pick<OpenValidation, 'healthWaitMs' | 'binaryName'> & { readonly kind: UpgradeKind };
-
 /** The default health policy with the chain's settings applied. */
-function policyOf({ healthWaitMs, binaryName, kind }: PolicyFacts, chain: KnownChain | null): HealthPolicy {
-  const base = { ...DEFAULT_HEALTH_POLICY, waitMs: healthWaitMs, kind };
+function policyOf(validation: OpenValidation, chain: KnownChain | null): HealthPolicy {
+  const { binaryName } = validation;
+  const base = {
+    ...DEFAULT_HEALTH_POLICY,
+    waitMs: validation.healthWaitMs,
+    kind: kindOf(validation),
+    resyncs: validation.resync,
+    isRollback: validation.direction === 'rollback',
+    expectsSigning: validation.nodeType === 'validator' && binaryName !== AGENT_BINARY_NAME,
+  };
   if (!chain) return base;
   const { health } = chain;
   const rules = rulesOf(health, binaryName);
@@ -21,6 +28,7 @@ function policyOf({ healthWaitMs, binaryName, kind }: PolicyFacts, chain: KnownC
     checksSync: true,
     checksReady: rules.ready_expression !== undefined,
     checksHeight: Boolean(rules.height_metric),
+    catchUpMs: health.catch_up_timeout_seconds === undefined ? base.catchUpMs : health.catch_up_timeout_seconds * 1000,
     toleratesDegraded: health.tolerate_degraded ?? false,
     startupTimeoutMs: health.startup_timeout_seconds === undefined ? null : health.startup_timeout_seconds * 1000,
   };
@@ -30,7 +38,7 @@ function policyOf({ healthWaitMs, binaryName, kind }: PolicyFacts, chain: KnownC
  * A node crosses a fork when it had halted for one, whatever its rollout says, or when all nodes switch at one height.
  * A failed rollback stops nothing, so its check may time out.
  */
-function kindOf(validation: OpenValidation): UpgradeKind {
+export function kindOf(validation: OpenValidation): UpgradeKind {
   const { direction, migrationType, activation, startAtHeight, strategy, baseline } = validation;
   if (direction === 'rollback') return migrationType === 'none' ? 'none' : 'compatible';
   const atFork = baseline.haltHeight !== undefined || (startAtHeight !== null && strategy === 'all_at_once');
@@ -50,7 +58,9 @@ export function inputOf(
     nodeState: validation.nodeState,
     restartsAtStart: validation.restartsAtStart,
     readings: validation.readings,
-    baseline: validation.baseline,
+    // The agent's own upgrade does not restart the validator, and an older agent could not report a signature.
+    baseline:
+      validation.binaryName === AGENT_BINARY_NAME ? { ...validation.baseline, signing: null } : validation.baseline,
     chain: {
       chainProfileId: validation.chainProfileId,
       bestHeight: validation.bestHeight,
@@ -58,6 +68,6 @@ export function inputOf(
       blockIntervalMs: validation.blockIntervalMs,
       maxBlockIntervalMs: maxBlockIntervalMs(chain),
     },
-    policy: policyOf({ ...validation, kind: kindOf(validation) }, chain),
+    policy: policyOf(validation, chain),
   };
 }

@@ -24,6 +24,7 @@ export function profileProblems(profile: ChainProfile): ProfileProblem[] {
   const probeValues = [health, ...binaries.flatMap((binary) => binary.health ?? [])].flatMap(probeValueNames);
   return [
     ...healthProblems(health, ['health']),
+    ...problemAt(['health', 'signing_expression'], expressionProblem(health.signing_expression, probeValues)),
     ...ofBinaries,
     ...dutyProblems(duties, probeValues),
     ...watchProblems(profile),

@@ -4,6 +4,7 @@ import { isCrashLooping } from '@hoodcloud/domain/health/crash-loop';
 import { driftOf } from '@hoodcloud/domain/health/version-drift';
 import { displayState } from '@hoodcloud/domain/node/node-health';
 import { ZONE_LABEL } from '@hoodcloud/domain/plan/plan-share';
+import { APPLICATION_HEALTHS } from '@hoodcloud/domain/state/node-state';
 import { type Selectable, sql } from 'kysely';
 import { containsText } from '../db/contains-text.ts';
 import type { Db } from '../db/database.ts';
@@ -12,6 +13,7 @@ import { decodeCursor, toPage } from '../http/page-cursor.ts';
 import { timestamp, timestampOrNull } from '../http/timestamps.ts';
 import { isOnline, OFFLINE_AFTER_MS } from './liveness.ts';
 import { holdViews } from './node-holds.ts';
+import { signingView } from './signing-view.ts';
 
 /** One page of nodes in the order of their names. */
 export async function listNodes(db: Db, filter: NodeListQuery): Promise<Page<NodeView>> {
@@ -107,6 +109,7 @@ function nodeView(
     application_health: row.application_health,
     sync_status: row.sync_status,
     height: row.height,
+    signing: signingView(row, now),
     online: isOnline(row.last_heartbeat_at, now),
     last_heartbeat_at: timestampOrNull(row.last_heartbeat_at),
     clock_skew_ms: row.clock_skew_ms,
@@ -140,6 +143,7 @@ function componentView(row: ComponentRow, inMaintenance: boolean, now: Date): No
     crashed: row.crashed,
     crash_looping: isCrashLooping(row.restart_times.map(Number), now.getTime()),
     other_instances: row.other_instances,
+    health: APPLICATION_HEALTHS.find((known) => known === row.health) ?? 'unknown',
     health_error: row.health_error,
     drift: changing ? null : driftOf({ rolledOut, running, installed }),
   };

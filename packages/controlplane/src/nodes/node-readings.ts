@@ -1,3 +1,4 @@
+import type { Signing } from '@hoodcloud/domain/signing/signing';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { storableJson } from '../db/storable-json.ts';
@@ -14,6 +15,7 @@ interface NodeReading {
   readonly clock_skew_ms: number | null;
   readonly voting_power: number | string | null;
   readonly chain_power: number | string | null;
+  readonly signing: Signing | null;
 }
 
 /** Marks the nodes as seen now, with their readings. The caller has locked their rows. */
@@ -28,9 +30,16 @@ export async function writeNodeReadings(tx: Db, rows: readonly NodeReading[]): P
            voting_power = coalesce(h.voting_power, n.voting_power), chain_power = coalesce(h.chain_power, n.chain_power),
            voting_power_at = case when coalesce(h.voting_power, h.chain_power) is null then n.voting_power_at
                                   else clock_timestamp() end,
+           signing = h.signing,
+           signed_at = case when h.signing ->> 'status' = 'signing' then clock_timestamp() else n.signed_at end,
            updated_at = clock_timestamp()
       from jsonb_to_recordset(${storableJson(rows)}::jsonb) as h(id uuid, application_health text, sync_status text,
            height bigint, height_grew_at float8, clock_skew_ms int, voting_power bigint, chain_power bigint,
-           reference_height bigint, reference_grew_at float8)
+           reference_height bigint, reference_grew_at float8, signing jsonb)
      where n.id = h.id`.execute(tx);
+}
+
+/** Forgets that the node was a validator. Its next heartbeat says what it is now. */
+export async function forgetSigning(db: Db, nodeId: string): Promise<void> {
+  await db.updateTable('nodes').set({ signing: null, signed_at: null }).where('id', '=', nodeId).execute();
 }

@@ -5,6 +5,7 @@ import type { Db } from '../db/database.ts';
 import { decodeCursor, toPage } from '../http/page-cursor.ts';
 import { storedReason } from '../http/reason-view.ts';
 import { timestampOrNull } from '../http/timestamps.ts';
+import { missedView } from './signing-view.ts';
 
 /** One page of a node's upgrade history, newest first. */
 export async function listNodeUpgrades(db: Db, nodeId: string, query: PageQuery): Promise<Page<NodeUpgradeView>> {
@@ -51,6 +52,7 @@ function upgradeView(row: Row): NodeUpgradeView {
     ended_at: timestampOrNull(row.ended_at),
     duration_ms: row.duration_ms,
     downtime_ms: row.downtime_ms,
+    missed: missedView(row),
     has_log: row.has_log,
   };
 }

@@ -167,6 +167,11 @@ export const WAITING_REASONS = {
     from: 'gate',
     next: 'Investigate the node, then resume to wait another hour, or roll back.',
   },
+  upgraded_node_unwell: { from: 'gate', next: 'Nothing: within about a minute the rollout continues or pauses.' },
+  upgrade_regressed: {
+    from: 'gate',
+    next: "Read the node's log. Roll back (hoodctl rollout rollback), or resume if the release is not the cause.",
+  },
   // limits
   failure_threshold_exceeded: { from: 'limit', next: INVESTIGATE },
   failure_class_limit: { from: 'limit', next: INVESTIGATE },
@@ -212,6 +217,16 @@ export const WAITING_REASONS = {
   health_regressed: { from: 'proof', next: READ_NODE_LOG },
   container_unhealthy: { from: 'proof', next: "Read the container's health log (docker inspect)." },
   other_component_down: { from: 'proof', next: "Read that component's log." },
+  other_component_unhealthy: { from: 'proof', next: "Read that component's log." },
+  network_changed: { from: 'proof', next: "Check the release's network flag and genesis file." },
+  height_lost: {
+    from: 'proof',
+    next: 'Check its data directory. If the release must sync from scratch, set state_compatibility.resync in its manifest.',
+  },
+  keys_changed: { from: 'proof', next: 'Check where the new version looks for its keys or its remote signer.' },
+  keys_added: { from: 'proof', next: 'Stop the validator now, and find out where the keys came from.' },
+  stopped_signing: { from: 'proof', next: "Read the node's log, and that of its remote signer." },
+  waiting_for_signature: { from: 'proof', next: 'Nothing; on Ethereum this takes at least an epoch.' },
   waiting_for_block: { from: 'proof', next: 'Nothing; if this persists, check whether the chain is producing blocks.' },
   duplicate_instance: { from: 'proof', next: 'Stop one of the instances now.' },
   health_check_stalled: {
@@ -314,6 +329,12 @@ export const HISTORY_ONLY: Readonly<Record<Exclude<ReasonCode, WaitingReasonCode
   health_observed: 'describes the state of a node',
   component_not_running: 'describes the state of a node',
   crash_looping: 'describes the state of a node',
+  crashed_after_check: 'is part of upgrade_regressed',
+  fell_behind: 'is part of upgrade_regressed',
+  validator_not_signing: 'describes an incident',
+  signing_unknown: 'describes an incident',
+  validator_jailed: 'describes an incident',
+  duplicate_key: 'describes an incident',
   node_disagrees: 'describes an incident',
   version_drift: 'describes an incident',
   config_invalid: 'describes an incident',
@@ -334,7 +355,7 @@ export function isWaitingReason(code: string): code is WaitingReasonCode {
 
 /** Whether the reason comes from a start gate that stops the whole rollout. */
 export function stopsAllNodes(code: ReasonCode): boolean {
-  return code === 'chain_halted' || code === 'catch_up_timed_out';
+  return code === 'chain_halted' || code === 'catch_up_timed_out' || code === 'upgrade_regressed';
 }
 
 /** Whether the reason comes from a start gate that blocks individual nodes and lets the others start. */

@@ -1,3 +1,7 @@
+import type { Signing } from '../signing/signing.ts';
+import { isValidator } from '../signing/signing-status.ts';
+import { MISS_LIMIT, missedInARow, missesMost } from '../signing/turns.ts';
+import { medianOf } from './agreement.ts';
 import type { HealthReading } from './health-input.ts';
 
 /** A node's health before its upgrade. Null fields were not in the readings. */
@@ -13,6 +17,19 @@ export interface Baseline {
   readonly blockIntervalMs: number | null;
   /** Other components of the node that were not running. */
   readonly othersDown: readonly string[];
+  /** Other components that were healthy. Baselines that earlier releases stored lack this field and those below. */
+  readonly othersWell?: readonly string[];
+  readonly height?: number | null;
+  readonly network?: string | null;
+  readonly signing?: SigningBaseline | null;
+}
+
+/** Who a node was before its upgrade, and whether it signed. */
+export interface SigningBaseline extends Pick<Signing, 'unit' | 'lastTurn' | 'keys' | 'signedAs'> {
+  readonly isValidator: boolean;
+  readonly mustSign: boolean;
+  /** It must sign, and did not miss most of its turns. */
+  readonly wasSteady: boolean;
 }
 
 /** This many of the last readings vote, so that one outlier does not set the baseline. */
@@ -38,6 +55,30 @@ export function baselineOf(readings: readonly HealthReading[], maxBlockIntervalM
     ),
     ...growthOf(sorted, maxBlockIntervalMs),
     othersDown: sorted.at(-1)?.othersDown ?? [],
+    othersWell: [...new Set(sorted.flatMap(({ othersWell = [] }) => othersWell))].filter((name) =>
+      vote(({ othersWell = [] }) => othersWell.includes(name)),
+    ),
+    height: medianOf(sorted.flatMap(({ height }) => height ?? []).slice(-VOTES)),
+    network: sorted.findLast(({ network }) => network)?.network ?? null,
+    signing: signingBaseline(sorted.flatMap(({ signing }) => signing ?? [])),
+  };
+}
+
+/** A validator in the active set must sign afterwards, unless it had long stopped. A short outage is no excuse. */
+function signingBaseline(reports: readonly Signing[]): SigningBaseline | null {
+  const last = reports.at(-1);
+  if (last === undefined) return null;
+  const { unit, lastTurn, turns, standing, signedAs } = last;
+  const mustSign = standing === 'active' && missedInARow(turns) < 4 * MISS_LIMIT[unit];
+  const keys = reports.findLast((one) => one.keys !== null)?.keys ?? (signedAs?.identity ? signedAs : null);
+  return {
+    unit,
+    lastTurn,
+    keys,
+    signedAs,
+    isValidator: isValidator(last),
+    mustSign,
+    wasSteady: mustSign && !missesMost(turns),
   };
 }
 

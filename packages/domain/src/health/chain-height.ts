@@ -32,3 +32,11 @@ export function isStalled(node: NodeHeight, chain: ChainFacts, now: number, tole
   const chainGrewSince = chain.bestHeight > node.height && chain.heightGrewAt > node.grewAt;
   return chainGrewSince && now - node.grewAt > toleranceMs;
 }
+
+/**
+ * Whether a node has had no block for longer than any normal pause. Its chain may have halted too, but from our own
+ * nodes that looks the same as a chain that went on without them.
+ */
+export function standsStill({ height, grewAt }: NodeHeight, maxBlockIntervalMs: number | null, now: number): boolean {
+  return height !== null && grewAt !== null && maxBlockIntervalMs !== null && now - grewAt > maxBlockIntervalMs;
+}

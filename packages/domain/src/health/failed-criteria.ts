@@ -1,4 +1,4 @@
-import { type Reason, reason } from '../reasons/reasons.ts';
+import { messageOf, type Reason, reason } from '../reasons/reasons.ts';
 import { CRITERIA, failingCriteria, type HealthCriterionName } from './health-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
 import { currentProcess } from './process-history.ts';
@@ -18,7 +18,22 @@ export function persistentFailures(readings: readonly HealthReading[], input: He
   const inAll = (first ?? []).filter((name) => others.every((names) => names.includes(name)));
   const latest = last.at(-1);
   if (latest === undefined || latest.sessionId !== input.sessionId) return [];
-  return inAll.map((name) => CRITERIA[name].reasonOf(latest, input));
+  const criteria = inAll.map((name) => CRITERIA[name]).filter(({ decisiveMs }) => decisiveMs === undefined);
+  return criteria.map(({ reasonOf }) => reasonOf(latest, input));
+}
+
+/** Criteria that have failed in the same way for so long that waiting cannot help. */
+export function decisiveFailures(readings: readonly HealthReading[], input: HealthInput): Reason[] {
+  const latest = readings.at(-1);
+  if (latest === undefined) return [];
+  return Object.values(CRITERIA).flatMap(({ fails, reasonOf, decisiveMs }) => {
+    if (decisiveMs === undefined || !fails(latest, input)) return [];
+    const why = reasonOf(latest, input);
+    const differs = (one: HealthReading): boolean =>
+      !fails(one, input) || messageOf(reasonOf(one, input)) !== messageOf(why);
+    const first = readings[readings.findLastIndex(differs) + 1] ?? latest;
+    return latest.receivedAt - first.receivedAt >= decisiveMs ? [why] : [];
+  });
 }
 
 /** Criteria that any of the last readings failed, each with the newest reading that did. */

@@ -1,28 +1,8 @@
-import { type Reason, reason } from '../reasons/reasons.ts';
+import { reason } from '../reasons/reasons.ts';
 import { bareSha256 } from '../release/checksum.ts';
 import { isHalted } from './chain-height.ts';
-import type { HealthInput, HealthReading } from './health-input.ts';
-
-/** What one reading must show. An unknown value fails if the chain defines an expression for it. */
-const HEALTH_CRITERIA = [
-  'main_process',
-  'expected_version',
-  'application',
-  'regressed',
-  'runtime_check',
-  'other_components',
-  'application_known',
-  'sync',
-  'sync_known',
-  'ready',
-  'probe',
-] as const;
-export type HealthCriterionName = (typeof HEALTH_CRITERIA)[number];
-
-interface HealthCriterion {
-  readonly fails: (reading: HealthReading, input: HealthInput) => boolean;
-  readonly reasonOf: (reading: HealthReading, input: HealthInput) => Reason;
-}
+import type { HealthCriterion, HealthInput, HealthReading } from './health-input.ts';
+import { SAME_NODE_CRITERIA } from './same-node.ts';
 
 /** Whether the runtime shows a main process and calls it active. */
 export function hasMainProcess({ active, mainPid, crashed }: HealthReading): boolean {
@@ -47,7 +27,8 @@ function newlyDown({ othersDown = [] }: HealthReading, { baseline }: HealthInput
   return othersDown.filter((name) => !baseline?.othersDown.includes(name));
 }
 
-export const CRITERIA: Readonly<Record<HealthCriterionName, HealthCriterion>> = {
+/** An unknown value fails if the chain defines an expression for it. */
+const OWN_CRITERIA = {
   main_process: {
     fails: (reading) => !hasMainProcess(reading),
     reasonOf: () => reason('no_main_process', { seconds: 0 }),
@@ -94,12 +75,21 @@ export const CRITERIA: Readonly<Record<HealthCriterionName, HealthCriterion>> = 
       reason('not_ready', { ready: ready === null ? 'unknown: its metrics are missing' : 'false' }),
   },
   probe: {
-    fails: (reading, input) =>
+    fails: (reading, input): boolean =>
       Boolean(reading.probeError) &&
       (['application_known', 'sync_known', 'ready'] as const).some((name) => CRITERIA[name].fails(reading, input)),
     reasonOf: ({ probeError }) => reason('probe_failed', { cause: probeError ?? 'unknown' }),
   },
+} as const satisfies Readonly<Record<string, HealthCriterion>>;
+
+export type HealthCriterionName = keyof typeof OWN_CRITERIA | keyof typeof SAME_NODE_CRITERIA;
+
+/** What one reading must show, in the order in which failures are reported. */
+export const CRITERIA: Readonly<Record<HealthCriterionName, HealthCriterion>> = {
+  ...OWN_CRITERIA,
+  ...SAME_NODE_CRITERIA,
 };
+const HEALTH_CRITERIA = Object.keys(CRITERIA) as HealthCriterionName[];
 
 /** Names of the criteria that the reading fails. */
 export function failingCriteria(reading: HealthReading, input: HealthInput): HealthCriterionName[] {

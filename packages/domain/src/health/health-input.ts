@@ -1,3 +1,5 @@
+import type { Reason } from '../reasons/reasons.ts';
+import type { Signing } from '../signing/signing.ts';
 import type { ApplicationHealth, NodeState, SyncStatus } from '../state/node-state.ts';
 import type { Baseline } from './baseline.ts';
 import type { ChainFacts } from './chain-facts.ts';
@@ -39,6 +41,26 @@ export interface HealthReading {
   readonly otherInstances?: readonly string[];
   /** Other components of the node that are not running. */
   readonly othersDown?: readonly string[];
+  /** Other components whose own probe shows them healthy. */
+  readonly othersWell?: readonly string[];
+  /** Other components that run, and whose own probe fails or shows them unhealthy. */
+  readonly othersUnwell?: readonly string[];
+  /** The component has no probe, so its health and height are those of its node. */
+  readonly unprobed?: boolean;
+  /** The chain that it says it is on. */
+  readonly network?: string | null;
+  /** That of its node, whichever component signs. */
+  readonly signing?: Signing | null;
+  /** While its chain stands still: whether its own vote is among those for the next block. */
+  readonly ownVote?: boolean | null;
+}
+
+/** One thing that a reading must show. */
+export interface HealthCriterion {
+  readonly fails: (reading: HealthReading, input: HealthInput) => boolean;
+  readonly reasonOf: (reading: HealthReading, input: HealthInput) => Reason;
+  /** Once it has failed for this long, the node fails without the rest of its health wait. */
+  readonly decisiveMs?: number;
 }
 
 /** What the chain's other nodes report now. */
@@ -81,6 +103,14 @@ export interface HealthPolicy {
   readonly kind: UpgradeKind;
   /** How long a node may take until its first answer; null: the default for its kind of upgrade. */
   readonly startupTimeoutMs: number | null;
+  /** How long a node may take to catch up, and a validator to sign again. */
+  readonly catchUpMs: number;
+  /** The manifest announces that the node syncs from scratch. */
+  readonly resyncs: boolean;
+  /** A rollback may restore older data, and cannot undo a jailing. */
+  readonly isRollback: boolean;
+  /** The operator calls the node a validator, so a check that cannot see its signatures says so. */
+  readonly expectsSigning: boolean;
 }
 
 export const DEFAULT_HEALTH_POLICY: HealthPolicy = {
@@ -99,6 +129,10 @@ export const DEFAULT_HEALTH_POLICY: HealthPolicy = {
   toleratesDegraded: false,
   kind: 'none',
   startupTimeoutMs: null,
+  catchUpMs: 3_600_000,
+  resyncs: false,
+  isRollback: false,
+  expectsSigning: false,
 };
 
 export interface HealthInput {

@@ -1,11 +1,14 @@
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { renderDuration } from '../time/duration-text.ts';
 import { isoTime } from '../time/iso-time.ts';
-import { growthTimes, STALL_TOLERANCE_MS } from './baseline.ts';
-import { doubts, lastGoodAt, persistentFailures, silence } from './failed-criteria.ts';
+import { growthTimes } from './baseline.ts';
+import { isHalted } from './chain-height.ts';
+import { decisiveFailures, doubts, lastGoodAt, persistentFailures, silence } from './failed-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
 import { type HeightProgress, heightProgress } from './height-progress.ts';
+import { passReason } from './pass-reason.ts';
 import { crashOf, currentProcess, restartsSinceStart } from './process-history.ts';
+import { signingProof } from './signing-proof.ts';
 import { isAnswered, mayBeMigrating, mayBeStarting, startupDeadline } from './startup.ts';
 
 export { DEFAULT_HEALTH_POLICY, type HealthInput, type HealthPolicy, type HealthReading } from './health-input.ts';
@@ -20,6 +23,8 @@ export type HealthVerdict =
 
 /** Docker ends `starting` by itself after its retries; this bounds a check whose interval is very long. */
 const RUNTIME_CHECK_MS = 300_000;
+/** How long a synced validator's signing may stay unknown before a person is asked. */
+const SIGNATURE_MS = 300_000;
 
 /**
  * Whether an upgraded node is as healthy as it was before (spec "WaitForHealthValidation"). A crash fails it at once.
@@ -37,9 +42,23 @@ export function evaluateHealth(input: HealthInput): HealthVerdict {
   const answered = firstAnswer < 0 ? [] : life.slice(firstAnswer);
   const last = readings.at(-1);
   const starting = answered.length === 0 && last !== undefined && mayBeStarting(last, input);
-  const verdict = starting ? whileStarting(readings, last, input) : afterStart(readings, answered, input);
+  const verdict =
+    failsAtOnce(life, answered, input) ??
+    (starting ? whileStarting(readings, last, input) : afterStart(readings, answered, input));
   if (verdict.kind !== 'failed' || mayBeStopped(readings, answered, input)) return verdict;
   return { kind: 'stalled', reasons: verdict.reasons };
+}
+
+/** Another identity, or a validator that is on its way to jail, does not get the rest of its health wait. */
+function failsAtOnce(
+  life: readonly HealthReading[],
+  answered: readonly HealthReading[],
+  input: HealthInput,
+): HealthVerdict | null {
+  const reasons = decisiveFailures(life, input);
+  if (reasons.length > 0) return { kind: 'failed', reasons };
+  const proof = signingProof(answered, input);
+  return proof.kind === 'missed' && proof.isUrgent ? { kind: 'failed', reasons: [proof.reason] } : null;
 }
 
 /**
@@ -95,6 +114,13 @@ function afterStart(
   if (onlyNotReady && mustGrow(input) && heightProgress(answered, input).kind !== 'growing') {
     return byHeight(answered, last, input);
   }
+  // Clients that depend on this one, such as a validator client, are not healthy before it has caught up.
+  const onlyOthers = open.every(({ code }) => code === 'other_component_unhealthy');
+  const syncingAt = answered.findLast(({ syncStatus }) => syncStatus === 'syncing')?.receivedAt;
+  if (onlyOthers && syncingAt !== undefined && heightProgress(answered, input).kind !== 'stalled') {
+    const until = Math.min(syncingAt + policy.graceMs, input.commandEndedAt + policy.catchUpMs);
+    if (now < until) return { kind: 'wait', reasons: open, until };
+  }
   // Until a node that may be migrating has made a block, it is given its whole startup timeout.
   const patient = mayBeMigrating(policy) && policy.checksHeight && growthTimes(readings).length === 0;
   const startedBy = patient ? startupDeadline(input, last) : 0;
@@ -135,7 +161,7 @@ function byHeight(answered: readonly HealthReading[], last: HealthReading, input
     return { kind: 'stalled', reasons: [reason('duplicate_instance', { others: last.otherInstances.join(', ') })] };
   }
   const progress = mustGrow(input) ? heightProgress(answered, input) : null;
-  if (progress === null || progress.kind === 'growing') return passed(answered, last, input, progress);
+  if (progress === null || progress.kind === 'growing') return bySigning(answered, last, input, progress);
   const height = last.height ?? 'unknown';
   const cause = (last.height === null && last.probeError) || last.referenceError;
   const causes = cause ? [reason('probe_failed', { cause })] : [];
@@ -150,30 +176,33 @@ function byHeight(answered: readonly HealthReading[], last: HealthReading, input
   if (progress.kind === 'stalled') return { kind: 'failed', reasons: [reason('sync_stalled', { height }), ...causes] };
   // The gate for a halted chain holds the next batch, but only a profile with a longest block interval has that gate.
   const gated = progress.kind === 'chain_halted' && !patient && input.chain.maxBlockIntervalMs !== null;
-  return gated ? passed(answered, last, input, progress) : { kind: 'stalled', reasons: waiting };
+  return gated ? bySigning(answered, last, input, progress) : { kind: 'stalled', reasons: waiting };
 }
 
-/** Only a node that passes every criterion is reported as healthy. */
-function passed(
+/** Everything else passes, so a validator's signatures decide. No signature can be expected of a halted chain. */
+function bySigning(
   answered: readonly HealthReading[],
   last: HealthReading,
-  { baseline, policy }: HealthInput,
+  input: HealthInput,
   progress: HeightProgress | null,
 ): HealthVerdict {
-  const syncing = last.syncStatus === 'syncing';
-  const catchingUp = syncing && baseline?.synced === true;
-  const verdict = (why: Reason): HealthVerdict => ({ kind: 'healthy', reason: why, catchingUp });
-  if (progress?.kind === 'chain_halted')
-    return verdict(reason('passed_on_halted_chain', { height: last.height ?? '?' }));
-  if (last.applicationHealth === 'degraded' && baseline?.healthy === true) return verdict(reason('passed_degraded'));
-  const watchedMs = last.receivedAt - (answered[0]?.receivedAt ?? last.receivedAt);
-  const noBlock = last.height !== null && watchedMs > STALL_TOLERANCE_MS && growthTimes(answered).length === 0;
-  const unwell = [
-    last.applicationHealth === 'degraded' && 'healthy_expression is false',
-    last.runtimeHealth === 'unhealthy' && "the container's health check fails",
-    policy.checksReady && last.ready !== true && 'ready_expression is not true',
-    (noBlock || last.syncStatus === 'stalled') && 'its height is not increasing',
-  ].filter((text) => text !== false);
-  if (unwell.length > 0) return verdict(reason('passed_no_worse', { what: unwell.join(' and ') }));
-  return verdict(reason(syncing ? 'passed_syncing' : 'health_passed'));
+  const { policy, baseline } = input;
+  const standsStill = progress ? progress.kind === 'chain_halted' : isHalted(input.chain, input.now);
+  const proof = standsStill ? null : signingProof(answered, input);
+  if (proof?.kind === 'missed') return { kind: 'failed', reasons: [proof.reason] };
+  if (proof?.kind === 'pending') {
+    const isSlow = last.syncStatus === 'syncing' || baseline?.signing?.unit === 'epoch';
+    const syncedAt = answered.findLast(({ syncStatus }) => syncStatus === 'syncing') ?? answered[0] ?? last;
+    const until = isSlow ? input.commandEndedAt + policy.catchUpMs : syncedAt.receivedAt + policy.waitMs + SIGNATURE_MS;
+    return input.now < until
+      ? { kind: 'wait', reasons: [proof.reason], until }
+      : { kind: 'stalled', reasons: [proof.reason] };
+  }
+  const syncing = answered.slice(-policy.consecutive).some(({ syncStatus }) => syncStatus === 'syncing');
+  const outcome = { isHalted: progress?.kind === 'chain_halted', note: proof?.kind === 'signed' ? proof.note : null };
+  return {
+    kind: 'healthy',
+    reason: passReason(answered, last, input, outcome),
+    catchingUp: syncing && baseline?.synced === true,
+  };
 }

@@ -18,6 +18,8 @@ export interface NodeHealthFacts {
   readonly running: boolean | null;
   /** A component keeps crashing, though it may be running just now. */
   readonly crashLooping?: boolean;
+  /** No node of its chain is ahead of it. It still shows as stalled, but rollouts do not count it as unavailable. */
+  readonly chainHalted?: boolean;
   readonly applicationHealth: ApplicationHealth;
   readonly syncStatus: SyncStatus;
   /** The chain has a `healthy_expression` / a `synced_expression`. Without one, the value is always unknown. */
@@ -39,8 +41,8 @@ export function isEvaluated(state: NodeState): boolean {
 function observedState(facts: NodeHealthFacts): NodeState {
   const { applicationHealth, syncStatus } = facts;
   if (facts.running === false || facts.crashLooping) return 'down';
-  if (applicationHealth === 'critical' || applicationHealth === 'degraded' || syncStatus === 'stalled')
-    return 'degraded';
+  const isStalled = syncStatus === 'stalled' && !facts.chainHalted;
+  if (applicationHealth === 'critical' || applicationHealth === 'degraded' || isStalled) return 'degraded';
   // Alive but not known to be healthy. Unknown is never healthy if the chain defines an expression.
   const unknown =
     facts.running === null ||

@@ -33,6 +33,38 @@ export const HEALTH_REASONS = {
     severity: 'warning',
     sentence: '{binary} was running before the upgrade and is not running now.',
   },
+  other_component_unhealthy: {
+    severity: 'warning',
+    sentence: '{binary} was healthy before the upgrade and is not now.',
+  },
+  network_changed: { severity: 'warning', sentence: 'The node was on the chain {before} and is now on {now}.' },
+  height_lost: {
+    severity: 'warning',
+    sentence:
+      'The node was at height {before} and is now at {now}, so it has lost its data or reads another directory.',
+  },
+  keys_changed: { severity: 'critical', sentence: 'The validator had {before} before the upgrade and has {now} now.' },
+  keys_added: {
+    severity: 'critical',
+    sentence:
+      'The validator had {before} before the upgrade and has {now} now. A key that another host also uses gets slashed.',
+  },
+  stopped_signing: {
+    severity: 'critical',
+    sentence: 'The validator signed before the upgrade and does not now: {cause}.',
+  },
+  waiting_for_signature: { severity: 'info', sentence: 'Waiting for the validator to sign again: {cause}.' },
+  crashed_after_check: { severity: 'warning', sentence: '{binary} has crashed.' },
+  fell_behind: { severity: 'warning', sentence: 'It was synced and has fallen behind.' },
+  upgraded_node_unwell: {
+    severity: 'info',
+    sentence: 'Waiting to see whether {node}, which was upgraded, recovers. {why}',
+  },
+  upgrade_regressed: { severity: 'warning', sentence: '{node} went wrong after it passed its health check.{why?}' },
+  validator_not_signing: { severity: 'critical', sentence: '{node} is not signing: {cause}.' },
+  signing_unknown: { severity: 'critical', sentence: '{node} may have stopped signing: {cause}.' },
+  validator_jailed: { severity: 'critical', sentence: '{node} is {status}.' },
+  duplicate_key: { severity: 'critical', sentence: '{nodes} have the same validator key on their disks: {key}.' },
   waiting_for_block: { severity: 'info', sentence: 'No new block yet: the node is at height {height}.' },
   duplicate_instance: { severity: 'critical', sentence: 'A second instance of the node is running: {others}.' },
   passed_syncing: { severity: 'info', sentence: 'Upgraded and still syncing.' },

@@ -25,6 +25,11 @@ export interface SigningFacts extends Turns {
   readonly error: string | null;
 }
 
+/** The verdict on a heartbeat. `standing` is the last one that was known. */
 export interface Signing extends SigningFacts {
   readonly status: SigningStatus;
+  /** Why it is not signing, or why that is unknown. */
+  readonly cause: string | null;
+  /** The keys with which it was last seen signing; null if it never was. */
+  readonly signedAs: SigningKeys | null;
 }

@@ -156,6 +156,7 @@ export interface SnapshotParts {
   readonly trust?: RolloutSnapshot['trust'];
   readonly quorum?: Partial<QuorumFacts>;
   readonly stalledChecks?: RolloutSnapshot['stalledChecks'];
+  readonly troubled?: RolloutSnapshot['troubled'];
   readonly catchingUp?: RolloutSnapshot['catchingUp'];
   readonly silenceCountsFrom?: number;
 }
@@ -173,6 +174,7 @@ export function aSnapshot(parts: SnapshotParts): RolloutSnapshot {
     chain: aChain(chain),
     fleet: known,
     stalledChecks: parts.stalledChecks ?? [],
+    troubled: parts.troubled ?? [],
     catchingUp: parts.catchingUp ?? [],
     overrides,
     windows,

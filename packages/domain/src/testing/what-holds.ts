@@ -18,7 +18,10 @@ export interface HoldingFacts {
   readonly chain?: Partial<ChainFacts>;
   /** Rows beside `a`, none of which would start. */
   readonly others?: readonly RolloutNodeFacts[];
-  readonly snapshot?: Pick<SnapshotParts, 'windows' | 'freezes' | 'budgets' | 'quorum' | 'trust' | 'catchingUp'>;
+  readonly snapshot?: Pick<
+    SnapshotParts,
+    'windows' | 'freezes' | 'budgets' | 'quorum' | 'trust' | 'catchingUp' | 'troubled'
+  >;
 }
 
 /** For tests and the page of rule combinations: how to make a gate block a node. */
@@ -65,6 +68,12 @@ export const WHAT_HOLDS: Readonly<Record<StartGateName, WhatHolds>> = {
     code: 'catching_up',
     purposes: FIRST,
     facts: (now) => ({ snapshot: { catchingUp: [{ nodeId: 'y', batchIndex: -1, deadline: now + HOUR }] } }),
+  },
+  upgraded_nodes: {
+    when: 'a node that the rollout has upgraded is in trouble',
+    code: 'upgraded_node_unwell',
+    purposes: FIRST,
+    facts: () => ({ snapshot: { troubled: [{ nodeId: 'y', why: 'It has fallen behind.', regressedAt: null }] } }),
   },
   trust: {
     when: "the release breaks the chain's trust rules, and no node has started",

@@ -14,6 +14,13 @@ function behindUntil(deadline: number): SnapshotParts {
   };
 }
 
+function troubledSince(regressedAt: number | null): SnapshotParts {
+  return {
+    nodes: [ended('a', 'succeeded'), aRow('b', { batchIndex: 1 })],
+    troubled: [{ nodeId: 'a', why: messageOf(reason('health_regressed')), regressedAt }],
+  };
+}
+
 /** For tests: what a health check against the node's baseline waits for, and how it ends. */
 export const HEALTH_CASES = {
   node_starting: checking(reason('node_starting', { cause: 'connection refused' })),
@@ -23,6 +30,15 @@ export const HEALTH_CASES = {
   health_regressed: checking(reason('health_regressed')),
   container_unhealthy: checking(reason('container_unhealthy')),
   other_component_down: checking(reason('other_component_down', { binary: 'lighthouse' })),
+  other_component_unhealthy: checking(reason('other_component_unhealthy', { binary: 'validator' })),
+  network_changed: checking(reason('network_changed', { before: 'cosmoshub-4', now: 'test-chain' })),
+  height_lost: checking(reason('height_lost', { before: 90_000, now: 12 })),
+  keys_changed: checking(reason('keys_changed', { before: '8 keys', now: '0 keys' })),
+  keys_added: checking(reason('keys_added', { before: '8 keys', now: '9 keys' })),
+  stopped_signing: checking(reason('stopped_signing', { cause: 'it missed the last 10 blocks' })),
+  waiting_for_signature: checking(reason('waiting_for_signature', { cause: 'it is catching up' })),
+  upgraded_node_unwell: (): WhyCase => ofRollout(troubledSince(null)),
+  upgrade_regressed: (now: number): WhyCase => ofRollout(troubledSince(now - 1_000)),
   waiting_for_block: checking(reason('waiting_for_block', { height: 99 })),
   duplicate_instance: checking(reason('duplicate_instance', { others: 'node-2' })),
   health_check_stalled: (): WhyCase =>

@@ -209,6 +209,9 @@ export interface HealthValidationsTable {
   baseline: unknown;
   stalled_at: Date | null;
   catch_up_by: Date | null;
+  watch_until: Date | null;
+  watch_reason: unknown;
+  regressed_at: Date | null;
 }
 
 export interface IdempotencyKeysTable {
@@ -222,7 +225,7 @@ export interface IdempotencyKeysTable {
 
 export interface IncidentsTable {
   id: Generated<string>;
-  category: 'upgrade_failed' | 'upgrade_rollback_failed' | 'upgrade_stalled' | 'identity_cloned' | 'height_passed' | 'stop_timed_out' | 'duplicate_instance' | 'version_drift' | 'config_invalid' | 'upgrade_not_ready' | 'source_failing' | 'automatic_upgrade' | 'node_disagrees' | 'fork_missed';
+  category: 'upgrade_failed' | 'upgrade_rollback_failed' | 'upgrade_stalled' | 'identity_cloned' | 'height_passed' | 'stop_timed_out' | 'duplicate_instance' | 'version_drift' | 'config_invalid' | 'upgrade_not_ready' | 'source_failing' | 'automatic_upgrade' | 'node_disagrees' | 'fork_missed' | 'validator_not_signing' | 'validator_jailed' | 'duplicate_key' | 'crash_loop' | 'upgrade_regressed';
   severity: 'info' | 'warning' | 'critical';
   status: Generated<'open' | 'acknowledged' | 'resolved'>;
   node_id: string | null;
@@ -278,6 +281,8 @@ export interface NodeComponentsTable {
   halt_height: number | null;
   halt_plan: string | null;
   fork_schedule: unknown;
+  health: string | null;
+  local_keys: string[] | null;
   checkpoints: Generated<unknown>;
 }
 
@@ -354,6 +359,8 @@ export interface NodesTable {
   removed_at: Date | null;
   reference_height: number | null;
   reference_grew_at: Date | null;
+  signing: unknown;
+  signed_at: Date | null;
 }
 
 export interface NotificationChannelsTable {
@@ -505,6 +512,7 @@ export interface RolloutNodesTable {
   awaits_workflow: Generated<boolean>;
   workflow_offered_at: Date | null;
   was_armed: Generated<boolean>;
+  missed: unknown;
 }
 
 export interface RolloutPlansTable {
@@ -595,6 +603,7 @@ export interface RolloutsTable {
   release_spec: unknown;
   node_types: string[] | null;
   yielded: Generated<boolean>;
+  resync: Generated<boolean>;
 }
 
 export interface RuleOverridesTable {

@@ -73,6 +73,7 @@ export async function insertRollout(
     release_spec: upgrade.release_spec ? json(upgrade.release_spec) : null,
     released_at: upgrade.released_at,
     migration_type: upgrade.migration_type,
+    resync: upgrade.resync ?? false,
     recovery_plan: upgrade.recovery_plan,
     two_person_approval: draft.twoPersonApproval,
     start_approval: draft.startApproval,

@@ -29,6 +29,7 @@ export interface UpgradeFacts extends NamedArtifacts {
   readonly target_version: string | null;
   readonly manifest_content_hash: string | null;
   readonly migration_type: MigrationType;
+  readonly resync?: boolean | undefined;
   readonly recovery_plan: string | null;
   readonly drift_policy: 'fail' | 'overwrite';
   readonly link_policy: 'follow' | 'replace';
@@ -148,6 +149,7 @@ async function upgradeOfManifest(
         }),
     manifest_content_hash: contentHash,
     migration_type: manifest.state_compatibility.migration_type,
+    resync: manifest.state_compatibility.resync,
     recovery_plan: manifest.recovery_plan ?? request.recovery_plan ?? null,
     drift_policy: request.drift_policy ?? manifest.drift ?? 'fail',
     link_policy: manifest.link,

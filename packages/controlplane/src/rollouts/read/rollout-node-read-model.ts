@@ -11,6 +11,7 @@ import { decodeCursor, toPage } from '../../http/page-cursor.ts';
 import { storedReason, storedReasons } from '../../http/reason-view.ts';
 import { timestampOrNull } from '../../http/timestamps.ts';
 import { isOnline } from '../../nodes/liveness.ts';
+import { missedView } from '../../nodes/signing-view.ts';
 import type { ChainLimits } from '../snapshot/load-rollout-snapshot.ts';
 import { nodeFacts } from '../snapshot/rollout-facts.ts';
 import { explainNodes } from './explain-nodes.ts';
@@ -102,7 +103,7 @@ function selectNodes(db: Db, rolloutId: string) {
       (eb) =>
         eb
           .selectFrom('health_validations as v')
-          .select(['v.reasons', 'v.attempt_id'])
+          .select(['v.reasons', 'v.attempt_id', 'v.watch_until', 'v.watch_reason', 'v.regressed_at'])
           .whereRef('v.rollout_node_id', '=', 'rn.id')
           .orderBy('v.created_at', 'desc')
           .limit(1)
@@ -132,6 +133,9 @@ function selectNodes(db: Db, rolloutId: string) {
       'cmd.acknowledged_at',
       'cmd.deadline_at',
       'cmd.late_result',
+      'health.watch_until',
+      'health.watch_reason',
+      'health.regressed_at',
       'health.reasons as health_reasons',
       'health.attempt_id as health_attempt_id',
     ])
@@ -175,6 +179,9 @@ function nodeView(row: RolloutNodeRow, why: readonly ReasonView[], now: Date): R
     ended_at: timestampOrNull(row.ended_at),
     duration_ms: row.duration_ms,
     downtime_ms: row.downtime_ms,
+    missed: missedView(row),
+    watched_until: timestampOrNull(row.watch_until),
+    regression: row.status === 'succeeded' && row.regressed_at ? (storedReasons([row.watch_reason])[0] ?? null) : null,
   };
 }
 

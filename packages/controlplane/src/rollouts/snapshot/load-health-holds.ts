@@ -3,23 +3,35 @@ import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 
-/** The health checks that block a rollout: stalled ones, and passed ones whose node is still catching up. */
+/** The health checks that block a rollout: stalled ones, and passed ones whose node is catching up or in trouble. */
 export async function loadHealthHolds(
   db: Db,
   rolloutId: string,
-): Promise<Required<Pick<RolloutSnapshot, 'stalledChecks' | 'catchingUp'>>> {
+): Promise<Required<Pick<RolloutSnapshot, 'stalledChecks' | 'catchingUp' | 'troubled'>>> {
   const rows = await db
     .selectFrom('health_validations as v')
     .innerJoin('rollout_nodes as rn', 'rn.id', 'v.rollout_node_id')
-    .select(['v.node_id', 'v.reasons', 'v.catch_up_by', 'rn.batch_index'])
+    .select([
+      'v.node_id',
+      'v.reasons',
+      'v.catch_up_by',
+      'v.status',
+      'v.watch_reason',
+      'v.regressed_at',
+      'rn.batch_index',
+    ])
     .where('v.rollout_id', '=', rolloutId)
-    .where(sql<boolean>`(v.catch_up_by is not null or (v.status = 'open' and v.stalled_at is not null))`)
+    .where(sql<boolean>`(v.watch_reason is not null or v.catch_up_by is not null
+                    or (v.status = 'open' and v.stalled_at is not null))`)
     .orderBy('v.created_at')
     .execute();
   return {
     stalledChecks: rows
-      .filter(({ catch_up_by }) => catch_up_by === null)
+      .filter(({ status }) => status === 'open')
       .map((row) => ({ nodeId: row.node_id, why: (row.reasons as readonly Reason[]).map(messageOf).join(' ') })),
+    troubled: rows.flatMap(({ node_id: nodeId, watch_reason: why, regressed_at: at }) =>
+      why === null ? [] : [{ nodeId, why: messageOf(why as Reason), regressedAt: at?.getTime() ?? null }],
+    ),
     catchingUp: rows.flatMap(({ node_id: nodeId, batch_index: batchIndex, catch_up_by: by }) =>
       by === null ? [] : [{ nodeId, batchIndex, deadline: by.getTime() }],
     ),

@@ -35,3 +35,14 @@ export async function writePhases(tx: Db, phases: ReadonlyMap<string, UpgradePha
       from jsonb_to_recordset(${storableJson(rows)}::jsonb) as p(id uuid, phase text)
      where r.id = p.id and r.id = any(${[...phases.keys()]}::uuid[])`.execute(tx);
 }
+
+/** Stores what attempts cost their validators. A row that is locked is left for the next time. */
+export async function writeMissed(db: Db, counts: readonly { id: string; missed: object }[]): Promise<void> {
+  if (counts.length === 0) return;
+  await sql`
+    update rollout_nodes rn set missed = c.missed
+      from jsonb_to_recordset(${storableJson(counts)}::jsonb) as c(id uuid, missed jsonb)
+     where rn.id = c.id and rn.missed is distinct from c.missed
+       and rn.id = any(array(select id from rollout_nodes where id = any(${counts.map(({ id }) => id)}::uuid[])
+                                for no key update skip locked))`.execute(db);
+}

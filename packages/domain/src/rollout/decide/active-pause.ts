@@ -2,6 +2,7 @@ import { REASONS, type Reason, type ReasonCode, reason } from '../../reasons/rea
 import type { RolloutControl } from '../../state/rollout-control.ts';
 import { catchUpTimedOut } from '../gates/catching-up.ts';
 import { chainHaltedReason } from '../gates/chain-halted.ts';
+import { regressionPause } from '../gates/upgraded-nodes.ts';
 import type { DecisionContext } from '../snapshot/decision-context.ts';
 import { stalledReason } from '../snapshot/health-holds.ts';
 import { canaryPauseReason } from '../strategy/canary.ts';
@@ -13,6 +14,7 @@ const LIFTED_BY_FORCE: readonly string[] = [
   'max_failures_exceeded',
   'failure_class_limit',
   'chain_halted',
+  'upgrade_regressed',
 ];
 
 /** Whether the text is the code of a reason. */
@@ -44,6 +46,7 @@ function reasonAgain(context: DecisionContext): Reason {
   if (code === 'max_failures_exceeded') return maxFailuresReason(context);
   if (code === 'failure_class_limit') return classReason(context) ?? reason(code);
   if (code === 'chain_halted') return chainHaltedReason(context);
+  if (code === 'upgrade_regressed') return regressionPause(context) ?? reason(code, { node: 'An upgraded node' });
   if (code === 'catch_up_timed_out') return catchUpTimedOut(context);
   if (code === 'health_check_stalled') return stalledReason(context.snapshot) ?? reason(code);
   const ofCanaries = code === null ? null : canaryPauseReason(code, context);

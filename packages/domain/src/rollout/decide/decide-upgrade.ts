@@ -2,6 +2,7 @@ import { type Reason, type ReasonCode, reason } from '../../reasons/reasons.ts';
 import { NEXT_WAVE_MS, roomInWave } from '../batching/wave.ts';
 import type { StartCandidate } from '../gates/start-gate.ts';
 import { type GateSelection, selectStarts } from '../gates/start-gates.ts';
+import { regressionPause } from '../gates/upgraded-nodes.ts';
 import type { DecisionContext } from '../snapshot/decision-context.ts';
 import { drain, earliest, underwayCount, underwayReasons } from '../snapshot/drain.ts';
 import type { RolloutDecision } from '../snapshot/rollout-decision.ts';
@@ -112,7 +113,10 @@ export function decideUpgrade(context: DecisionContext): RolloutDecision {
   const waiting = [...retries.waiting, ...selection.waiting, ...(verdict.kind === 'wait' ? verdict.reasons : [])];
   if (nodes.length > 0) return { kind: 'run', status: 'running', nodes, reasons: waiting };
   const reasons = [...underwayReasons(context), ...waiting];
-  if (reasons.length === 0) return finish(context);
+  if (reasons.length === 0) {
+    const regressed = regressionPause(context);
+    return regressed ? holdBack(context, regressed, retries) : finish(context);
+  }
   const until = earliest(
     verdict.kind === 'wait' ? verdict.until : null,
     earliestOfferExpiry(context.offered, context.now),

@@ -24,12 +24,14 @@ import { scheduledStart } from './scheduled-start.ts';
 import { stagingAhead } from './staging-ahead.ts';
 import type { GateContext, Hold, StartCandidate, StartGate } from './start-gate.ts';
 import { trust } from './trust.ts';
+import { upgradedNodes } from './upgraded-nodes.ts';
 
 /** The gate names, in the order in which their reasons are reported. */
 export const START_GATE_NAMES = [
   'chain_halted',
   'chain_yielded',
   'catching_up',
+  'upgraded_nodes',
   'trust',
   'freeze',
   'maintenance_window',
@@ -52,11 +54,17 @@ export type StartGateName = (typeof START_GATE_NAMES)[number];
 const GATES_AFTER_A_SWAP: readonly StartGateName[] = ['chain_yielded', 'node_quarantined', 'node_busy'];
 
 /** A skipped node that is retried was neither staged nor armed, and its upgrade may be what a halted chain needs. */
-const NOT_AFTER_A_SKIP: readonly StartGateName[] = ['chain_halted', 'staging_ahead', 'activation_on_host'];
+const NOT_AFTER_A_SKIP: readonly StartGateName[] = [
+  'chain_halted',
+  'upgraded_nodes',
+  'staging_ahead',
+  'activation_on_host',
+];
 
 /** These protect what a running node does. A node that has halted for a fork does nothing until it is upgraded. */
 const GATES_OF_AVAILABILITY: readonly StartGateName[] = [
   'chain_halted',
+  'upgraded_nodes',
   'on_duty',
   'quorum_guard',
   'disruption_budget',
@@ -77,6 +85,7 @@ const START_GATES: Readonly<Record<StartGateName, StartGate>> = {
   chain_yielded: chainYielded,
   chain_halted: waitingOutAnOutage(chainHalted),
   catching_up: catchingUp,
+  upgraded_nodes: upgradedNodes,
   trust,
   freeze,
   maintenance_window: maintenanceWindow,

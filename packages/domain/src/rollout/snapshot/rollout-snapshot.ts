@@ -48,6 +48,8 @@ export interface RolloutSnapshot {
   readonly stalledChecks?: readonly StalledCheck[];
   /** Upgraded nodes that the next batch waits for; omitted if there are none. */
   readonly catchingUp?: readonly CatchingUp[];
+  /** Upgraded nodes that went wrong after their health check; omitted if there are none. */
+  readonly troubled?: readonly TroubledNode[];
   /** The nodes that later components of its group are staging; omitted if there are none. */
   readonly laterStaging?: readonly StagingNodeFacts[];
   /** Missing heartbeats before this time are due to a control plane outage. Omitted when no outage is known. */
@@ -181,4 +183,12 @@ export interface FleetNodeFacts extends ScopedNode {
     /** The rollout's own height or plan makes it wait for this fork. */
     readonly scheduled: boolean;
   };
+}
+
+/** A node that the watch after its health check has found in trouble. */
+export interface TroubledNode {
+  readonly nodeId: string;
+  readonly why: string;
+  /** When the trouble was blamed on the upgrade, in epoch milliseconds; null while it is too early to tell. */
+  readonly regressedAt: number | null;
 }

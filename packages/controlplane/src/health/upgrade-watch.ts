@@ -1,0 +1,153 @@
+import { type Trouble, type WatchVerdict, watchUpgrade } from '@hoodcloud/domain/health/upgrade-watch';
+import { messageOf, reason, severityOf } from '@hoodcloud/domain/reasons/reasons';
+import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
+import { sql } from 'kysely';
+import type { Database, Db } from '../db/database.ts';
+import type { Reconciler, Services } from '../feature/feature.ts';
+import { endWatches, HAS_LATER_ATTEMPT, noteWatch } from '../health-checks/watches.ts';
+import { resolveIncident } from '../incidents/incident-service.ts';
+import { openIncident } from '../incidents/open-incident.ts';
+import { OFFLINE_AFTER_MS } from '../nodes/liveness.ts';
+import { wakeRollout } from '../temporal/temporal-outbox.ts';
+import type { ChainEvaluators } from './chain-evaluators.ts';
+import { loadValidations, type OpenValidation } from './open-validations.ts';
+import { inputOf, kindOf } from './validation-input.ts';
+
+const ACTOR = 'system:upgrade-watch';
+/** Several times the longest that trouble must last. */
+const READINGS_MS = 300_000;
+/** A row becomes visible slightly after its timestamp. */
+const OVERLAP_MS = 2_000;
+const SWEEP_MS = 10_000;
+
+interface Suspect {
+  readonly id: string;
+  readonly passedAt: number;
+  /** An operator accepted it with its faults, so only a crash is news. */
+  readonly wasForced: boolean;
+  readonly crashed: readonly string[];
+  readonly version: string;
+  readonly groupId: string | null;
+}
+
+/** Watches nodes after their health check. Trouble holds their rollout, and trouble that lasts opens an incident. */
+export function upgradeWatch({ db }: Pick<Services, 'db'>, evaluators: ChainEvaluators): Reconciler {
+  let ranAt = 0;
+  let sweptAt = 0;
+  return {
+    name: 'upgrade-watch',
+    intervalMs: 1_000,
+    wokenBy: null,
+    runs: 'leader',
+    run: async (at) => {
+      const now = at.getTime();
+      const sweeps = now - sweptAt >= SWEEP_MS;
+      if (sweeps) {
+        await db.transaction().execute((tx) => sweep(tx, at));
+        sweptAt = now;
+      }
+      const suspects = await loadSuspects(db, new Date(sweeps ? 0 : ranAt - OVERLAP_MS));
+      ranAt = now;
+      if (suspects.size === 0) return 0;
+      const sharedBy = new Map<string, Trouble[]>();
+      let changed = 0;
+      const chosen = sql`id = any(${[...suspects.keys()]}::uuid[])`;
+      for await (const check of loadValidations(db, chosen, sql`${new Date(now - READINGS_MS)}`)) {
+        const suspect = suspects.get(check.id);
+        const chain = await evaluators.of(check.chainProfileId);
+        if (!suspect) continue;
+        const shared = sharedBy.get(check.rolloutId) ?? (await sharedTrouble(db, check, now));
+        sharedBy.set(check.rolloutId, shared);
+        const input = inputOf(check, chain, { now, peers: null, silenceCountsFrom: 0 });
+        const { passedAt, crashed, wasForced } = suspect;
+        const verdict = watchUpgrade({ ...input, passedAt, crashed, shared, ...(wasForced && { readings: [] }) });
+        if (await record(db, check, suspect, verdict)) changed += 1;
+      }
+      return changed;
+    },
+  };
+}
+
+/**
+ * The watched checks whose heartbeats are worth reading. A node that exits at the next fork's height has not crashed,
+ * and neither counts a component that was not healthy before.
+ */
+async function loadSuspects(db: Db, heardSince: Date): Promise<Map<string, Suspect>> {
+  const { rows } = await sql<Suspect>`
+    select v.id, extract(epoch from v.ended_at)::float8 * 1000 as "passedAt", coalesce(c.crashed, '{}') as crashed,
+           v.reasons -> 0 ->> 'code' = 'passed_by_operator' as "wasForced", o.target_version as version,
+           o.group_id as "groupId"
+      from health_validations v
+      join nodes n on n.id = v.node_id
+      join rollouts o on o.id = v.rollout_id
+     cross join lateral (
+        select array_agg(binary_name::text) filter (
+                 where (crashed or restart_times[1] > v.ended_at) and not coalesce(abs(halt_height - n.height) <= 1, false)
+                   and (binary_name = v.binary_name or v.baseline -> 'othersWell' ? binary_name)) as crashed,
+               bool_or(binary_name = v.binary_name and v.expected_checksum in (installed_checksum, '')) as has_release
+          from node_components where node_id = n.id) c
+     where v.watch_until is not null and n.state <> 'maintenance' and n.last_heartbeat_at > ${heardSince}
+       and (v.watch_reason is not null or c.has_release and (
+              c.crashed is not null or n.application_health <> 'ok' or n.sync_status <> 'synced'))
+       and not ${HAS_LATER_ATTEMPT}`.execute(db);
+  return new Map(rows.map((row) => [row.id, row]));
+}
+
+/**
+ * The trouble that most of the chain's unchanged nodes have too. One of them is not enough, because a single node that
+ * is always behind would excuse every release.
+ */
+async function sharedTrouble(db: Db, { rolloutId, chainProfileId }: OpenValidation, now: number): Promise<Trouble[]> {
+  const { rows } = await sql<Record<Trouble, boolean>>`
+    select count(*) filter (where n.signing ->> 'status' = 'not_signing')
+             > greatest(1, count(*) filter (where n.signing ->> 'status' = 'signing')) as signing,
+           count(*) filter (where n.sync_status in ('syncing', 'stalled')) > greatest(1, count(*) / 2) as lag,
+           count(*) filter (where n.application_health = 'degraded') > greatest(1, count(*) / 2) as health
+      from nodes n
+     where n.chain_profile_id = ${chainProfileId} and n.last_heartbeat_at > ${new Date(now - OFFLINE_AFTER_MS)}
+       and not exists (select from rollout_nodes rn
+                        where rn.rollout_id = ${rolloutId} and rn.node_id = n.id and rn.attempt_count > 0)`.execute(db);
+  return (['signing', 'lag', 'health'] as const).filter((trouble) => rows[0]?.[trouble]);
+}
+
+function record(db: Database, check: OpenValidation, suspect: Suspect, verdict: WatchVerdict): Promise<boolean> {
+  const { id, nodeId, nodeName, rolloutId, binaryName } = check;
+  return db.transaction().execute(async (tx) => {
+    if (!(await noteWatch(tx, id, verdict.kind === 'well' ? null : verdict.reason, verdict.kind === 'regressed')))
+      return false;
+    if (!isEndedRollout(check.rolloutStatus)) await wakeRollout(tx, rolloutId);
+    if (verdict.kind !== 'regressed') return true;
+    const why = reason('upgrade_regressed', { node: nodeName, why: messageOf(verdict.reason) });
+    await openIncident(tx, {
+      category: 'upgrade_regressed',
+      severity: severityOf(verdict.reason),
+      nodeId,
+      rolloutId,
+      dedupeKey: `upgrade_regressed:${id}`,
+      summary: `${messageOf(why)} It runs ${binaryName} ${suspect.version} since rollout ${rolloutId}. ${adviceOf(check, suspect)}`,
+      reason: why,
+      actor: ACTOR,
+      details: { attempt_id: check.attemptId, reasons: [verdict.reason] },
+    });
+    return true;
+  });
+}
+
+function adviceOf(check: OpenValidation, { groupId }: Suspect): string {
+  if (kindOf(check) === 'fork') return 'The old version cannot run after the fork, so read its log and roll out a fix.';
+  const command = groupId ? `group rollback ${groupId}` : `rollout rollback ${check.rolloutId}`;
+  return `Read its log. If the release is the cause, run: hoodctl ${command} --reason "…"`;
+}
+
+/** Ends watches, and resolves the incidents of nodes that have passed another check of the same component since. */
+async function sweep(tx: Db, now: Date): Promise<void> {
+  for (const rolloutId of await endWatches(tx, now)) await wakeRollout(tx, rolloutId);
+  const { rows } = await sql<{ id: string }>`
+    select i.id from incidents i join rollouts o on o.id = i.rollout_id
+     where i.category = 'upgrade_regressed' and i.status <> 'resolved'
+       and exists (select from rollout_nodes rn join health_validations v on v.rollout_node_id = rn.id
+                    where rn.node_id = i.node_id and v.binary_name = o.binary_name and v.status = 'passed'
+                      and v.created_at > i.created_at)`.execute(tx);
+  for (const { id } of rows)
+    await resolveIncident(tx, { id, actor: ACTOR, reason: 'The node has passed a health check on another release.' });
+}

@@ -1,0 +1,151 @@
+import { isRecovering } from '@hoodcloud/domain/node/silence';
+import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
+import type { Signing } from '@hoodcloud/domain/signing/signing';
+import { hasLostKeys } from '@hoodcloud/domain/signing/signing-status';
+import { turnCount } from '@hoodcloud/domain/signing/turns';
+import { sql } from 'kysely';
+import type { Db } from '../db/database.ts';
+import type { Reconciler, Services } from '../feature/feature.ts';
+import { type Finding, LastingIncidents, wasAccepted } from '../incidents/lasting-incidents.ts';
+import type { NewIncident } from '../incidents/open-incident.ts';
+import { OFFLINE_AFTER_MS, silenceCountsFrom } from '../nodes/liveness.ts';
+import { forgetSigning } from '../nodes/node-readings.ts';
+
+const ACTOR = 'system:validator-watch';
+/** Longer than a heartbeat, so that one reading or a quick restart pages nobody. */
+const NOT_SIGNING_MS = 15_000;
+const UNKNOWN_MS = 120_000;
+/** After a restart, a beacon node knows nothing about liveness for up to two epochs. */
+const UNKNOWN_EPOCHS_MS = 1_200_000;
+
+interface Suspect {
+  readonly nodeId: string;
+  readonly node: string;
+  readonly signing: Signing;
+  readonly signedAt: Date | null;
+  readonly online: boolean;
+  readonly inMaintenance: boolean;
+}
+
+/** Opens an incident for a validator that is jailed, has stopped signing, or can no longer be seen to sign. */
+export function validatorIncidents({ db }: Pick<Services, 'db'>): Reconciler {
+  const incidents = new LastingIncidents(db, ACTOR, ['validator_not_signing', 'validator_jailed']);
+  return {
+    name: 'validator-incidents',
+    intervalMs: 5_000,
+    wokenBy: null,
+    runs: 'leader',
+    run: async (now) => {
+      const recovering = isRecovering(await silenceCountsFrom(db, now), now.getTime());
+      const findings: Finding[] = [];
+      for (const suspect of await loadSuspects(db, now)) {
+        const acceptedAfter = suspect.signedAt ?? new Date(0);
+        const finding = { ...findingOf(suspect, recovering), acceptedAfter };
+        // Whoever resolves the incident of a changed key says that the validator has moved away on purpose.
+        if (hasLostKeys(suspect.signing) && (await wasAccepted(db, finding.incident, acceptedAfter))) {
+          await forgetSigning(db, suspect.nodeId);
+        } else findings.push(finding);
+      }
+      return incidents.update(findings, now);
+    },
+  };
+}
+
+async function loadSuspects(db: Db, now: Date): Promise<Suspect[]> {
+  const online = sql`last_heartbeat_at > ${new Date(now.getTime() - OFFLINE_AFTER_MS)}`;
+  const { rows } = await sql<Suspect>`
+    select id as "nodeId", name as node, signing, signed_at as "signedAt", ${online} as online,
+           state = 'maintenance' as "inMaintenance"
+      from nodes
+     where signing is not null and state not in ('terminating', 'terminated', 'failed')
+       and (signing ->> 'status' in ('not_signing', 'jailed', 'slashed')
+            or signing ->> 'standing' = 'active' and (signing ->> 'status' = 'unknown' or not ${online}))`.execute(db);
+  return rows;
+}
+
+function findingOf({ nodeId, node, signing, signedAt, online, inMaintenance }: Suspect, recovering: boolean): Finding {
+  const { status, missableBlocks, unit } = signing;
+  if (status === 'jailed' || status === 'slashed') {
+    const advice =
+      status === 'jailed'
+        ? 'Fix what kept it from signing, then send an unjail transaction.'
+        : 'Stop every host that has its key before you do anything else.';
+    return {
+      incident: incidentOf(
+        'validator_jailed',
+        nodeId,
+        reason('validator_jailed', { node, status }),
+        advice,
+        `${nodeId}:${status}`,
+      ),
+    };
+  }
+  const isCertain = online && status === 'not_signing';
+  const cause = online ? (signing.cause ?? 'no signature was read') : 'its agent is offline';
+  const why = reason(isCertain ? 'validator_not_signing' : 'signing_unknown', { node, cause });
+  const left =
+    missableBlocks === null
+      ? ''
+      : `At the last reading it was ${turnCount(missableBlocks, 'block')} from being jailed. `;
+  const advice = `${left}Read its log. Do not start its key on another host until this one is stopped for certain.`;
+  return {
+    incident: incidentOf('validator_not_signing', nodeId, why, advice, nodeId),
+    lastsMs: isCertain ? NOT_SIGNING_MS : online && unit === 'epoch' ? UNKNOWN_EPOCHS_MS : UNKNOWN_MS,
+    // During an upgrade its health check judges it, and one that never signed here may still be syncing.
+    isExcused: inMaintenance || (!online && recovering) || (!isCertain && signedAt === null),
+  };
+}
+
+/** Opens an incident for nodes of one chain that hold the same validator key. Nodes that share a remote signer hold none. */
+export function duplicateKeys({ db }: Pick<Services, 'db'>): Reconciler {
+  const incidents = new LastingIncidents(db, ACTOR, ['duplicate_key']);
+  return {
+    name: 'duplicate-keys',
+    intervalMs: 10_000,
+    wokenBy: null,
+    runs: 'leader',
+    run: async (now) => {
+      // Sentries that were copied from one image share a key that is no validator's.
+      const { rows } = await sql<{ ids: string[]; names: string[]; key: string; keys: number }>`
+        select ids, names, min(key) as key, count(*)::int as keys
+          from (select k.key, array_agg(distinct n.id::text) as ids, array_agg(distinct n.name::text) as names
+                  from node_components c join nodes n on n.id = c.node_id, unnest(c.local_keys) as k(key)
+                 where n.state not in ('terminating', 'terminated')
+                 group by n.chain_profile_id, k.key
+                having count(distinct n.id) > 1
+                   and bool_or(n.node_type = 'validator' or n.signing ->> 'standing' <> 'inactive')) shared
+         group by ids, names`.execute(db);
+      const findings = rows.map(({ ids, names, key, keys }): Finding => {
+        const why = reason('duplicate_key', {
+          nodes: names.join(' and '),
+          key: keys > 1 ? `${key} and ${keys - 1} more` : key,
+        });
+        const advice = 'Stop all but one now, and remove the key there: a key that signs twice is slashed.';
+        return {
+          incident: incidentOf('duplicate_key', ids[0] ?? null, why, advice, `${ids[0]}:${ids[1]}:${ids.length}`),
+        };
+      });
+      return incidents.update(findings, now);
+    },
+  };
+}
+
+function incidentOf(
+  category: NewIncident['category'],
+  nodeId: string | null,
+  why: Reason,
+  advice: string,
+  key: string,
+): NewIncident {
+  const summary = `${messageOf(why)} ${advice}`;
+  return {
+    category,
+    severity: 'critical',
+    nodeId,
+    rolloutId: null,
+    dedupeKey: `${category}:${key}`,
+    summary,
+    reason: why,
+    actor: ACTOR,
+  };
+}

@@ -1,0 +1,44 @@
+import { type Reason, reason } from '../reasons/reasons.ts';
+import { isSigningFault } from '../signing/signing-status.ts';
+import { growthTimes, STALL_TOLERANCE_MS } from './baseline.ts';
+import type { HealthInput, HealthReading } from './health-input.ts';
+
+/**
+ * What a passed check says. Only a node that passes every criterion is reported as healthy, and what could not be
+ * checked is named.
+ * @param outcome `note` is set for a validator that has signed again
+ */
+export function passReason(
+  answered: readonly HealthReading[],
+  last: HealthReading,
+  input: HealthInput,
+  { isHalted, note }: { readonly isHalted: boolean; readonly note: string | null },
+): Reason {
+  const { baseline, policy } = input;
+  if (isHalted) return reason('passed_on_halted_chain', { height: last.height ?? '?' });
+  if (last.applicationHealth === 'degraded' && baseline?.healthy === true) return reason('passed_degraded');
+  const watchedMs = last.receivedAt - (answered[0]?.receivedAt ?? last.receivedAt);
+  const noBlock = last.height !== null && watchedMs > STALL_TOLERANCE_MS && growthTimes(answered).length === 0;
+  const unwell = [
+    last.applicationHealth === 'degraded' && 'healthy_expression is false',
+    last.runtimeHealth === 'unhealthy' && "the container's health check fails",
+    policy.checksReady && last.ready !== true && 'ready_expression is not true',
+    (noBlock || last.syncStatus === 'stalled') && 'its height is not increasing',
+    isSigningFault(last.signing?.status) && `it is ${last.signing?.status.replace('_', ' ')}`,
+  ].filter((text) => text !== false);
+  if (unwell.length > 0) return reason('passed_no_worse', { what: unwell.join(' and ') });
+  if (last.syncStatus === 'syncing') return reason('passed_syncing');
+  const signing = note ?? unprovenNote(last, input);
+  return reason('health_passed', {
+    ...(signing !== null && { signing }),
+    ...(last.unprobed && {
+      detail: 'This component has no probe, so only its process and the rest of the node were checked.',
+    }),
+  });
+}
+
+function unprovenNote({ signing }: HealthReading, { baseline, policy }: HealthInput): string | null {
+  if (!policy.expectsSigning && !baseline?.signing?.isValidator) return null;
+  if (signing?.status === 'inactive') return 'It is not in the active set.';
+  return `Signing was not checked${signing?.cause ? `: ${signing.cause}` : ''}.`;
+}

@@ -1,0 +1,75 @@
+import { type Reason, reason } from '../reasons/reasons.ts';
+import { isSigningFault } from '../signing/signing-status.ts';
+import { CRITERIA, type HealthCriterionName, hasMainProcess } from './health-criteria.ts';
+import type { HealthInput, HealthReading } from './health-input.ts';
+
+/** How long a node is watched after its health check, unless its profile says otherwise. */
+export const DEFAULT_WATCH_SECONDS = 3_600;
+
+/** The kinds of trouble that may come from the chain or the network instead of the release. */
+export type Trouble = 'signing' | 'lag' | 'health';
+
+/** How long trouble must last before it is blamed on the upgrade. */
+const LASTS_MS: Readonly<Record<Trouble, number>> = { signing: 20_000, lag: 60_000, health: 60_000 };
+
+/** Versions and keys are left out, because operators change them on purpose. */
+const WATCHED: readonly HealthCriterionName[] = ['regressed', 'probe', 'application_known', 'others_well'];
+
+export interface WatchInput extends HealthInput {
+  /** When the health check passed. The readings may begin before that. */
+  readonly passedAt: number;
+  /** The node's components that have crashed since. */
+  readonly crashed: readonly string[];
+  /** What most nodes that the rollout has not changed show too. */
+  readonly shared: readonly Trouble[];
+}
+
+export type WatchVerdict =
+  | { readonly kind: 'well' }
+  /** `doubtful` trouble has not lasted long enough to tell, and the next node waits meanwhile. */
+  | { readonly kind: 'doubtful' | 'regressed'; readonly reason: Reason };
+
+/** Whether a node that passed its health check is still as good as before its upgrade. One crash is enough. */
+export function watchUpgrade(input: WatchInput): WatchVerdict {
+  const { crashed, now, policy, passedAt } = input;
+  if (crashed.length > 0)
+    return { kind: 'regressed', reason: reason('crashed_after_check', { binary: crashed.join(', ') }) };
+  const readings = input.readings.toSorted((a, b) => a.receivedAt - b.receivedAt);
+  const last = readings.at(-1);
+  // A node that a person has stopped, or whose agent is silent, says nothing about the release.
+  if (!last || now - last.receivedAt > policy.maxReadingAgeMs || !hasMainProcess(last)) return { kind: 'well' };
+  const troubles = (['signing', 'lag', 'health'] as const).filter((trouble) => !input.shared.includes(trouble));
+  const verdicts = troubles.flatMap((trouble): WatchVerdict[] => {
+    const found = readings.map((one) =>
+      one.receivedAt > passedAt && hasMainProcess(one) ? FINDERS[trouble](one, input) : null,
+    );
+    // One good reading does not end the trouble, or a node that keeps falling behind would never be caught.
+    const goodUntil = found.findLastIndex((why, index) => why === null && !found[index - 1]);
+    const why = found.slice(goodUntil + 1).findLast((one) => one !== null);
+    const since = readings[goodUntil + 1]?.receivedAt;
+    if (!why || since === undefined) return [];
+    const hasLasted = found.at(-1) !== null && last.receivedAt - since >= LASTS_MS[trouble];
+    return [{ kind: hasLasted ? 'regressed' : 'doubtful', reason: why }];
+  });
+  return verdicts.find(({ kind }) => kind === 'regressed') ?? verdicts[0] ?? { kind: 'well' };
+}
+
+const FINDERS: Readonly<Record<Trouble, (reading: HealthReading, input: WatchInput) => Reason | null>> = {
+  signing: ({ signing }, { baseline }) =>
+    baseline?.signing?.wasSteady && isSigningFault(signing?.status)
+      ? reason('stopped_signing', { cause: signing?.cause ?? `it is ${signing?.status}` })
+      : null,
+  lag: ({ syncStatus, height, receivedAt, mainPid }, { baseline, readings }) => {
+    if (syncStatus === 'stalled')
+      return baseline?.heightGrowing ? reason('sync_stalled', { height: height ?? 'unknown' }) : null;
+    // A process that has not caught up since its start has a longer timeout.
+    const wasSynced = readings.some(
+      (one) => one.receivedAt < receivedAt && one.mainPid === mainPid && one.syncStatus === 'synced',
+    );
+    return syncStatus === 'syncing' && wasSynced && baseline?.synced ? reason('fell_behind') : null;
+  },
+  health: (reading, input) => {
+    const failing = WATCHED.find((name) => CRITERIA[name].fails(reading, input));
+    return failing ? CRITERIA[failing].reasonOf(reading, input) : null;
+  },
+};

@@ -1,0 +1,108 @@
+import type { Signing, SigningFacts, SigningStatus } from './signing.ts';
+import { isSigned, MARKS, MISS_LIMIT, missedInARow, missesMost, readTurns, TURNS_KEPT, turnCount } from './turns.ts';
+
+/** What the rest of the heartbeat says about the validator's node. */
+export interface SignerNode {
+  /** The component that signs is running. */
+  readonly isRunning: boolean;
+  /** It has had no new block for too long, so its view of the chain is old. */
+  readonly isStuck: boolean;
+}
+
+/**
+ * Whether a validator signs. A node that lost its key follows the chain like any other, so the keys that last signed
+ * are remembered.
+ * @param previous the result for its previous heartbeat
+ */
+export function judgeSigning(facts: SigningFacts, node: SignerNode, previous: Signing | null): Signing {
+  const known = {
+    ...facts,
+    standing: facts.standing ?? previous?.standing ?? null,
+    signedAs: previous?.signedAs ?? null,
+  };
+  const [status, cause] = statusOf(known, node);
+  const signedAs = status === 'signing' ? (facts.keys ?? known.signedAs ?? UNNAMED) : known.signedAs;
+  return { ...known, status, cause, signedAs };
+}
+
+/** Stands for the keys of a client that does not name them. */
+const UNNAMED = { identity: '', count: 1 };
+
+/** Whether the node runs with other keys than those that last signed, and they are no validator's. */
+export function hasLostKeys({ keys, signedAs, standing }: Pick<Signing, 'keys' | 'signedAs' | 'standing'>): boolean {
+  if (keys === null || !signedAs?.identity || keys.identity === signedAs.identity) return false;
+  return standing === 'inactive' || keys.count === 0;
+}
+
+function statusOf(signing: Omit<Signing, 'status' | 'cause'>, node: SignerNode): [SigningStatus, string | null] {
+  const { standing, unit, turns, error, keys, signedAs } = signing;
+  if (standing === 'jailed' || standing === 'slashed') return [standing, null];
+  if (hasLostKeys(signing)) {
+    return [
+      'not_signing',
+      keys?.count ? `its key is ${keys.identity}, but it signed as ${signedAs?.identity}` : 'it has no key loaded',
+    ];
+  }
+  if (standing === 'inactive') return ['inactive', null];
+  if (!node.isRunning) return [standing === 'active' ? 'not_signing' : 'unknown', 'it is not running'];
+  if (node.isStuck) return ['unknown', 'it sees no new blocks, so either the node or its chain has halted'];
+  if (signing.currentTurn === null) return ['unknown', error ?? 'it is catching up'];
+  const missed = missedInARow(turns);
+  if (missed >= MISS_LIMIT[unit]) return ['not_signing', `it missed the last ${turnCount(missed, unit)}`];
+  if (missesMost(turns)) return ['not_signing', `it misses most ${unit}s`];
+  // Signatures that are followed only by unread turns say nothing about now.
+  const reach = 2 * MISS_LIMIT[unit];
+  const isRecent = signing.currentTurn - signing.lastTurn <= 2 * reach;
+  if (isRecent && [...turns.slice(-reach)].some(isSigned)) return ['signing', null];
+  return [
+    'unknown',
+    error ?? (readTurns(turns) === '' ? `no ${unit} has been read yet` : 'no recent signature has been read'),
+  ];
+}
+
+/**
+ * The facts for a chain whose profile defines signing by an expression. Each heartbeat is a turn.
+ * @param holds null if the expression's metrics are missing
+ */
+export function factsOfExpression(holds: boolean | null, isSynced: boolean, previous: Signing | null): SigningFacts {
+  const before = previous?.unit === 'check' ? previous : null;
+  // The expression is false on nodes that are no validators, so only one that has signed can miss a turn.
+  const isValidator = holds === true || Boolean(before?.signedAs);
+  const unsigned = isValidator ? MARKS.missed : MARKS.notDue;
+  const mark = holds === null ? MARKS.unread : holds ? MARKS.signed : unsigned;
+  const lastTurn = (before?.lastTurn ?? 0) + 1;
+  return {
+    unit: 'check',
+    keys: null,
+    standing: isValidator ? 'active' : null,
+    turns: `${before?.turns ?? ''}${mark}`.slice(-TURNS_KEPT),
+    lastTurn,
+    currentTurn: isSynced && holds !== null ? lastTurn : null,
+    missableBlocks: null,
+    error: holds === null ? 'the metrics of signing_expression are missing' : null,
+  };
+}
+
+/** Every CometBFT node has a key, so having one does not make a validator. */
+export function isValidator({ standing, signedAs }: Pick<Signing, 'standing' | 'signedAs'>): boolean {
+  return Boolean(signedAs) || (standing !== null && standing !== 'inactive');
+}
+
+/** Whether the status means that rewards are being lost. */
+export function isSigningFault(status: SigningStatus | undefined): boolean {
+  return status === 'not_signing' || status === 'jailed' || status === 'slashed';
+}
+
+const SENTENCES: Readonly<Record<SigningStatus, string>> = {
+  signing: 'Signing',
+  not_signing: 'Not signing',
+  jailed: 'Jailed',
+  slashed: 'Slashed',
+  inactive: 'Not in the active set',
+  unknown: 'Signing is unknown',
+};
+
+/** Such as `Not signing: it missed the last 7 blocks.` */
+export function signingSummary({ status, cause }: Pick<Signing, 'status' | 'cause'>): string {
+  return `${SENTENCES[status]}${cause ? `: ${cause.replace(/\.$/, '')}` : ''}.`;
+}
