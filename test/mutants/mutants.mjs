@@ -25,6 +25,14 @@ export const MUTANTS = [
     test: `${DOMAIN}/rollout/gates/start-gates.test.ts`,
   },
   {
+    name: 'old-signatures-count',
+    guarantee: 'A validator passes only after its new process has signed.',
+    file: `${DOMAIN}/health/health-verdict.ts`,
+    find: "if (proof?.kind === 'pending') {",
+    replace: "if (proof?.kind === 'pending' && standsStill) {",
+    test: `${DOMAIN}/health/signing-verdict.test.ts`,
+  },
+  {
     name: 'one-node-is-a-majority',
     guarantee: 'One node cannot hide a plan.',
     file: `${DOMAIN}/health/agreement.ts`,

@@ -1,3 +1,4 @@
+import { spawn } from 'node:child_process';
 import { create } from '@bufbuild/protobuf';
 import { WelcomeSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { pino } from 'pino';
@@ -27,4 +28,16 @@ it('sends another heartbeat when a component changes during a probe', async () =
   const count = beginAt(3_600_000);
   heartbeat.hasten();
   await expect.poll(() => count.sent).toBeGreaterThanOrEqual(2);
+});
+
+it('sends a heartbeat when a main process exits, however long the interval is', async () => {
+  const node = spawn('sleep', ['600']);
+  const watching = new Heartbeat({ components: [], configPathsOf: () => [], log: pino({ level: 'silent' }) });
+  watching.reports = async () => [{ mainPid: node.pid }];
+  const sent = [];
+  watching.begin(create(WelcomeSchema, { heartbeatIntervalMs: 3_600_000 }), (one) => sent.push(one));
+  await expect.poll(() => sent.length).toBe(1);
+  node.kill();
+  await expect.poll(() => sent.length).toBe(2);
+  watching.end();
 });

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { timestampNow } from '@bufbuild/protobuf/wkt';
@@ -9,6 +10,8 @@ import { type ProbeRequest, type ReportedComponent, reportOn, reportOnTrouble } 
 const DEFAULT_INTERVAL_MS = 10_000;
 /** The pause after an early heartbeat. It doubles each time, up to the session's interval. */
 const FIRST_PAUSE_MS = 250;
+/** A rollout must learn of a crash before it starts its next node, which a whole interval would be too late for. */
+const EXIT_POLL_MS = 1_000;
 
 export interface HeartbeatOptions {
   readonly components: readonly ReportedComponent[];
@@ -77,7 +80,10 @@ export class Heartbeat {
       const pauseMs = Math.min(intervalMs, this.#pauseMs);
       this.#pauseMs *= 2;
       const rest = Math.max(Math.min(intervalMs / 10, FIRST_PAUSE_MS), pauseMs - (performance.now() - began));
+      const alive = components.flatMap(({ mainPid }) => (mainPid ? `/proc/${mainPid}` : [])).filter(existsSync);
+      const exits = setInterval(() => alive.every(existsSync) || hurry.abort(), EXIT_POLL_MS);
       await sleep(rest, undefined, { signal: hurry.signal }).catch(() => undefined); // only the signal ends it early
+      clearInterval(exits);
     }
   }
 

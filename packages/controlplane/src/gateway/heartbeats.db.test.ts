@@ -180,6 +180,11 @@ describe('a heartbeat', () => {
   });
 });
 
+async function judgedSync(nodeId) {
+  const select = fixture.db.selectFrom('node_heartbeats').select('judged').where('node_id', '=', nodeId);
+  return (await select.orderBy('received_at', 'desc').executeTakeFirstOrThrow()).judged.sync_status;
+}
+
 describe('heights', () => {
   async function bestOf(chain: string) {
     return fixture.db.selectFrom('chain_heights').selectAll().where('chain_profile_id', '=', chain).executeTakeFirst();
@@ -213,7 +218,7 @@ describe('heights', () => {
     await fixture.db.updateTable('nodes').set(longAgo).where('chain_profile_id', '=', 'liar').execute();
     await beat(liar.nodeId, liar.agent, 5000, 2);
     await beat(a.nodeId, a.agent, 100, 2);
-    expect([(await bestOf('liar'))?.best_height, (await nodeRow(a.nodeId)).sync_status]).toEqual([100, 'synced']);
+    expect([(await bestOf('liar'))?.best_height, await judgedSync(a.nodeId)]).toEqual([100, 'synced']);
 
     const loop = heightDisagreements(fixture);
     const incidents = () => fixture.db.selectFrom('incidents').selectAll().where('node_id', '=', liar.nodeId).execute();
@@ -241,7 +246,8 @@ describe('heights', () => {
     const halted = { grew_at: new Date(Date.now() - 60_000) };
     await fixture.db.updateTable('chain_heights').set(halted).where('chain_profile_id', '=', 'stalls').execute();
     await beat(stuck.nodeId, stuck.agent, 50, 3);
-    expect((await nodeRow(stuck.nodeId)).sync_status).toBe('synced');
+    // Health checks do not blame the node for a halt, but the fleet does not call it synced.
+    expect([await judgedSync(stuck.nodeId), (await nodeRow(stuck.nodeId)).sync_status]).toEqual(['synced', 'stalled']);
   });
 });
 

@@ -156,7 +156,9 @@ function judgeOne(
   const signing = signingOf(heartbeat.components, seen, { isStuck, previous: node.signing });
   node.signing = signing;
   const judged = { ...evaluation, ...(signing && { signing }) };
-  node.applyEvaluation(asShown(judged, isStuck), heartbeat.clockSkewMs);
+  // Only a reference that still answers can show that the whole chain has halted at the node's height.
+  const isAtHead = (node.reference?.height ?? -2) >= (own.height ?? 0) - 1 && seen.error === undefined;
+  node.applyEvaluation(asShown(judged, isStuck && !isAtHead), heartbeat.clockSkewMs);
   return { ...heartbeat, evaluation: judged };
 }
 

@@ -79,7 +79,8 @@ async function loadSuspects(db: Db, heardSince: Date): Promise<Map<string, Suspe
            o.group_id as "groupId"
       from health_validations v
       join nodes n on n.id = v.node_id
-      join rollouts o on o.id = v.rollout_id
+      join rollout_nodes rn on rn.id = v.rollout_node_id
+      join rollouts o on o.id = rn.rollout_id
      cross join lateral (
         select array_agg(binary_name::text) filter (
                  where (crashed or restart_times[1] > v.ended_at) and not coalesce(abs(halt_height - n.height) <= 1, false)

@@ -15,9 +15,10 @@ export interface SignerNode {
  * @param previous the result for its previous heartbeat
  */
 export function judgeSigning(facts: SigningFacts, node: SignerNode, previous: Signing | null): Signing {
+  const hasSameKeys = !facts.keys || facts.keys.identity === (previous?.keys ?? previous?.signedAs)?.identity;
   const known = {
     ...facts,
-    standing: facts.standing ?? previous?.standing ?? null,
+    standing: facts.standing ?? (hasSameKeys ? previous?.standing : null) ?? null,
     signedAs: previous?.signedAs ?? null,
   };
   const [status, cause] = statusOf(known, node);

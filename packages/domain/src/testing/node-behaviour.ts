@@ -26,6 +26,8 @@ export interface Behaviour {
   /** The one probe at about this time fails. */
   readonly probeFailsAt?: number;
   readonly reading?: Partial<HealthReading>;
+  /** Fields that change over time, which is negative before the upgrade. */
+  readonly readingAt?: (at: number) => Partial<HealthReading>;
 }
 
 /** For tests: a node's upgrade and what surrounds it. */
@@ -84,7 +86,7 @@ function readingOf(scenario: Scenario, it: Behaviour, at: number, age: number): 
     restarts,
     runningSha256: NEW,
     ready: null,
-    ...(answers ? { ...metrics, ...it.reading } : none),
+    ...(answers ? { ...metrics, ...it.reading, ...it.readingAt?.(at) } : none),
   };
 }
 

@@ -1,0 +1,239 @@
+import { randomUUID } from 'node:crypto';
+import { create } from '@bufbuild/protobuf';
+import { ComponentReportSchema, RuntimeType } from '@hoodcloud/contracts/wire/agent-v1';
+import { NO_PROBE } from '@hoodcloud/domain/health/probe-limits';
+import { sql } from 'kysely';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { resolveIncident } from '../incidents/incident-service.ts';
+import { findNode } from '../nodes/node-read-model.ts';
+import { listNodeUpgrades } from '../nodes/node-upgrades.ts';
+import { loadHealthHolds } from '../rollouts/snapshot/load-health-holds.ts';
+import { chainHealth, HealthFixture, NEW } from '../testing/health/health-fixture.ts';
+import { ChainEvaluators } from './chain-evaluators.ts';
+import { componentIncidents } from './component-incidents.ts';
+import { heartbeatEvaluator } from './heartbeat-evaluator.ts';
+import { storeHeartbeats } from './heartbeat-ingest.ts';
+import { missedTurns } from './missed-turns.ts';
+import { upgradeWatch } from './upgrade-watch.ts';
+import { duplicateKeys, validatorIncidents } from './validator-incidents.ts';
+
+let fixture: HealthFixture;
+beforeAll(async () => {
+  fixture = await HealthFixture.create();
+});
+afterAll(() => fixture.dispose());
+
+const NOW = sql`clock_timestamp()`;
+const signs = (turns, more = {}) => ({
+  signing: {
+    unit: 'block',
+    keys: { identity: 'AA', count: 1 },
+    standing: 'active',
+    turns,
+    lastTurn: BigInt(turns.length),
+    currentTurn: BigInt(turns.length + 2),
+    ...more,
+  },
+});
+const metricsOf = (values = {}) =>
+  Object.entries({ height: 5, catching_up: 0, ...values }).map(([name, value]) => ({ name, value }));
+
+async function aNode({ chain = randomUUID(), health = {} } = {}) {
+  const { db, services } = fixture;
+  const evaluators = new ChainEvaluators(async () => chainHealth(health), services.log);
+  const node = await fixture.node({ state: 'healthy', node_type: 'full', chain_profile_id: chain });
+  const evaluator = heartbeatEvaluator(services, evaluators);
+  const usual = {
+    binaryName: 'cometbft',
+    runtimeType: RuntimeType.SYSTEMD,
+    active: true,
+    mainPid: 7,
+    runningChecksum: NEW,
+    installedChecksum: NEW,
+    metrics: metricsOf(),
+  };
+  return {
+    ...node,
+    /** Sends the heartbeat twice, because one changes no state. */
+    async report(...reports) {
+      const components = reports.map((one) => create(ComponentReportSchema, { ...usual, ...one }));
+      for (const _ of [1, 2]) {
+        await storeHeartbeats(db, evaluators, [{ ...node, clockSkewMs: 0, components }]);
+        await evaluator.run(new Date());
+      }
+      return findNode(db, node.nodeId);
+    },
+    /** Its open incidents after its present state has lasted for so many seconds. */
+    async incidents(seconds = 20) {
+      for (const loop of [validatorIncidents, duplicateKeys, componentIncidents].map((make) => make(services))) {
+        for (const ago of [seconds, 0]) await loop.run(new Date(Date.now() - ago * 1000));
+      }
+      return db
+        .selectFrom('incidents')
+        .selectAll()
+        .where('node_id', '=', node.nodeId)
+        .where('status', '=', 'open')
+        .execute();
+    },
+    set: (values) => db.updateTable('nodes').set(values).where('id', '=', node.nodeId).execute(),
+    watch: (inMs = 0) => upgradeWatch(services, evaluators).run(new Date(Date.now() + inMs)),
+  };
+}
+
+it('a validator that stops signing is degraded and has a critical incident until it signs again', async () => {
+  const node = await aNode();
+  expect(await node.report(signs('SSSMMMM'))).toMatchObject({ state: 'healthy', signing: { status: 'signing' } });
+  expect(await node.report(signs('SSSMMMMM', { missableBlocks: 45n }))).toMatchObject({
+    state: 'degraded',
+    signing: { summary: 'Not signing: it missed the last 5 blocks.' },
+  });
+  expect(await node.incidents(1)).toEqual([]);
+  expect(await node.incidents()).toMatchObject([
+    {
+      category: 'validator_not_signing',
+      severity: 'critical',
+      summary: expect.stringContaining('45 blocks from being jailed'),
+    },
+  ]);
+  await node.report(signs('SSSMMMMMS'));
+  expect(await node.incidents()).toEqual([]);
+});
+
+it.each([
+  ['is jailed', signs('SS--', { standing: 'jailed' }), 'jailed', ['validator_jailed']],
+  ['loses its stake', signs('SS--', { standing: 'inactive' }), 'inactive', []],
+  [
+    'is stopped',
+    { ...signs('SS', { standing: '', keys: undefined }), active: false },
+    'not_signing',
+    ['validator_not_signing'],
+  ],
+  ['is no longer reported', {}, 'unknown', ['validator_not_signing']],
+  ['has only old signatures', signs('SS', { currentTurn: 90n }), 'unknown', ['validator_not_signing']],
+])('a validator that %s', async (_, report, status, categories) => {
+  const node = await aNode();
+  await node.report(signs('SS'));
+  expect((await node.report(report)).signing.status).toBe(status);
+  expect((await node.incidents(130)).map(({ category }) => category)).toEqual(categories);
+});
+
+it('a validator whose host is gone is not shown as signing', async () => {
+  const node = await aNode();
+  await node.report(signs('SS'));
+  await node.set({ last_heartbeat_at: fixture.zero });
+  expect((await findNode(fixture.db, node.nodeId)).signing.status).toBe('unknown');
+  expect(await node.incidents(130)).toMatchObject([{ summary: expect.stringContaining('its agent is offline') }]);
+});
+
+it('a lost key is an incident, and resolving it says that the validator has moved', async () => {
+  const node = await aNode();
+  const lost = signs('--', { keys: { identity: 'BB', count: 1 }, standing: 'inactive' });
+  await node.report(signs('SS'));
+  expect((await node.report(lost)).signing.summary).toBe('Not signing: its key is BB, but it signed as AA.');
+  const [{ id }] = await node.incidents();
+  await resolveIncident(fixture.db, { id, actor: 'key:ann' });
+  expect(await node.incidents()).toEqual([]);
+  expect(await node.report(lost)).toMatchObject({ state: 'healthy', signing: null });
+});
+
+it.each([
+  ['a local validator key', { localKeys: { ids: ['AA'] } }, ['duplicate_key']],
+  ['a remote signer', { localKeys: { ids: [] } }, []],
+  ["a key that is no validator's", { localKeys: { ids: ['AA'] }, standing: 'inactive' }, []],
+])('two nodes that share %s', async (_, shared, categories) => {
+  const chain = randomUUID();
+  const [one, other] = [await aNode({ chain }), await aNode({ chain })];
+  const open = async () => [...(await one.incidents()), ...(await other.incidents())].map(({ category }) => category);
+  for (const node of [one, other]) await node.report(signs('SS', shared));
+  await one.report(signs('SS', { ...shared, localKeys: undefined }));
+  expect(await open()).toEqual(categories);
+  await other.report(signs('SS', { localKeys: { ids: ['CC'] } }));
+  expect(await open()).toEqual([]);
+});
+
+it("a profile's expression defines signing for other chains", async () => {
+  const node = await aNode({ health: { signing_expression: 'metrics.votes > 0' } });
+  const status = async (votes) => (await node.report({ metrics: metricsOf({ votes }) })).signing?.status;
+  expect([await status(0), await status(1), await status(0), await status(0)]).toEqual([
+    undefined,
+    'signing',
+    'signing',
+    'not_signing',
+  ]);
+});
+
+it('a crash loop is an incident', async () => {
+  const node = await aNode();
+  for (const restarts of [0, 1, 2, 3]) await node.report({ restarts });
+  expect(await node.incidents()).toMatchObject([{ category: 'crash_loop' }]);
+});
+
+it('a component without a probe is not shown as healthy', async () => {
+  const { components } = await (await aNode()).report({}, { binaryName: 'geth', metrics: [], metricsError: NO_PROBE });
+  expect(components).toMatchObject([
+    { health: 'ok' },
+    { health: 'unknown', health_error: expect.stringContaining('cannot be checked') },
+  ]);
+});
+
+it('the only node of a chain is neither synced nor signing once it has halted', async () => {
+  const node = await aNode();
+  await node.report(signs('SS'));
+  await node.set({ height_grew_at: fixture.zero });
+  expect(await node.report(signs('SS'))).toMatchObject({ display_state: 'stalled', signing: { status: 'unknown' } });
+});
+
+async function passedCheck(node) {
+  await node.report({});
+  const id = await fixture.validation(node.nodeId);
+  const baseline = JSON.stringify({ healthy: true, synced: true, othersDown: [] });
+  const passed = { status: 'passed', baseline, ended_at: NOW, watch_until: new Date(Date.now() + 600_000) };
+  await fixture.db.updateTable('health_validations').set(passed).where('id', '=', id).execute();
+  return fixture.validationRow(id);
+}
+
+it('a crash after the check opens an incident that names the rollout and offers its rollback', async () => {
+  const node = await aNode();
+  const { rollout_id } = await passedCheck(node);
+  await node.report({ restarts: 1 });
+  await node.watch();
+  expect(await node.incidents()).toMatchObject([
+    {
+      category: 'upgrade_regressed',
+      rollout_id,
+      summary: expect.stringContaining(`hoodctl rollout rollback ${rollout_id}`),
+    },
+  ]);
+  expect((await loadHealthHolds(fixture.db, rollout_id)).troubled).toMatchObject([{ regressedAt: expect.any(Number) }]);
+});
+
+it('lag holds the rollout until it is over, and nothing counts once the watch has ended', async () => {
+  const node = await aNode();
+  const { rollout_id } = await passedCheck(node);
+  const troubledBy = async (report, inMs) => {
+    await node.report(report);
+    await node.watch(inMs);
+    return (await loadHealthHolds(fixture.db, rollout_id)).troubled;
+  };
+  expect(await troubledBy({ metrics: metricsOf({ catching_up: 1 }) })).toMatchObject([{ regressedAt: null }]);
+  expect(await troubledBy({})).toEqual([]);
+  expect(await troubledBy({ restarts: 1 }, 700_000)).toEqual([]);
+});
+
+it('a failed attempt counts the blocks that were missed until the old version signs', async () => {
+  const node = await aNode();
+  const { rollout_node_id } = await fixture.validationRow(await fixture.validation(node.nodeId));
+  const setRow = (values) =>
+    fixture.db.updateTable('rollout_nodes').set(values).where('id', '=', rollout_node_id).execute();
+  const missedAfter = async (turns) => {
+    await node.report(signs(turns));
+    await missedTurns(fixture.services).run(new Date());
+    return (await listNodeUpgrades(fixture.db, node.nodeId, { limit: 1 })).items[0].missed;
+  };
+  await node.report(signs('MSS'));
+  await setRow({ started_at: NOW });
+  await node.report(signs('MSSSMM'));
+  await setRow({ status: 'failed', ended_at: NOW });
+  expect(await missedAfter('MSSSMMM')).toEqual({ count: 3, unit: 'block', at_least: true });
+  expect(await missedAfter('MSSSMMMMSSM')).toEqual({ count: 4, unit: 'block', at_least: false });
+});

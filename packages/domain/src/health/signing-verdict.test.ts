@@ -1,0 +1,161 @@
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { messageOf } from '../reasons/reasons.ts';
+import { judgeSigning } from '../signing/signing-status.ts';
+import { check } from '../testing/node-behaviour.ts';
+
+const KEY = { identity: 'AA', count: 1 };
+const RUNS = { isRunning: true, isStuck: false };
+const reasonsOf = ({ verdict }) => verdict.reasons ?? [verdict.reason];
+const outcome = (checked) => [checked.verdict.kind, ...reasonsOf(checked).map(({ code }) => code)].join(' ');
+const text = (checked) => reasonsOf(checked).map(messageOf).join(' ');
+
+/** A validator whose turn 1000 is at its restart. `markOf` takes the turn's distance from that. */
+function validator(markOf = () => 'S', { turnSeconds = 2, previous = null, ...facts } = {}) {
+  return {
+    readingAt: (at) => {
+      const last = Math.floor(at / turnSeconds) - 1;
+      const turns = Array.from({ length: 100 }, (_, index) => markOf(last - 99 + index)).join('');
+      const usual = { unit: 'block', keys: KEY, standing: 'active', missableBlocks: null, error: null };
+      return {
+        signing: judgeSigning(
+          { ...usual, turns, lastTurn: 1000 + last, currentTurn: 1001 + last, ...facts },
+          RUNS,
+          previous,
+        ),
+      };
+    },
+  };
+}
+const missing =
+  (from, to = Infinity) =>
+  (turn) =>
+    turn >= from && turn < to ? 'M' : 'S';
+const notDue = () => '-';
+const upgrade = (after, more = {}, seconds = 900) => check({ before: validator(), after, ...more }, seconds);
+
+describe('a validator that signed before', () => {
+  test('passes when it signs again, and says what it missed', () => {
+    expect(text(upgrade(validator(missing(0, 3))))).toBe('Health check passed. It signs again, and missed 3 blocks.');
+  });
+
+  test('fails before the health wait is over when it only follows the chain', () => {
+    const checked = upgrade(validator(missing(0)));
+    expect([outcome(checked), checked.at]).toEqual(['failed stopped_signing', 31]);
+  });
+
+  test('fails at its first answer with another key', () => {
+    const checked = upgrade(validator(notDue, { keys: { identity: 'BB', count: 1 }, standing: 'inactive' }));
+    expect([outcome(checked), checked.at]).toEqual(['failed keys_changed', 1]);
+  });
+
+  test.each([
+    ['has lost its stake', validator(notDue, { standing: 'inactive' }), 'healthy health_passed'],
+    ['is jailed', validator(notDue, { standing: 'jailed' }), 'failed stopped_signing'],
+    [
+      'signs one block in four',
+      validator((turn) => (turn < 0 || turn % 4 === 0 ? 'S' : 'M')),
+      'failed stopped_signing',
+    ],
+    ['has commits that cannot be read', validator((turn) => (turn < 0 ? 'S' : '?')), 'stalled waiting_for_signature'],
+    ['reports nothing', {}, 'stalled waiting_for_signature'],
+    ['halts its chain', { ...validator(), stallsAt: 0, reading: { ownVote: false } }, 'failed stopped_signing'],
+  ])('and %s', (_, after, expected) => expect(outcome(upgrade(after))).toBe(expected));
+
+  test('is not rolled back across a fork', () => {
+    expect(outcome(upgrade(validator(missing(0)), { policy: { kind: 'fork' } }))).toBe('stalled stopped_signing');
+  });
+
+  test('does not fail its rollback for being jailed', () => {
+    const checked = upgrade(validator(notDue, { standing: 'jailed' }), { policy: { isRollback: true } });
+    expect(text(checked)).toContain('not healthy: it is jailed');
+  });
+
+  test('is not blamed for the blocks that it misses while it catches up', () => {
+    const [behind, synced] = [validator(missing(0), { currentTurn: null }), validator(missing(0, 251))];
+    const after = { syncedAt: 500, readingAt: (at) => (at < 500 ? behind : synced).readingAt(at) };
+    expect(text(upgrade(after))).toContain('missed 251 blocks');
+  });
+
+  const timing = fc.record({
+    turnSeconds: fc.constantFrom(0.5, 1, 2, 6),
+    heartbeatSeconds: fc.integer({ min: 2, max: 10 }),
+    waitMs: fc.constantFrom(0, 5_000, 60_000),
+  });
+  const timed = (markOf, { turnSeconds, heartbeatSeconds, waitMs }) =>
+    check({
+      before: validator(undefined, { turnSeconds }),
+      after: validator(markOf, { turnSeconds }),
+      heartbeatSeconds,
+      policy: { waitMs, minStableMs: 0 },
+    });
+
+  test('never passes on the signatures of its old process', () => {
+    fc.assert(
+      fc.property(timing, (times) => timed(missing(1), times).verdict.kind === 'failed'),
+      { seed: 35, numRuns: 40 },
+    );
+  });
+
+  test('always passes with one short outage', () => {
+    const passes = (times, from, length) => timed(missing(from, from + length), times).verdict.kind === 'healthy';
+    fc.assert(fc.property(timing, fc.nat(40), fc.nat(9), passes), { seed: 35, numRuns: 60 });
+  });
+});
+
+describe('an Ethereum validator client', () => {
+  const client = (markOf, count = 8) =>
+    validator(markOf, { unit: 'epoch', turnSeconds: 384, keys: { identity: `of-${count}`, count } });
+  test.each([
+    ['is given the epochs of doppelganger protection', client(missing(0, 4)), 'healthy health_passed'],
+    ['fails when it never attests', client(missing(0)), 'failed stopped_signing'],
+    ['fails with fewer keys', client(undefined, 7), 'failed keys_changed'],
+    ['fails with more keys', client(undefined, 9), 'failed keys_added'],
+  ])('%s', (_, after, expected) => {
+    expect(outcome(upgrade(after, { before: client(), heartbeatSeconds: 20 }, 3_000))).toBe(expected);
+  });
+});
+
+describe('a node that did not sign', () => {
+  const other = { keys: { identity: 'BB', count: 1 }, standing: 'inactive' };
+  test.each([
+    [
+      'may make up another key',
+      validator(notDue, other),
+      validator(notDue, { standing: 'inactive' }),
+      'healthy health_passed',
+    ],
+    ['must not become a validator', validator(notDue, other), validator(), 'failed keys_added'],
+    [
+      'may get its lost key back',
+      validator(notDue, { ...other, previous: { signedAs: KEY } }),
+      validator(),
+      'healthy health_passed',
+    ],
+    ['is not called healthy', validator(() => 'M'), validator(() => 'M'), 'healthy passed_no_worse'],
+  ])('%s', (_, before, after, expected) => expect(outcome(check({ before, after }))).toBe(expected));
+});
+
+describe('the same node', () => {
+  const from = (height) => ({ syncedAt: 1e9, readingAt: (at) => ({ height: height + at }) });
+  const on = (network) => ({ reading: { network } });
+  const [well, unwell] = [{ reading: { othersWell: ['vc'] } }, { reading: { othersUnwell: ['vc'] } }];
+  test.each([
+    ['syncs from block 0', { after: from(0) }, 'failed height_lost'],
+    ['does so as announced', { after: from(0), policy: { resyncs: true } }, 'healthy passed_syncing'],
+    ['rewinds a little', { after: from(870) }, 'healthy passed_syncing'],
+    ['is on another chain', { before: on('a'), after: on('b') }, 'failed network_changed'],
+    ['breaks another component', { before: well, after: unwell }, 'failed other_component_unhealthy'],
+    ['had a broken component before', { before: unwell, after: unwell }, 'healthy health_passed'],
+    [
+      'has a component that waits for it to sync',
+      { before: well, after: { syncedAt: 200, readingAt: (at) => (at < 210 ? unwell : well).reading } },
+      'healthy health_passed',
+    ],
+  ])('%s', (_, scenario, expected) => expect(outcome(check(scenario))).toBe(expected));
+
+  test('a passed check names what it could not see', () => {
+    const said = text(check({ after: { reading: { unprobed: true } }, policy: { expectsSigning: true } }));
+    expect(said).toMatch(/Signing was not checked\. This component has no probe/);
+  });
+});

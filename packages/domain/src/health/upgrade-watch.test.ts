@@ -1,0 +1,71 @@
+import { expect, test } from 'vitest';
+import { decideNext } from '../rollout/decide/decide-next.ts';
+import { aChain, aRow, aSnapshot, ended } from '../testing/snapshot-builder.ts';
+import { DEFAULT_HEALTH_POLICY } from './health-input.ts';
+import { watchUpgrade } from './upgrade-watch.ts';
+
+const SHOWN = {
+  '.': {},
+  b: { syncStatus: 'syncing' },
+  s: { syncStatus: 'stalled' },
+  u: { applicationHealth: 'degraded' },
+  m: { signing: { status: 'not_signing', cause: 'it missed the last 5 blocks' } },
+  x: { active: false, mainPid: null, applicationHealth: 'critical' },
+};
+
+/** One letter for each heartbeat, ten seconds apart. */
+function watch(letters, more = {}) {
+  const well = { active: true, mainPid: 1, applicationHealth: 'ok', syncStatus: 'synced', height: 5, ready: null };
+  const readings = [...letters].map((letter, index) => ({
+    ...well,
+    ...SHOWN[letter],
+    receivedAt: (index + 1) * 10_000,
+  }));
+  const baseline = { healthy: true, synced: true, heightGrowing: true, signing: { wasSteady: true } };
+  const fixed = { baseline, policy: DEFAULT_HEALTH_POLICY, chain: aChain(), passedAt: 0, crashed: [], shared: [] };
+  const { kind, reason } = watchUpgrade({ ...fixed, readings, now: letters.length * 10_000, ...more });
+  return `${kind} ${reason?.code ?? ''}`.trim();
+}
+
+test.each([
+  ['....', 'well'],
+  ['...b', 'doubtful fell_behind'],
+  ['..b.', 'doubtful fell_behind'],
+  ['..b..', 'well'],
+  ['..bbbbbbb', 'regressed fell_behind'],
+  ['..b.b.b.b', 'regressed fell_behind'],
+  ['bbbbbbbbb', 'well'],
+  ['..sssssss', 'regressed sync_stalled'],
+  ['..uuuuuuu', 'regressed health_regressed'],
+  ['..mm', 'doubtful stopped_signing'],
+  ['..mmm', 'regressed stopped_signing'],
+  ['..xxxxxxx', 'well'],
+])('heartbeats %s are %s', (letters, expected) => expect(watch(letters)).toBe(expected));
+
+test('one crash is a regression, and lag that unchanged nodes share is not', () => {
+  expect(watch('....', { crashed: ['noded'] })).toBe('regressed crashed_after_check');
+  expect(watch('..bbbbbbb', { shared: ['lag'] })).toBe('well');
+});
+
+const NOW = 1e12;
+const decide = (regressedAt, parts = {}) => {
+  const nodes = [ended('a', 'succeeded'), aRow('b', { batchIndex: 1 })];
+  return decideNext(aSnapshot({ nodes, troubled: [{ nodeId: 'a', why: '', regressedAt }], ...parts }), NOW);
+};
+
+test('a doubt holds the next node, and a regression pauses the rollout even after its last node', () => {
+  expect(decide(null)).toMatchObject({ kind: 'wait', reasons: [{ code: 'upgraded_node_unwell' }] });
+  for (const parts of [{}, { nodes: [ended('a', 'succeeded')] }]) {
+    expect(decide(NOW - 5, parts)).toMatchObject({ kind: 'pause', reason: { code: 'upgrade_regressed' } });
+  }
+});
+
+test('only a resume after the regression lets the rollout go on', () => {
+  const resumed = (createdAt) => ({ controls: [{ id: 1, kind: 'resume', actor: 'ann', nodeId: null, createdAt }] });
+  expect(decide(NOW - 5, resumed(NOW - 9)).kind).toBe('pause');
+  expect(decide(NOW - 5, resumed(NOW - 1)).kind).toBe('run');
+});
+
+test('a rollout of one batch is never held, so that a fork reaches every node', () => {
+  expect(decide(NOW - 5, { rollout: { strategy: 'all_at_once' } }).kind).toBe('run');
+});
