@@ -5,6 +5,7 @@ import type { MessageInitShape } from '@bufbuild/protobuf';
 import { type Command, type CommandResult, type HelloSchema, Operation } from '@hoodcloud/contracts/wire/agent-v1';
 import type { Logger } from 'pino';
 import { adapterFor, type SharedByAdapters } from '../components/component-adapters.ts';
+import { checkpointsFor } from '../components/component-checkpoints.ts';
 import type { AgentConfig } from '../config/agent-config.ts';
 import { hostStateDir } from '../config/host-nodes.ts';
 import { AGENT_VERSION } from '../connection/agent-version.ts';
@@ -29,6 +30,7 @@ import { SigningWatch } from '../signing/watch/signing-watch.ts';
 import { type AgentCredential, loadCredential } from '../state/agent-credential.ts';
 import { lockAgent } from '../state/agent-lock.ts';
 import { ContactLog } from '../state/gateway-contact.ts';
+import { expireCheckpoints } from '../upgrade/checkpoint-expiry.ts';
 import { DiskRecovery } from '../upgrade/disk-recovery.ts';
 import { haltNoticeReader } from '../upgrade/fork/halt-notice.ts';
 import { AttemptStore } from '../upgrade/record/attempt-store.ts';
@@ -89,6 +91,7 @@ async function prepareComponents(config: AgentConfig, shared: SharedByAdapters, 
     return {
       ...node,
       binaryName: component.binary_name,
+      checkpoints: checkpointsFor(config, component),
       needsPreparing: mayPrepare(config, component),
       probes: new ComponentProbes(component),
       // The agent has no height, so its own log would be searched for as long as it runs.
@@ -217,6 +220,7 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
   });
   const activated = activations.run(signal);
   for (const recovery of recoveries) void recovery.run(signal);
+  for (const component of components) void expireCheckpoints(environment, component, signal);
   const byHand = await SocketServer.open(config.state_dir, hand, log);
   log.info({ node: credential.nodeName, components: components.map(({ binaryName }) => binaryName) }, 'agent started');
   await client.run(signal);

@@ -11,6 +11,7 @@ export function addLocalCommands(withConfig: WithConfig): void {
   addDoctor(withConfig);
   addHistory(withConfig);
   addRollback(withConfig);
+  addCheckpoints(withConfig);
 }
 
 function addStatus(withConfig: WithConfig): void {
@@ -61,16 +62,17 @@ function addRollback(withConfig: WithConfig): void {
   withConfig('rollback', 'restore the version and configs from before the latest upgrade, using the local backup')
     .argument('[binary_name]', 'the component; required if the host has several')
     .option('--attempt <id>', 'restore the state from before this attempt (see `history`) instead of the latest')
+    .option('--keep-data', 'start the earlier version on the chain data as it is, instead of its checkpoint', false)
     .option('-y, --yes', 'do not ask for confirmation', false)
     .option('--dry-run', 'only show what would be done', false)
     .option('--json', 'print the result (with --dry-run the plan) as JSON', false)
     .addHelpText('after', ROLLBACK_HELP)
     .action(async (component: string | undefined, options: RollbackFlags) => {
       const { rollbackCommand } = await import('../local-cli/rollback/rollback-command.ts');
-      const { attempt = null, yes, dryRun, json } = options;
+      const { attempt = null, keepData, yes, dryRun, json } = options;
       process.exitCode = await rollbackCommand(
         await loadNodeConfig(options, component),
-        { component: component ?? null, attempt, yes, dryRun, json },
+        { component: component ?? null, attempt, keepData, yes, dryRun, json },
         processTerminal,
       );
     });
@@ -79,9 +81,35 @@ function addRollback(withConfig: WithConfig): void {
 interface RollbackFlags extends NodeFlags {
   readonly attempt?: string;
   readonly yes: boolean;
+  readonly keepData: boolean;
   readonly dryRun: boolean;
   readonly json: boolean;
 }
+
+function addCheckpoints(withConfig: WithConfig): void {
+  withConfig('checkpoints', 'show the checkpoints of chain data on this host, or delete one')
+    .option('--delete <attempt>', "delete this attempt's checkpoint, or the data that its restore replaced")
+    .option('--json', 'print JSON', false)
+    .addHelpText('after', CHECKPOINTS_HELP)
+    .action(async (flags: NodeFlags & { delete?: string; json: boolean }) => {
+      const { selectNodes } = await import('../config/host-nodes.ts');
+      const { checkpointsText, deleteCheckpoint, listCheckpoints } = await import(
+        '../local-cli/status/checkpoint-list.ts'
+      );
+      const nodes = selectNodes(await loadConfig(flags.config), flags.node);
+      if (flags.delete !== undefined) await deleteCheckpoint(nodes, flags.delete);
+      const entries = await listCheckpoints(nodes);
+      processTerminal.out(flags.json ? JSON.stringify(entries, null, 2) : checkpointsText(entries));
+    });
+}
+
+const CHECKPOINTS_HELP = `
+A checkpoint is the chain data as it was when an upgrade stopped the node. \`rollback\` restores it. It shares its disk,
+and usually its files, with the live data, so it is no backup against a disk failure.
+
+  $ hoodcloud-agent checkpoints
+  $ hoodcloud-agent checkpoints --delete ATTEMPT    # free its space now
+`;
 
 const STATUS_HELP = `
 Reads only this host, so it works while the control plane and the agent are down. "held down" means that an upgrade

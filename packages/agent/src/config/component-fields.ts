@@ -26,6 +26,28 @@ const publicKey = text.check(
 
 const relativePath = matching(/^(?!\/)(?!(.*\/)?\.\.?(\/|$)).+$/, 'a relative path without "." and ".."');
 
+const dataPath = matching(/^(?!(.*\/)?\.\.?(\/|$))(?!\/+$).+$/, 'a path without "." and ".."');
+
+const checkpointFields = z.strictObject({
+  paths: described(
+    z.optional(z.array(dataPath).check(z.minLength(1, 'list at least one path, or remove the field'))),
+    "What may be restored, instead of the preset's list: paths relative to `data_dir`, in which `*` matches within a name, or absolute directories.",
+  ),
+  exclude: described(
+    z.optional(z.array(relativePath)),
+    'What is never saved or restored, relative to `data_dir`, besides keys and signing state.',
+  ),
+  keep_hours: described(z.optional(integer(1, 8760)), 'How long a checkpoint is kept. If unset, 72.'),
+  min_free_gb: described(
+    z.optional(integer(0, 1_000_000)),
+    'Checkpoints are deleted when their disk has less free space than this. If unset, 5% of the disk, but at most 20.',
+  ),
+  never_signs: described(
+    z.optional(z.boolean()),
+    'States that this NEAR, Polkadot or Sui node is not a validator. Otherwise it gets no checkpoint.',
+  ),
+});
+
 export const componentFields = z.strictObject({
   binary_name: described(
     matching(/^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/, 'a name of letters, digits, ".", "_" and "-"'),
@@ -55,6 +77,10 @@ export const componentFields = z.strictObject({
   data_dir: described(
     absolutePath,
     "The node's data directory. Backups are stored in its `.upgrade-backup` subdirectory.",
+  ),
+  checkpoint: described(
+    z.optional(checkpointFields),
+    'What a checkpoint of the chain data covers, and how long it is kept.',
   ),
   config_roots: described(
     orDefault(z.array(absolutePath), []),

@@ -1,6 +1,7 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import {
   ArtifactKind,
+  type CheckpointSchema,
   type ComponentReportSchema,
   type Probe,
   RuntimeHealth,
@@ -8,6 +9,7 @@ import {
 } from '@hoodcloud/contracts/wire/agent-v1';
 import type { ConsensusRound } from '@hoodcloud/domain/fork/consensus-round';
 import { heightOf } from '@hoodcloud/domain/health/series-selector';
+import type { Checkpoints } from '../checkpoint/checkpoints.ts';
 import { describeError } from '../errors/agent-error.ts';
 import { type ComponentProbes, selectSamples, type WantedValues } from '../probes/component-probes.ts';
 import { readConsensusVotes } from '../probes/consensus-votes.ts';
@@ -31,6 +33,7 @@ export interface ReportedComponent {
   readonly binaryName: string;
   readonly runtime: RuntimeAdapter;
   readonly probes: ComponentProbes;
+  readonly checkpoints?: Checkpoints;
   readonly signing?: SigningWatch;
   /**
    * What the node has announced about stopping for a fork.
@@ -64,6 +67,7 @@ export async function reportOn(
   wanted: ProbeRequest = NOTHING,
 ): Promise<Reported> {
   const { binaryName, runtime, probes } = component;
+  const checkpoints = await wireCheckpoints(component);
   // The probe may take seconds, so it comes first: the status must be current when the report is sent.
   const metrics = await probes.read(wanted);
   const height = heightOf(selectSamples(metrics.samples, wanted.heightMetric));
@@ -98,6 +102,7 @@ export async function reportOn(
     ...(head?.height != null && { referenceHeight: BigInt(head.height) }),
     referenceError: head?.error ?? '',
     configChecksums,
+    checkpoints,
     crashed: status.crashed ?? false,
     otherInstances: [...(status.otherInstances ?? [])],
     runtimeHealth: status.healthCheck ? RUNTIME_HEALTHS[status.healthCheck.status] : RuntimeHealth.UNSPECIFIED,
@@ -108,6 +113,19 @@ export async function reportOn(
     ...(votes && { consensusVotes: wireVotes(votes) }),
   };
   return { report, height };
+}
+
+async function wireCheckpoints({
+  checkpoints,
+}: ReportedComponent): Promise<MessageInitShape<typeof CheckpointSchema>[]> {
+  const ready = ((await checkpoints?.list()) ?? []).filter(({ state }) => state === 'ready');
+  return ready.map(({ attemptId, method, takenAtMs, expiresAtMs, sizeBytes }) => ({
+    attemptId,
+    method,
+    takenAtMs: BigInt(takenAtMs),
+    expiresAtMs: BigInt(expiresAtMs),
+    sizeBytes: BigInt(sizeBytes),
+  }));
 }
 
 function wireVotes({ height, ownVote, ...votes }: ConsensusRound) {

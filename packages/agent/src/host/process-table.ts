@@ -11,6 +11,7 @@ export interface ProcessIdentity {
 export interface ProcessEntry extends ProcessIdentity {
   /** Exited but not yet reaped. The agent treats it as dead. */
   readonly zombie: boolean;
+  readonly parentPid: number;
 }
 
 /** Ticks of /proc/<pid>/stat in a second (USER_HZ: 100 on every Linux platform that Node runs on). */
@@ -29,6 +30,7 @@ export async function readProcess(pid: number): Promise<ProcessEntry | null> {
   return {
     pid,
     startedAt: Number(fields[19]),
+    parentPid: Number(fields[1]),
     zombie: state === 'Z' || state === 'X',
   };
 }

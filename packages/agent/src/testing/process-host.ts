@@ -81,7 +81,11 @@ export class ProcessHost {
   }
 
   /** Upgrades by a command of the gateway, config included. @returns the result */
-  async upgrade(attemptId: string, behaviour: 'runs' | 'crashes' = 'runs'): Promise<CommandResult> {
+  async upgrade(
+    attemptId: string,
+    behaviour: 'runs' | 'crashes' = 'runs',
+    fields: object = {},
+  ): Promise<CommandResult> {
     const content = await testArtifact(behaviour);
     const commandId = `command-${attemptId}`;
     this.gateway.command({
@@ -101,6 +105,7 @@ export class ProcessHost {
         },
         configFiles: [{ path: join(this.folder, 'etc', 'config.toml'), content: Buffer.from('peers = 100\n') }],
         budgets: { stableMs: 300 },
+        ...fields,
       },
     });
     return this.resultOf(attemptId);

@@ -1,4 +1,4 @@
-import { componentProblems, processText, stateText } from '@hoodcloud/contracts/http/component-text';
+import { checkpointText, componentProblems, processText, stateText } from '@hoodcloud/contracts/http/component-text';
 import { holdText } from '@hoodcloud/contracts/http/node-holds';
 import type { JoinTokenView, NodeDetail, NodeView } from '@hoodcloud/contracts/http/nodes';
 import { renderAge } from '@hoodcloud/domain/time/duration-text';
@@ -29,6 +29,10 @@ export function renderNode(node: NodeView & Partial<Pick<NodeDetail, 'why'>>, no
     ['Height', node.height],
     ['Agent', agentOf(node, now)],
     ['Clock skew', node.clock_skew_ms === null ? undefined : `${node.clock_skew_ms} ms`],
+    ...node.components.flatMap((part) => {
+      const text = checkpointText(part);
+      return text === undefined ? [] : [['Checkpoint', `${part.binary_name}: ${text}`] as const];
+    }),
     ['Labels', pairsOf(node.labels)],
     ...(node.holds ?? []).map((hold) => ['Hold', holdText(hold)] as const),
   ]);

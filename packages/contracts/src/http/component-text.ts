@@ -1,9 +1,19 @@
 import { DRIFT_TEXTS } from '@hoodcloud/domain/health/version-drift';
+import { bytesText } from '@hoodcloud/domain/release/bytes-text';
 import type { NodeComponentView, NodeView } from './nodes.ts';
 
 export function processText({ active, crashed, main_pid }: NodeComponentView): string {
   if (!active) return crashed ? 'crashed' : 'stopped';
   return main_pid === null ? 'running' : `running (pid ${main_pid})`;
+}
+
+/** The newest checkpoint of the component's chain data; undefined if it has none. */
+export function checkpointText({ checkpoints: [newest, ...older] = [] }: NodeComponentView): string | undefined {
+  if (newest === undefined) return undefined;
+  const time = (at: string): string => `${at.slice(0, 16).replace('T', ' ')} UTC`;
+  const { size_bytes, method, taken_at, expires_at } = newest;
+  const more = older.length === 0 ? '' : `, and ${older.length} older`;
+  return `${bytesText(size_bytes)} by ${method.replace('_', ' ')}, taken ${time(taken_at)}, kept until ${time(expires_at)}${more}`;
 }
 
 /** What is wrong with a node's components, the most urgent first: a label for lists, and a whole message. */

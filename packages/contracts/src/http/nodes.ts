@@ -13,6 +13,7 @@ import {
   timestampSchema,
   uuidSchema,
 } from '../common/fields.ts';
+import { checkpointSchema } from './checkpoints.ts';
 import { nodeHoldSchema } from './node-holds.ts';
 import { missedTurnsSchema, signingSchema } from './signing.ts';
 
@@ -96,6 +97,10 @@ export const nodeComponentSchema = z.object({
     .enum(APPLICATION_HEALTHS)
     .optional()
     .describe('Its own health. It is `unknown` for a component without a probe.'),
+  checkpoints: z
+    .array(checkpointSchema)
+    .optional()
+    .describe('The checkpoints of chain data that its host can restore, newest first.'),
   health_error: z.string().nullable().describe('Why its health or height is unknown; null if there is no such error.'),
   drift: z
     .enum(DRIFT_KINDS)

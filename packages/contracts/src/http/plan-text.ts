@@ -1,4 +1,5 @@
 import { forkText } from '@hoodcloud/domain/fork/fork';
+import { bytesText } from '@hoodcloud/domain/release/bytes-text';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import type { HostChecksView } from './host-checks.ts';
 import type {
@@ -87,7 +88,7 @@ function countNodes(findings: HostChecksView['notes']): number {
   return new Set(findings.flatMap(({ nodes }) => nodes.map(({ node_id }) => node_id))).size;
 }
 
-function namesText(names: readonly string[], most = MOST_NAMES): string {
+export function namesText(names: readonly string[], most = MOST_NAMES): string {
   const rest = names.length - most;
   return rest > 0 ? `${names.slice(0, most).join(', ')} and ${rest} more` : names.join(', ');
 }
@@ -95,13 +96,6 @@ function namesText(names: readonly string[], most = MOST_NAMES): string {
 /** Downtimes are short, so those under 10 s are shown in tenths of a second. */
 function renderDowntime(ms: number): string {
   return ms < 10_000 ? `${(ms / 1000).toFixed(1)} s` : renderDuration(ms);
-}
-
-function bytesText(bytes: number): string {
-  if (bytes < 1024) return `${bytes} bytes`;
-  const units = ['KB', 'MB', 'GB'];
-  const power = Math.min(units.length, Math.floor(Math.log(bytes) / Math.log(1024)));
-  return `${(bytes / 1024 ** power).toFixed(1)} ${units[power - 1]}`;
 }
 
 /** What starting the plan will do, for the confirmation prompt. */

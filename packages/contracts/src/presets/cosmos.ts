@@ -53,9 +53,9 @@ export const cometbft: Preset = {
   },
   // `abci_info` waits while the application executes a block.
   timing: { max_block_interval_seconds: 60, probe_timeout_seconds: 15 },
-  // Also for another db_dir, and for a data_dir that is `data` itself. State sync snapshots are large, and only served.
+  // Also for a data_dir that is `data` itself. State sync snapshots are large, and only served.
   chain_data: {
-    paths: ['data', '*/*.db', '*.db', 'cs.wal', 'upgrade-info.json'],
+    paths: ['data', '*.db', 'cs.wal', 'upgrade-info.json'],
     exclude: ['data/snapshots', 'snapshots'],
   },
   budgets: { stop_seconds: 120, start_seconds: 60 },

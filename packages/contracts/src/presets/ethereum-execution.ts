@@ -50,7 +50,9 @@ export const geth: Preset = {
     },
     image: 'ethereum/client-go:v{version}',
   },
-  hazards: ['An older geth refuses a database whose version a newer one has raised, which prevents a rollback.'],
+  hazards: [
+    'An older geth refuses or damages a database that a newer minor version has opened, so such a rollback needs a checkpoint.',
+  ],
 };
 
 export const nethermind: Preset = {

@@ -1,4 +1,5 @@
 import type { Page } from '@hoodcloud/contracts/common/fields';
+import type { CheckpointView } from '@hoodcloud/contracts/http/checkpoints';
 import type { NodeListQuery, NodeView } from '@hoodcloud/contracts/http/nodes';
 import { isCrashLooping } from '@hoodcloud/domain/health/crash-loop';
 import { driftOf } from '@hoodcloud/domain/health/version-drift';
@@ -144,6 +145,7 @@ function componentView(row: ComponentRow, inMaintenance: boolean, now: Date): No
     crash_looping: isCrashLooping(row.restart_times.map(Number), now.getTime()),
     other_instances: row.other_instances,
     health: APPLICATION_HEALTHS.find((known) => known === row.health) ?? 'unknown',
+    checkpoints: row.checkpoints as CheckpointView[],
     health_error: row.health_error,
     drift: changing ? null : driftOf({ rolledOut, running, installed }),
   };

@@ -14,6 +14,7 @@ import type { PlannedNode } from '../rollouts/create/survey-fleet.ts';
 import { releaseSpecOf } from '../rollouts/release/release-spec.ts';
 import { batchOrderOf } from '../rollouts/store/batch-order-of.ts';
 import { artifactChecks } from './artifact-checks.ts';
+import { checkpointWarnings } from './checkpoint-warnings.ts';
 import { configDiffs } from './config-diffs.ts';
 import { checkHosts } from './hosts/check-hosts.ts';
 import { withHostDiffs } from './hosts/host-diffs.ts';
@@ -110,7 +111,8 @@ export async function planView(
     failures_allowed: failuresAllowed(request, eligible.length),
     violations: [...violations],
   };
-  return { ...view, warnings: await planWarnings(db, prepared, view, id === undefined) };
+  const warnings = await planWarnings(db, prepared, view, id === undefined);
+  return { ...view, warnings: [...(await checkpointWarnings(db, sources, prepared)), ...warnings] };
 }
 
 async function estimateOf(

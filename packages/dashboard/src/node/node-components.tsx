@@ -1,4 +1,4 @@
-import { componentProblems, processText } from '@hoodcloud/contracts/http/component-text';
+import { checkpointText, componentProblems, processText } from '@hoodcloud/contracts/http/component-text';
 import type { NodeView } from '@hoodcloud/contracts/http/nodes';
 import { Text } from '@mantine/core';
 import { Facts } from '../components/facts.tsx';
@@ -32,6 +32,7 @@ export function NodeComponents({ node: { components } }: { readonly node: NodeVi
         ['Reported version', part.reported_version],
         ['Running', part.running_checksum && <Hash key="running" of={part.running_checksum} />],
         ['Installed', installedText(part)],
+        ['Checkpoint', checkpointText(part)],
         ['Configs', part.configs.length > 0 && <Configs key="configs" of={part.configs} />],
       ]}
     />

@@ -52,8 +52,18 @@ export const PHASE_OF_ACTION: Readonly<Record<UpgradeActionName, UpgradePhase>> 
   start_node: 'STARTING',
 };
 
+/** The steps that only some attempts have. */
+const PHASE_OF_OPTIONAL_STEP = {
+  drain_node: 'PREPARING',
+  prepare_checkpoint: 'PREPARING',
+  verify_checkpoint: 'PREPARING',
+  take_checkpoint: 'MUTATING',
+  restore_checkpoint: 'MUTATING',
+} as const satisfies Record<string, UpgradePhase>;
+type OptionalStepName = keyof typeof PHASE_OF_OPTIONAL_STEP;
+
 /** One step of an attempt: an action primitive or a hook. */
-export type UpgradeStepName = UpgradeActionName | 'drain_node' | HookStepName;
+export type UpgradeStepName = UpgradeActionName | OptionalStepName | HookStepName;
 
 const PHASE_OF_HOOK: Readonly<Record<HookPoint, UpgradePhase>> = {
   before_stop: 'PREPARING',
@@ -68,7 +78,7 @@ const PHASE_OF_HOOK: Readonly<Record<HookPoint, UpgradePhase>> = {
 export function phaseOfStep(name: UpgradeStepName): UpgradePhase;
 export function phaseOfStep(name: string): UpgradePhase | null;
 export function phaseOfStep(name: string): UpgradePhase | null {
-  if (name === 'drain_node') return 'PREPARING';
+  if (Object.hasOwn(PHASE_OF_OPTIONAL_STEP, name)) return PHASE_OF_OPTIONAL_STEP[name as OptionalStepName];
   const point = hookPointOf(name);
   if (point !== null) return PHASE_OF_HOOK[point];
   return UPGRADE_ACTION_NAMES.some((action) => action === name) ? PHASE_OF_ACTION[name as UpgradeActionName] : null;

@@ -1,4 +1,4 @@
-import type { CommandResult } from '@hoodcloud/contracts/wire/agent-v1';
+import { type CommandResult, DataRestore } from '@hoodcloud/contracts/wire/agent-v1';
 import { AgentError } from '../../errors/agent-error.ts';
 import { backupDirOf } from '../../upgrade/attempt/attempt-run.ts';
 import type { Component } from '../../upgrade/executor/component.ts';
@@ -7,7 +7,7 @@ import type { AttemptStore } from '../../upgrade/record/attempt-store.ts';
 import type { UpgradeHandler } from '../../upgrade/upgrade-handler.ts';
 import { planRollback, type RollbackPlan } from './rollback-plan.ts';
 import { describeRollback, type RollbackPreview } from './rollback-preview.ts';
-import { rollbackOrder } from './rollback-request.ts';
+import { checkpointPolicySince, rollbackOrder } from './rollback-request.ts';
 
 export type OnRollbackProgress = (progress: ExecutionProgress) => void;
 
@@ -17,6 +17,7 @@ export interface AgreedRollback {
   readonly attemptId: string;
   /** The operator named the attempt explicitly. */
   readonly named: boolean;
+  readonly restoreData?: DataRestore;
 }
 
 export interface LocalRollbackOptions {
@@ -62,9 +63,12 @@ export class LocalRollback {
         );
       }
       if (plan.kind === 'go_back') {
-        const order = rollbackOrder(component, plan.record, plan.configs, this.#options.now());
+        const checkpoint = checkpointPolicySince(await this.#records(component), plan.record);
+        const data = checkpoint && { checkpoint, restoreData: agreed.restoreData ?? DataRestore.UNSPECIFIED };
+        const order = rollbackOrder(component, plan.record, plan.configs, this.#options.now(), data);
         return this.#listening(order.request.attemptId, onProgress, () => operations.perform(order));
       }
+      if (agreed.restoreData === DataRestore.NEVER) plan.record.progress.keepsData = true;
       const undo = () => operations.takeBack(plan.record, component);
       const finish = () => operations.goOn(plan.record, component);
       return this.#listening(plan.record.attemptId, onProgress, plan.kind === 'finish' ? finish : undo);

@@ -1,5 +1,6 @@
 import { type Logger, pino } from 'pino';
 import { adapterFor, sharedByAdapters } from '../../components/component-adapters.ts';
+import { checkpointsFor } from '../../components/component-checkpoints.ts';
 import type { AgentConfig } from '../../config/agent-config.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { faultPointFromEnvironment } from '../../host/fault-point.ts';
@@ -70,6 +71,7 @@ function rollbackInThisProcess(
   const components = config.components.map((component) => ({
     binaryName: component.binary_name,
     dataDir: component.data_dir,
+    checkpoints: checkpointsFor(config, component),
     runtime: adapterFor(config, component, shared),
   }));
   const environment = { store, log, faultPoint: faultPointFromEnvironment(process.env), now: Date.now };

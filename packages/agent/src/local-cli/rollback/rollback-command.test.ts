@@ -4,7 +4,9 @@ import { Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { longTest } from '@hoodcloud/testkit/long-test';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { lockAgent } from '../../state/agent-lock.ts';
+import { writeFiles } from '../../testing/chain-data.ts';
 import { ProcessHost } from '../../testing/process-host.ts';
+import { checkpointsText, deleteCheckpoint, listCheckpoints } from '../status/checkpoint-list.ts';
 import { rollbackCommand } from './rollback-command.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
@@ -17,7 +19,7 @@ beforeEach(async () => {
 });
 afterEach(() => host.dispose());
 
-const ASKED = { component: null, attempt: null, yes: false, dryRun: false, json: false };
+const ASKED = { component: null, attempt: null, yes: false, keepData: false, dryRun: false, json: false };
 
 function rollBack(options: Partial<typeof ASKED> = {}, answer: string | null = null) {
   const say = (text: string) => said.push(text);
@@ -89,3 +91,32 @@ it('changes nothing in a dry run without the agent, not even a damaged record', 
   expect(await rollBack({ dryRun: true })).toBe(0);
   expect(await readdir(attempts)).toEqual(before);
 });
+
+const DAMAGES = { checkpoint: { mode: 'auto', damageStatedBy: 'preset' } };
+
+it('restores the checkpoint that heartbeats and the host list', async () => {
+  writeFiles(host.folder, { 'data/schema': '1' });
+  await host.startAgent();
+  await host.upgrade('attempt-1', 'runs', DAMAGES);
+  writeFiles(host.folder, { 'data/schema': '2' });
+  const reported = () => host.gateway.all('heartbeat').at(-1)?.components[0]?.checkpoints;
+  await expect.poll(reported, { timeout: 30_000 }).toMatchObject([{ attemptId: 'attempt-1' }]);
+  expect(checkpointsText(await listCheckpoints([host.config]))).toContain('node  can be restored');
+  expect(await rollBack({ yes: true })).toBe(0);
+  expect(said[0]).toContain('Chain data is restored from the checkpoint');
+  expect(await host.file('data', 'schema')).toBe('1');
+  await deleteCheckpoint([host.config], 'attempt-1');
+  expect(await listCheckpoints([host.config])).toEqual([]);
+});
+
+it.each(['runs', 'crashes'] as const)(
+  'needs --keep-data without a checkpoint, after a release that %s',
+  async (behaviour) => {
+    await host.startAgent();
+    await host.upgrade('attempt-1', behaviour, { checkpoint: { ...DAMAGES.checkpoint, mode: 'off' } });
+    expect(await rollBack({ yes: true })).toBe(1);
+    expect(said.at(-1)).toContain('--keep-data');
+    expect(await rollBack({ yes: true, keepData: true })).toBe(0);
+    expect(said.at(-1)).toMatch(/✓ node runs v1/);
+  },
+);

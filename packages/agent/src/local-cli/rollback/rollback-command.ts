@@ -1,5 +1,5 @@
 import { toJson } from '@bufbuild/protobuf';
-import { type CommandResult, CommandResultSchema, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import { type CommandResult, CommandResultSchema, DataRestore, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import type { AgentConfig } from '../../config/agent-config.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { type OpenedRollback, openLocalRollback } from './open-local-rollback.ts';
@@ -11,6 +11,7 @@ export interface RollbackOptions {
   readonly component: string | null;
   readonly attempt: string | null;
   readonly yes: boolean;
+  readonly keepData?: boolean;
   readonly dryRun: boolean;
   readonly json: boolean;
 }
@@ -25,12 +26,14 @@ export async function rollbackCommand(config: AgentConfig, options: RollbackOpti
   const hand = await openLocalRollback(config);
   const preview = await hand.preview(binaryName, options.attempt);
   if (options.dryRun) {
-    io.out(options.json ? JSON.stringify(preview, null, 2) : previewText(preview, hand.by));
+    io.out(options.json ? JSON.stringify(preview, null, 2) : previewText(preview, hand.by, options));
     return 0;
   }
-  if (!options.json) io.out(previewText(preview, hand.by));
+  if (!options.json) io.out(previewText(preview, hand.by, options));
   await requireYes(options, io);
-  const agreed = { kind: preview.kind, attemptId: preview.attempt_id, named: options.attempt !== null };
+  const asShown = preview.checkpoint_taken_at ? DataRestore.REQUIRED : DataRestore.UNSPECIFIED;
+  const restoreData = options.keepData ? DataRestore.NEVER : asShown;
+  const agreed = { kind: preview.kind, attemptId: preview.attempt_id, named: options.attempt !== null, restoreData };
   let reported = '';
   const result = await hand.rollBack(binaryName, agreed, ({ action, note }) => {
     const line = note === '' ? action : note;
@@ -70,7 +73,11 @@ function didRollBack({ kind }: RollbackPreview, { outcome }: CommandResult): boo
   return outcome === (kind === 'take_back' ? Outcome.ROLLED_BACK : Outcome.COMPLETED);
 }
 
-function previewText(preview: RollbackPreview, by: OpenedRollback['by']): string {
+function previewText(
+  preview: RollbackPreview,
+  by: OpenedRollback['by'],
+  { keepData = false }: RollbackOptions,
+): string {
   const { binary_name, service, attempt_id, began_at, confirmed, from, to, backup, steps, kind } = preview;
   const what = {
     finish: 'an interrupted manual rollback, which will be resumed',
@@ -91,9 +98,23 @@ function previewText(preview: RollbackPreview, by: OpenedRollback['by']): string
     'Steps (undone automatically if the earlier version does not stay up):',
     ...steps.map((step, index) => `  ${index + 1}. ${step}`),
     '',
-    'Chain data is not restored. If the newer release migrated the database, the earlier one may not start.',
+    dataText(preview, keepData),
     who,
   ].join('\n');
+}
+
+function dataText(
+  { checkpoint_taken_at: takenAt, downgrade_damages_data: damages }: RollbackPreview,
+  keepData: boolean,
+): string {
+  if (takenAt && !keepData) {
+    return `Chain data is restored from the checkpoint of ${takenAt}, and the node syncs again from there. Keys and signing state stay as they are.`;
+  }
+  if (!damages)
+    return 'Chain data is not restored. If the newer release migrated the database, the earlier one may not start.';
+  return keepData
+    ? 'Chain data is not restored. Unless you have replaced it, the earlier release will damage it.'
+    : 'There is no checkpoint, so the earlier release is not started on data that it would damage. Replace the data yourself, then pass --keep-data.';
 }
 
 function resultText({ binary_name, to }: RollbackPreview, result: CommandResult, done: boolean): string {

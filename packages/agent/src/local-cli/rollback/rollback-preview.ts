@@ -5,7 +5,7 @@ import type { Component } from '../../upgrade/executor/component.ts';
 import type { AttemptRecord } from '../../upgrade/record/attempt-record.ts';
 import { recordedRequest } from '../../upgrade/record/upgrade-request.ts';
 import type { RollbackPlan } from './rollback-plan.ts';
-import { drainHooksOf, payloadOf } from './rollback-request.ts';
+import { checkpointPolicySince, drainHooksOf, payloadOf } from './rollback-request.ts';
 import { versionNames } from './version-names.ts';
 
 /** What a rollback would do, shown to the operator for confirmation. */
@@ -20,6 +20,10 @@ export interface RollbackPreview {
   readonly from: Version;
   readonly to: Version;
   readonly backup: string;
+  /** When the checkpoint that it restores was taken; null if there is none. */
+  readonly checkpoint_taken_at: string | null;
+  /** The earlier release damages the data that the installed one has written. */
+  readonly downgrade_damages_data: boolean;
   /** The steps, in order. */
   readonly steps: readonly string[];
 }
@@ -47,6 +51,10 @@ export async function describeRollback(
   const hooksAt = (at: HookPoint): string[] =>
     hooks.filter(({ point }) => point === at).map(({ name }) => `run the drain hook ${name}`);
   const service = component.runtime.serviceName();
+  const checkpoint = await component.checkpoints?.find(
+    plan.kind === 'finish' ? (record.undoes ?? '') : record.attemptId,
+  );
+  const isUsable = checkpoint && ['ready', 'clearing', 'filling'].includes(checkpoint.state);
   return {
     binary_name: component.binaryName,
     service,
@@ -57,6 +65,8 @@ export async function describeRollback(
     from: version(status.installedChecksum),
     to: version(target ?? null),
     backup: backupDirOf(component, record.attemptId),
+    checkpoint_taken_at: isUsable ? new Date(checkpoint.takenAtMs).toISOString() : null,
+    downgrade_damages_data: Boolean(checkpointPolicySince(records, record)?.damageStatedBy),
     steps: [
       ...(plan.kind === 'go_back' ? ['back up the current files, so that the rollback can be undone'] : []),
       ...hooksAt(HookPoint.BEFORE_STOP),

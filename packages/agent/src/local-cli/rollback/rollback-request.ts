@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { create, fromJson, toJson } from '@bufbuild/protobuf';
 import {
   ArtifactKind,
+  type CheckpointPolicy,
   type Hook,
   Operation,
   type UpgradePayload,
@@ -26,6 +27,7 @@ export function rollbackOrder(
   undone: AttemptRecord,
   configs: readonly ConfigToPutBack[],
   now: number,
+  data: Partial<Pick<UpgradePayload, 'checkpoint' | 'restoreData'>> = {},
 ): AttemptCommand {
   const { sourceVersion, targetVersion, linkPolicy, budgets } = payloadOf(undone);
   const payload = create(UpgradePayloadSchema, {
@@ -43,6 +45,7 @@ export function rollbackOrder(
     configFiles: configs.map(({ path, attemptId }) => ({ path, restoreAttemptId: attemptId })),
     hooks: drainHooksOf(undone),
     undoesAttemptId: undone.attemptId,
+    ...data,
     ...(budgets && { budgets }),
   });
   return {
@@ -62,6 +65,23 @@ export function drainHooksOf(undone: AttemptRecord): Hook[] {
   return payloadOf(undone)
     .hooks.filter(({ name }) => names.includes(name))
     .map((hook) => ({ ...hook, drains: true, inRollback: true, repeatable: true }));
+}
+
+/** The strictest policy of the upgrades that going back to before `undone` reverts. */
+export function checkpointPolicySince(
+  records: readonly AttemptRecord[],
+  undone: AttemptRecord,
+): CheckpointPolicy | undefined {
+  const undoneBy = (record?: AttemptRecord): AttemptRecord | undefined =>
+    record && records.find(({ attemptId }) => attemptId === payloadOf(record).undoesAttemptId);
+  // A rollback migrates nothing, but the rollback of a rollback is the first upgrade again.
+  const policyOf = (record?: AttemptRecord): CheckpointPolicy | undefined =>
+    record &&
+    (payloadOf(record).undoesAttemptId === '' ? payloadOf(record).checkpoint : policyOf(undoneBy(undoneBy(record))));
+  const since = records.filter(
+    ({ createdAtMs, outcome }) => createdAtMs >= undone.createdAtMs && outcome !== 'rolled_back',
+  );
+  return since.map(policyOf).find((policy) => policy?.damageStatedBy) ?? policyOf(undone);
 }
 
 /** The UPGRADE payload stored in a record. */

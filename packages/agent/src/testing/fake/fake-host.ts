@@ -42,6 +42,8 @@ export class FakeHost {
   log: string[] = [];
   /** What was done to the service and its files, in order. */
   readonly journal: string[] = [];
+  /** What a release does to real files when it starts. */
+  onStart: (checksum: string) => void = () => undefined;
   #nextPid = 1000;
 
   constructor(installed: string | null) {
@@ -64,6 +66,7 @@ export class FakeHost {
     this.process = { pid: this.#nextPid++, startedAt, checksum: this.installed, configs: this.configText() };
     this.stopping = false;
     this.journal.push(`start ${this.installed}`);
+    this.onStart(this.installed);
     this.log.push(`started ${this.installed}`);
     if (this.behaviours.get(this.installed) === 'crashes') this.crash();
   }

@@ -11,6 +11,7 @@ import {
   type UpgradePayloadSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { pino } from 'pino';
+import { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import type { FaultPoint } from '../../host/fault-point.ts';
 import { checksumOf } from '../../host/file-hash.ts';
 import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
@@ -66,6 +67,14 @@ export class ConfigAgent {
     return results.at(-1);
   }
 
+  get dataDir(): string {
+    return join(this.#folder, 'data');
+  }
+
+  checkpoints(): Checkpoints {
+    return new Checkpoints({ stateDir: join(this.#folder, 'checkpoints'), dataDir: this.dataDir, minFreeGb: 0 });
+  }
+
   starts(): number {
     return this.host.journal.filter((line) => line.startsWith('start')).length;
   }
@@ -79,7 +88,12 @@ export class ConfigAgent {
   ): Promise<{ handler: UpgradeHandler; results: CommandResult[] }> {
     const store = await AttemptStore.open(this.#folder, () => undefined);
     const environment = { store, log: pino({ level: 'silent' }), faultPoint, now: Date.now };
-    const component = { binaryName: 'node', dataDir: join(this.#folder, 'data'), runtime: new FakeRuntime(this.host) };
+    const component = {
+      binaryName: 'node',
+      dataDir: this.dataDir,
+      checkpoints: this.checkpoints(),
+      runtime: new FakeRuntime(this.host),
+    };
     const results: CommandResult[] = [];
     const reports = { onProgress: () => undefined, onResult: (result: CommandResult) => results.push(result) };
     const staging = new Staging(environment, await StagedCommands.open(this.#folder), reports.onProgress);

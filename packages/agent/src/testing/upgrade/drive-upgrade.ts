@@ -2,11 +2,13 @@ import { fromJson, type JsonValue, toJson } from '@bufbuild/protobuf';
 import { CommandResultSchema, CommandSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { pino } from 'pino';
 import { adapterFor, sharedByAdapters } from '../../components/component-adapters.ts';
+import { checkpointsFor } from '../../components/component-checkpoints.ts';
 import { loadAgentConfig } from '../../config/agent-config.ts';
 import { faultPointFromEnvironment } from '../../host/fault-point.ts';
 import { runSupervisor } from '../../runtime/process/run-supervisor.ts';
 import { SUPERVISE } from '../../runtime/process/supervisor-command.ts';
 import { hasStaleReserve, reserveOf } from '../../upgrade/attempt/rollback-reserve.ts';
+import { sweepCheckpoints } from '../../upgrade/checkpoint-expiry.ts';
 import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
 import { UpgradeHandler } from '../../upgrade/upgrade-handler.ts';
 
@@ -28,6 +30,7 @@ async function drive({ configFile, command }: DrivenUpgrade): Promise<void> {
   const components = config.components.map((component) => ({
     binaryName: component.binary_name,
     dataDir: component.data_dir,
+    checkpoints: checkpointsFor(config, component),
     runtime: adapterFor(config, component, shared),
   }));
   for (const { runtime } of components) await runtime.prepare();
@@ -42,6 +45,7 @@ async function drive({ configFile, command }: DrivenUpgrade): Promise<void> {
   if (command !== null) await handler.handle(fromJson(CommandSchema, command));
   // The agent does this in the background after each result.
   for (const component of components) {
+    await sweepCheckpoints(environment, component);
     if (await hasStaleReserve(store, component, Date.now())) await reserveOf(store, component).release();
   }
 }

@@ -100,7 +100,7 @@ export class AttemptOperations {
     const record =
       found ??
       (await rebuildLostRecord(component, request.attemptId, payload, now)) ??
-      (await withCosmovisorFork(await beginAttempt(order, now), order));
+      (await withCosmovisorFork(await this.#begin(order), order));
     if (record.operations.COMPENSATE !== undefined) {
       throw new AgentError('attempt_undone', `attempt ${record.attemptId} was rolled back: upgrade with a new attempt`);
     }
@@ -111,9 +111,22 @@ export class AttemptOperations {
     return this.#run(record, order);
   }
 
+  /** A node that an undo kept down was stopped by nobody, so the next release starts it. */
+  async #begin(order: AttemptCommand): Promise<AttemptRecord> {
+    const { store, now } = this.#environment;
+    const record = await beginAttempt(order, now());
+    if (record.before.wantedRunning) return record;
+    const latest = (await store.list()).find(
+      ({ binaryName, outcome }) => binaryName === record.binaryName && outcome !== 'rolled_back',
+    );
+    return latest?.progress.staysDown
+      ? { ...record, before: { ...record.before, wantedRunning: true, crashed: true } }
+      : record;
+  }
+
   async #upgradePrepared(order: AttemptCommand, prepared: PreparedSteps): Promise<CommandResult> {
     const { commandId, deadlineAtMs, component } = order;
-    const record = { ...(await beginAttempt(order, this.#environment.now())), ...prepared };
+    const record = { ...(await this.#begin(order)), ...prepared };
     record.operations.UPGRADE = { commandId, deadlineAtMs, result: null, acknowledged: false };
     await this.#environment.store.save(record);
     await unmarkPrepared(component, record.attemptId);

@@ -12,6 +12,7 @@ import { backupRoot } from '../../runtime/backup/backup-root.ts';
 import { cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
 import { errorLines } from '../../runtime/service/error-line.ts';
 import { actionsOfConfirmation, actionsWith, undoableActions } from '../actions/action-list.ts';
+import { withCheckpoint } from '../actions/checkpoint-actions.ts';
 import { givingWay } from '../actions/giving-way.ts';
 import { hookLogName } from '../actions/vendor-hook.ts';
 import { underCosmovisor } from '../cosmovisor/cosmovisor-actions.ts';
@@ -111,15 +112,15 @@ export async function actionsOfUpgrade(
   return (await adapterOfActions(component, record, request))(actionsWith(request.hooks));
 }
 
-/** At a fork under Cosmovisor, actions are replaced by their variants. */
+/** Adds the steps of a checkpoint. At a fork under Cosmovisor, actions are replaced by their variants. */
 async function adapterOfActions(
-  { runtime }: Component,
+  component: Component,
   record: AttemptRecord,
-  { hooks }: UpgradeRequest,
+  request: UpgradeRequest,
 ): Promise<(actions: readonly UpgradeAction[]) => readonly UpgradeAction[]> {
-  const cosmovisor = record.cosmovisor && (await cosmovisorOf(runtime));
-  const fork = record.cosmovisor && cosmovisor && { ...record.cosmovisor, cosmovisor, hooks };
-  return (actions) => (fork ? underCosmovisor(actions, fork) : actions);
+  const cosmovisor = record.cosmovisor && (await cosmovisorOf(component.runtime));
+  const fork = record.cosmovisor && cosmovisor && { ...record.cosmovisor, cosmovisor, request };
+  return (actions) => withCheckpoint(fork ? underCosmovisor(actions, fork) : actions, component, record, request);
 }
 
 /** Builds the actions' input from the command, the host's records and the service's earlier state. */

@@ -2,6 +2,7 @@ import { fromJson } from '@bufbuild/protobuf';
 import { UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { readBackupManifest } from '../../runtime/backup/backup-manifest.ts';
 import { undoableActions } from '../actions/action-list.ts';
+import { withCheckpoint } from '../actions/checkpoint-actions.ts';
 import type { Component } from '../executor/component.ts';
 import type { AttemptRecord } from '../record/attempt-record.ts';
 import { readPayload } from '../record/upgrade-request.ts';
@@ -21,9 +22,9 @@ export async function rebuildLostRecord(
 ): Promise<AttemptRecord | null> {
   const manifest = await readBackupManifest(backupDirOf(component, attemptId));
   if (manifest === null) return null;
-  const { hooks } = readPayload(fromJson(UpgradePayloadSchema, payload));
+  const request = readPayload(fromJson(UpgradePayloadSchema, payload));
   const status = await component.runtime.status();
-  return {
+  const record: AttemptRecord = {
     format: 1,
     attemptId,
     binaryName: component.binaryName,
@@ -37,13 +38,7 @@ export async function rebuildLostRecord(
     },
     progress: {
       direction: 'undo',
-      steps: undoableActions(hooks).map(({ name }) => ({
-        name,
-        state: 'intended',
-        startedAtMs: now,
-        durationMs: 0,
-        errorMessage: null,
-      })),
+      steps: [],
       installedChecksum: null,
       failure: {
         code: 'record_lost',
@@ -57,4 +52,13 @@ export async function rebuildLostRecord(
     confirmed: false,
     createdAtMs: now,
   };
+  const actions = withCheckpoint(undoableActions(request.hooks), component, record, request);
+  record.progress.steps = actions.map(({ name }) => ({
+    name,
+    state: 'intended',
+    startedAtMs: now,
+    durationMs: 0,
+    errorMessage: null,
+  }));
+  return record;
 }

@@ -32,6 +32,7 @@ export async function removePrepared(
 ): Promise<void> {
   const backupDir = backupDirOf(component, attemptId);
   if ((await readTextIfThere(join(backupDir, MARK))) === null || (await store.load(attemptId)) !== null) return;
+  await component.checkpoints?.abandon(attemptId);
   // The manifest goes first: a crash must not leave a complete backup without its mark.
   await removeBackupManifest(backupDir);
   await component.runtime.removeBackup(backupDir);

@@ -56,7 +56,8 @@ export async function hasStaleReserve(store: AttemptStore, component: Component,
   return record === null || !mayRollBack(record, now);
 }
 
-function mayRollBack(record: AttemptRecord, now: number): boolean {
+/** Whether the attempt may still be undone without an operator. */
+export function mayRollBack(record: AttemptRecord, now: number): boolean {
   const { outcome, progress, confirmed, undoes, createdAtMs } = record;
   if (outcome === null || openOperations(record).length > 0) return true;
   if (outcome === 'failed_rollback') return progress.waitsForDisk === true;

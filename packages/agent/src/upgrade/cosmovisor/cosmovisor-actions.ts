@@ -15,7 +15,7 @@ const TWO_WEEKS_MS = 14 * 24 * 3_600_000;
 
 interface Fork extends CosmovisorFork {
   readonly cosmovisor: Cosmovisor;
-  readonly hooks: UpgradeRequest['hooks'];
+  readonly request: UpgradeRequest;
 }
 
 type Variant = (action: UpgradeAction, fork: Fork) => Partial<UpgradeAction>;
@@ -85,7 +85,7 @@ export function underCosmovisor(actions: readonly UpgradeAction[], fork: Fork): 
 /** @returns whether the new binary is installed and nothing is left that needs a stop */
 async function letCosmovisorSwitch(fork: Fork, params: ActionParams): Promise<boolean> {
   const { cosmovisor, planName, move } = fork;
-  if (await needsStoppedNode(fork.hooks, params)) {
+  if (await needsStoppedNode(fork.request, params)) {
     // Without a binary Cosmovisor finishes its backup and exits. With one it has to be stopped before it starts it.
     if (move !== null && !(await isPlaced(fork, params))) await awaitSwitch(cosmovisor, fork, params);
     return false;

@@ -47,9 +47,10 @@ export function artifactFor(artifact: WantedArtifact, fork: CosmovisorFork | und
  * without it, so the agent switches.
  */
 export async function needsStoppedNode(
-  hooks: UpgradeRequest['hooks'],
+  { hooks, checkpoint }: UpgradeRequest,
   { runtime, configFiles }: Pick<ActionParams, 'runtime' | 'configFiles'>,
 ): Promise<boolean> {
+  if (checkpoint?.mode === 'auto' || checkpoint?.mode === 'required') return true;
   if (hooks.some(({ at }) => at === 'before_stop' || at === 'after_install')) return true;
   const written = await Promise.all(configFiles.map((file) => isConfigInPlace(runtime, file)));
   return written.includes(false);

@@ -12,6 +12,12 @@ export interface AttemptProgress {
   failure: AttemptFailure | null;
   /** A full or read-only disk made a step of the undo fail. It is tried again once the disk is writable. */
   waitsForDisk?: boolean;
+  /** Set if the upgrade went on without the checkpoint that it wanted. */
+  whyNoCheckpoint?: string;
+  /** The undo left the node stopped on the new release, because the old one would damage its data. */
+  staysDown?: boolean;
+  /** An operator has decided that the undo starts the old release on the data as it is. */
+  keepsData?: boolean;
 }
 
 /**

@@ -1,3 +1,4 @@
+import type { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import type { ComponentProbes } from '../../probes/component-probes.ts';
 import type { RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
 
@@ -7,6 +8,8 @@ export interface Component {
   readonly runtime: RuntimeAdapter;
   /** Its backups are kept in `{dataDir}/.upgrade-backup`. */
   readonly dataDir: string;
+  /** Absent where the agent upgrades itself. */
+  readonly checkpoints?: Checkpoints;
   /** Absent where nothing reads the node, as in a local rollback. */
   readonly probes?: ComponentProbes;
 }

@@ -3,6 +3,7 @@ import {
   ArtifactKind,
   type Command,
   CommandType,
+  type DataRestore,
   DriftPolicy,
   type HealthProbes,
   Operation,
@@ -10,6 +11,11 @@ import {
   UpgradePayloadSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { MAX_CONFIG_BYTES, MAX_CONFIG_FILES } from '@hoodcloud/contracts/wire/message-limits';
+import {
+  CHECKPOINT_MODES,
+  type CheckpointPolicy,
+  DEFAULT_CHECKPOINT_MS,
+} from '@hoodcloud/domain/release/checkpoint-policy';
 import type { AgentOperation } from '@hoodcloud/domain/state/agent-operation';
 import type { VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import { checksumOf } from '../../host/file-hash.ts';
@@ -25,6 +31,14 @@ import { readHooks } from './read-hooks.ts';
 export interface RequestedConfigFile extends Omit<ConfigFileToWrite, 'restoreFrom'> {
   /** The attempt whose backup the file is restored from; null if `content` is written. */
   readonly restoreAttemptId: string | null;
+}
+
+export interface RequestedCheckpoint extends Omit<CheckpointPolicy, 'damageStatedBy'> {
+  readonly downgradeDamages: boolean;
+  readonly timeoutMs: number;
+  /** For a rollback: the attempt whose checkpoint it restores. */
+  readonly restores: string | null;
+  readonly restoreData: DataRestore;
 }
 
 /** A command that passed all checks that do not depend on the host. */
@@ -47,6 +61,8 @@ export interface UpgradeRequest {
   readonly planName: string | null;
   /** The old version cannot pass the height that this upgrade is for. */
   readonly isFork: boolean;
+  /** Null: the chain data is neither saved nor restored. */
+  readonly checkpoint: RequestedCheckpoint | null;
   /** How the health check will read the component; null for a rollback. */
   readonly healthProbes: HealthProbes | null;
 }
@@ -114,6 +130,7 @@ export function readPayload(payload: UpgradePayload): UpgradeRequest {
     driftPolicy: payload.driftPolicy === DriftPolicy.OVERWRITE ? 'overwrite' : 'fail',
     showDrift: payload.showDrift,
     budgets: readBudgets(payload),
+    checkpoint: readCheckpoint(payload),
     hooks: readHooks(payload.hooks),
     planName: payload.fork?.planName || payload.activation?.planName || null,
     isFork: payload.fork !== undefined || payload.activation !== undefined,
@@ -149,6 +166,29 @@ function readConfigFiles({ configFiles, refuseFirstWrite }: UpgradePayload): Req
       ...(refuseFirstWrite && { refusesFirstWrite: true }),
     };
   });
+}
+
+function readCheckpoint({ checkpoint, undoesAttemptId, restoreData }: UpgradePayload): RequestedCheckpoint | null {
+  if (checkpoint === undefined) return null;
+  const { paths, exclude, signsInDatabase, damageStatedBy, timeoutMs } = checkpoint;
+  const mode = [...CHECKPOINT_MODES, 'implied' as const].find((known) => known === checkpoint.mode);
+  if (mode === undefined)
+    throw invalidPayload('checkpoint.mode', `"${checkpoint.mode.slice(0, 80)}" is not supported by this agent`);
+  if (paths.some((path) => path.split('/').some((name) => ['', '.', '..'].includes(name)))) {
+    throw invalidPayload('checkpoint.paths', 'they must lie in the data directory; only agent.yaml may name others');
+  }
+  if (undoesAttemptId !== '' && !ATTEMPT_ID.test(undoesAttemptId))
+    throw invalidPayload('undoes_attempt_id', 'it must name an attempt');
+  return {
+    mode,
+    paths,
+    exclude,
+    signsInDatabase,
+    restoreData,
+    downgradeDamages: damageStatedBy !== '',
+    timeoutMs: timeoutMs || DEFAULT_CHECKPOINT_MS,
+    restores: undoesAttemptId || null,
+  };
 }
 
 function readBudgets({ budgets }: UpgradePayload): ActionBudgets {

@@ -13,13 +13,13 @@ import type { StagedCommand } from './staged-commands.ts';
 export async function offerToCosmovisor(
   order: StagedCommand,
   isArmed: boolean,
-  hooks: UpgradeRequest['hooks'],
+  request: UpgradeRequest,
   params: Pick<ExecutionParams, 'runtime' | 'artifact' | 'configFiles'>,
 ): Promise<void> {
   const { runtime, artifact } = params;
   const move = order.cosmovisor?.move;
   if (!move || move.followsFailure) return;
-  if (!isArmed || (await needsStoppedNode(hooks, params))) return withdrawFromCosmovisor(order, runtime);
+  if (!isArmed || (await needsStoppedNode(request, params))) return withdrawFromCosmovisor(order, runtime);
   const handle = await runtime.findAcquiredArtifact({ ...artifact, installedChecksum: order.installedChecksum });
   if (handle !== null) await (await cosmovisorOf(runtime))?.place(move, handle.location);
 }

@@ -1,4 +1,5 @@
 import { UPGRADE_ACTIONS } from '../actions/action-list.ts';
+import { withCheckpoint } from '../actions/checkpoint-actions.ts';
 import { stopNode } from '../actions/stop-node.ts';
 import { knownArtifact } from '../actions/wanted-checksum.ts';
 import { paramsOfAttempt, type RunEnvironment } from '../attempt/attempt-run.ts';
@@ -112,7 +113,7 @@ export class PreparedSwaps {
       onSaveFailed: ignore,
       beforeUndo: ignore,
       onProgress: ignore,
-      actions: withReservation(BEFORE_THE_STOP, store, component, record),
+      actions: withReservation(withCheckpoint(BEFORE_THE_STOP, component, record, request), store, component, record),
       undo: [], // the download belongs to the staged upgrade
     });
     if (progress.failure !== null) {

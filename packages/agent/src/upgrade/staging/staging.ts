@@ -147,7 +147,7 @@ export class Staging {
     await this.#orders.keep(staged);
     try {
       await setHaltHeight(this.#environment, order);
-      await offerToCosmovisor(staged, activationOf(staged) !== null, request.hooks, params);
+      await offerToCosmovisor(staged, activationOf(staged) !== null, request, params);
     } catch (error) {
       await this.#discard(staged, component);
       throw error;
@@ -232,8 +232,8 @@ export class Staging {
     const artifact = stagedArtifact(staged);
     await moveBack(aside, (await runtime.downloadPaths?.(artifact))?.[0]);
     await this.#orders.keep(staged);
-    const { hooks, configFiles } = readPayload(fromJson(UpgradePayloadSchema, staged.payload));
-    await offerToCosmovisor(staged, true, hooks, { runtime, artifact, configFiles });
+    const request = readPayload(fromJson(UpgradePayloadSchema, staged.payload));
+    await offerToCosmovisor(staged, true, request, { runtime, artifact, configFiles: request.configFiles });
   }
 
   /** The paths are recorded first, so that the agent's next start finds the files. */

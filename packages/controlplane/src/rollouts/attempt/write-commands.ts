@@ -1,4 +1,5 @@
 import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
+import { DEFAULT_CHECKPOINT_MS } from '@hoodcloud/domain/release/checkpoint-policy';
 import { type AgentOperation, attemptId } from '@hoodcloud/domain/state/agent-operation';
 import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
 import { rollbackHooks } from '@hoodcloud/domain/state/rollback-hooks';
@@ -9,6 +10,7 @@ import type { Db } from '../../db/database.ts';
 import { type PayloadCipher, PLAIN_PAYLOADS } from '../../db/payload-cipher.ts';
 import { nodeWorkflowId } from '../../workflows/workflow-ids.ts';
 import { type AttemptChanges, changesToRevert } from '../release/rollback-configs.ts';
+import { checkpointPolicyOf } from '../release/rollout-checkpoints.ts';
 import { storedHooks } from '../release/rollout-hooks.ts';
 import { commandBudgetMs, loadCommandSettings, upgradePayload } from '../release/upgrade-command.ts';
 import type { ChainFiles, RenderConfigs } from '../snapshot/chain-facts.ts';
@@ -70,7 +72,12 @@ export async function writeCommands(
       isWaitedFor: operation === 'CONFIRM' ? isAwaited(operation, rollout, row) : isInFlight(row.status),
     };
   });
-  const budgetMs = commandBudgetMs(operation, settings.runtime, storedHooks(rollout));
+  const seconds = settings.runtime?.budgets.checkpoint_seconds;
+  // Saving before the stop, saving after it, and restoring.
+  const checkpointMs = checkpointPolicyOf(rollout, settings.preset ?? null, null, forks.size > 0)
+    ? 3 * (seconds === undefined ? DEFAULT_CHECKPOINT_MS : Math.ceil(1000 * seconds))
+    : 0;
+  const budgetMs = commandBudgetMs(operation, settings.runtime, storedHooks(rollout)) + checkpointMs;
   return insertCommands(tx, { rolloutId: rollout.id, operation, budgetMs }, commands);
 }
 

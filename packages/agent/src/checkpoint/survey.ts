@@ -1,0 +1,220 @@
+import { readFileSync, type Stats } from 'node:fs';
+import { basename, dirname, join, relative } from 'node:path';
+import { setImmediate as breathe } from 'node:timers/promises';
+import { AgentError } from '../errors/agent-error.ts';
+import { namesInFolder } from '../host/read-if-there.ts';
+import { isWithin, resolveLinks } from '../host/resolve-links.ts';
+import { lstatIfThere } from './pinned-directory.ts';
+import {
+  type Coverage,
+  coverageOf,
+  hasLiveName,
+  holdsKeyOrSigningState,
+  isNeverData,
+  type Scope,
+  withNodeConfig,
+} from './scope.ts';
+
+/** A regular file or a symlink. */
+export interface DataFile extends Pick<Stats, 'ino' | 'size' | 'blocks' | 'mtimeMs' | 'ctimeMs'> {
+  readonly name: string;
+  /** LevelDB, Pebble and RocksDB never change such a file once it is complete, so a hard link preserves it. */
+  readonly isTable: boolean;
+}
+
+export interface DataDirectory {
+  /** Relative to the volume's root, which is ''. */
+  readonly path: string;
+  readonly stats: Stats;
+  readonly isCovered: boolean;
+  readonly files: DataFile[];
+}
+
+/** A tree within which files can be linked and renamed: the data directory, or a mount or linked directory below it. */
+export interface Volume {
+  /** Has no symlinks. */
+  readonly root: string;
+  /** Parents come first. */
+  readonly directories: DataDirectory[];
+}
+
+export interface Survey {
+  readonly volumes: readonly Volume[];
+  /** The topmost covered paths. */
+  readonly covered: readonly string[];
+  /** The keys and signing state that were met, as absolute paths. */
+  readonly keys: readonly string[];
+}
+
+const TABLE = /^\d+\.(ldb|sst|blob)$/;
+/** The survey is held in memory. */
+const MOST_FILES = 500_000;
+const FILES_PER_TURN = 2_000;
+
+/** Lists what a scope covers now. The node may be running. Changes nothing. */
+export async function surveyData(scope: Scope, signal?: AbortSignal): Promise<Survey> {
+  const first = await new Walk(withNodeConfig(scope), signal).run();
+  // A key may be a symlink to a file of any name, which the walk may have passed by then.
+  const targets = first.keys.map((key) => resolveLinks(key)).filter((target) => !first.keys.includes(target));
+  const inside = targets.filter((target) => first.volumes.some(({ root }) => isWithin(root, target)));
+  if (inside.length === 0) return first;
+  const second = await new Walk(withNodeConfig({ ...scope, livePaths: [...scope.livePaths, ...inside] }), signal).run();
+  return { ...second, keys: [...second.keys, ...inside] };
+}
+
+/** Lists all of a saved tree; nothing if it is not there. */
+export async function surveyTree(root: string, path = '', directories: DataDirectory[] = []): Promise<Volume> {
+  const stats = lstatIfThere(join(root, path));
+  if (!stats?.isDirectory()) return { root, directories };
+  const files: DataFile[] = [];
+  directories.push({ path, stats, isCovered: true, files });
+  await forEachFile(await namesInFolder(join(root, path)), (name) => {
+    const found = lstatIfThere(join(root, path, name));
+    if (found?.isDirectory()) return surveyTree(root, join(path, name), directories);
+    return found && files.push(dataFile(name, found));
+  });
+  return { root, directories };
+}
+
+export function filesOf({ directories }: Volume): DataFile[] {
+  return directories.flatMap(({ files }) => files);
+}
+
+/** A synchronous call per file is several times faster than the thread pool. The pauses let heartbeats through. */
+export async function forEachFile<T>(
+  items: readonly T[],
+  work: (item: T) => unknown,
+  signal?: AbortSignal,
+): Promise<void> {
+  let done = 0;
+  signal?.throwIfAborted();
+  for (const item of items) {
+    const pending = work(item);
+    if (pending instanceof Promise) await pending;
+    if (++done % FILES_PER_TURN === 0) await breathe(undefined, { signal });
+  }
+}
+
+function dataFile(name: string, stats: Stats): DataFile {
+  const { ino, size, blocks, mtimeMs, ctimeMs } = stats;
+  return { name, ino, size, blocks, mtimeMs, ctimeMs, isTable: TABLE.test(name) && stats.isFile() };
+}
+
+/** A path on the disk, and the same as the scope names it. */
+interface Place {
+  readonly real: string;
+  readonly named: string;
+}
+
+class Walk {
+  readonly #scope: Scope;
+  readonly #signal: AbortSignal | undefined;
+  readonly #coverage: (path: string) => Coverage;
+  readonly #home: string;
+  readonly #live: ReadonlySet<string>;
+  readonly #mounts = mountPoints();
+  /** Grows during the walk. */
+  readonly #roots: Place[];
+  readonly #walked = new Set<string>();
+  readonly #covered: string[] = [];
+  readonly #keys: string[] = [];
+  #files = 0;
+
+  constructor(scope: Scope, signal: AbortSignal | undefined) {
+    this.#scope = scope;
+    this.#signal = signal;
+    this.#coverage = coverageOf(scope);
+    this.#home = resolveLinks(scope.dataDir);
+    this.#live = new Set(
+      scope.livePaths.flatMap((path) => [join(resolveLinks(dirname(path)), basename(path)), resolveLinks(path)]),
+    );
+    const elsewhere = scope.paths.filter((path) => path.startsWith('/'));
+    this.#roots = [
+      { real: this.#home, named: '' },
+      ...elsewhere.map((named) => ({ real: resolveLinks(named), named })),
+    ];
+    this.#covered.push(...elsewhere);
+  }
+
+  async run(): Promise<Survey> {
+    const volumes: Volume[] = [];
+    for (const place of this.#roots) {
+      const volume: Volume = { root: place.real, directories: [] };
+      const stats = lstatIfThere(place.real);
+      if (!stats?.isDirectory()) throw new AgentError('no_checkpoint', `${place.real} is not a directory`);
+      await this.#directory(volume, place, stats);
+      if (volume.directories.length > 0) volumes.push(volume);
+    }
+    return { volumes, covered: this.#covered.toSorted(), keys: this.#keys };
+  }
+
+  async #directory(volume: Volume, place: Place, stats: Stats): Promise<void> {
+    const { real, named } = place;
+    if (this.#walked.has(real)) return;
+    this.#walked.add(real);
+    const isCovered = this.#coverage(named) === 'covered';
+    const directory: DataDirectory = { path: relative(volume.root, real), stats, isCovered, files: [] };
+    volume.directories.push(directory);
+    const names = await namesInFolder(real);
+    this.#files += names.length;
+    if (this.#files > MOST_FILES) throw new AgentError('no_checkpoint', `the data has more than ${MOST_FILES} files`);
+    const visit = (name: string): unknown => {
+      const found = lstatIfThere(`${real}/${name}`);
+      if (found === undefined) return requireReadableName(real, name);
+      const file = dataFile(name, found);
+      // Nearly every file is a table, which needs none of the other questions.
+      if (isCovered && file.isTable) return directory.files.push(file);
+      return this.#entry(volume, directory, { real: join(real, name), named: join(named, name) }, found);
+    };
+    await forEachFile(names, visit, this.#signal);
+  }
+
+  async #entry(volume: Volume, parent: DataDirectory, place: Place, stats: Stats): Promise<unknown> {
+    const { real, named } = place;
+    const name = basename(real);
+    if (hasLiveName(this.#scope, name)) return this.#keys.push(real);
+    const coverage = this.#coverage(named);
+    if (coverage === 'outside' || isNeverData(name) || this.#live.has(real)) return;
+    if (stats.isFile() && holdsKeyOrSigningState(real, stats.size)) return this.#keys.push(real);
+    if (coverage === 'covered' && (!parent.isCovered || named === name)) this.#covered.push(named);
+    if (stats.isDirectory()) {
+      const isMounted = this.#mounts.has(real) || stats.dev !== parent.stats.dev;
+      return isMounted ? this.#roots.push(place) : this.#directory(volume, place, stats);
+    }
+    if (stats.isSymbolicLink() && this.#leadsToMoreData(real, stats))
+      return this.#roots.push({ real: resolveLinks(real), named });
+    if (coverage !== 'covered' || !(stats.isFile() || stats.isSymbolicLink())) return;
+    if (this.#mounts.has(real))
+      throw new AgentError('no_checkpoint', `${real} is a mounted file, which cannot be replaced`);
+    return parent.files.push(dataFile(name, stats));
+  }
+
+  #leadsToMoreData(link: string, { uid }: Stats): boolean {
+    const target = resolveLinks(link);
+    const stats = lstatIfThere(target);
+    if (!stats?.isDirectory() || isWithin(target, link) || isWithin(target, this.#home)) return false;
+    const inside = isWithin(this.#home, target) ? relative(this.#home, target) : null;
+    const names = (inside ?? basename(target)).split('/');
+    if (names.some((name) => hasLiveName(this.#scope, name) || isNeverData(name)) || this.#live.has(target))
+      return false;
+    if (inside !== null) return this.#scope.paths.length > 0 && this.#coverage(inside) !== 'covered';
+    if (uid === 0 || uid === stats.uid) return true;
+    throw new AgentError('no_checkpoint', `the symlink ${link} leads to ${target}, which another user owns`);
+  }
+}
+
+/** A file may vanish while the node runs. One whose name is not UTF-8 only seems to. */
+function requireReadableName(directory: string, name: string): void {
+  if (name.includes('\uFFFD')) throw new AgentError('no_checkpoint', `a file name in ${directory} is not UTF-8`);
+}
+
+/** A bind mount has the device number of its source, so only this list shows it. */
+function mountPoints(): ReadonlySet<string> {
+  const decode = (path: string): string =>
+    path.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
+  return new Set(
+    readFileSync('/proc/self/mountinfo', 'utf8')
+      .split('\n')
+      .map((line) => decode(line.split(' ')[4] ?? '')),
+  );
+}

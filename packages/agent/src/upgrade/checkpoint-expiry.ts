@@ -1,0 +1,35 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { CheckpointUse } from '../checkpoint/checkpoints.ts';
+import type { RunEnvironment } from './attempt/attempt-run.ts';
+import { mayRollBack } from './attempt/rollback-reserve.ts';
+import type { Component } from './executor/component.ts';
+import { recordedRequest } from './record/upgrade-request.ts';
+
+/** A migration can write gigabytes in this time, which the free-space floor allows for. */
+const INTERVAL_MS = 5_000;
+
+/** Deletes checkpoints that have expired or are about to fill a disk, also while an upgrade runs. */
+export async function expireCheckpoints(
+  environment: RunEnvironment,
+  component: Component,
+  signal: AbortSignal,
+): Promise<void> {
+  while (!signal.aborted) {
+    await sweepCheckpoints(environment, component).catch((error: unknown) =>
+      environment.log.warn({ err: error, component: component.binaryName }, 'could not delete a checkpoint yet'),
+    );
+    await sleep(INTERVAL_MS, undefined, { signal, ref: false }).catch(() => undefined);
+  }
+}
+
+export async function sweepCheckpoints({ store, log, now }: RunEnvironment, { checkpoints }: Component): Promise<void> {
+  const useOf = async (attemptId: string): Promise<CheckpointUse> => {
+    const record = await store.load(attemptId);
+    if (record === null || !mayRollBack(record, now())) return 'none';
+    const { checkpoint } = recordedRequest(record);
+    return checkpoint?.mode === 'required' || checkpoint?.downgradeDamages ? 'vital' : 'open';
+  };
+  for (const { attemptId, why } of (await checkpoints?.sweep(now(), useOf)) ?? []) {
+    log.warn({ attempt: attemptId, reason: why }, 'a checkpoint was deleted');
+  }
+}
