@@ -48,7 +48,7 @@ component_order:
 /** The operator's commands under each policy, with their exit codes. */
 const COURSES: Readonly<Record<FailurePolicy, readonly (readonly [words: string, exitCode: number])[]>> = {
   partial_ok: [['group create -f group.yaml --start --watch', 1]],
-  rollback_all: [['group create -f group.yaml --start --watch', 0]],
+  rollback_all: [['group create -f group.yaml --start --watch', 1]],
   manual: [
     ['group create -f group.yaml --start --watch', 3],
     ['group show latest', 0],

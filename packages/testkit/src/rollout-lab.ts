@@ -60,7 +60,7 @@ export interface LabScript {
   /** Rendered configs of a node; throwing is a template that can't be rendered. Default: none. */
   configs?: (nodeId: string) => readonly RenderedConfig[];
   /** The reasons why a health check fails. An empty list passes (the default), and null leaves it open. */
-  health?: (nodeId: string) => readonly Reason[] | null;
+  health?: (nodeId: string, binaryName: string) => readonly Reason[] | null;
 }
 
 export interface Scene {
@@ -398,7 +398,7 @@ export class RolloutLab {
   async #evaluateHealth(): Promise<void> {
     const open = await this.db.selectFrom('health_validations').selectAll().where('status', '=', 'open').execute();
     for (const validation of open) {
-      const reasons = this.script.health ? this.script.health(validation.node_id) : [];
+      const reasons = this.script.health ? this.script.health(validation.node_id, validation.binary_name) : [];
       if (reasons === null) continue;
       await this.db.transaction().execute(async (tx) => {
         await tx

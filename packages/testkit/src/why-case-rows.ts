@@ -114,6 +114,7 @@ async function placeRollout(placing: Placing, it: RolloutWhyCase): Promise<Place
   const rolloutId = await insertRollout(db, {
     chain_profile_id: chain,
     ...(policy && { group_id: await insertGroup(db, { chain_profile_id: chain, failure_policy: policy }) }),
+    ...(rollout.leaderId && { leader_id: await insertRollout(db, { chain_profile_id: chain, status: 'completed' }) }),
     status: rollout.status,
     status_reason: it.reported?.code ?? null,
     status_reason_params: json(it.reported?.params ?? {}),
@@ -353,6 +354,7 @@ async function placeGroup(placing: Placing, { snapshot }: GroupWhyCase): Promise
     failure_policy: group.failurePolicy,
     gate_timeout_ms: group.gateTimeoutMs,
     stage: group.stage ?? false,
+    host_by_host: group.hostByHost ?? false,
     deadline: group.deadline ? new Date(group.deadline) : null,
   });
   const names = new Map<string, { id: string; name: string }>();

@@ -20,7 +20,8 @@ import { groupExitCode, watchGroup } from './watch-group.ts';
 
 const AFTER = `
 A group upgrades several binaries on the same hosts in sequence. The next component starts when every node of the
-previous one has passed its health check. ID is a group's id, a prefix of it, or "latest".
+previous one has passed its health check. With --host-by-host, all components of a host change together instead.
+ID is a group's id, a prefix of it, or "latest".
 
   $ hoodctl group plan   -f group.yaml
   $ hoodctl group create -f group.yaml --start --watch
@@ -91,7 +92,7 @@ export function addGroupCommands(program: Command, act: Act): void {
     .option('--timeout <duration>', 'with --watch: give up after this time, e.g. 30m', duration)
     .addHelpText(
       'after',
-      '\nExits 0 completed or rolled back, 1 partial, failed or canceled, 3 when operator action is needed.',
+      '\nExits 0 completed or rolled back on request, 1 partial, failed, canceled or rolled back after a failure,\n3 when operator action is needed.',
     )
     .action(act<{ watch?: boolean; timeout?: number }>(status));
   group

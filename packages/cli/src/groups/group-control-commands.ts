@@ -23,7 +23,7 @@ const CONTROLS = {
   resume: 'continue; earlier failures no longer count',
   skip: 'skip a component; its upgrades in progress finish',
   cancel: 'stop permanently; upgrades in progress finish and later components do not start',
-  rollback: 'roll back every upgraded node, last component first',
+  rollback: 'roll back every upgraded node, last component first or host by host',
 } as const;
 
 /** Adds one command per action. */
@@ -65,7 +65,7 @@ async function orderOf(
     io.remark(`${control} is allowed now; nothing was changed.`);
     return undefined;
   }
-  if (watch) return watchGroup(io, id);
+  if (watch) return watchGroup(io, id, undefined, control === 'start');
   io.answer(group, (answer) => renderGroup(answer, io.context.now()));
   io.remark(`Requested. Next: hoodctl group status ${id} --watch`);
   return undefined;

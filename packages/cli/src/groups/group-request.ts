@@ -13,6 +13,7 @@ import { fieldsOfFlags, pointInTime, type RequestFlags, withSharedOptions } from
 export interface GroupFlags extends Omit<RequestFlags, 'upgrade' | 'sourceVersion'> {
   readonly policy?: FailurePolicy;
   readonly component?: readonly string[];
+  readonly hostByHost?: boolean;
   readonly deadline?: string;
   readonly gateTimeout?: number;
 }
@@ -30,6 +31,7 @@ export function withGroupOptions(command: Command): Command {
     )
     .addOption(new Option('--strategy <name>', 'the rollout strategy').choices(ROLLOUT_STRATEGIES))
     .option('--component <spec...>', 'BINARY=VERSION@UPGRADE, in upgrade order; UPGRADE is the id of the manifest')
+    .option('--host-by-host', 'change all components of a host, check its health, then go to the next host')
     .option('--deadline <time>', 'warn if the group would finish after this time, e.g. that of a fork', pointInTime)
     .option('--gate-timeout <duration>', 'how long the next component waits for healthy nodes, e.g. 30m', duration);
   return withSharedOptions(command);
@@ -57,6 +59,7 @@ function fromFlags(flags: GroupFlags): Partial<CreateRolloutGroupInput> {
   const components = flags.component?.map(component);
   const fields = {
     failure_policy: flags.policy,
+    host_by_host: flags.hostByHost,
     deadline: flags.deadline,
     gate_timeout_ms: flags.gateTimeout,
     component_order: components?.map(({ binary_name, upgrade_id }) => ({ binary_name, upgrade_id })),

@@ -1,4 +1,4 @@
-import { readinessText, startRulesText } from '@hoodcloud/contracts/http/group-text';
+import { HOST_BY_HOST_TEXT, orderFact, readinessText, startRulesText } from '@hoodcloud/contracts/http/group-text';
 import type {
   ComponentProgress,
   RolloutGroupDetail,
@@ -7,7 +7,7 @@ import type {
   RolloutGroupView,
 } from '@hoodcloud/contracts/http/rollout-groups';
 import { nodeTypesText } from '@hoodcloud/domain/node/node-types';
-import { renderAge, renderDuration } from '@hoodcloud/domain/time/duration-text';
+import { renderAge } from '@hoodcloud/domain/time/duration-text';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { reasonLines } from '../output/reason-lines.ts';
 import { renderPairs, renderTable } from '../output/table.ts';
@@ -20,7 +20,7 @@ export function renderGroup(group: RolloutGroupDetail, now: Date): string {
     ['Chain', `${group.chain_profile_id} (${nodeTypesText(group)})`],
     ['Policy', group.failure_policy],
     ['Strategy', group.strategy],
-    ['Gate', `the next component waits up to ${renderDuration(group.gate_timeout_ms)} for healthy nodes`],
+    orderFact(group),
     ['Staging', group.stage ? 'every component, before the first is upgraded' : undefined],
     ...group.component_order.map((one): [string, string | undefined] => [
       `Start of ${one.binary_name}`,
@@ -99,7 +99,13 @@ export function renderGroupPlan(plan: RolloutGroupPlanView): string {
   );
   const wrong = plan.violations.map(({ code, field, message }) => `  - ${field}: ${message} (${code})\n`);
   const warnings = (plan.warnings ?? []).map((warning) => `! ${warning}\n`);
-  return [...components, ...warnings, ...(wrong.length > 0 ? [`✗ The request is invalid:\n`, ...wrong] : [])].join('');
+  const order = plan.host_by_host ? [`The group goes ${HOST_BY_HOST_TEXT}.\n\n`] : [];
+  return [
+    ...order,
+    ...components,
+    ...warnings,
+    ...(wrong.length > 0 ? [`✗ The request is invalid:\n`, ...wrong] : []),
+  ].join('');
 }
 
 /** The exit code for a group's plan. */

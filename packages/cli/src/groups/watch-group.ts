@@ -10,11 +10,15 @@ import { readinessLines, renderComponents, renderGroupStatus } from './group-tex
 const POLL_INTERVAL_MS = 500;
 
 /** The exit code if the group has finished or needs an operator; null while it is still progressing. */
-export function groupExitCode({ status, waiting, components }: RolloutGroupStatusView): ExitCode | null {
+export function groupExitCode(
+  { status, status_reason: why, waiting, components }: RolloutGroupStatusView,
+  wantsUpgrade = false,
+): ExitCode | null {
   switch (status) {
     case 'completed':
-    case 'rolled_back':
       return EXIT.done;
+    case 'rolled_back':
+      return wantsUpgrade || why?.params.after_failure ? EXIT.failed : EXIT.done;
     case 'partial':
     case 'failed':
     case 'canceled':
@@ -25,8 +29,8 @@ export function groupExitCode({ status, waiting, components }: RolloutGroupStatu
       // Otherwise an operator's request is still pending or being carried out.
       return waiting?.kind === 'pause' ? EXIT.needsPerson : null;
     case 'running': {
-      const asks = components.some(
-        ({ status_reason }) => status_reason !== null && asksForApproval(status_reason.code),
+      const asks = components.some(({ status_reason, blocked_by = [] }) =>
+        [status_reason, ...blocked_by].some((one) => one !== null && asksForApproval(one.code)),
       );
       return asks ? EXIT.needsPerson : null;
     }
@@ -96,8 +100,14 @@ async function openView(io: CommandIo, leave: () => void): Promise<GroupView> {
 /**
  * Shows a group until it finishes, needs an operator or `timeoutMs` expires: full screen on a terminal, otherwise as
  * lines or objects. Quitting does not affect the group.
+ * @param wantsUpgrade the caller started the group, so even a rollback that someone requested is no success
  */
-export async function watchGroup(io: CommandIo, id: string, timeoutMs?: number): Promise<ExitCode> {
+export async function watchGroup(
+  io: CommandIo,
+  id: string,
+  timeoutMs?: number,
+  wantsUpgrade = false,
+): Promise<ExitCode> {
   const api = await io.api();
   const leaving = new AbortController();
   const left = AbortSignal.any([leaving.signal, io.context.interrupted]);
@@ -107,7 +117,7 @@ export async function watchGroup(io: CommandIo, id: string, timeoutMs?: number):
     for (;;) {
       const group = await api.get<RolloutGroupStatusView>(PATHS.groupStatus(id));
       view.look(group);
-      const code = group.status === 'pending' ? stagingExitCode(group) : groupExitCode(group);
+      const code = group.status === 'pending' ? stagingExitCode(group) : groupExitCode(group, wantsUpgrade);
       if (code !== null) return end(io, view, group, code);
       if (Date.now() >= deadline) {
         view.close();

@@ -1,3 +1,4 @@
+import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { weeklyWindowText } from '@hoodcloud/domain/time/weekly-window-text';
 import type { ComponentProgress, RolloutGroupView } from './rollout-groups.ts';
 
@@ -17,4 +18,12 @@ export function startRulesText(component: RolloutGroupView['component_order'][nu
     windows?.map(weeklyWindowText).join(' or '),
   ];
   return parts.filter(Boolean).join(', ') || null;
+}
+
+export const HOST_BY_HOST_TEXT = 'host by host: all components of a host change, then its health is checked';
+
+/** How a group gets from one component to the next, as a label and a text. */
+export function orderFact({ host_by_host, gate_timeout_ms }: RolloutGroupView): [string, string] {
+  if (host_by_host) return ['Order', HOST_BY_HOST_TEXT];
+  return ['Gate', `the next component waits up to ${renderDuration(gate_timeout_ms)} for healthy nodes`];
 }

@@ -36,6 +36,13 @@ const settings = {
   acknowledge_quorum_share: shape.acknowledge_quorum_share,
 };
 
+/** The settings that schedule hosts or count their failures. With `host_by_host`, only the group can set them. */
+export const HOST_SETTINGS: readonly string[] = [
+  ...['strategy', 'batch_size', 'canary_size', 'max_in_flight', ...Object.keys(batchOrderFields)],
+  ...['failure_threshold', 'max_failures', 'min_attempted', 'failure_classes', 'force_continue'],
+  ...['offline_policy', 'late_nodes', 'start_at', 'start_at_height', 'windows'],
+];
+
 /** One entry of `component_order`. It defines the upgrade itself unless `upgrade_id` names a manifest. */
 const groupComponentRequestSchema = z.strictObject({
   binary_name: z
@@ -104,12 +111,19 @@ export const createRolloutGroupSchema = z
           'counts as failed, in milliseconds. Default: 1800000 (30 minutes).',
       ),
     node_ids: shape.node_ids,
+    host_by_host: z
+      .boolean()
+      .optional()
+      .describe(
+        'If true, all components of a host change before its health is checked, and a host that fails is rolled back ' +
+          'as a whole. Default: false, which upgrades one component on all hosts before the next.',
+      ),
     stage: z
       .boolean()
       .optional()
       .describe(
         'If true, every node downloads and verifies all components before the first one is upgraded. ' +
-          'Staging begins with the control `stage` or `start`, which also selects the nodes. Default: false.',
+          'Staging begins with the control `stage` or `start`, which also selects the nodes. Default: as `host_by_host`.',
       ),
     deadline: timeInputSchema
       .optional()
@@ -133,6 +147,8 @@ export const skipComponentSchema = controlRequestSchema.extend({
     .describe('The position of the component to skip, starting at 0. Default: the current component.'),
 });
 
+const hostByHost = z.boolean().describe('Whether all components of a host change together, before the next host.');
+
 /** What a group would do: the plan of each component in order, and every rule that it breaks. */
 export const rolloutGroupPlanSchema = z
   .object({
@@ -141,6 +157,7 @@ export const rolloutGroupPlanSchema = z
       .enum(FAILURE_POLICIES)
       .nullable()
       .describe('What happens when a component fails; null if the request did not set it.'),
+    host_by_host: hostByHost,
     components: z
       .array(
         z.object({
@@ -218,6 +235,7 @@ export const rolloutGroupSchema = z
       .number()
       .int()
       .describe('How long the group waits for healthy nodes after each component, in milliseconds.'),
+    host_by_host: hostByHost,
     stage: z.boolean().describe('Whether all components are staged before the first one is upgraded.'),
     deadline: timestampSchema
       .nullable()

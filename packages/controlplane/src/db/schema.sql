@@ -607,6 +607,7 @@ create table rollout_groups (
   ended_at timestamp with time zone,
   stage boolean default false not null,
   deadline timestamp with time zone,
+  host_by_host boolean default false not null,
   constraint rollout_groups_pkey PRIMARY KEY (id),
   constraint rollout_groups_direction_check CHECK (((direction)::text = ANY ((ARRAY['upgrade'::character varying, 'rollback'::character varying])::text[]))),
   constraint rollout_groups_failure_policy_check CHECK (((failure_policy)::text = ANY ((ARRAY['partial_ok'::character varying, 'rollback_all'::character varying, 'manual'::character varying])::text[]))),
@@ -664,6 +665,8 @@ create table rollout_nodes (
   workflow_offered_at timestamp with time zone,
   was_armed boolean default false not null,
   missed jsonb,
+  host_rollout_ids uuid[],
+  leader_attempt integer,
   constraint rollout_nodes_rollout_id_node_id_key UNIQUE (rollout_id, node_id),
   constraint rollout_nodes_pkey PRIMARY KEY (id),
   constraint rollout_nodes_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id),
@@ -676,7 +679,7 @@ create table rollout_nodes (
   constraint rollout_nodes_upgrade_outcome_check CHECK (((upgrade_outcome)::text = ANY ((ARRAY['succeeded'::character varying, 'failed'::character varying])::text[]))),
   constraint rollout_nodes_upgrade_phase_check CHECK (((upgrade_phase)::text = ANY ((ARRAY['PREPARING'::character varying, 'STOPPED'::character varying, 'MUTATING'::character varying, 'STARTING'::character varying, 'VERIFYING'::character varying, 'COMPLETED'::character varying, 'ROLLBACKING'::character varying, 'ROLLED_BACK'::character varying, 'FAILED_ROLLBACK'::character varying])::text[])))
 );
-CREATE UNIQUE INDEX one_change_per_node ON public.rollout_nodes USING btree (node_id) WHERE ((status)::text = ANY ((ARRAY['in_progress'::character varying, 'validating'::character varying])::text[]));
+CREATE UNIQUE INDEX one_change_per_node ON public.rollout_nodes USING btree (node_id) WHERE (((status)::text = ANY ((ARRAY['in_progress'::character varying, 'validating'::character varying])::text[])) AND (leader_attempt IS NULL));
 CREATE INDEX rollout_nodes_as_listed ON public.rollout_nodes USING btree (rollout_id, (
 CASE
     WHEN (batch_index < 0) THEN 2147483647
@@ -788,9 +791,11 @@ create table rollouts (
   node_types text[],
   yielded boolean default false not null,
   resync boolean default false not null,
+  leader_id uuid,
   constraint rollouts_name_key UNIQUE (name),
   constraint rollouts_pkey PRIMARY KEY (id),
   constraint rollouts_group_id_fkey FOREIGN KEY (group_id) REFERENCES rollout_groups(id),
+  constraint rollouts_leader_id_fkey FOREIGN KEY (leader_id) REFERENCES rollouts(id),
   constraint rollouts_activation_check CHECK (((activation)::text = ANY ((ARRAY['rollout'::character varying, 'height'::character varying, 'plan'::character varying])::text[]))),
   constraint rollouts_artifact_kind_check CHECK (((artifact_kind)::text = ANY ((ARRAY['file'::character varying, 'image'::character varying])::text[]))),
   constraint rollouts_batch_size_check CHECK ((batch_size >= 1)),
@@ -812,9 +817,10 @@ create table rollouts (
   constraint rollouts_strategy_check CHECK (((strategy)::text = ANY ((ARRAY['rolling'::character varying, 'canary'::character varying, 'all_at_once'::character varying])::text[]))),
   constraint rollouts_target_binary_checksum_check CHECK ((target_binary_checksum <> ''::text))
 );
-CREATE UNIQUE INDEX one_active_rollout_per_chain ON public.rollouts USING btree (chain_profile_id) WHERE ((((status)::text = ANY ((ARRAY['running'::character varying, 'paused'::character varying])::text[])) OR (((status)::text = 'pending'::text) AND (group_id IS NULL))) AND (NOT yielded));
+CREATE UNIQUE INDEX one_active_rollout_per_chain ON public.rollouts USING btree (chain_profile_id) WHERE ((((status)::text = ANY ((ARRAY['running'::character varying, 'paused'::character varying])::text[])) OR (((status)::text = 'pending'::text) AND (group_id IS NULL))) AND (NOT yielded) AND ((leader_id IS NULL) OR (leader_id = id)));
 CREATE UNIQUE INDEX one_rollout_per_component ON public.rollouts USING btree (group_id, component_index) WHERE (group_id IS NOT NULL);
 CREATE INDEX rollouts_by_time ON public.rollouts USING btree (created_at DESC, id);
+CREATE INDEX rollouts_of_leader ON public.rollouts USING btree (leader_id) WHERE (leader_id IS NOT NULL);
 
 create table rule_overrides (
   id uuid default gen_random_uuid() not null,

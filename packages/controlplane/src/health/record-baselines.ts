@@ -53,6 +53,7 @@ function haltedAt(before: readonly StoredReading[], lastHeight: number | null): 
   return hasHalted(position, { height: null, plan: null }, null) ? notice.height : null;
 }
 
+/** Components that change together all get their baseline from before the first of them. */
 async function withoutBaseline(db: Db): Promise<Row[]> {
   const { rows } = await sql<Row>`
     select v.id, o.chain_profile_id as "chainProfileId", n.height as "lastHeight", r.readings,
@@ -64,8 +65,12 @@ async function withoutBaseline(db: Db): Promise<Row[]> {
       join rollout_nodes rn on rn.id = v.rollout_node_id
      cross join lateral (
         select least(v.since, min(a.created_at)) as at from agent_commands a
-         where a.rollout_node_id = v.rollout_node_id and a.operation = 'UPGRADE'
-           and (a.attempt_id = v.attempt_id or a.created_at > v.since - interval '15 minutes')
+          join rollout_nodes part on part.id = a.rollout_node_id
+          join rollout_nodes host on host.rollout_id = v.rollout_id and host.node_id = v.node_id
+         where part.node_id = v.node_id and part.rollout_id = any(host.host_rollout_ids || host.rollout_id)
+           and a.operation = 'UPGRADE'
+           and (a.attempt_id = v.attempt_id or a.created_at > v.since - interval '15 minutes'
+                or (host.host_rollout_ids is not null and a.created_at >= host.started_at))
       ) commanded
       left join lateral (
         ${readingsOf(sql`h.received_at between commanded.at - interval '10 minutes' and commanded.at`)}

@@ -28,6 +28,8 @@ export interface PlanOptions {
   readonly mayCreate: boolean;
   /** The rollout's id, if already known. The canaries shown are then the ones that it will pick. */
   readonly id?: string;
+  /** The nodes to form batches of, if other components change on more hosts than this one. */
+  readonly hosts?: PreparedRollout['nodes'];
 }
 
 /** What a rollout would do and every rule it breaks; changes nothing. Without an id, the canaries are only a sample. */
@@ -46,13 +48,16 @@ export async function planView(
   db: Db,
   sources: RolloutSources,
   prepared: PreparedRollout,
-  { mayCreate, id }: PlanOptions,
+  { mayCreate, id, hosts: batched }: PlanOptions,
 ): Promise<RolloutPlanView> {
   const { plans } = sources;
   const { draft, nodes, violations } = prepared;
   const { request, upgrade } = draft;
   const eligible = nodes.filter(({ eligibility }) => eligibility.kind === 'eligible');
-  const planned = batches(request, eligible, id ?? 'plan');
+  const own = new Map(eligible.map((node) => [node.id, node]));
+  const planned = batches(request, batched?.map((host) => own.get(host.id) ?? host) ?? eligible, id ?? 'plan')
+    .map((batch) => ({ ...batch, nodes: batch.nodes.filter(({ node_id }) => own.has(node_id)) }))
+    .filter((batch) => batch.nodes.length > 0);
   const [hosts, checks, diffs, estimate, shares, schedule] = await Promise.all([
     checkHosts(db, sources, prepared, mayCreate),
     artifactChecks(db, plans.probeArtifact, draft, mayCreate),

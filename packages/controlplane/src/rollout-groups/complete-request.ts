@@ -32,7 +32,9 @@ export async function completeRequest(
   const ofManifests = named.find((one) => one?.manifest.node_type)?.manifest.node_type;
   const node_type = request.node_type ?? ofManifests ?? onlyType ?? (named.includes(null) ? undefined : ANY_NODE_TYPE);
   if (node_type === undefined) throw missing('node_type', `node_type to one of ${profile.node_types.join(', ')}`);
-  return { ...request, node_type, component_order };
+  // Otherwise a host would run mixed versions for as long as its later downloads take.
+  const staging = request.host_by_host && { stage: request.stage ?? true };
+  return { ...request, ...staging, node_type, component_order };
 }
 
 function missing(field: string, what: string): GroupRulesError {

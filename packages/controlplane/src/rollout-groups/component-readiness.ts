@@ -8,13 +8,17 @@ import type { RolloutRow } from '../rollouts/store/rollout-row.ts';
 
 export type ComponentReadiness = Pick<ComponentProgress, 'staging' | 'blocked_by'>;
 
+const OF_CANARIES: readonly string[] = ['canary_observation', 'waiting_for_approval'];
+
 /** How far a component is staged, and what keeps its nodes from starting. */
 export async function componentReadiness(db: Db, rollout: RolloutRow | undefined): Promise<ComponentReadiness> {
   if (rollout === undefined || isEndedRollout(rollout.status)) return { staging: null, blocked_by: [] };
   const decision = rollout.last_decision as { readonly reasons?: unknown } | null;
   return {
     staging: rollout.stage && rollout.direction === 'upgrade' ? await countStaged(db, rollout.id) : null,
-    blocked_by: storedReasons(decision?.reasons).filter(({ code }) => isWaitingReason(code) && holdsSomeNodes(code)),
+    blocked_by: storedReasons(decision?.reasons).filter(
+      ({ code }) => isWaitingReason(code) && (holdsSomeNodes(code) || OF_CANARIES.includes(code)),
+    ),
   };
 }
 

@@ -46,6 +46,7 @@ export async function createGroup(
       strategy: request.strategy,
       gate_timeout_ms: request.gate_timeout_ms,
       stage: request.stage ?? false,
+      host_by_host: request.host_by_host ?? false,
       deadline: request.deadline === undefined ? null : new Date(request.deadline),
       created_by: actor,
     })
@@ -71,13 +72,16 @@ export async function planGroup(
   body: CreateRolloutGroupRequest,
 ): Promise<RolloutGroupPlanView> {
   const request = await completeRequest(sources.files, body);
-  const { components, violations } = await prepareGroup(db, sources, request, randomUUID());
+  const { components, violations, hosts } = await prepareGroup(db, sources, request, randomUUID());
   // Only callers who may create groups can request a group plan.
-  const plans = components.map(({ prepared }) => planView(db, sources, prepared, { mayCreate: true }));
+  const plans = components.map(({ prepared }) =>
+    planView(db, sources, prepared, { mayCreate: true, ...(hosts && { hosts }) }),
+  );
   const views = await Promise.all(plans);
   return {
     chain_profile_id: request.chain_profile_id,
     failure_policy: request.failure_policy ?? null,
+    host_by_host: request.host_by_host ?? false,
     components: views.map((plan, position) => ({
       component_index: components[position]?.componentIndex ?? position,
       binary_name: components[position]?.binaryName ?? '',

@@ -36,7 +36,7 @@ export async function updateGroupProgress(
     const decision = await nameNodesOf(tx, decideGroup(snapshot, now));
     const moved = await applyStatus(tx, group, decision, snapshot);
     await rememberDecision(tx, group.id, decision, now);
-    if (moved.stage) await cancelUnneededComponents(tx, sources, moved, snapshot);
+    if (moved.stage || moved.host_by_host) await cancelUnneededComponents(tx, sources, moved, snapshot);
     return obey(tx, sources, moved, decision, now);
   });
 }

@@ -137,6 +137,7 @@ function groupView(row: GroupRow): RolloutGroupView {
     desired_versions: row.desired_versions as Record<string, string>,
     strategy: row.strategy,
     gate_timeout_ms: row.gate_timeout_ms,
+    host_by_host: row.host_by_host,
     stage: row.stage,
     deadline: timestampOrNull(row.deadline),
     waiting: waiting(row.last_decision),

@@ -9,7 +9,7 @@ import {
 } from '@hoodcloud/contracts/http/rollout-groups';
 import { createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
 import { insertGroupComponents } from '@hoodcloud/testkit/group-rows';
-import { checksumOf, insertNode, insertRollout } from '@hoodcloud/testkit/rows';
+import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { createApiKey } from '../auth/api-keys.ts';
 import { appendEvent } from '../events/append-event.ts';
@@ -325,5 +325,49 @@ describe('where two operators may collide', () => {
       body: { code: 'changed_meanwhile', details: { etag: first.headers.etag } },
     });
     expect((await api.call('POST', `${path}/pause`, {}, { 'if-match': String(first.headers.etag) })).status).toBe(200);
+  });
+});
+
+describe('host by host', () => {
+  const TOGETHER = {
+    ...GROUP,
+    host_by_host: true,
+    component_order: [{ upgrade_id: 'execution-v2' }, { upgrade_id: 'companion-v2' }],
+  };
+
+  it('refuses a batch size for one component', async () => {
+    const { status, body } = await api.call<Problem>('POST', '/rollout-groups', { ...GROUP, host_by_host: true });
+    expect(status).toBe(422);
+    expect(body.errors).toMatchObject([{ code: 'not_host_by_host', field: 'component_order.1.batch_size' }]);
+  });
+
+  it('is staged by default, has no component to skip, and sends controls to the first rollout', async () => {
+    const { body: created } = await api.call<RolloutGroupDetail>('POST', '/rollout-groups', TOGETHER);
+    const { body } = await api.call<RolloutGroupDetail>('POST', `/rollout-groups/${created.id}/start`, {});
+    expect(body).toMatchObject({ host_by_host: true, stage: true, legal_controls: ['pause', 'cancel'] });
+    const [leader, follower] = body.rollouts;
+    const refused = await api.call<Problem>('POST', `/rollouts/${follower?.id}/force`, { reason: 'a test' });
+    expect(refused).toMatchObject({ status: 409, body: { detail: expect.stringContaining(`rollout ${leader?.id}`) } });
+  });
+
+  it('plans no component for a host that one of them may not change', async () => {
+    const { db } = api.database;
+    const { id } = await db
+      .selectFrom('nodes')
+      .select('id')
+      .where('chain_profile_id', '=', 'twochain')
+      .executeTakeFirstOrThrow();
+    const earlier = await insertRollout(db, { binary_name: 'companion', target_version: 'v2.0.0', status: 'failed' });
+    await insertRolloutNode(db, earlier, id, {
+      status: 'failed',
+      upgrade_outcome: 'failed',
+      upgrade_outcome_at: new Date(),
+    });
+    const { body } = await api.call<RolloutGroupPlanView>('POST', '/rollout-groups?dry_run=true', {
+      ...TOGETHER,
+      node_ids: [id],
+    });
+    const skipped = { plan: { batches: [], ineligible: [{ reason: { code: 'failed_this_version' } }] } };
+    expect(body.components).toMatchObject([skipped, skipped]);
   });
 });

@@ -4,6 +4,7 @@ import type {
   GroupComponentFacts,
   GroupSnapshot,
 } from '@hoodcloud/domain/group/group-snapshot';
+import { MAX_NAMED_NODES } from '@hoodcloud/domain/reasons/reasons';
 import { bareSha256 } from '@hoodcloud/domain/release/checksum';
 import { leftOnlySilentNodes } from '@hoodcloud/domain/rollout/decide/rollout-outcome';
 import { type EffectiveControls, effectiveControls } from '@hoodcloud/domain/state/effective-controls';
@@ -16,6 +17,7 @@ import { loadNodeFacts } from '../rollouts/snapshot/load-node-facts.ts';
 import { loadControls } from '../rollouts/snapshot/load-rollout-snapshot.ts';
 import { newerRolloutOf } from '../rollouts/store/newer-rollouts.ts';
 import type { RolloutRow } from '../rollouts/store/rollout-row.ts';
+import { isLeader } from '../rollouts/store/rollout-row.ts';
 import type { GroupRow } from './group-row.ts';
 import { storedComponents } from './stored-component.ts';
 
@@ -36,6 +38,7 @@ export async function loadGroupSnapshot(db: Db, group: GroupRow, now: number): P
       failurePolicy: group.failure_policy,
       gateTimeoutMs: group.gate_timeout_ms,
       stage: group.stage,
+      hostByHost: group.host_by_host,
       deadline: group.deadline?.getTime() ?? null,
     },
     components: await loadComponents(db, group, now),
@@ -53,7 +56,7 @@ export async function componentRollouts(db: Db, groupId: string): Promise<Map<nu
 async function loadComponents(db: Db, group: GroupRow, now: number): Promise<GroupComponentFacts[]> {
   const all = await componentRollouts(db, group.id);
   // To the group's rules, a component that was only staged has not started.
-  const rollouts = new Map([...all].filter(([, row]) => !group.stage || row.started_at !== null));
+  const rollouts = new Map([...all].filter(([, row]) => !(group.stage || row.leader_id) || row.started_at !== null));
   // The gate checks only the most recently started component.
   const last = Math.max(...rollouts.keys());
   const components: GroupComponentFacts[] = [];
@@ -80,12 +83,40 @@ async function rolloutFacts(db: Db, row: RolloutRow): Promise<ComponentRolloutFa
     succeededNodes: row.succeeded_nodes,
     ...(stored?.params.not_upgraded !== undefined && { notUpgraded: String(stored.params.detail) }),
     ...(isIncomplete && { leftOnlySilentNodes: leftOnlySilentNodes(await loadNodeFacts(db, row.id)) }),
+    ...(row.failed_nodes > 0 && { failedHealthCheck: await hasFailedHealthCheck(db, row.id) }),
+    ...(ended && isLeader(row) && { unsettledHosts: await unsettledHosts(db, row.id) }),
     pauseRequestedAt: row.status === 'running' ? (controls.pause?.createdAt ?? null) : null,
     resumeRequested: row.status === 'paused' && (controls.resume?.createdAt ?? 0) >= statusChangedAt,
     cancelRequested: !ended && controls.cancel !== null,
     rollbackRequested: isRollbackDue(row, controls),
     newerRolloutId: await newerRolloutOf(db, row.id),
   };
+}
+
+async function hasFailedHealthCheck(db: Db, rolloutId: string): Promise<boolean> {
+  const failed = db.selectFrom('rollout_nodes').select('id').where('rollout_id', '=', rolloutId);
+  return (await failed.where('status_reason', '=', 'health_failed').limit(1).execute()).length > 0;
+}
+
+async function unsettledHosts(db: Db, leaderId: string): Promise<string[]> {
+  const rows = await db
+    .selectFrom('rollouts as r')
+    .innerJoin('rollout_nodes as rn', 'rn.rollout_id', 'r.id')
+    .innerJoin('nodes as n', 'n.id', 'rn.node_id')
+    .select('n.name')
+    .distinct()
+    .where('r.leader_id', '=', leaderId)
+    .where((eb) =>
+      eb('rn.upgrade_phase', '=', 'FAILED_ROLLBACK').or('rn.status_reason', 'in', [
+        'agent_unreachable',
+        'health_check_abandoned',
+        'outcome_unknown',
+      ]),
+    )
+    .orderBy('n.name')
+    .limit(MAX_NAMED_NODES)
+    .execute();
+  return rows.map(({ name }) => name);
 }
 
 /** The same rule by which `decideNext` begins a rollback. */

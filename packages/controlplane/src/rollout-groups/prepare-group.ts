@@ -5,6 +5,7 @@ import { type PreparedRollout, prepareRollout, type RolloutSources } from '../ro
 import { type ChainOwner, ownerOf } from '../rollouts/store/chain-owner.ts';
 import type { CompleteGroupRequest } from './complete-request.ts';
 import { type ComponentRequest, componentRequest } from './component-request.ts';
+import { hostByHostProblems, hostsOf, onHosts } from './prepare-hosts.ts';
 
 export interface PreparedComponent {
   readonly componentIndex: number;
@@ -15,6 +16,8 @@ export interface PreparedComponent {
 /** Everything that creating a group and its dry run need to know. */
 export interface PreparedGroup {
   readonly components: readonly PreparedComponent[];
+  /** With `host_by_host`, the hosts on which any component changes. */
+  readonly hosts?: PreparedRollout['nodes'];
   readonly activeOwner: ChainOwner | null;
   /** All rule violations and other validation errors, of the group and of each component. */
   readonly violations: readonly FieldError[];
@@ -41,11 +44,19 @@ export async function prepareGroup(
     const own = prepared.violations.filter(({ rule }) => rule !== 5);
     violations.push(...own.map((found) => ({ ...found, field: `${field}.${found.field}` })));
     violations.push(...versionMismatch(request, component, prepared, field));
+    if (request.host_by_host) violations.push(...hostByHostProblems(component, prepared, field));
     violations.push(...startAfterDeadline(request, prepared, field));
   }
   const activeOwner = await ownerOf(db, request.chain_profile_id);
   if (activeOwner) violations.push(chainTaken(activeOwner));
-  return { components, activeOwner, violations };
+  if (!request.host_by_host) return { components, activeOwner, violations };
+  const hosts = hostsOf(components.map(({ prepared }) => prepared));
+  return {
+    components: components.map((component) => ({ ...component, prepared: onHosts(component.prepared, hosts) })),
+    hosts: hosts.filter(({ eligibility }) => eligibility.kind === 'eligible'),
+    activeOwner,
+    violations,
+  };
 }
 
 function brokenGroupRules(request: CompleteGroupRequest): FieldError[] {

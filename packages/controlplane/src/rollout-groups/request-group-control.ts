@@ -47,7 +47,7 @@ export async function requestGroupControl(tx: Db, sources: TargetSources, order:
   if (!verdict.legal) throw new GroupControlRefusedError(order.kind, verdict);
   if (order.kind === 'start' || order.kind === 'stage') {
     await refuseGroupWithoutTargets(tx, sources, group, now);
-    if (group.stage) await queueComponents(tx, sources, group);
+    if (group.stage || group.host_by_host) await queueComponents(tx, sources, group);
   }
   const componentIndex = order.kind === 'skip' ? (order.componentIndex ?? skippableComponent(snapshot)) : null;
   await storeGroupControl(tx, { ...order, componentIndex });

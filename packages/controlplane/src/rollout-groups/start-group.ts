@@ -7,7 +7,7 @@ import { storedComponents } from './stored-component.ts';
 
 /**
  * Rejects a start if the first component has no eligible node. Later components are evaluated when their turn comes,
- * because they may depend on the earlier ones.
+ * because they may depend on the earlier ones, unless the group goes host by host.
  * @throws NoEligibleNodesError with each node's reason
  */
 export async function refuseGroupWithoutTargets(
@@ -16,7 +16,8 @@ export async function refuseGroupWithoutTargets(
   group: GroupRow,
   now: number,
 ): Promise<void> {
-  const [first] = storedComponents(group.component_order);
+  const [first, ...later] = storedComponents(group.component_order);
   if (!first) throw new Error(`group ${group.id} has no component`);
-  await refuseWithoutTargets(db, sources, targetSpecOf(first.draft, group.id), now);
+  const followers = group.host_by_host ? later.map(({ draft }) => targetSpecOf(draft, group.id)) : [];
+  await refuseWithoutTargets(db, sources, { ...targetSpecOf(first.draft, group.id), followers }, now);
 }

@@ -65,6 +65,7 @@ async function nodesToAsk(db: Db, rolloutId: string, batch: number, now: Date): 
     .where('rn.rollout_id', '=', rolloutId)
     .where('rn.batch_index', '=', batch)
     .where('rn.status', '=', 'pending')
+    .where(sql<boolean>`(rn.rollout_id = any(rn.host_rollout_ids)) is not false`)
     .where('rn.offered_at', 'is', null)
     .where('n.quarantined_at', 'is', null)
     .where(sql<boolean>`'prefetch' = any(n.agent_capabilities)`)

@@ -160,6 +160,8 @@ async function stagedNodes(tx: Db, rolloutId: string, staysStaged: boolean): Pro
     )
     .where('rn.rollout_id', '=', rolloutId)
     .where((eb) => eb.or([eb('rn.status', '=', 'pending'), eb('rn.stage_goal', 'is not', null)]))
+    // A leader also has rows for hosts on which only its followers change.
+    .where(sql<boolean>`(rn.stage_goal is not null or rn.rollout_id = any(rn.host_rollout_ids)) is not false`)
     // A node that has started gets no command, and matters only while it has one open.
     .where(sql<boolean>`(rn.status in ('pending', 'skipped') or (c.id is not null and c.result_taken_at is null))`)
     .$if(staysStaged, (query) =>

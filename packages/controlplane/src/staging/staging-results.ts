@@ -44,7 +44,7 @@ async function untaken(tx: Db): Promise<StagingResult[]> {
   const { rows } = await sql<StagingResult>`
     select c.id, c.operation, c.outcome, c.result ->> 'error_code' as "errorCode",
            c.result ->> 'error_message' as "errorMessage", n.id as "rowId",
-           coalesce((select other.id from rollouts own join rollouts other using (group_id)
+           coalesce((select distinct coalesce(other.leader_id, other.id) from rollouts own join rollouts other using (group_id)
                       where own.id = c.rollout_id and other.status = 'running'), c.rollout_id) as "waitingId",
            n.stage_goal as goal, n.stage_state as state, n.stage_command_id is not distinct from c.id as "isLatest"
       from agent_commands c join rollout_nodes n on n.id = c.rollout_node_id

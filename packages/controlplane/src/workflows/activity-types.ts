@@ -84,7 +84,13 @@ export interface AttemptRef {
 export type PreCheck =
   /** The row does not request this attempt, or the node may not be changed. */
   | { readonly kind: 'nothing_to_do' }
-  | { readonly kind: 'go'; readonly direction: RolloutDirection; readonly attemptId: string };
+  /** @property wholeHost the attempt changes several components, through `AdvanceHost` */
+  | {
+      readonly kind: 'go';
+      readonly direction: RolloutDirection;
+      readonly attemptId: string;
+      readonly wholeHost?: boolean;
+    };
 
 /** A command row as the workflow needs it; rendered configs stay in Postgres. */
 export interface SentCommand {
@@ -118,9 +124,16 @@ export type NextHealthCheck =
 
 export type ValidationEnd = 'passed' | 'failed' | 'abandoned';
 
+/** What follows a step on a host. `wait` is over when its commands and one of its checks have ended. */
+export type HostAnswer =
+  | { readonly kind: 'wait'; readonly commands: readonly SentCommand[]; readonly checks: readonly OpenedHealthCheck[] }
+  | { readonly kind: 'end'; readonly outcome: 'nothing_to_do' | 'succeeded' | 'failed' };
+
 /** Activities of `UpgradeNodeWorkflow` (spec). */
 export interface NodeActivities {
   PreCheckNode(input: AttemptRef): Promise<PreCheck>;
+  /** @param input.errors the errors of earlier calls that no retry can fix */
+  AdvanceHost(input: AttemptRef & { readonly errors: readonly string[] }): Promise<HostAnswer>;
   UpdateNodeState(input: AttemptRef & { readonly to: 'maintenance' | 'syncing' | 'prior' }): Promise<void>;
   SendUpgradeCommand(
     input: AttemptRef & { readonly operation: 'UPGRADE' | 'COMPENSATE' | 'CONFIRM' },

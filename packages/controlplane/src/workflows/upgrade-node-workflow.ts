@@ -52,6 +52,7 @@ async function runAttempt(ref: AttemptRef): Promise<UpgradeNodeOutcome> {
   const check = await steps.PreCheckNode(ref);
   if (check.kind === 'nothing_to_do') return 'nothing_to_do';
   keepCorrelationId(check.attemptId);
+  if (check.wholeHost) return await changeHost(ref);
   const upgrade = await takeNodeAndSend(ref);
   if (upgrade === null || (await waitForCommand(upgrade)) !== 'completed') return await fail(ref);
   const proof = await steps.UpdateNodeBinaryVersion(ref);
@@ -71,6 +72,26 @@ async function runAttempt(ref: AttemptRef): Promise<UpgradeNodeOutcome> {
   await steps.UpdateNodeState({ ...ref, to: wasStopped ? 'prior' : 'syncing' });
   await steps.MarkNodeUpgradeSucceeded(ref);
   return 'succeeded';
+}
+
+/** Changes several components of the node together. The rows decide each step, and the workflow only waits. */
+async function changeHost(ref: AttemptRef): Promise<UpgradeNodeOutcome> {
+  const errors: string[] = [];
+  const checks = new Map<string, Promise<unknown>>();
+  for (;;) {
+    const next = await steps.AdvanceHost({ ...ref, errors }).catch((error: unknown) => {
+      const sentence = incurable(error);
+      if (sentence === null || errors.length > 1) throw error;
+      errors.push(sentence);
+    });
+    if (!next) continue;
+    if (next.kind === 'end') return next.outcome;
+    for (const command of next.commands) await waitForCommand(command);
+    for (const check of next.checks.filter(({ validationId }) => !checks.has(validationId))) {
+      checks.set(check.validationId, waitForValidation(check));
+    }
+    if (next.checks.length > 0) await Promise.race(next.checks.map(({ validationId }) => checks.get(validationId)));
+  }
 }
 
 /** After continue-as-new, the run still has the search attribute of the previous attempt. */

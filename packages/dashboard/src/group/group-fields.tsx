@@ -1,6 +1,6 @@
 import type { ChainView, ManifestView } from '@hoodcloud/contracts/http/chains';
 import type { FailurePolicy } from '@hoodcloud/domain/state/rollout-group-status';
-import { Button, Group, Select, SimpleGrid, Stack, Text } from '@mantine/core';
+import { Button, Group, Select, SimpleGrid, Stack, Switch, Text } from '@mantine/core';
 import { ChainChoice } from '../plan/chain-choice.tsx';
 import type { FieldProblems } from '../plan/plan-form.ts';
 import { Section, TextSetting } from '../plan/setting-inputs.tsx';
@@ -63,7 +63,14 @@ export function GroupFields({ chains, manifests, chosen, ...of }: Props) {
           error={problems.failure_policy}
           allowDeselect={false}
         />
-        <TextSetting of={of} name="gate_timeout_ms" label="Wait for healthy nodes, minutes" placeholder="30" />
+        {!form.host_by_host && (
+          <TextSetting of={of} name="gate_timeout_ms" label="Wait for healthy nodes, minutes" placeholder="30" />
+        )}
+        <Switch
+          label="Host by host: change all components of a host, then check its health"
+          checked={form.host_by_host}
+          onChange={({ currentTarget: { checked } }) => change({ host_by_host: checked, stage: checked || form.stage })}
+        />
       </Section>
       <SettingsFields
         of={of}

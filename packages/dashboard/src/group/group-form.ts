@@ -16,9 +16,16 @@ export interface GroupForm extends Settings {
   readonly upgrades: readonly string[];
   /** Null until it is chosen, because there is no safe default. */
   readonly failure_policy: FailurePolicy | null;
+  readonly host_by_host: boolean;
 }
 
-export const EMPTY_GROUP_FORM: GroupForm = { ...DEFAULT_SETTINGS, chain: null, upgrades: [], failure_policy: null };
+export const EMPTY_GROUP_FORM: GroupForm = {
+  ...DEFAULT_SETTINGS,
+  chain: null,
+  upgrades: [],
+  failure_policy: null,
+  host_by_host: false,
+};
 
 /** Input errors to fix before the request is sent. */
 export function groupFormProblems(form: GroupForm): FieldProblems {
@@ -37,6 +44,7 @@ export function groupRequestOf(form: GroupForm, chosen: readonly ManifestView[])
     ...settingsRequest(form),
     chain_profile_id: form.chain ?? '',
     ...(form.failure_policy !== null && { failure_policy: form.failure_policy }),
+    ...(form.host_by_host && { host_by_host: true }),
     desired_versions: Object.fromEntries(
       upgrades.map(({ binary_name, target_version }) => [binary_name, target_version]),
     ),

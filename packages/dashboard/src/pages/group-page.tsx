@@ -1,3 +1,4 @@
+import { orderFact } from '@hoodcloud/contracts/http/group-text';
 import type { RolloutGroupDetail } from '@hoodcloud/contracts/http/rollout-groups';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { Group } from '@mantine/core';
@@ -54,7 +55,7 @@ function Whole({ group }: { readonly group: RolloutGroupDetail }) {
                 group.deadline && <Deadline key="deadline" at={group.deadline} counts={group.ended_at === null} />,
               ],
               ['Failure policy', group.failure_policy.replaceAll('_', ' ')],
-              ['Gate', `the next component waits up to ${renderDuration(group.gate_timeout_ms)} for healthy nodes`],
+              orderFact(group),
               ['Created by', group.created_by],
               [
                 'Id',

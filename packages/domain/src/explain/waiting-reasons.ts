@@ -293,6 +293,8 @@ export const WAITING_REASONS = {
     next: 'Clear or override what blocks it: its nodes may have left the chain.',
   },
   component_queued: { from: 'group', next: 'Nothing: its group starts it.' },
+  component_follows: { from: 'group', next: "Check the rollout of the group's first component." },
+  components_running: { from: 'group', next: "Check the rollout of the group's first component." },
   component_running: { from: 'group', next: COMPONENT },
   component_gate: { from: 'group', next: 'Check those nodes. The next component starts when they are healthy.' },
   component_unhealthy: { from: 'group', next: 'Fix those nodes, then resume or skip the component, or roll back.' },
@@ -318,6 +320,9 @@ const OF_AUTOMATIC_UPGRADES = Object.fromEntries(
 /** Reasons that appear only in the history, because the state that follows has a different reason. */
 export const HISTORY_ONLY: Readonly<Record<Exclude<ReasonCode, WaitingReasonCode>, string>> = {
   ...OF_AUTOMATIC_UPGRADES,
+  other_component_failed: 'the attempt has ended',
+  hosts_not_rolled_back: 'the group has ended',
+  other_components_changed: 'the attempt has ended',
   started_by_group: 'the component starts at once',
   agent_completed: 'its health check starts at once',
   height_passed_idle: 'reported by its incident; whatever blocks the rollout has its own reason',

@@ -33,6 +33,9 @@ function bringBack(context: GroupContext, component: StartedComponent): GroupDec
   // A running rollout has nodes in flight that may still succeed. It waits for them and rolls them back itself.
   if (!isEndedRollout(rollout.status)) return steer(context, backwards(context, component), goingBack, 'running');
   if (endedIncomplete(context, component)) {
+    if (context.snapshot.group.hostByHost) {
+      return { kind: 'finish', status: 'failed', reason: reason('hosts_not_rolled_back', { why: rollout.why }) };
+    }
     if (rollout.leftOnlySilentNodes) return null;
     const why = reason('group_rollback_incomplete', { binary, why: rollout.why });
     return { kind: 'finish', status: 'failed', reason: why };
@@ -61,6 +64,13 @@ export function decideGroupRollback(context: GroupContext): GroupDecision {
     const params = { binary: incomplete.binaryName, where: 'on those nodes', why: incomplete.rollout.why };
     return { kind: 'finish', status: 'failed', reason: reason('group_rollback_incomplete', params) };
   }
-  const why = reason('group_rolled_back', { why: messageOf(rollbackReason(context)) });
+  const unsettled = begun.flatMap(({ rollout }) => rollout.unsettledHosts ?? []);
+  if (unsettled.length > 0) {
+    const why = `The upgrade was not undone on ${unsettled.join(', ')}. Check which versions run there.`;
+    return { kind: 'finish', status: 'failed', reason: reason('hosts_not_rolled_back', { why }) };
+  }
+  const cause = rollbackReason(context);
+  const failure = context.controls.rollback === null && { after_failure: cause.code };
+  const why = reason('group_rolled_back', { why: messageOf(cause), ...failure });
   return { kind: 'finish', status: 'rolled_back', reason: why };
 }

@@ -1,6 +1,14 @@
 import { type Reason, reason } from '../reasons/reasons.ts';
 import type { FailurePolicy } from '../state/rollout-group-status.ts';
-import { type GroupContext, passOn, pauseGroup, type StartedComponent, steer, waitFor } from './group-context.ts';
+import {
+  type GroupContext,
+  hostByHostHint,
+  passOn,
+  pauseGroup,
+  type StartedComponent,
+  steer,
+  waitFor,
+} from './group-context.ts';
 import type { GroupDecision } from './group-decision.ts';
 import { evaluateGate } from './group-gate.ts';
 import { obeyPause, obeyResume } from './group-pause.ts';
@@ -8,9 +16,17 @@ import type { GroupComponentFacts } from './group-snapshot.ts';
 
 const isUpgraded = ({ rollout }: GroupComponentFacts): boolean => rollout?.status === 'completed';
 
+function runningReason(
+  { snapshot, componentCount: of }: GroupContext,
+  { binaryName: binary, index }: GroupComponentFacts,
+): Reason {
+  if (snapshot.group.hostByHost) return reason('components_running', { binary });
+  return reason('component_running', { binary, component: index + 1, of });
+}
+
 /** Decides whether the active component is skipped, paused, resumed or left running. */
 function decideActive(context: GroupContext, active: StartedComponent): GroupDecision {
-  const { controls, snapshot } = context;
+  const { controls } = context;
   const skip = controls.skips.get(active.index);
   if (skip) {
     // A skipped component is canceled first, and its nodes in flight finish.
@@ -19,9 +35,7 @@ function decideActive(context: GroupContext, active: StartedComponent): GroupDec
   }
   const held = obeyPause(context) ?? obeyResume(context, active);
   if (held) return held;
-  const of = snapshot.components.length;
-  const why = reason('component_running', { binary: active.binaryName, component: active.index + 1, of });
-  return waitFor(context, why, 'running');
+  return waitFor(context, runningReason(context, active), 'running');
 }
 
 /** For a paused group with no active component: whether an operator has responded since, or the cause has cleared. */
@@ -37,8 +51,10 @@ type Policy = (context: GroupContext, why: Reason) => GroupDecision;
 /** What the group does when a component fails or its nodes do not become healthy (spec "Failure policies"). */
 const POLICIES: Readonly<Record<FailurePolicy, Policy>> = {
   // No later component starts, and upgraded components stay upgraded.
-  partial_ok: ({ snapshot: { components } }, why) => {
-    const upgraded = components.filter(isUpgraded).length;
+  partial_ok: ({ snapshot: { group, components } }, why) => {
+    const upgraded = group.hostByHost
+      ? (components[0]?.rollout?.succeededNodes ?? 0)
+      : components.filter(isUpgraded).length;
     return { kind: 'finish', status: upgraded > 0 ? 'partial' : 'failed', reason: why };
   },
   rollback_all: (_, why) => ({ kind: 'roll_back', reason: why }),
@@ -67,18 +83,17 @@ function begin(context: GroupContext, next: GroupComponentFacts): GroupDecision 
     case 'fail':
       return applyPolicy(context, gate.reason);
     case 'pass': {
-      const of = context.snapshot.components.length;
-      const why = reason('component_running', { binary: next.binaryName, component: next.index + 1, of });
+      const why = runningReason(context, next);
       return { kind: 'start_component', status: 'running', componentIndex: next.index, reasons: [why] };
     }
   }
 }
 
-function finish({ snapshot: { components } }: GroupContext): GroupDecision {
+function finish({ snapshot: { components }, componentCount: of }: GroupContext): GroupDecision {
   const completed = components.filter(isUpgraded).length;
-  const of = components.length;
   if (completed === 0) return { kind: 'finish', status: 'canceled', reason: reason('all_components_skipped') };
-  const counts = { completed, of, skipped: of - completed };
+  const skipped = components.length - completed;
+  const counts = { completed: of - skipped, of, skipped };
   const left = components.flatMap(({ binaryName, rollout }) =>
     rollout?.notUpgraded ? [`${binaryName}: ${rollout.notUpgraded}`] : [],
   );
@@ -99,7 +114,8 @@ export function decideGroupUpgrade(context: GroupContext): GroupDecision {
     if (controls.skips.has(component.index)) continue;
     if (rollout === null) return begin(context, component);
     if (rollout.status === 'completed') continue;
-    return applyPolicy(context, reason('component_failed', { binary: binaryName, why: rollout.why }));
+    const params = { binary: binaryName, why: rollout.why, ...hostByHostHint(context, component) };
+    return applyPolicy(context, reason('component_failed', params));
   }
   return finish(context);
 }

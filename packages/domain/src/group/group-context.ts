@@ -21,14 +21,24 @@ export interface GroupContext {
   readonly controls: EffectiveGroupControls;
   /** The component whose rollout has not ended; there is at most one. */
   readonly active: StartedComponent | null;
+  /** How many components the operator named. */
+  readonly componentCount: number;
 }
 
-export function groupContext(snapshot: GroupSnapshot, now: number): GroupContext {
+/** To the rules, a group that goes host by host has one component: the first, under the name of all. */
+function asOneComponent(snapshot: GroupSnapshot): GroupSnapshot {
+  const binaryName = snapshot.components.map((component) => component.binaryName).join(' + ');
+  return { ...snapshot, components: snapshot.components.slice(0, 1).map((first) => ({ ...first, binaryName })) };
+}
+
+export function groupContext(whole: GroupSnapshot, now: number): GroupContext {
+  const snapshot = whole.group.hostByHost ? asOneComponent(whole) : whole;
   const active = snapshot.components.find(
     (component): component is StartedComponent =>
       component.rollout !== null && !isEndedRollout(component.rollout.status),
   );
-  return { snapshot, now, controls: effectiveGroupControls(snapshot.controls), active: active ?? null };
+  const controls = effectiveGroupControls(snapshot.controls);
+  return { snapshot, now, controls, active: active ?? null, componentCount: whole.components.length };
 }
 
 /** The reason for an operator's control. */
@@ -72,4 +82,16 @@ export function passOn(
 /** Pauses the group, or keeps it paused. */
 export function pauseGroup(why: Reason): GroupDecision {
   return { kind: 'pause', status: 'paused', reason: why, reasons: [why] };
+}
+
+/** Points to `host_by_host` when a component was healthy nowhere beside the old versions of the later ones. */
+export function hostByHostHint(
+  { snapshot }: GroupContext,
+  { index, binaryName, rollout }: GroupComponentFacts,
+): Reason['params'] {
+  const later = snapshot.components.slice(index + 1).map((component) => component.binaryName);
+  if (later.length === 0 || !rollout?.failedHealthCheck || rollout.succeededNodes > 0) return {};
+  return {
+    hint: `If ${binaryName} only works with the new ${later.join(' and ')}, create the group with host_by_host and retry_failed.`,
+  };
 }

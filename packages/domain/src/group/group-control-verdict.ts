@@ -49,6 +49,12 @@ const rollback: Details = ({ snapshot: { group, components }, active }) => {
 };
 
 const skip: Details = ({ snapshot, controls }, componentIndex) => {
+  if (snapshot.group.hostByHost) {
+    return refuse(
+      'host_by_host',
+      'The group goes host by host, so no component can be left out: skip a node, roll back or cancel.',
+    );
+  }
   if (snapshot.group.direction === 'rollback') {
     return refuse(
       'rollback_under_way',

@@ -2,6 +2,7 @@ import { reason } from '../reasons/reasons.ts';
 import {
   type GroupContext,
   groupControlReason,
+  hostByHostHint,
   passOn,
   pauseGroup,
   type StartedComponent,
@@ -36,5 +37,7 @@ export function obeyResume(context: GroupContext, active: StartedComponent): Gro
   // A resume in the same millisecond counts, since the cause of the pause is evaluated again anyway.
   if (resume !== null && resume.createdAt >= since) return steer(context, passOn(active, 'resume', resume), resuming);
   if (rollout.status !== 'paused') return null;
-  return pauseGroup(reason('component_paused', { binary: binaryName, why: rollout.why }));
+  return pauseGroup(
+    reason('component_paused', { binary: binaryName, why: rollout.why, ...hostByHostHint(context, active) }),
+  );
 }

@@ -28,6 +28,8 @@ export interface GroupFacts {
   readonly gateTimeoutMs: number;
   /** Every component is staged before the first one runs. */
   readonly stage?: boolean;
+  /** All components of a host change together. The first one's rollout then stands for all of them. */
+  readonly hostByHost?: boolean;
   /** When every component must be upgraded; null or omitted if there is no such time. */
   readonly deadline?: number | null;
 }
@@ -49,6 +51,10 @@ export interface ComponentRolloutFacts {
   readonly statusChangedAt: number;
   readonly direction: RolloutDirection;
   readonly succeededNodes: number;
+  /** It started on a node and then failed the health check there. */
+  readonly failedHealthCheck?: boolean;
+  /** For a leader: the names of failed hosts on which a component may not be on its previous version. */
+  readonly unsettledHosts?: readonly string[];
   /** Which skipped nodes still need its upgrade, as a message; omitted if none do. */
   readonly notUpgraded?: string;
   /** Its rollback missed nodes only because they were unreachable or skipped. No node's rollback failed. */

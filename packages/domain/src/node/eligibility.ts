@@ -147,3 +147,14 @@ export function evaluateEligibility(node: NodeEligibilityFacts, target: RolloutT
   const why = skipReason(node, target);
   return why === null ? { kind: 'eligible' } : { kind: 'skipped', reason: why };
 }
+
+/** Whether the node was skipped only because there is nothing to change in this component. */
+export function needsNoChange(eligibility: Eligibility): boolean {
+  return eligibility.kind === 'skipped' && ['already_at_target', 'binary_missing'].includes(eligibility.reason.code);
+}
+
+/** Whether a host whose components change together may be changed: one of them needs it, and none is kept from it. */
+export function hostEligibility(first: Eligibility, others: readonly Eligibility[]): Eligibility {
+  const due = [first, ...others].filter((one) => !needsNoChange(one));
+  return due.find(({ kind }) => kind === 'skipped') ?? due[0] ?? first;
+}

@@ -45,6 +45,16 @@ export const REASONS = {
     sentence: 'The deadline {at} has passed, and the group has not finished.',
   },
   component_queued: { severity: 'info', sentence: 'Waiting for its turn in the group.' },
+  component_follows: {
+    severity: 'info',
+    sentence: "It changes on each host together with its group's first component, whose rollout schedules the hosts.",
+  },
+  components_running: { severity: 'info', sentence: 'Upgrading {binary} together, host by host.' },
+  other_components_changed: {
+    severity: 'info',
+    sentence: 'Only other components of the group had to change on this host.',
+  },
+  other_component_failed: { severity: 'warning', sentence: '{binary} failed on this host. {why}' },
   started_by_group: { severity: 'info', sentence: 'Started by its group.' },
   component_gate: {
     severity: 'info',
@@ -55,8 +65,8 @@ export const REASONS = {
     severity: 'warning',
     sentence: '{binary} was upgraded, but these nodes are still not healthy after {seconds} s: {node}.',
   },
-  component_failed: { severity: 'warning', sentence: '{binary} was not upgraded: {why}' },
-  component_paused: { severity: 'warning', sentence: '{binary} is paused: {why}' },
+  component_failed: { severity: 'warning', sentence: '{binary} was not upgraded: {why}{hint?}' },
+  component_paused: { severity: 'warning', sentence: '{binary} is paused: {why}{hint?}' },
   component_pausing: { severity: 'info', sentence: 'Pausing: waiting for the {binary} nodes in flight to finish.' },
   component_resuming: { severity: 'info', sentence: '{binary} is being resumed.' },
   component_canceling: { severity: 'info', sentence: 'Canceling: waiting for the {binary} nodes in flight to finish.' },
@@ -73,6 +83,7 @@ export const REASONS = {
     sentence:
       '{binary} was not rolled back on every node, so the components before it were not rolled back{where?}: {why}',
   },
+  hosts_not_rolled_back: { severity: 'critical', sentence: 'Not every host was rolled back: {why}' },
   earlier_component_failed: {
     severity: 'warning',
     sentence: '{binary} failed on this node, so no later component of the group changes it.',

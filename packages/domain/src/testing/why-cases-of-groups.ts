@@ -78,6 +78,7 @@ const over = (status: GroupFacts['status'], statusReason: Reason) =>
 export const GROUP_CASES = {
   group_staged: aGroup({ group: { stage: true }, pending: true, order: 'stage' }),
   group_deadline_passed: (now) => aGroup({ group: { deadline: now - MINUTE } })(now),
+  components_running: aGroup({ group: { hostByHost: true } }),
   component_running: aGroup({}),
   component_gate: aGroup({ execution: { status: 'completed' }, gate: { state: 'degraded' } }),
   component_unhealthy: aGroup({

@@ -25,6 +25,7 @@ const over = (status: RolloutFacts['status'], reported: Parameters<typeof ofRoll
 export const ROLLOUT_CASES = {
   not_started: () => ofRollout({ rollout: { status: 'pending', targetsResolved: false } }),
   component_queued: () => ofRollout({ rollout: { status: 'pending', groupFailurePolicy: 'manual' } }),
+  component_follows: () => ofRollout({ rollout: { leaderId: 'leader' } }),
   started_by_operator: (now) =>
     ofRollout({ rollout: { status: 'pending', targetsResolved: false }, controls: [aControl('start', now - SECOND)] }),
   resumed_by_operator: (now) =>

@@ -464,6 +464,7 @@ export interface RolloutGroupsTable {
   ended_at: Date | null;
   stage: Generated<boolean>;
   deadline: Date | null;
+  host_by_host: Generated<boolean>;
 }
 
 export interface RolloutNodesTable {
@@ -513,6 +514,8 @@ export interface RolloutNodesTable {
   workflow_offered_at: Date | null;
   was_armed: Generated<boolean>;
   missed: unknown;
+  host_rollout_ids: string[] | null;
+  leader_attempt: number | null;
 }
 
 export interface RolloutPlansTable {
@@ -604,6 +607,7 @@ export interface RolloutsTable {
   node_types: string[] | null;
   yielded: Generated<boolean>;
   resync: Generated<boolean>;
+  leader_id: string | null;
 }
 
 export interface RuleOverridesTable {

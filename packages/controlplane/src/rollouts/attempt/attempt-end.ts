@@ -1,4 +1,4 @@
-import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
+import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import type { CommandStatus, OperationOutcome } from '@hoodcloud/domain/state/agent-operation';
 import type { NodeState } from '@hoodcloud/domain/state/node-state';
 import type { RolloutDirection } from '@hoodcloud/domain/state/rollout-status';
@@ -41,6 +41,8 @@ export interface AttemptEnd {
   readonly incident: 'upgrade_failed' | 'upgrade_rollback_failed' | null;
   /** The host runs the previous version again. */
   readonly undone: boolean;
+  /** Gives the failure its class, if the attempt's own command does not. */
+  readonly errorCode?: string | null;
 }
 
 /**
@@ -53,6 +55,27 @@ export function evaluateAttemptEnd(evidence: AttemptEvidence): AttemptEnd {
   const end = endOf(evidence);
   if (evidence.direction === 'upgrade') return end;
   return { ...end, status: 'failed', incident: 'upgrade_rollback_failed' };
+}
+
+/** The outcome for a component that did not fail itself, on a host where another one did. */
+export function endWithHost(
+  { direction, upgrade, compensate }: AttemptEvidence,
+  why: Reason,
+  isUndone: boolean,
+): AttemptEnd {
+  if (upgrade === null || !isUndone) return { ...UNTOUCHED, reason: why };
+  const isUpgrade = direction === 'upgrade';
+  if (compensate?.outcome === 'completed' || compensate?.outcome === 'rolled_back') {
+    return {
+      ...UNTOUCHED,
+      status: isUpgrade ? 'rolled_back' : 'failed',
+      phase: 'ROLLED_BACK',
+      reason: why,
+      undone: true,
+    };
+  }
+  const end = failedRollback(`${messageOf(why)} ${compensate?.error || 'The agent did not undo this component.'}`);
+  return isUpgrade ? end : { ...end, incident: 'upgrade_rollback_failed' };
 }
 
 const UNTOUCHED = { status: 'failed', nodeState: 'prior', incident: null, undone: false } as const;

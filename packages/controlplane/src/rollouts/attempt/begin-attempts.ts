@@ -14,6 +14,8 @@ interface Beginning extends Pick<RolloutNodeRow, 'status' | 'attempt_direction'>
   readonly reason: Reason;
   /** They begin without their workflows. */
   readonly awaitsWorkflow: boolean;
+  /** For a follower: the leader's attempt that they are part of. */
+  readonly leaderAttempt?: number;
 }
 
 /**
@@ -25,7 +27,7 @@ export async function beginAttempts(
   tx: Db,
   rollout: RolloutRow,
   nodeIds: readonly string[],
-  { status, attempt_direction: direction, reason, awaitsWorkflow }: Beginning,
+  { status, attempt_direction: direction, reason, awaitsWorkflow, leaderAttempt }: Beginning,
 ): Promise<void> {
   const attempt = sql<number>`greatest(requested_attempt, attempt_count + 1)`;
   const groups = direction === 'upgrade' ? await byArtifact(tx, rollout, nodeIds) : new Map([[null, nodeIds]]);
@@ -33,6 +35,7 @@ export async function beginAttempts(
     if (artifact) await refreshPreviousVersions(tx, rollout, ids, artifact.checksum);
     const facts = {
       ...(artifact && { target_artifact: json(artifact) }),
+      ...(leaderAttempt !== undefined && { leader_attempt: leaderAttempt, attempt_direction: direction }),
       attempt_count: attempt,
       requested_attempt: attempt,
       left_stopped: false,

@@ -33,35 +33,36 @@ export async function markNodeUpgradeFailed(db: Database, ref: AttemptRef, error
     await takeResults(tx, [ref]);
     const evidence = await loadEvidence(tx, ref, row, error ?? null);
     const end = evaluateAttemptEnd(evidence);
-    const rollout = await tx
-      .selectFrom('rollouts')
-      .selectAll()
-      .where('id', '=', ref.rolloutId)
-      .executeTakeFirstOrThrow();
-    await transitionRolloutNode(tx, {
-      ...ref,
-      from: row.status,
-      to: end.status,
-      ...(end.phase && { phase: end.phase }),
-      reason: end.reason,
-      actor: ACTOR,
-      facts: {
-        error_message: messageOf(end.reason),
-        error_code: await errorCode(tx, ref),
-        log_tail: json(await failureLog(tx, ref)),
-      },
-    });
-    await leaveMaintenance(tx, {
-      nodeId: ref.nodeId,
-      rolloutId: ref.rolloutId,
-      reason: end.reason,
-      actor: ACTOR,
-      to: end.nodeState === 'prior' ? await priorState(tx, ref.nodeId) : end.nodeState,
-    });
-    if (end.undone && row.attempt_direction === 'upgrade') await recordPreviousVersion(tx, rollout, row);
-    if (end.incident) await raiseIncident(tx, ref, rollout, end, end.incident);
-    await wakeRollout(tx, ref.rolloutId);
+    await recordFailure(tx, ref, row, end);
   });
+}
+
+/** Ends the attempt of a locked row as `end` says. */
+export async function recordFailure(tx: Db, ref: AttemptRef, row: RolloutNodeRow, end: AttemptEnd): Promise<void> {
+  const rollout = await tx.selectFrom('rollouts').selectAll().where('id', '=', ref.rolloutId).executeTakeFirstOrThrow();
+  await transitionRolloutNode(tx, {
+    ...ref,
+    from: row.status,
+    to: end.status,
+    ...(end.phase && { phase: end.phase }),
+    reason: end.reason,
+    actor: ACTOR,
+    facts: {
+      error_message: messageOf(end.reason),
+      error_code: end.errorCode ?? (await errorCode(tx, ref)),
+      log_tail: json(await failureLog(tx, ref)),
+    },
+  });
+  await leaveMaintenance(tx, {
+    nodeId: ref.nodeId,
+    rolloutId: ref.rolloutId,
+    reason: end.reason,
+    actor: ACTOR,
+    to: end.nodeState === 'prior' ? await priorState(tx, ref.nodeId) : end.nodeState,
+  });
+  if (end.undone && row.attempt_direction === 'upgrade') await recordPreviousVersion(tx, rollout, row);
+  if (end.incident) await raiseIncident(tx, ref, rollout, end, end.incident);
+  await wakeRollout(tx, ref.rolloutId);
 }
 
 export async function loadEvidence(
@@ -107,7 +108,7 @@ async function failureLog(tx: Db, ref: AttemptRef): Promise<readonly string[]> {
 }
 
 /** The agent's error code for the upgrade command; null when it reported none. */
-async function errorCode(tx: Db, ref: AttemptRef): Promise<string | null> {
+export async function errorCode(tx: Db, ref: AttemptRef): Promise<string | null> {
   const { errorCode: code = '' } = resultOf(await findCommand(tx, ref, 'UPGRADE')) ?? {};
   return code === '' ? null : code.slice(0, 60);
 }

@@ -5,6 +5,7 @@ import { retryableOnly } from '../../temporal/activity-errors.ts';
 import { commandEnd, validationEnd } from '../../temporal/awaited-rows.ts';
 import type { NextHealthCheck, NodeActivities, PreCheck, SentCommand } from '../../workflows/activity-types.ts';
 import type { TargetSources } from '../targets/evaluate-targets.ts';
+import { advanceHost } from './advance-host.ts';
 import { markNodeUpgradeFailed } from './mark-node-failed.ts';
 import { markNodeUpgradeSucceeded, sendUpgradeCommand, updateNodeState } from './node-upgrade-steps.ts';
 import { preCheckNode } from './pre-check-node.ts';
@@ -23,6 +24,7 @@ export function nodeUpgradeActivities(db: Database, sources: TargetSources): Nod
   const sends = { UPGRADE: send('UPGRADE'), COMPENSATE: send('COMPENSATE'), CONFIRM: send('CONFIRM') };
   return retryableOnly({
     PreCheckNode: sharedStep<PreCheck>((all) => preCheckNode(db, sources, all)),
+    AdvanceHost: ({ errors, ...ref }) => advanceHost(db, sources, ref, errors),
     UpdateNodeState: ({ to, ...ref }) => moves[to](ref),
     SendUpgradeCommand: ({ operation, ...ref }) => sends[operation](ref),
     WaitForCommandCompletion: async ({ commandId }) => (await commandEnd(db, commandId)) ?? waitForRelay(),

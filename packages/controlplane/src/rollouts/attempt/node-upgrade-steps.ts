@@ -5,8 +5,9 @@ import type { NodeState } from '@hoodcloud/domain/state/node-state';
 import { sql } from 'kysely';
 import { findCommand, findCommands } from '../../commands/attempt-commands.ts';
 import type { QueuedCommand } from '../../commands/command-store.ts';
-import type { Database, Db } from '../../db/database.ts';
+import type { Db } from '../../db/database.ts';
 import { databaseNow } from '../../db/database-clock.ts';
+import { inTransaction } from '../../db/in-transaction.ts';
 import { appendEvent } from '../../events/append-event.ts';
 import { findValidations } from '../../health-checks/attempt-checks.ts';
 import { enterMaintenance, leaveMaintenanceTogether } from '../../nodes/node-transition.ts';
@@ -46,6 +47,7 @@ async function healthCheckReasons(tx: Db, attempts: readonly Attempt[]): Promise
   const reasonOf = ({ row }: Attempt): Reason => {
     if (row.left_stopped) return reason('left_stopped');
     const validation = validations.get(row.node_id);
+    if (row.host_rollout_ids?.includes(row.rollout_id) === false) return reason('other_components_changed');
     if (!validation) return reason('validation_skipped');
     const [outcome] = validation.status === 'passed' ? (validation.reasons as readonly Reason[]) : [];
     return outcome ?? reason('health_passed');
@@ -58,11 +60,11 @@ async function healthCheckReasons(tx: Db, attempts: readonly Attempt[]): Promise
  * @throws NodeNotAvailableError when another operation took a node after the pre-check
  */
 export async function updateNodeState(
-  db: Database,
+  db: Db,
   attempts: Attempts,
   to: 'maintenance' | 'syncing' | 'prior',
 ): Promise<void> {
-  await db.transaction().execute(async (tx) => {
+  await inTransaction(db, async (tx) => {
     const locked = await lockAttempts(tx, attempts);
     requireBegun(attempts.refs, locked);
     const open = locked.filter((attempt) => !hasEnded(attempt));
@@ -96,12 +98,12 @@ export async function priorState(db: Db, nodeId: string): Promise<NodeState> {
 
 /** Spec `SendUpgradeCommand`: writes a command once per attempt and operation; the insert notifies the gateways. */
 export async function sendUpgradeCommand(
-  db: Database,
+  db: Db,
   sources: NodeStepSources,
   attempts: Attempts,
   operation: AgentOperation,
 ): Promise<SentCommand[]> {
-  return db.transaction().execute(async (tx) => {
+  return inTransaction(db, async (tx) => {
     const locked = await lockAttempts(tx, attempts);
     const answers = await commandsOfSuspended(tx, locked);
     const active = locked.filter(({ ref }) => !answers.has(ref.nodeId));
@@ -160,9 +162,9 @@ async function showRollingBack(tx: Db, { ref, row }: Attempt): Promise<void> {
 }
 
 /** Spec `MarkNodeUpgradeSucceeded`; for a rollback the row becomes `rolled_back`. Wakes the rollout. */
-export async function markNodeUpgradeSucceeded(db: Database, attempts: Attempts): Promise<void> {
+export async function markNodeUpgradeSucceeded(db: Db, attempts: Attempts): Promise<void> {
   const { rolloutId } = attempts;
-  await db.transaction().execute(async (tx) => {
+  await inTransaction(db, async (tx) => {
     const passed = (await lockAttempts(tx, attempts)).filter(({ row }) => row.status === 'validating');
     if (passed.length === 0) return;
     const refs = passed.map(({ ref }) => ref);

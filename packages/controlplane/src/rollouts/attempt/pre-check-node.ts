@@ -15,9 +15,17 @@ import { nodeFacts, rolloutFacts } from '../snapshot/rollout-facts.ts';
 import { newerRolloutOfNode } from '../store/newer-rollouts.ts';
 import { withdrawOffer } from '../store/node-rows.ts';
 import { restateSkipped, skipNodes, transitionRolloutNode } from '../store/rollout-node-transition.ts';
-import { lockRolloutNodes, type RolloutNodeRow, type RolloutRow, shareRollout } from '../store/rollout-row.ts';
+import {
+  isFollower,
+  isLeader,
+  lockRolloutNodes,
+  type RolloutNodeRow,
+  type RolloutRow,
+  shareRollout,
+} from '../store/rollout-row.ts';
 import { noteTakeovers } from '../store/takeovers.ts';
 import { evaluateTargets, type TargetSources } from '../targets/evaluate-targets.ts';
+import { selectHostComponents } from '../targets/select-host-components.ts';
 import { beginAttempts, isNodeTaken } from './begin-attempts.ts';
 import { failOfflineRollback, isOffline } from './offline-rollback.ts';
 import { reserveStarts } from './reserve-start.ts';
@@ -64,7 +72,7 @@ export async function preCheckNode(db: Database, sources: TargetSources, attempt
 
 async function checkAndBegin(tx: Db, sources: TargetSources, { rolloutId, refs }: Attempts): Promise<PreCheck[]> {
   const rollout = await shareRollout(tx, rolloutId);
-  if (!rollout) return refs.map(() => NOTHING);
+  if (!rollout || isFollower(rollout)) return refs.map(() => NOTHING);
   const nodeIds = refs.map(({ nodeId }) => nodeId);
   const rows = new Map((await lockRolloutNodes(tx, rolloutId, nodeIds)).map((row) => [row.node_id, row]));
   const facts = {
@@ -92,9 +100,10 @@ async function checkAndBegin(tx: Db, sources: TargetSources, { rolloutId, refs }
   // For the others, the next evaluation records the failure, the skip, or what the node is waiting for.
   if (begun.length < starts.length) await wakeRollout(tx, rolloutId);
   for (const { ref } of begun) inFlight.add(ref.nodeId);
+  const host = isLeader(rollout) && { wholeHost: true };
   return refs.map((ref) => {
     const row = inFlight.has(ref.nodeId) && rows.get(ref.nodeId);
-    return row ? { kind: 'go', direction: row.attempt_direction, attemptId: attemptIdOf(ref) } : NOTHING;
+    return row ? { kind: 'go', direction: row.attempt_direction, attemptId: attemptIdOf(ref), ...host } : NOTHING;
   });
 }
 
@@ -114,6 +123,7 @@ async function beginEligible(
   const reserved = await reserveStarts(tx, sources.chains, rows);
   for (const { ref } of eligible) if (!reserved.has(ref.nodeId)) await withdrawOffer(tx, ref);
   const starting = eligible.filter(({ ref }) => reserved.has(ref.nodeId));
+  if (rollout.direction === 'upgrade') await selectHostComponents(tx, sources, rollout, [...reserved]);
   await begin(tx, rollout, starting);
   return starting;
 }

@@ -8,6 +8,7 @@ import type { AttemptRef } from '../../workflows/activity-types.ts';
 import { restoreStartTime } from '../store/node-rows.ts';
 import { restateSkipped, transitionRolloutNode } from '../store/rollout-node-transition.ts';
 import type { RolloutNodeRow } from '../store/rollout-row.ts';
+import { lockFollowerAttempts } from './host-attempt.ts';
 
 const ACTOR = 'system:rollout';
 
@@ -21,10 +22,13 @@ export function selectResumable(db: Db) {
     .innerJoin('nodes as n', 'n.id', 'r.node_id')
     .select(['r.rollout_id', 'r.node_id'])
     .where(sql<boolean>`r.status = 'skipped' and r.status_reason = 'outcome_unknown'`)
+    .where('r.leader_attempt', 'is', null)
     .whereRef('n.last_heartbeat_at', '>', 'r.ended_at')
     .where(sql<boolean>`not exists (
-      select from agent_commands c
-       where c.attempt_id = r.rollout_id || '.' || r.node_id || '.' || r.attempt_count
+      select from rollout_nodes part
+        join agent_commands c on c.attempt_id = part.rollout_id || '.' || part.node_id || '.' || part.attempt_count
+       where part.node_id = r.node_id and part.rollout_id = any(r.host_rollout_ids || r.rollout_id)
+         and part.status_reason = 'outcome_unknown'
          and c.operation = 'UPGRADE' and c.status = 'expired' and c.late_result is null)`);
 }
 
@@ -42,16 +46,21 @@ export async function resumeAttempt(tx: Db, ref: AttemptRef, row: RolloutNodeRow
   const upgrade = await findCommand(tx, ref, 'UPGRADE');
   const result = resultOf({ result: upgrade?.result ?? upgrade?.late_result });
   const neverStarted = result?.errorCode === 'expired' && result.steps.length === 0;
-  if (result === null || (neverStarted && row.attempt_direction === 'upgrade')) {
+  const followers = await lockFollowerAttempts(tx, row);
+  if (followers.length === 0 && (result === null || (neverStarted && row.attempt_direction === 'upgrade'))) {
     // Without a result, retention has removed the attempt's rows; the heartbeats still name what the node runs.
     const why = reason(result === null ? 'agent_unreachable' : 'attempt_not_started');
     await restateSkipped(tx, ref, why, ACTOR);
     return false;
   }
+  for (const attempt of [{ ref, row }, ...followers]) await reopen(tx, attempt.ref, attempt.row);
+  return true;
+}
+
+async function reopen(tx: Db, ref: AttemptRef, row: RolloutNodeRow): Promise<void> {
   const change = { ...ref, from: 'skipped', to: 'in_progress', actor: ACTOR } as const;
   await transitionRolloutNode(tx, { ...change, reason: reason('attempt_resumed') });
   await restoreStartTime(tx, row);
   await reopenCommand(tx, ref);
   await reopenValidation(tx, ref);
-  return true;
 }

@@ -9,6 +9,7 @@ import { completeActivity } from '../../temporal/temporal-outbox.ts';
 import type { AttemptRef } from '../../workflows/activity-types.ts';
 import { transitionRolloutNode } from '../store/rollout-node-transition.ts';
 import { lockRolloutNode, type RolloutNodeRow } from '../store/rollout-row.ts';
+import { lockFollowerAttempts } from './host-attempt.ts';
 import { failOfflineRollback } from './offline-rollback.ts';
 
 /**
@@ -26,9 +27,17 @@ export async function suspendAttempt(
   const row = await lockRolloutNode(tx, node);
   if (row?.status !== 'in_progress' && row?.status !== 'validating') return false;
   const ref = { ...node, attempt: row.attempt_count };
-  const wait = (await closeCommand(tx, ref)) ?? (await closeValidation(tx, ref));
-  if (!wait) return false;
-  await completeActivity(tx, wait.workflow_id, wait.id);
+  const followers = await lockFollowerAttempts(tx, row);
+  const waits: AwaitedRow[] = [];
+  for (const attempt of [{ ref }, ...followers]) {
+    const closed = (await closeCommand(tx, attempt.ref)) ?? (await closeValidation(tx, attempt.ref));
+    if (closed) waits.push(closed);
+  }
+  if (waits[0] === undefined) return false;
+  for (const { workflow_id, id } of waits) await completeActivity(tx, workflow_id, id);
+  // Once a follower has begun, an earlier component may have changed.
+  const wait = { ...waits[0], undelivered: waits[0].undelivered && followers.length === 0 };
+  for (const follower of followers) await endRow(tx, follower.ref, follower.row, { wait, cause, actor });
   const why = await endRow(tx, ref, row, { wait, cause, actor });
   await leaveMaintenance(tx, { ...node, reason: why, actor, to: 'down' });
   return true;

@@ -3,7 +3,8 @@ import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { type RawBuilder, sql } from 'kysely';
 import { findCommands, resultOf } from '../../commands/attempt-commands.ts';
 import { attemptIdOf } from '../../commands/attempt-id.ts';
-import type { Database, Db } from '../../db/database.ts';
+import type { Db } from '../../db/database.ts';
+import { inTransaction } from '../../db/in-transaction.ts';
 import { json } from '../../db/json.ts';
 import { appendEvent } from '../../events/append-event.ts';
 import { findValidations, insertValidations, type ValidationRow } from '../../health-checks/attempt-checks.ts';
@@ -28,9 +29,10 @@ interface Answered extends Attempt {
 /**
  * Spec `UpdateNodeBinaryVersion`: records the version that each agent verified on its host and opens the health check,
  * unless it is skipped. Idempotent.
+ * @param since when the last component of the host had changed, if several did
  */
-export async function updateNodeBinaryVersion(db: Database, attempts: Attempts): Promise<NextHealthCheck[]> {
-  return db.transaction().execute(async (tx) => {
+export async function updateNodeBinaryVersion(db: Db, attempts: Attempts, since?: Date): Promise<NextHealthCheck[]> {
+  return inTransaction(db, async (tx) => {
     const locked = await lockAttempts(tx, attempts);
     requireBegun(attempts.refs, locked);
     const rollout = await readRollout(tx, attempts.rolloutId);
@@ -39,7 +41,7 @@ export async function updateNodeBinaryVersion(db: Database, attempts: Attempts):
       const command = commands.get(attempt.ref.nodeId) ?? null;
       const result = resultOf(command);
       if (!command?.ended_at || !result) throw new AttemptNotUnderWayError(attempt.ref);
-      return { ...attempt, result, endedAt: command.ended_at };
+      return { ...attempt, result, endedAt: since ?? command.ended_at };
     });
     await takeResults(tx, attempts.refs);
     const unrecorded = answered.filter(({ row }) => row.status === 'in_progress');
@@ -121,13 +123,14 @@ async function openValidations(
     .filter(({ ref }) => !checks.has(ref.nodeId))
     .map(({ ref, row, result, endedAt }) => ({
       node_id: ref.nodeId,
-      rollout_id: ref.rolloutId,
+      // A leader waits and pauses for its followers' checks, and its controls answer them.
+      rollout_id: rollout.leader_id ?? rollout.id,
       rollout_node_id: row.id,
       attempt_id: attemptIdOf(ref),
       binary_name: rollout.binary_name,
       expected_checksum: result.installedChecksum,
       health_wait_ms: rollout.health_wait_ms,
-      workflow_id: nodeWorkflowId(ref.rolloutId, ref.nodeId),
+      workflow_id: nodeWorkflowId(rollout.leader_id ?? rollout.id, ref.nodeId),
       // Heartbeats count only after the result was written. A node is not watched for longer, and so has no more
       // chances to fail, because its workflow was late.
       since: new Date(Math.max(endedAt.getTime(), row.workflow_offered_at?.getTime() ?? 0)),

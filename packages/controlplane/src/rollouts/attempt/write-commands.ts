@@ -68,7 +68,7 @@ export async function writeCommands(
       rolloutNodeId: row.id,
       attemptId: attempt,
       payload: (sources.payloads ?? PLAIN_PAYLOADS).seal(payload),
-      workflowId: nodeWorkflowId(rollout.id, nodeId),
+      workflowId: nodeWorkflowId(rollout.leader_id ?? rollout.id, nodeId),
       isWaitedFor: operation === 'CONFIRM' ? isAwaited(operation, rollout, row) : isInFlight(row.status),
     };
   });

@@ -15,7 +15,7 @@ export interface NewRollout {
   readonly id: string;
   readonly actor: string;
   /** The group that it is a component of; null for a standalone rollout. */
-  readonly group: { readonly id: string; readonly componentIndex: number } | null;
+  readonly group: { readonly id: string; readonly componentIndex: number; readonly leaderId?: string } | null;
   /** It waits for the chain, as a rollout does that has yielded it. */
   readonly yielded?: boolean;
 }
@@ -42,6 +42,7 @@ export async function insertRollout(
     name: request.name ?? null,
     group_id: group?.id ?? null,
     component_index: group?.componentIndex ?? 0,
+    leader_id: group?.leaderId ?? null,
     chain_profile_id: request.chain_profile_id,
     node_type: request.node_type,
     node_types: request.node_types ?? null,

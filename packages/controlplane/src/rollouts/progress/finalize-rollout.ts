@@ -3,9 +3,10 @@ import { ROLLOUT_TRANSITIONS, type RolloutStatus } from '@hoodcloud/domain/state
 import { canTransition } from '@hoodcloud/domain/state/transition';
 import type { Database, Db } from '../../db/database.ts';
 import { loadControls } from '../snapshot/load-rollout-snapshot.ts';
+import { settleFollowers } from '../store/follower-rows.ts';
 import { recountRollout } from '../store/recount-rollout.ts';
 import { restateSkipped, skipNodes } from '../store/rollout-node-transition.ts';
-import { lockRollout } from '../store/rollout-row.ts';
+import { isFollower, lockRollout } from '../store/rollout-row.ts';
 import { transitionRollout } from '../store/rollout-transition.ts';
 import { actorOf, reasonToRun } from './rollout-progress.ts';
 
@@ -23,6 +24,7 @@ export async function finalizeRollout(
   return db.transaction().execute(async (tx) => {
     const rollout = await lockRollout(tx, rolloutId);
     if (rollout.status === status) return true;
+    if (isFollower(rollout)) return false;
     const retried = await skippedWithRetry(tx, rolloutId);
     // A retry requested since the last evaluation keeps the rollout open.
     if (status === 'completed' && retried.length > 0) return false;
@@ -38,6 +40,7 @@ export async function finalizeRollout(
     await leaveOutPending(tx, rolloutId, ofNodes);
     for (const nodeId of retried) await restateSkipped(tx, { rolloutId, nodeId }, ofNodes, actorOf(reason));
     await recountRollout(tx, rollout);
+    await settleFollowers(tx, rollout);
     return transitionRollout(tx, { rolloutId, from, to: status, reason, actor: actorOf(reason) });
   });
 }

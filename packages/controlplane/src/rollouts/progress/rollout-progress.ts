@@ -21,11 +21,12 @@ import { startStaged } from '../attempt/start-staged.ts';
 import { suspendAttempt } from '../attempt/suspend-attempt.ts';
 import type { ChainFiles } from '../snapshot/chain-facts.ts';
 import { DECISION, loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
+import { settleFollowers } from '../store/follower-rows.ts';
 import { nameNodesOf } from '../store/name-nodes.ts';
 import { offerNodes } from '../store/node-rows.ts';
 import { recountRollout } from '../store/recount-rollout.ts';
 import { requestRollbacks } from '../store/request-rollbacks.ts';
-import { lockRollout, type RolloutRow } from '../store/rollout-row.ts';
+import { isFollower, lockRollout, type RolloutRow } from '../store/rollout-row.ts';
 import { transitionRollout } from '../store/rollout-transition.ts';
 import { writeDecision, writeReasonParams } from '../store/rollout-updates.ts';
 import { storeSignalledControls } from '../store/signalled-controls.ts';
@@ -47,6 +48,7 @@ export async function updateRolloutProgress(
   const { chains } = sources;
   return db.transaction().execute(async (tx) => {
     const locked = await lockRollout(tx, rolloutId);
+    if (isFollower(locked)) return observeFollower(tx, locked, chains);
     await storeSignalledControls(tx, locked, controlsByHand);
     const now = await databaseNow(tx);
     // An upgrade that was suspended may have succeeded since the rollback began.
@@ -55,6 +57,7 @@ export async function updateRolloutProgress(
     let snapshot = await snapshotOf(tx, rolloutId, chains, now);
     if (await suspendSilentAttempts(tx, snapshot, now)) snapshot = await snapshotOf(tx, rolloutId, chains, now);
     let rollout = await recountRollout(tx, locked);
+    await settleFollowers(tx, rollout);
     let decided = decideNext(snapshot, now);
     if (acceptsLateNodes(snapshot.rollout, decided) && (await pickUpLateNodes(tx, rollout, now)) > 0) {
       rollout = await recountRollout(tx, rollout);
@@ -75,6 +78,15 @@ export async function updateRolloutProgress(
     // Commands go out at the commit, so their workflows are left to the evaluation that follows a `run` at once.
     return startsTogether(snapshot.rollout) && commanded.size === 0 ? withTakeovers(tx, rollout.id, answer) : answer;
   });
+}
+
+/** A follower decides nothing. It only keeps its own reasons current. */
+async function observeFollower(tx: Db, rollout: RolloutRow, chains: ChainFiles): Promise<RolloutAnswer> {
+  const now = await databaseNow(tx);
+  const decision = await nameNodesOf(tx, decideNext(await snapshotOf(tx, rollout.id, chains, now), now));
+  if (decision.kind === 'finish') await updateSummary(tx, rollout, decision.reason);
+  await rememberDecision(tx, rollout.id, decision, now);
+  return answerOf(rollout, decision, now);
 }
 
 /**

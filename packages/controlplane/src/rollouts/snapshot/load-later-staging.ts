@@ -18,7 +18,8 @@ export async function loadLaterStaging(
     .selectFrom('rollouts')
     .selectAll()
     .where('group_id', '=', rollout.group_id)
-    .where('status', '=', 'pending')
+    .where('id', '<>', rollout.id)
+    .where((eb) => eb('status', '=', 'pending').or('leader_id', '=', rollout.id))
     .execute();
   const staged: string[] = [];
   for (const component of queued) if (await isTrusted(component)) staged.push(component.id);

@@ -23,6 +23,7 @@ import { loadBudgets } from '../../policies/load-budgets.ts';
 import { loadPolicies } from '../../policies/load-policies.ts';
 import { loadQuorum } from '../../policies/load-quorum.ts';
 import { loadTrust } from '../release/release-trust.ts';
+import { followersOf } from '../store/rollout-row.ts';
 import { loadCurrentBatch } from './load-current-batch.ts';
 import { withForkPositions } from './load-fork-positions.ts';
 import { loadHealthHolds } from './load-health-holds.ts';
@@ -79,8 +80,13 @@ export async function loadRolloutSnapshot(
     .executeTakeFirst();
   if (!rollout) return null;
   const only = onlyOf(scope);
+  const followers = await followersOf(db, rollout);
   const own = {
-    rollout: { ...rolloutFacts(rollout), groupFailurePolicy: rollout.failure_policy },
+    rollout: {
+      ...rolloutFacts(rollout),
+      groupFailurePolicy: rollout.failure_policy,
+      ...strictestOf(rollout, followers),
+    },
     ...(await loadRows(db, rollout, scope, now)),
     controls: await loadControls(db, rolloutId),
   };
@@ -95,22 +101,39 @@ export async function loadRolloutSnapshot(
   const quorum = (await chains.quorum?.(chainId)) ?? null;
   const isStaged = async (component: Selectable<RolloutsTable>): Promise<boolean> => {
     const facts = await loadTrustOf(db, component, chains);
-    return facts === null || isTrusted(facts, await loadOverrides(db, component.id), now.getTime());
+    return (
+      facts === null || isTrusted(facts, await loadOverrides(db, component.leader_id ?? component.id), now.getTime())
+    );
   };
   const laterStaging = only === null ? await loadLaterStaging(db, rollout, now, isStaged) : [];
+  let awaiting = positioned;
+  for (const one of [rollout, ...followers]) awaiting = await withAwaitedForks(db, one, chain.bestHeight, awaiting);
+  const followerTrust = await Promise.all(followers.map((follower) => loadTrustOf(db, follower, chains)));
   return {
     ...own,
+    ...(followers.length > 0 && { followerTrust: followerTrust.filter((facts) => facts !== null) }),
     ...(laterStaging.length > 0 && { laterStaging }),
     ...(only === null && (await loadHealthHolds(db, rolloutId))),
     chain,
-    fleet: await withAwaitedForks(db, rollout, chain.bestHeight, positioned),
-    overrides: await loadOverrides(db, rolloutId),
+    fleet: awaiting,
+    overrides: await loadOverrides(db, rollout.leader_id ?? rolloutId),
     trust: await loadTrustOf(db, rollout, chains),
     windows: await loadPolicies(db, 'maintenance_window'),
     freezes: await loadPolicies(db, 'freeze'),
     budgets: await loadBudgets(db, rollout, now, only?.length === 1 ? fleet.get(only[0] ?? '') : undefined),
     quorum: quorum && (await loadQuorum(db, chainId, quorum, now)),
     silenceCountsFrom: await silenceCountsFrom(db, now),
+  };
+}
+
+/** Canary hosts are observed and approved as the most demanding of their components requires. */
+function strictestOf(
+  leader: Selectable<RolloutsTable>,
+  followers: readonly Selectable<RolloutsTable>[],
+): Partial<RolloutSnapshot['rollout']> {
+  return {
+    healthWaitMs: Math.max(leader.health_wait_ms, ...followers.map(({ health_wait_ms }) => health_wait_ms)),
+    ...(followers.some(({ migration_type }) => migration_type === 'breaking') && { migrationType: 'breaking' }),
   };
 }
 
@@ -239,6 +262,7 @@ async function loadFleet(
         .select('other.rollout_id')
         .whereRef('other.node_id', '=', 'n.id')
         .where('other.rollout_id', '<>', rolloutId)
+        .where('other.leader_attempt', 'is', null)
         .where('other.status', 'in', ['in_progress', 'validating'])
         .as('busy'),
     )

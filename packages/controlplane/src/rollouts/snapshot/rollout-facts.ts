@@ -53,6 +53,7 @@ export function rolloutFacts(row: Selectable<RolloutsTable>): RolloutFacts {
     stage: row.stage,
     activation: row.activation,
     yielded: row.yielded,
+    ...(row.leader_id !== null && { leaderId: row.leader_id }),
     targetsResolved: row.targets_resolved_at !== null,
   };
 }

@@ -12,14 +12,14 @@ import type { RolloutsTable } from '../../db/generated/tables.ts';
  */
 export async function loadStartApproval(
   db: Db,
-  { id, start_approval, created_by: creator }: Selectable<RolloutsTable>,
+  { id, leader_id, start_approval, created_by: creator }: Selectable<RolloutsTable>,
   demandedNow: boolean,
 ): Promise<StartApproval | null> {
   if (!demandedNow && !start_approval) return null;
   const said = await db
     .selectFrom('rollout_controls')
     .select('actor')
-    .where('rollout_id', '=', id)
+    .where('rollout_id', '=', leader_id ?? id)
     .where('kind', '=', 'approve_canary')
     .orderBy('seq')
     .execute();

@@ -13,7 +13,7 @@ export async function isTrustedRelease(db: Db, chains: ChainLimits, rollout: Rol
   const begun = await db
     .selectFrom('rollout_nodes')
     .select('id')
-    .where('rollout_id', '=', rollout.id)
+    .where('rollout_id', '=', rollout.leader_id ?? rollout.id)
     .where('attempt_count', '>', 0)
     .limit(1)
     .executeTakeFirst();

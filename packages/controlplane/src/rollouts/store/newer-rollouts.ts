@@ -8,7 +8,7 @@ export async function newerRolloutOf(db: Db, rolloutId: string): Promise<string 
       from rollout_nodes mine join rollouts r on r.id = mine.rollout_id
       join rollout_nodes newer on newer.node_id = mine.node_id and newer.rollout_id <> mine.rollout_id
       join rollouts other on other.id = newer.rollout_id and other.binary_name = r.binary_name
-     where mine.rollout_id = ${rolloutId} and mine.status = 'succeeded'
+     where (r.id = ${rolloutId} or r.leader_id = ${rolloutId}) and mine.status = 'succeeded'
        and newer.attempt_count > 0 and newer.started_at > mine.ended_at
      order by newer.started_at desc limit 1`.execute(db);
   return rows[0]?.id ?? null;
@@ -21,7 +21,7 @@ export async function newerRolloutOfNode(db: Db, rolloutId: string, nodeId: stri
       from rollout_nodes mine join rollouts r on r.id = mine.rollout_id
       join rollout_nodes newer on newer.node_id = mine.node_id and newer.rollout_id <> mine.rollout_id
       join rollouts other on other.id = newer.rollout_id and other.binary_name = r.binary_name
-     where mine.rollout_id = ${rolloutId} and mine.node_id = ${nodeId}
+     where (r.id = ${rolloutId} or r.leader_id = ${rolloutId}) and mine.node_id = ${nodeId}
        and newer.attempt_count > 0 and newer.started_at > coalesce(mine.ended_at, mine.created_at)
      order by newer.started_at desc limit 1`.execute(db);
   return rows[0]?.id ?? null;

@@ -23,7 +23,7 @@ export async function requestRollbacks(
                           and newer.rollout_id <> mine.rollout_id)
        and not exists (select 1 from rollouts r join rollout_nodes later on later.rollout_id = r.id
                         where r.group_id = ${rollout.group_id} and r.component_index > ${rollout.component_index}
-                          and r.direction = 'rollback' and later.node_id = mine.node_id
+                          and r.leader_id is null and r.direction = 'rollback' and later.node_id = mine.node_id
                           and (later.status in ('succeeded', 'in_progress', 'validating')
                                or later.status_reason = 'outcome_unknown'
                                or (later.status = 'failed' and later.status_reason = 'agent_offline')))`.execute(tx);

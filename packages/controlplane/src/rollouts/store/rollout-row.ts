@@ -40,3 +40,25 @@ export function lockRolloutNodes(db: Db, rolloutId: string, nodeIds: readonly st
     .forUpdate()
     .execute();
 }
+
+/** Whether the rollout schedules the hosts of a group that goes host by host. */
+export function isLeader({ id, leader_id }: { readonly id: string; readonly leader_id?: string | null }): boolean {
+  return leader_id === id;
+}
+
+/** Whether the rollout's attempts are started, and its status is set, by its leader. */
+export function isFollower({ id, leader_id }: RolloutRow): boolean {
+  return leader_id !== null && leader_id !== id;
+}
+
+/** The rollouts that follow this one, in upgrade order. */
+export async function followersOf(db: Db, rollout: Parameters<typeof isLeader>[0]): Promise<RolloutRow[]> {
+  if (!isLeader(rollout)) return [];
+  return db
+    .selectFrom('rollouts')
+    .selectAll()
+    .where('leader_id', '=', rollout.id)
+    .where('id', '<>', rollout.id)
+    .orderBy('component_index')
+    .execute();
+}

@@ -11,8 +11,9 @@ import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { json } from '../../db/json.ts';
 import { appendEvent } from '../../events/append-event.ts';
-import { wakeGroup } from '../../temporal/temporal-outbox.ts';
+import { wakeGroup, wakeRollout } from '../../temporal/temporal-outbox.ts';
 import { releaseChain } from './chain-owner.ts';
+import { followersOf } from './rollout-row.ts';
 
 export interface RolloutTransition {
   readonly rolloutId: string;
@@ -49,7 +50,7 @@ export async function transitionRollout(db: Db, change: RolloutTransition): Prom
     })
     .where('id', '=', change.rolloutId)
     .where('status', '=', change.from)
-    .returning(['id', 'chain_profile_id', 'group_id', 'direction'])
+    .returning(['id', 'chain_profile_id', 'group_id', 'leader_id', 'direction'])
     .executeTakeFirst();
   if (!row) return false;
   // A component's chain is owned by its group, which is woken on every change.
@@ -64,6 +65,10 @@ export async function transitionRollout(db: Db, change: RolloutTransition): Prom
     actor: change.actor,
     data: { from: change.from, to: change.to, direction: row.direction },
   });
+  for (const follower of await followersOf(db, row)) {
+    await transitionRollout(db, { ...change, rolloutId: follower.id });
+    await wakeRollout(db, follower.id);
+  }
   return true;
 }
 

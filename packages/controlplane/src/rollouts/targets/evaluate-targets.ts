@@ -1,4 +1,9 @@
-import { type Eligibility, evaluateEligibility, type RolloutTargetFacts } from '@hoodcloud/domain/node/eligibility';
+import {
+  type Eligibility,
+  evaluateEligibility,
+  hostEligibility,
+  type RolloutTargetFacts,
+} from '@hoodcloud/domain/node/eligibility';
 import { nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import {
@@ -13,6 +18,7 @@ import { countHostEdits } from '../release/release-spec.ts';
 import { fieldsOf, type NamedArtifacts, targetArtifacts } from '../release/target-artifacts.ts';
 import { capabilitiesFor, loadCommandSettings } from '../release/upgrade-command.ts';
 import type { ChainFiles, RenderConfigs } from '../snapshot/chain-facts.ts';
+import { followersOf } from '../store/rollout-row.ts';
 import {
   type FactsQuery,
   loadEligibilityFacts,
@@ -27,6 +33,9 @@ export interface TargetSpec extends NamedArtifacts, FactsQuery {
   readonly retry_failed: boolean;
   readonly config_changes: unknown;
   readonly hooks: unknown;
+  readonly leader_id?: string | null;
+  /** The components that would follow it, for a group whose rollouts do not exist yet. */
+  readonly followers?: readonly TargetSpec[];
 }
 
 export interface TargetSources {
@@ -62,8 +71,31 @@ export async function evaluateTargets(
   return new Map(evaluated.map(({ facts, eligibility }) => [facts.nodeId, eligibility]));
 }
 
-/** Evaluates every node that a rollout targets, in the order of their names. Skipped nodes get a reason. */
+/**
+ * Evaluates every node that a rollout targets, in the order of their names. Skipped nodes get a reason. A leader
+ * evaluates each host as a whole.
+ */
 export async function evaluateAllTargets(
+  db: Db,
+  sources: TargetSources,
+  spec: TargetSpec,
+  now: number,
+): Promise<EvaluatedTarget[]> {
+  const own = await evaluateComponent(db, sources, spec, now);
+  const followers = spec.followers ?? (await followersOf(db, spec));
+  if (followers.length === 0) return own;
+  const nodeIds = own.map(({ facts }) => facts.nodeId);
+  const others = await Promise.all(followers.map((follower) => evaluateTargets(db, sources, follower, nodeIds, now)));
+  return own.map(({ facts, eligibility }) => ({
+    facts,
+    eligibility: hostEligibility(
+      eligibility,
+      others.flatMap((other) => other.get(facts.nodeId) ?? []),
+    ),
+  }));
+}
+
+async function evaluateComponent(
   db: Db,
   sources: TargetSources,
   spec: TargetSpec,

@@ -80,6 +80,7 @@ async function loadFailedBefore(db: Db, rolloutId: string): Promise<Map<string, 
     .select(['n.node_id', 'r.binary_name'])
     .where('mine.id', '=', rolloutId)
     .whereRef('r.component_index', '<', 'mine.component_index')
+    .where('mine.leader_id', 'is', null)
     .where('r.status', '=', 'completed')
     .where('n.status', 'in', ['failed', 'rolled_back'])
     .execute();
@@ -102,6 +103,7 @@ async function loadFailedVersions(db: Db, query: FactsQuery): Promise<Map<string
     .where('r.target_version', '=', query.target_version)
     .where('n.previous_version', 'is distinct from', query.target_version)
     .where('n.upgrade_outcome_at', 'is not', null)
+    .where('n.status_reason', 'is distinct from', 'other_component_failed')
     .where('n.error_code', 'is distinct from', 'still_on_duty')
     .where('n.error_code', 'is distinct from', 'probe_unmatched')
     .where('n.error_code', 'is distinct from', 'agent_outdated')

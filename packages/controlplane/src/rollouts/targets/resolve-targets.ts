@@ -4,11 +4,13 @@ import { sql } from 'kysely';
 import type { Database, Db } from '../../db/database.ts';
 import { databaseNow } from '../../db/database-clock.ts';
 import { storedBatchOrder } from '../store/batch-order-of.ts';
+import { settleFollowers } from '../store/follower-rows.ts';
 import { skipNodes } from '../store/rollout-node-transition.ts';
 import { lockRollout } from '../store/rollout-row.ts';
 import { noteTargetsResolved } from '../store/rollout-updates.ts';
 import { insertRows } from '../store/target-rows.ts';
 import { evaluateAllTargets, type TargetSources } from './evaluate-targets.ts';
+import { selectHostComponents } from './select-host-components.ts';
 
 const MANY_ROWS = 500;
 
@@ -45,6 +47,8 @@ export async function resolveTargetsIn(tx: Db, sources: TargetSources, rolloutId
     eligibility.kind === 'skipped' ? [[facts.nodeId, eligibility.reason] as const] : [],
   );
   await skipNodes(tx, rolloutId, new Map(skipped));
+  await selectHostComponents(tx, sources, rollout, nodeIds);
+  await settleFollowers(tx, rollout);
   await noteTargetsResolved(tx, rolloutId, evaluated.length, new Date(now));
 }
 

@@ -6,6 +6,7 @@ import type { MigrationType, RolloutStrategyName } from '../../state/rollout-str
 import { startApprovalDue } from '../gates/trust.ts';
 import { hasUnknownOutcome, wantsAttempt } from '../snapshot/rollout-rows.ts';
 import type { RolloutNodeFacts, RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
+import { followsLeader } from '../snapshot/rollout-snapshot.ts';
 import { canaryBatchEnded } from '../strategy/canary.ts';
 
 /** The node that a control names. */
@@ -49,6 +50,8 @@ export interface ControlFacts {
   readonly node: ControlNodeFacts | null;
   /** The rollout is a component of a group. */
   readonly inGroup?: boolean;
+  /** The rollout that schedules this one's hosts and takes its controls. */
+  readonly follows?: string | null | undefined;
 }
 
 export type ControlVerdict =
@@ -178,6 +181,12 @@ export function controlVerdict(kind: RolloutControlKind, facts: ControlFacts): C
   if (facts.inGroup && GROUP_ONLY_CONTROLS.includes(kind)) {
     return refuse('belongs_to_group', `The rollout is a component of a group: run ${kind} on the group instead.`);
   }
+  if (facts.follows && !(kind === 'retry' && facts.node?.stagingFailed)) {
+    return refuse(
+      'belongs_to_group',
+      `Its group goes host by host: run this on rollout ${facts.follows}, which acts on whole hosts.`,
+    );
+  }
   if (facts.cancelPending && !LEGAL_WHILE_CANCELING.includes(kind)) {
     return refuse('canceling', 'The rollout is being canceled; a cancel cannot be undone.');
   }
@@ -209,6 +218,7 @@ export function controlFacts(
       snapshot.nodes.filter((node) => node.status === 'succeeded').length + (snapshot.succeededNotLoaded ?? 0),
     checkStalled: (snapshot.stalledChecks ?? []).length > 0,
     inGroup: (snapshot.rollout.groupFailurePolicy ?? null) !== null,
+    ...(followsLeader(snapshot.rollout) && { follows: snapshot.rollout.leaderId }),
     newerRolloutId: newer.rollout,
     node: row === undefined ? null : { ...nodeFacts(snapshot, row, controls), newerRolloutId: newer.node },
   };

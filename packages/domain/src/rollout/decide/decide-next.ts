@@ -7,6 +7,7 @@ import { drain, earliest, underwayCount, waitForUnderway } from '../snapshot/dra
 import { pauseIfStalled } from '../snapshot/health-holds.ts';
 import type { RolloutDecision } from '../snapshot/rollout-decision.ts';
 import type { RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
+import { followsLeader } from '../snapshot/rollout-snapshot.ts';
 import { controlReason, isReasonCode } from './active-pause.ts';
 import { selectRetries } from './decide-retries.ts';
 import { decideRollback } from './decide-rollback.ts';
@@ -67,6 +68,13 @@ function decideQueued({ trust = null, overrides }: RolloutSnapshot, now: number)
   return { kind: 'wait', status: 'pending', until: earliest(...holds.map(({ until }) => until ?? null)), reasons };
 }
 
+/** Its leader starts its attempts and sets its status. */
+function decideFollower(context: DecisionContext): RolloutDecision {
+  const { status } = context.snapshot.rollout;
+  if (isEndedRollout(status)) return { kind: 'finish', status, reason: endReason(context) };
+  return { kind: 'wait', status, until: null, reasons: [reason('component_follows')] };
+}
+
 /** A start first sets the rollout to `running`, since only `running` and `canceled` can follow `pending`. */
 function decidePending({ snapshot, controls: { start }, now }: DecisionContext): RolloutDecision {
   if (start === null && snapshot.rollout.groupFailurePolicy) return decideQueued(snapshot, now);
@@ -98,6 +106,7 @@ function throughRunning(context: DecisionContext, decision: RolloutDecision): Ro
 export function decideNext(snapshot: RolloutSnapshot, now: number): RolloutDecision {
   const context = decisionContext(snapshot, now);
   const { rollout } = snapshot;
+  if (followsLeader(rollout) && rollout.status !== 'pending') return decideFollower(context);
   if (rollbackIsDue(rollout, context.controls)) return beginRollback(context);
   if (isEndedRollout(rollout.status)) return decideEnded(context);
   if (context.controls.cancel) return cancel(context);

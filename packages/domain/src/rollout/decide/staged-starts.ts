@@ -10,8 +10,8 @@ import { STRATEGIES } from '../strategy/strategies.ts';
 const READY: readonly (StageState | null | undefined)[] = ['staged', 'armed', 'activated'];
 
 /** Whether the rollout commands its staged nodes itself, all together, instead of offering them in waves. */
-export function startsTogether({ stage, strategy, direction }: RolloutFacts): boolean {
-  return stage === true && STRATEGIES[strategy].inOneBatch && direction === 'upgrade';
+export function startsTogether({ stage, strategy, direction, leaderId }: RolloutFacts): boolean {
+  return stage === true && STRATEGIES[strategy].inOneBatch && direction === 'upgrade' && !leaderId;
 }
 
 /**

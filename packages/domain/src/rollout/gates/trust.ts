@@ -22,14 +22,19 @@ export const trust: StartGate = ({ purpose }, { snapshot, now }) =>
   purpose === 'rollback' ? OPEN : beforeTheFirst(snapshot, now);
 
 const beforeTheFirst = oncePerDecision((snapshot: RolloutSnapshot, now) => {
-  const facts = snapshot.trust ?? null;
-  return facts === null || hasBegun(snapshot) ? OPEN : wait(...trustHolds(facts, now));
+  const releases = releasesOf(snapshot);
+  if (releases.length === 0 || hasBegun(snapshot)) return OPEN;
+  return wait(...releases.flatMap((facts) => trustHolds(facts, now)));
 });
+
+function releasesOf({ trust: own, followerTrust = [] }: RolloutSnapshot): readonly TrustFacts[] {
+  return own ? [own, ...followerTrust] : followerTrust;
+}
 
 /** Whether the rollout has started no node and still needs a second person's approval. */
 export function startApprovalDue(snapshot: RolloutSnapshot): boolean {
   const { direction } = snapshot.rollout;
-  return direction === 'upgrade' && approvalHold(snapshot.trust ?? null) !== null && !hasBegun(snapshot);
+  return direction === 'upgrade' && releasesOf(snapshot).some(approvalHold) && !hasBegun(snapshot);
 }
 
 function hasBegun({ nodes }: RolloutSnapshot): boolean {

@@ -36,6 +36,8 @@ export interface RolloutSnapshot {
   readonly overrides: readonly RuleOverride[];
   /** The release and its chain's trust rules; null or omitted when the chain has none. */
   readonly trust?: TrustFacts | null;
+  /** The same for the releases that change on each host together with this one. */
+  readonly followerTrust?: readonly TrustFacts[];
   /** Every maintenance window in force. Each has a scope of nodes. */
   readonly windows: readonly NamedRule<MaintenanceWindowSpec>[];
   /** Every defined freeze, including past and future ones. */
@@ -126,6 +128,8 @@ export interface RolloutFacts {
   readonly targetsResolved: boolean;
   /** The failure policy of the rollout's group; null or omitted if it is not in a group. */
   readonly groupFailurePolicy?: FailurePolicy | null;
+  /** In a group that goes host by host, the rollout that schedules the hosts, which may be this one. */
+  readonly leaderId?: string | null;
 }
 
 export interface RolloutNodeFacts {
@@ -191,4 +195,9 @@ export interface TroubledNode {
   readonly why: string;
   /** When the trouble was blamed on the upgrade, in epoch milliseconds; null while it is too early to tell. */
   readonly regressedAt: number | null;
+}
+
+/** Whether another rollout of its group decides for this one. */
+export function followsLeader({ id, leaderId }: RolloutFacts): boolean {
+  return (leaderId ?? id) !== id;
 }
