@@ -88,7 +88,7 @@ async function dropOpenChecks(tx: Db, components: readonly ComponentAttempt[]): 
   const reasons = [reason('other_component_failed', { binary, why: 'This check was not finished.' })];
   for (const { validation } of components) {
     if (validation?.status !== 'open') continue;
-    await finishCheck(tx, validation.id, { status: 'failed', reasons, catchUpBy: null });
+    await finishCheck(tx, validation.id, { status: 'failed', reasons, catchUpBy: null, watchUntil: null });
     await completeActivity(tx, validation.workflow_id, validation.id);
   }
 }
