@@ -58,12 +58,17 @@ export const probeFields = {
   endpoints: described(
     z.optional(z.record(text, endpoint)),
     "JSON endpoints by name. A profile's probes use `rpc` by default, its reference uses `reference`, " +
-      'and a beacon duty uses `beacon`.',
+      "and a beacon duty uses `beacon`. An Ethereum validator's signing is read from `beacon` and `keymanager`.",
   ),
   validators: described(
     z.optional(z.array(validator)),
     'Indices or public keys of the Ethereum validators that depend on this component. A beacon duty requires it; ' +
-      'write `[]` if there are none.',
+      'write `[]` if there are none. Without a `keymanager` endpoint, these are the validators whose attestations are checked.',
+  ),
+  validator_client: described(
+    z.optional(z.boolean()),
+    'The component runs Ethereum validators, so it is an error if their signing cannot be read. ' +
+      'A `keymanager` endpoint implies it.',
   ),
 };
 export type ProbeFields = z.output<z.ZodMiniObject<typeof probeFields>>;

@@ -25,6 +25,12 @@ export async function authorizationOf(auth: NonNullable<EndpointConfig['auth']>)
   }
 }
 
+/** A token from a file that a validator client writes. As with a cookie, a link must not lead to another file. */
+export function readClientToken(path: string): Promise<string> {
+  // Earlier releases of Prysm wrote the token's signing key on a line before it.
+  return readSecret('token', path, constants.O_NOFOLLOW, /^[0-9a-f]{64}\r?\n/);
+}
+
 function basic(credentials: string): string {
   return `Basic ${Buffer.from(credentials).toString('base64')}`;
 }
@@ -35,7 +41,7 @@ const FILE_PROBLEMS: Readonly<Record<string, string>> = {
   ELOOP: 'is a symbolic link',
 };
 
-async function readSecret(kind: string, path: string, flags = 0): Promise<string> {
+async function readSecret(kind: string, path: string, flags = 0, preamble = /^/): Promise<string> {
   const failure = (problem: string) => new ProbeFailure(`can't be read: the ${kind} file ${path} ${problem}`);
   // Without O_NONBLOCK, opening a named pipe would never return.
   const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK | flags).catch((error: unknown) => {
@@ -44,7 +50,9 @@ async function readSecret(kind: string, path: string, flags = 0): Promise<string
   try {
     const stats = await file.stat();
     if (!stats.isFile() || stats.size > MAX_SECRET_BYTES) throw failure('is not a small regular file');
-    const secret = decodeText(await file.readFile()).trim();
+    const secret = decodeText(await file.readFile())
+      .trim()
+      .replace(preamble, '');
     if (secret === '' || /[\r\n]/.test(secret)) throw failure('must hold exactly one line');
     return secret;
   } finally {

@@ -2,6 +2,7 @@ import { blockingDuty } from '@hoodcloud/domain/node/duty-windows';
 import { BeaconMock, validatorKey } from '@hoodcloud/testkit/chains/beacon-mock';
 import { JsonServer } from '@hoodcloud/testkit/json-server';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { BeaconApi } from './beacon-api.ts';
 import { BeaconDuties } from './beacon-duties.ts';
 
 const SLOTS_PER_PERIOD = 8_192;
@@ -10,20 +11,24 @@ const never = new AbortController().signal;
 let now: number;
 let chain: BeaconMock;
 let server: JsonServer;
-let duties: BeaconDuties;
+let api: BeaconApi;
 
 beforeEach(async () => {
   now = 1_700_000_000_000;
   chain = new BeaconMock(0, 12, () => now);
   server = await JsonServer.listen(chain.answer);
-  duties = new BeaconDuties('beacon', { url: server.url }, 10_000);
+  api = new BeaconApi('beacon', { url: server.url }, 10_000);
 });
 afterEach(() => server.close());
 
 /** What keeps validators 7 and 8 from being stopped at the start of a slot, and the slot at which they are free. */
 async function blockedAt(slot: number, { marginMs = 120_000, syncCommittee = true } = {}) {
   now = chain.startOf(slot);
-  const found = blockingDuty(await duties.windows(['7', '8'], { marginMs, syncCommittee }, now, never), now, marginMs);
+  const found = blockingDuty(
+    await new BeaconDuties(api).windows(['7', '8'], { marginMs, syncCommittee }, now, never),
+    now,
+    marginMs,
+  );
   return found && [found.first.what, (found.freeAt - chain.startOf(0)) / 12_000];
 }
 
@@ -67,8 +72,8 @@ it('uses version 2 of the proposer route where version 1 is gone', async () => {
 
 it('resolves any number of public keys and indices, and leaves out unknown ones', async () => {
   const keys = Array.from({ length: 100 }, (_, index) => validatorKey(index));
-  const indices = await duties.indicesOf([...keys, '5', '500', '123456', validatorKey(123_456)], never);
-  expect(indices).toEqual([...keys.keys(), 500].map(String));
+  const found = await api.validators([...keys, '5', '500', '123456', validatorKey(123_456)], never);
+  expect(found.map(({ index }) => index).sort()).toEqual([...keys.keys(), 500].map(String).sort());
 });
 
 it('does not guess while the beacon node syncs', async () => {

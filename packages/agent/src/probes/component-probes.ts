@@ -38,6 +38,18 @@ export class ComponentProbes {
     return this.#config.validators?.map(String) ?? null;
   }
 
+  get isValidatorClient(): boolean {
+    return this.#config.validator_client === true;
+  }
+
+  get metricsUrl(): string | null {
+    return this.#config.metrics_url ?? null;
+  }
+
+  get endpointNames(): readonly string[] {
+    return Object.keys(this.#config.endpoints ?? {});
+  }
+
   endpoint(name: string): EndpointConfig | null {
     const { endpoints = {} } = this.#config;
     return (Object.hasOwn(endpoints, name) && endpoints[name]) || null;
@@ -50,7 +62,7 @@ export class ComponentProbes {
   async read({ metricNames, probes, probeTimeoutMs }: WantedValues): Promise<ProbeReading> {
     const timeoutMs = probeTimeoutMs || DEFAULT_PROBE_TIMEOUT_MS;
     const names = metricNames.filter((name) => probeOf(name, probes) === undefined);
-    const url = this.#config.metrics_url ?? null;
+    const url = this.metricsUrl;
     const [scrape, ...answers] = await Promise.all([
       scrapeMetrics(url ?? '', url === null ? [] : names, timeoutMs),
       ...probes.map((probe) => {

@@ -12,6 +12,8 @@ export interface Exchange {
   readonly body?: string | undefined;
   /** The server is not the node, so the host's proxy settings apply. */
   readonly remote?: boolean | undefined;
+  /** Any certificate is accepted. */
+  readonly selfSigned?: boolean | undefined;
 }
 
 /**
@@ -22,10 +24,11 @@ export interface Exchange {
 export async function send(
   url: URL,
   signal: AbortSignal,
-  { headers = {}, body, remote }: Exchange = {},
+  { headers = {}, body, remote, selfSigned }: Exchange = {},
 ): Promise<IncomingMessage> {
   const method = body === undefined ? 'GET' : 'POST';
-  const request = await startRequest(url, { agent: false, method, headers, signal }, remote ? proxyFor(url) : null);
+  const options = { agent: false, method, headers, signal, ...(selfSigned && { rejectUnauthorized: false }) };
+  const request = await startRequest(url, options, remote ? proxyFor(url) : null);
   return new Promise((resolve, reject) => {
     request.on('response', resolve).on('error', reject).end(body);
   });

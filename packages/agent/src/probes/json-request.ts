@@ -7,14 +7,14 @@ import { type Exchange, ProbeFailure, send } from './http-exchange.ts';
 const MAX_RESPONSE_MIB = 4;
 const SHOWN_CHARACTERS = 200;
 
-export type Endpoint = EndpointConfig & Pick<Exchange, 'remote'>;
+export type Endpoint = EndpointConfig & Pick<Exchange, 'remote' | 'selfSigned'>;
 
 /**
  * Sends a GET to an endpoint, or a POST if there is a body, and returns the response whatever its status.
  * @param target a path and query below the endpoint's URL; empty for the URL itself
  */
 export async function requestJson(
-  { url, auth, remote }: Endpoint,
+  { url, auth, remote, selfSigned }: Endpoint,
   target: string,
   signal: AbortSignal,
   body?: unknown,
@@ -24,7 +24,7 @@ export async function requestJson(
     ...(auth && { authorization: await authorizationOf(auth) }),
     ...(body !== undefined && { 'content-type': 'application/json' }),
   };
-  const response = await send(urlOf(url, target), signal, { headers, body: JSON.stringify(body), remote });
+  const response = await send(urlOf(url, target), signal, { headers, body: JSON.stringify(body), remote, selfSigned });
   return { status: response.statusCode ?? 0, body: parsed(await textOf(response)) };
 }
 

@@ -1,11 +1,25 @@
-import { NODE_TYPES, type Preset } from './preset.ts';
+import { NODE_TYPES, type Preset, type PresetEndpoint } from './preset.ts';
+
+/** Where validators list their keys. It is off by default in every client. */
+function keymanager(flags: string): PresetEndpoint {
+  return {
+    name: 'keymanager',
+    required: false,
+    how_to_enable: `Start the process that runs the validators with ${flags}.`,
+  };
+}
+
+const LIGHTHOUSE_KEYS = keymanager('--http');
+const TEKU_KEYS = keymanager('--validator-api-enabled, and --validator-api-keystore-file for its TLS certificate');
+const NIMBUS_KEYS = keymanager('--keymanager, --keymanager-token-file and a free --keymanager-port');
+const LODESTAR_KEYS = keymanager('--keymanager');
 
 /** Every beacon node serves the same Beacon API. */
-function beaconNode(how_to_enable: string): Omit<Preset, 'title' | 'releases' | 'hazards'> {
+function beaconNode(how_to_enable: string, ...more: PresetEndpoint[]): Omit<Preset, 'title' | 'releases' | 'hazards'> {
   return {
     tested_with: [],
     node_types: NODE_TYPES,
-    endpoints: [{ name: 'beacon', required: true, how_to_enable }],
+    endpoints: [{ name: 'beacon', required: true, how_to_enable }, ...more],
     health: {
       probes: [
         {
@@ -34,7 +48,7 @@ function beaconNode(how_to_enable: string): Omit<Preset, 'title' | 'releases' | 
 }
 
 export const lighthouse: Preset = {
-  ...beaconNode('Start the beacon node with --http. It listens on port 5052.'),
+  ...beaconNode('Start the beacon node with --http. It listens on port 5052.', LIGHTHOUSE_KEYS),
   title: 'Lighthouse',
   binary: 'lighthouse',
   chain_data: { paths: ['beacon', '*/beacon'], exclude: ['beacon/network', '*/beacon/network'] },
@@ -60,15 +74,31 @@ export const lighthouse: Preset = {
   ],
 };
 
-/** A validator client that is a binary of its own has no Beacon API, so it is as healthy as its node. */
-const VALIDATOR_CLIENT: Omit<Preset, 'title' | 'releases' | 'hazards'> = {
-  tested_with: [],
-  node_types: NODE_TYPES,
-  endpoints: [],
-  health: { healthy_expression: 'true', synced_expression: 'true' },
-  timing: {},
-  budgets: { acquire_seconds: 900, stop_seconds: 180 },
-};
+/** A validator client that is a component of its own has no Beacon API. It is judged by its keys and attestations. */
+function validatorClient(keys: PresetEndpoint): Omit<Preset, 'title' | 'releases' | 'hazards'> {
+  return {
+    tested_with: [],
+    node_types: NODE_TYPES,
+    endpoints: [
+      keys,
+      { name: 'beacon', required: false, how_to_enable: 'Needed if its beacon node is on another host.' },
+    ],
+    health: { healthy_expression: 'true', synced_expression: 'true' },
+    timing: {},
+    budgets: { acquire_seconds: 900, stop_seconds: 180 },
+  };
+}
+
+/** The same release as a beacon node's, in another container or on another host. */
+function validatorOf({ title, binary, releases, hazards }: Preset, keys: PresetEndpoint): Preset {
+  return {
+    ...validatorClient(keys),
+    title: `${title} validator client`,
+    binary: `${binary}-validator`,
+    releases,
+    hazards,
+  };
+}
 
 function prysmReleases(binary: string): Preset['releases'] {
   return {
@@ -99,7 +129,7 @@ export const prysm: Preset = {
 };
 
 export const prysmValidator: Preset = {
-  ...VALIDATOR_CLIENT,
+  ...validatorClient(keymanager('--rpc')),
   title: 'Prysm validator client',
   binary: 'validator',
   releases: prysmReleases('validator'),
@@ -107,7 +137,7 @@ export const prysmValidator: Preset = {
 };
 
 export const teku: Preset = {
-  ...beaconNode('Start Teku with --rest-api-enabled. It listens on port 5051.'),
+  ...beaconNode('Start Teku with --rest-api-enabled. It listens on port 5051.', TEKU_KEYS),
   title: 'Teku',
   binary: 'teku',
   chain_data: { paths: ['beacon'], exclude: ['beacon/kvstore'] },
@@ -144,7 +174,7 @@ function nimbusReleases(binary: string, image: string): Preset['releases'] {
 const NIMBUS_DOPPELGANGER = 'Doppelganger detection is on by default, so validators miss some duties after each start.';
 
 export const nimbus: Preset = {
-  ...beaconNode('Start the beacon node with --rest. It listens on port 5052.'),
+  ...beaconNode('Start the beacon node with --rest. It listens on port 5052.', NIMBUS_KEYS),
   title: 'Nimbus beacon node',
   binary: 'nimbus_beacon_node',
   chain_data: { paths: ['db'] },
@@ -153,7 +183,7 @@ export const nimbus: Preset = {
 };
 
 export const nimbusValidator: Preset = {
-  ...VALIDATOR_CLIENT,
+  ...validatorClient(NIMBUS_KEYS),
   title: 'Nimbus validator client',
   binary: 'nimbus_validator_client',
   releases: nimbusReleases('nimbus_validator_client', 'statusim/nimbus-validator-client'),
@@ -161,7 +191,7 @@ export const nimbusValidator: Preset = {
 };
 
 export const lodestar: Preset = {
-  ...beaconNode('On by default, on port 9596.'),
+  ...beaconNode('On by default, on port 9596.', LODESTAR_KEYS),
   title: 'Lodestar',
   binary: 'lodestar',
   chain_data: { paths: ['chain-db'], exclude: ['peerstore'] },
@@ -176,3 +206,7 @@ export const lodestar: Preset = {
   },
   hazards: ['With --doppelgangerProtection, validators miss about 2 epochs after each start.'],
 };
+
+export const lighthouseValidator: Preset = validatorOf(lighthouse, LIGHTHOUSE_KEYS);
+export const tekuValidator: Preset = validatorOf(teku, TEKU_KEYS);
+export const lodestarValidator: Preset = validatorOf(lodestar, LODESTAR_KEYS);

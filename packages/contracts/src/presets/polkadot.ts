@@ -6,7 +6,14 @@ export const polkadot: Preset = {
   chain_data: { paths: ['chains/*/db', 'chains/*/paritydb'], signs_in_database: true },
   tested_with: [],
   node_types: NODE_TYPES,
-  endpoints: [{ name: 'rpc', required: true, how_to_enable: 'On by default, on port 9944.' }],
+  endpoints: [
+    { name: 'rpc', required: true, how_to_enable: 'On by default, on port 9944.' },
+    {
+      name: 'metrics',
+      required: false,
+      how_to_enable: "On by default, on port 9615. A validator's votes are read there.",
+    },
+  ],
   health: {
     probes: [
       {

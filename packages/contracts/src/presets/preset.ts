@@ -9,7 +9,7 @@ import type { ReleaseSource } from '../files/release-source.ts';
  */
 export interface Preset {
   readonly title: string;
-  /** The binary's file name, which is also the component's name. Absent if it differs by chain. */
+  /** The component's name: the binary's file name, unless a beacon node has that too. Absent if it differs by chain. */
   readonly binary?: string;
   /** The real clients that a test runs this preset's probes against. Empty: it rests on documentation and source. */
   readonly tested_with: readonly string[];
@@ -37,7 +37,7 @@ export interface Preset {
 /** An address that the component needs in agent.yaml. */
 export interface PresetEndpoint {
   /** A key of `endpoints`, or `metrics` for `metrics_url`. */
-  readonly name: 'rpc' | 'beacon' | 'metrics';
+  readonly name: 'rpc' | 'beacon' | 'keymanager' | 'metrics';
   /** Without a required endpoint, health is unknown. */
   readonly required: boolean;
   readonly how_to_enable: string;

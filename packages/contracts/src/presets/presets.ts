@@ -3,7 +3,18 @@ import { avalanchego } from './avalanchego.ts';
 import { bitcoinCore, litecoinCore } from './bitcoin.ts';
 import { celestiaNode } from './celestia-node.ts';
 import { celestiaApp, cometbft, cosmosSdk, gaia, osmosis } from './cosmos.ts';
-import { lighthouse, lodestar, nimbus, nimbusValidator, prysm, prysmValidator, teku } from './ethereum-consensus.ts';
+import {
+  lighthouse,
+  lighthouseValidator,
+  lodestar,
+  lodestarValidator,
+  nimbus,
+  nimbusValidator,
+  prysm,
+  prysmValidator,
+  teku,
+  tekuValidator,
+} from './ethereum-consensus.ts';
 import { besu, erigon, geth, nethermind, reth } from './ethereum-execution.ts';
 import { near } from './near.ts';
 import { opNode } from './op-node.ts';
@@ -25,12 +36,15 @@ export const PRESETS = {
   reth,
   erigon,
   lighthouse,
+  'lighthouse-validator': lighthouseValidator,
   prysm,
   'prysm-validator': prysmValidator,
   teku,
+  'teku-validator': tekuValidator,
   nimbus,
   'nimbus-validator': nimbusValidator,
   lodestar,
+  'lodestar-validator': lodestarValidator,
   'op-node': opNode,
   'bitcoin-core': bitcoinCore,
   'litecoin-core': litecoinCore,

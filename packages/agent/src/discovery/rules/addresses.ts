@@ -36,6 +36,13 @@ export function routeTo({ network }: Service, socket: Socket): Route | null {
   return own === undefined ? null : { url: urlOf({ address: own.ip, port: socket.port }), isStable: own.isFixed };
 }
 
+/** How this host names a machine that a service connects to; null for a name that only its container network knows. */
+export function nameOnHost({ network }: Service, name: string): string | null {
+  if (network === null) return name;
+  if (HOST_FROM_CONTAINER.test(name)) return '127.0.0.1';
+  return /[.:]/.test(name) && !LOOPBACK.test(name.replace(/^\[|\]$/g, '')) ? name : null;
+}
+
 function urlOf({ address, port }: Socket): string {
   const host = ANY.test(address) ? '127.0.0.1' : address;
   return `http://${host.includes(':') ? `[${host}]` : host}:${port}`;

@@ -1,8 +1,8 @@
-import { RECOGNITIONS } from '@hoodcloud/contracts/presets/recognition/recognitions';
 import type { ComponentEntry, DiscoveredComponent, DiscoveredNode } from './findings.ts';
 import type { Group } from './group-parts.ts';
 import type { Field, Interview } from './interview.ts';
 import type { Part } from './part.ts';
+import { settleBeacon } from './validator-client.ts';
 
 /** Null while a question about the node is open. */
 export function describeNode(group: Group, interview: Interview): Omit<DiscoveredNode, 'name'> | null {
@@ -14,10 +14,11 @@ export function describeNode(group: Group, interview: Interview): Omit<Discovere
     text: `Is the node of ${service.name} a validator or a full node?`,
     choices: ['validator', 'full'],
   });
+  const parts = group.map((part) => withBeacon(part, group, interview));
   const isOpen = group.some((part) => interview.questions.some(({ id }) => id.startsWith(`${part.service.name}:`)));
   return chainId === null || nodeType === null || isOpen
     ? null
-    : { chainId, nodeType, components: componentsOf(group) };
+    : { chainId, nodeType, components: componentsOf(parts) };
 }
 
 /** An answer about a node may be given for any of its services. */
@@ -42,21 +43,25 @@ function chainIdOf(group: Group, interview: Interview): string | null {
   });
 }
 
+/** A validator client whose beacon node is not part of the node needs that one's URL. */
+function withBeacon(part: Part, group: Group, interview: Interview): Part {
+  if (part.role !== 'validator' || group.some(({ endpoints }) => endpoints.beacon)) return part;
+  const beacon = settleBeacon(part.service, part.validatorClient?.beaconUrl ?? null, interview);
+  return beacon === null ? part : { ...part, endpoints: { ...part.endpoints, beacon } };
+}
+
 /** Units that run one file are one component, because an upgrade changes the file for all of them. */
-function componentsOf(group: Group): DiscoveredComponent[] {
+function componentsOf(group: readonly Part[]): DiscoveredComponent[] {
   const leaderOf = (part: Part): Part => group.find((other) => other === part || sharesRelease(other, part)) ?? part;
   const names = new Set<string>();
   return group
     .filter((part) => leaderOf(part) === part)
     .map((part) => {
       const followers = group.filter((other) => other !== part && leaderOf(other) === part);
-      // The preset's probes and name are those of the beacon node.
-      const isSecondRole =
-        part.role === 'validator' && RECOGNITIONS.some((one) => one.preset === part.preset && one.role !== part.role);
-      const name = unusedName(isSecondRole ? `${part.name}-validator` : part.name, names);
+      const name = unusedName(part.name, names);
       return {
         name,
-        preset: isSecondRole ? null : part.preset,
+        preset: part.preset,
         version: part.version,
         layout: part.installation?.layout ?? (part.service.container?.composeProject ? 'compose' : 'image'),
         services: [part, ...followers].map(({ service, isRunning }) => ({ name: service.name, running: isRunning })),
@@ -72,7 +77,11 @@ function sharesRelease(one: Part, other: Part): boolean {
 
 function entryOf(name: string, part: Part, followers: readonly Part[]): ComponentEntry {
   const { installation, dataDir, runtime } = part;
-  const { metrics, ...endpoints } = part.endpoints;
+  const { metrics, ...own } = part.endpoints;
+  const names = new Set(Object.keys(own));
+  const keymanagers = followers.flatMap((other) => other.endpoints.keymanager ?? []);
+  const endpoints = { ...own, ...Object.fromEntries(keymanagers.map((one) => [unusedName('keymanager', names), one])) };
+  const lacksKeys = !names.has('keymanager') && [part, ...followers].some(({ validatorClient }) => validatorClient);
   const roots = [...new Set([part, ...followers].flatMap(({ configRoots }) => configRoots))];
   const additional_units = followers.flatMap((other) =>
     other.runtime.type === 'systemd'
@@ -92,6 +101,7 @@ function entryOf(name: string, part: Part, followers: readonly Part[]): Componen
     ...(roots.length > 0 && { config_roots: roots }),
     ...(metrics && { metrics_url: metrics.url }),
     ...(Object.keys(endpoints).length > 0 && { endpoints }),
+    ...(lacksKeys && { validator_client: true }),
     runtime: { ...runtime, ...(additional_units.length > 0 && { additional_units }) },
   };
 }

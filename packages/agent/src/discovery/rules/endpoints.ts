@@ -1,7 +1,13 @@
 import { presetNamed } from '@hoodcloud/contracts/presets/presets';
-import type { EndpointName, EndpointRecognition, Query } from '@hoodcloud/contracts/presets/recognition/recognition';
+import type {
+  EndpointName,
+  EndpointRecognition,
+  Query,
+  Setting,
+} from '@hoodcloud/contracts/presets/recognition/recognition';
 import { parseJsonPath, selectJson } from '@hoodcloud/domain/health/json-path';
 import type { EndpointConfig } from '../../config/probe-fields.ts';
+import { isWithin } from '../../host/resolve-links.ts';
 import { storedPath } from '../facts/service-paths.ts';
 import { addressOf, type Route, routeTo } from './addresses.ts';
 import { type ClientSettings, isOn } from './client-settings.ts';
@@ -25,7 +31,8 @@ export async function endpointsOf(settings: ClientSettings, interview: Interview
   for (const [name, endpoint] of Object.entries(client.endpoints ?? {}) as [EndpointName, EndpointRecognition][]) {
     const need = needs.find((one) => one.name === name);
     const { route, isListening, problem } = findEndpoint(settings, endpoint);
-    const found = route && `${route.url}${endpoint.path ?? ''}`;
+    const scheme = endpoint.tls && isOn(settings.value(endpoint.tls)) ? 'https' : 'http';
+    const found = route && `${route.url.replace('http', scheme)}${endpoint.path ?? ''}`;
     const isUsable = problem === null && route?.isStable === true;
     const isOff = problem === null && route === null;
     const url = interview.settle(service, name, isUsable ? found : isOff || need?.required === false ? 'none' : null, {
@@ -109,6 +116,16 @@ async function authOf(
 ): Promise<Pick<EndpointConfig, 'auth'>> {
   const { host, service, account, variables } = settings;
   if (auth === undefined) return {};
+  if (auth.type === 'token_file') {
+    const text = `Which file holds the keymanager token of ${service.name} (or none)?`;
+    const file = interview.settle(service, 'token_file', (await tokenFileOf(settings, auth.file)) ?? 'none', { text });
+    if (file !== null && file !== 'none') return { auth: { type: 'bearer', token_file: file } };
+    interview.note(
+      service,
+      `has no keymanager token that this host can read. If it needs one: --answer ${service.name}:token_file=PATH`,
+    );
+    return {};
+  }
   if (auth.type === 'bearer') {
     const command = settings.fill(auth.command) ?? auth.command;
     const text = `${service.name} needs a token, which \`${command}\` prints. Which file holds it (or none)?`;
@@ -127,4 +144,18 @@ async function authOf(
   if (file !== null && isOwn) return { auth: { type: 'cookie', file } };
   interview.note(service, 'needs RPC credentials that were not found: set `auth` of its endpoint in agent.yaml.');
   return {};
+}
+
+/** The client chooses the path, so it must be a file that its user can read, or will write into its data directory. */
+async function tokenFileOf(settings: ClientSettings, setting: Setting): Promise<string | null> {
+  const { host, service, account, variables, invocation } = settings;
+  const explicit = settings.explicit(setting);
+  const paths = (explicit ? [explicit] : settings.defaults(setting)).flatMap((path) => settings.absolute(path) ?? []);
+  for (const path of paths.flatMap((inside) => storedPath(service, inside) ?? [])) {
+    if ((await host.file(path)) !== null) return (await host.read(path, account)) === null ? null : path;
+  }
+  const [first] = paths;
+  const hasStarted = (invocation.process?.listens.length ?? 0) > 0;
+  if (first === undefined || hasStarted || variables.data_dir === undefined) return null;
+  return isWithin(variables.data_dir, first) ? storedPath(service, first) : null;
 }

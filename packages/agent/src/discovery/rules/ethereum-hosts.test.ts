@@ -54,7 +54,10 @@ describe('units in the style of the staking guides', () => {
     ];
     expect(
       (await found({ files: { ...files, ...installed('/opt/vc/lighthouse', '/srv/vc') }, services })).slice(3),
-    ).toEqual(['ethereum-hoodi validator', '- lighthouse-validator (null) vc.service /opt/vc/lighthouse /srv/vc']);
+    ).toEqual([
+      'ethereum-hoodi validator',
+      '- lighthouse-validator (lighthouse-validator) vc.service /opt/vc/lighthouse /srv/vc http://198.51.100.7:5052',
+    ]);
   });
 });
 
@@ -221,7 +224,7 @@ describe('a Compose project with locally built images', () => {
         'ethereum-mainnet validator',
         `- geth (geth) ${name}-execution /volumes/${name}-execution/geth :${index + 1}8545`,
         `- lighthouse (lighthouse) ${name}-consensus /volumes/${name}-consensus :${index + 1}5052`,
-        `- lighthouse-validator (null) ${name}-validator /volumes/${name}-validator`,
+        `- lighthouse-validator (lighthouse-validator) ${name}-validator /volumes/${name}-validator`,
       ]),
     );
   });

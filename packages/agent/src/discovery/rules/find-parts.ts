@@ -103,7 +103,7 @@ async function identify(
       host,
       service,
       invocation,
-      RECOGNITIONS.filter(({ preset }) => preset === answer),
+      RECOGNITIONS.filter(({ preset }) => preset === answer || preset === `${answer}-validator`),
     );
   return {
     host,

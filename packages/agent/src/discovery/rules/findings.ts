@@ -21,7 +21,7 @@ export interface DiscoveredNode {
 export interface DiscoveredComponent {
   /** Its `binary_name`. */
   readonly name: string;
-  /** Null for a client without a preset, and for a validator client whose preset describes the beacon node. */
+  /** Null for a client without a preset. */
   readonly preset: string | null;
   readonly version: string | null;
   readonly layout: Layout;
@@ -41,6 +41,7 @@ export interface ComponentEntry {
   readonly config_roots?: readonly string[];
   readonly metrics_url?: string;
   readonly endpoints?: Readonly<Record<string, EndpointConfig>>;
+  readonly validator_client?: true;
   readonly runtime: ServiceRuntime & {
     readonly additional_units?: readonly { readonly unit: string; readonly data_dir?: string }[];
   };

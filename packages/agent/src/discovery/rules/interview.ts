@@ -29,6 +29,7 @@ const FIELDS = {
   data_dir: PATH,
   rpc: URL_OR_NONE,
   beacon: URL_OR_NONE,
+  keymanager: URL_OR_NONE,
   metrics: URL_OR_NONE,
   token_file: { accepts: (value) => value === 'none' || PATH.accepts(value), expected: 'an absolute path, or none' },
 } as const satisfies Record<string, Form | null>;

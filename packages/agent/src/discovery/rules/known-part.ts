@@ -13,6 +13,7 @@ import { installationOf } from './install-path.ts';
 import type { Interview } from './interview.ts';
 import { componentName, type Part } from './part.ts';
 import type { Match } from './recognize.ts';
+import { validatorClientOf } from './validator-client.ts';
 import { versionOf } from './version.ts';
 
 /** Describes a service that runs a client with a preset. */
@@ -35,6 +36,9 @@ export async function knownPart(
   const chainName = (await endpoints.ask(client.chain.name.query)) ?? settings.value(client.chain.name);
   const upstream = client.upstream && settings.value(client.upstream);
   const addresses = upstream ? upstream.split(',').flatMap((text) => addressOf(text) ?? []) : [];
+  const validates = await isValidator(settings, endpoints);
+  const runsValidators =
+    client.endpoints?.keymanager !== undefined && (validates ?? interview.given(service, 'type') === 'validator');
   return {
     service,
     runtime,
@@ -44,7 +48,8 @@ export async function knownPart(
     version: await versionOf(settings, endpoints, installation),
     isRunning: invocation.process !== null,
     chain: chainOf(client.chain, chainName),
-    isValidator: await isValidator(settings, endpoints),
+    isValidator: validates,
+    ...(runsValidators && { validatorClient: validatorClientOf(settings, endpoints, interview) }),
     installation,
     dataDir,
     configRoots: configRootsOf(settings),

@@ -4,6 +4,7 @@ import type { Address } from './addresses.ts';
 import type { ChainFinding } from './chain.ts';
 import type { Endpoints } from './endpoints.ts';
 import type { Installation } from './install-path.ts';
+import type { ValidatorClient } from './validator-client.ts';
 
 /** One service that runs a client. A node has one or more. */
 export interface Part {
@@ -24,6 +25,8 @@ export interface Part {
   readonly dataDir: string | null;
   readonly configRoots: readonly string[];
   readonly endpoints: Endpoints['configs'];
+  /** Set if it runs Ethereum validators. */
+  readonly validatorClient?: ValidatorClient;
   /** Where it connects to the part that it depends on; null if that is not known. */
   readonly upstream: readonly Address[] | null;
 }

@@ -1,7 +1,8 @@
 import { blockingDuty } from '@hoodcloud/domain/node/duty-windows';
 import type { BeaconDuty, VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import { AgentError } from '../../errors/agent-error.ts';
-import { BeaconDuties, DutiesUnknown } from '../../probes/beacon-duties.ts';
+import { BeaconApi, BeaconFailure } from '../../probes/beacon-api.ts';
+import { BeaconDuties } from '../../probes/beacon-duties.ts';
 import type { ActionParams } from '../executor/action.ts';
 
 /** Why a node may not be stopped now. */
@@ -28,18 +29,18 @@ export async function askBeacon(
   const endpoint = probes?.endpoint(duty.endpoint) ?? null;
   if (endpoint === null) throw lacks(`endpoints.${duty.endpoint}`);
 
-  const beacon = new BeaconDuties(duty.endpoint, endpoint, timeoutMs);
+  const beacon = new BeaconApi(duty.endpoint, endpoint, timeoutMs);
   const limit = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
   try {
-    const indices = await beacon.indicesOf(validators, limit);
-    if (indices.length === 0) throw new DutiesUnknown('the beacon node knows none of the validators in agent.yaml');
-    const windows = await beacon.windows(indices, duty, Date.now(), limit);
+    const indices = (await beacon.validators(validators, limit)).map(({ index }) => index);
+    if (indices.length === 0) throw new BeaconFailure('the beacon node knows none of the validators in agent.yaml');
+    const windows = await new BeaconDuties(beacon).windows(indices, duty, Date.now(), limit);
     const now = Date.now();
     const found = blockingDuty(windows, now, duty.marginMs);
     return found && { freeInSeconds: Math.ceil((found.freeAt - now) / 1000), reason: found.first.what };
   } catch (error) {
     signal.throwIfAborted();
-    if (!(error instanceof DutiesUnknown)) throw error;
+    if (!(error instanceof BeaconFailure)) throw error;
     return { freeInSeconds: null, reason: `its duties are unknown, because ${error.message}` };
   }
 }

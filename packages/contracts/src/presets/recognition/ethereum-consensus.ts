@@ -1,5 +1,5 @@
 import { beaconChain, NETWORK_SWITCHES, validatorChain } from './ethereum-networks.ts';
-import type { Recognition } from './recognition.ts';
+import type { EndpointRecognition, Recognition } from './recognition.ts';
 
 const version = {
   query: { endpoint: 'beacon', request: '/eth/v1/node/version', value: 'data.version' },
@@ -54,6 +54,27 @@ const LODESTAR = {
 
 const TEKU_VALIDATOR = ['validator-client', 'vc'];
 
+const TEKU_KEYMANAGER: EndpointRecognition = {
+  enabled: { switches: { 'validator-api-enabled': 'true' } },
+  port: { options: ['validator-api-port'], defaults: ['5052'] },
+  host: { options: ['validator-api-interface'] },
+  tls: { switches: { 'Xvalidator-api-ssl-enabled': 'true' }, defaults: ['true'] },
+  auth: {
+    type: 'token_file',
+    file: {
+      options: ['validator-api-bearer-file'],
+      defaults: ['{data_dir}/validator/key-manager/validator-api-bearer'],
+    },
+  },
+};
+
+const NIMBUS_KEYMANAGER: EndpointRecognition = {
+  enabled: { switches: { keymanager: 'true' } },
+  port: { options: ['keymanager-port'], defaults: ['5052'] },
+  host: { options: ['keymanager-address'] },
+  auth: { type: 'token_file', file: { options: ['keymanager-token-file'] } },
+};
+
 export const CONSENSUS_CLIENTS: readonly Recognition[] = [
   {
     ...LIGHTHOUSE,
@@ -71,9 +92,24 @@ export const CONSENSUS_CLIENTS: readonly Recognition[] = [
   },
   {
     ...LIGHTHOUSE,
+    preset: 'lighthouse-validator',
     role: 'validator',
     commands: ['validator_client', 'validator', 'vc', 'v'],
     chain: validatorChain({ options: ['network', 'testnet-dir'], defaults: ['mainnet'] }),
+    endpoints: {
+      keymanager: {
+        enabled: { switches: { http: 'true' } },
+        port: { options: ['http-port'], defaults: ['5062'] },
+        host: { options: ['http-address'] },
+        auth: {
+          type: 'token_file',
+          file: {
+            options: ['http-token-path'],
+            defaults: ['{data_dir}/validators/api-token.txt', '{data_dir}/api-token.txt'],
+          },
+        },
+      },
+    },
     upstream: { options: ['beacon-nodes', 'beacon-node'], defaults: ['localhost:5052'] },
   },
   {
@@ -101,6 +137,21 @@ export const CONSENSUS_CLIENTS: readonly Recognition[] = [
     other_commands: ['accounts', 'db', 'slashing-protection-history', 'wallet', 'web'],
     required_options: ['accept-terms-of-use', 'wallet-dir', 'wallet-password-file', 'beacon-rpc-provider'],
     chain: validatorChain({ options: ['chain-config-file'], switches: NETWORK_SWITCHES }),
+    endpoints: {
+      keymanager: {
+        enabled: { switches: { rpc: 'true', web: 'true' } },
+        port: { options: ['http-port', 'grpc-gateway-port'], defaults: ['7500'] },
+        host: { options: ['http-host', 'grpc-gateway-host'] },
+        auth: {
+          type: 'token_file',
+          file: {
+            options: ['keymanager-token-file', 'validator-api-bearer-file'],
+            defaults: ['~/.eth2validators/prysm-wallet-v2/auth-token'],
+          },
+        },
+      },
+    },
+    upstream_api_port: 3500,
     upstream: { options: ['beacon-rest-api-provider', 'beacon-rpc-provider'], defaults: ['localhost:4000'] },
   },
   {
@@ -125,14 +176,17 @@ export const CONSENSUS_CLIENTS: readonly Recognition[] = [
         port: { options: ['rest-api-port'], defaults: ['5051'] },
         host: { options: ['rest-api-interface'] },
       },
+      keymanager: TEKU_KEYMANAGER,
     },
     upstream: { options: ['ee-endpoint'] },
   },
   {
     ...TEKU,
+    preset: 'teku-validator',
     role: 'validator',
     commands: TEKU_VALIDATOR,
     chain: validatorChain({ options: ['network', 'n'] }),
+    endpoints: { keymanager: TEKU_KEYMANAGER },
     upstream: { options: ['beacon-node-api-endpoints', 'beacon-node-api-endpoint'], defaults: ['localhost:5051'] },
   },
   {
@@ -154,6 +208,7 @@ export const CONSENSUS_CLIENTS: readonly Recognition[] = [
         port: { options: ['rest-port'], defaults: ['5052'] },
         host: { options: ['rest-address'] },
       },
+      keymanager: NIMBUS_KEYMANAGER,
     },
     upstream: { options: ['el', 'web3-url'] },
   },
@@ -165,6 +220,7 @@ export const CONSENSUS_CLIENTS: readonly Recognition[] = [
     images: ['statusim/nimbus-validator-client'],
     data_dir: { options: ['data-dir', 'd'], defaults: ['~/.cache/nimbus/ValidatorClient'] },
     chain: validatorChain({}),
+    endpoints: { keymanager: NIMBUS_KEYMANAGER },
     upstream: { options: ['beacon-node'], defaults: ['localhost:5052'] },
   },
   {
@@ -183,10 +239,22 @@ export const CONSENSUS_CLIENTS: readonly Recognition[] = [
   },
   {
     ...LODESTAR,
+    preset: 'lodestar-validator',
     role: 'validator',
     commands: ['validator'],
     other_commands: ['bls-to-execution-change', 'import', 'list', 'slashing-protection', 'voluntary-exit'],
     chain: validatorChain({ options: ['network', 'paramsFile'], defaults: ['mainnet'] }),
+    endpoints: {
+      keymanager: {
+        enabled: { switches: { keymanager: 'true' } },
+        port: { options: ['keymanager.port'], defaults: ['5062'] },
+        host: { options: ['keymanager.address'] },
+        auth: {
+          type: 'token_file',
+          file: { options: ['keymanager.tokenFile'], defaults: ['{data_dir}/validator-db/api-token.txt'] },
+        },
+      },
+    },
     upstream: { options: ['beaconNodes', 'beacon-nodes', 'server'], defaults: ['localhost:9596'] },
   },
   {

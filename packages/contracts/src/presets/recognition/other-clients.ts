@@ -13,7 +13,14 @@ export const OTHER_CLIENTS: readonly Recognition[] = [
       ids: { polkadot: 'polkadot', kusama: 'kusama', westend: 'westend', paseo: 'paseo', dev: 'polkadot-dev' },
     },
     validator: { if: [{ switches: { validator: 'true' } }] },
-    endpoints: { rpc: { port: { options: ['rpc-port'], defaults: ['9944'] } } },
+    endpoints: {
+      rpc: { port: { options: ['rpc-port'], defaults: ['9944'] } },
+      metrics: {
+        enabled: { switches: { 'no-prometheus': 'false' }, defaults: ['true'] },
+        port: { options: ['prometheus-port'], defaults: ['9615'] },
+        path: '/metrics',
+      },
+    },
     version: { query: { endpoint: 'rpc', request: 'system_version', value: 'result' }, args: ['--version'] },
   },
   {

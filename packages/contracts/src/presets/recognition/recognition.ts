@@ -30,7 +30,7 @@ export interface Query {
   readonly value: string;
 }
 
-export type EndpointName = 'rpc' | 'beacon' | 'metrics';
+export type EndpointName = 'rpc' | 'beacon' | 'keymanager' | 'metrics';
 
 export interface EndpointRecognition {
   /** A port, `HOST:PORT` or a URL. */
@@ -39,8 +39,12 @@ export interface EndpointRecognition {
   /** If unset, the endpoint is on whenever it has a port. */
   readonly enabled?: Setting;
   readonly path?: string;
+  /** Whether it speaks HTTPS. */
+  readonly tls?: Setting;
   readonly auth?:
     | { readonly type: 'cookie'; readonly file: Setting; readonly username: Setting; readonly password: Setting }
+    /** A bearer token in a file of the client. Of several defaults, the first that exists counts. */
+    | { readonly type: 'token_file'; readonly file: Setting }
     /** The operator creates the token with this command. */
     | { readonly type: 'bearer'; readonly command: string };
 }
@@ -102,6 +106,8 @@ export interface Recognition {
   readonly endpoints?: Readonly<Partial<Record<EndpointName, EndpointRecognition>>>;
   /** The addresses of the component that this one depends on, separated by commas. */
   readonly upstream?: Setting;
+  /** An `upstream` without a scheme speaks gRPC, and that beacon node usually serves the Beacon API on this port. */
+  readonly upstream_api_port?: number;
   readonly version: {
     readonly query?: Query;
     /** Arguments that make the binary print its version and exit. */
