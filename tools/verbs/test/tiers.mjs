@@ -69,6 +69,9 @@ const DEBIAN_PACKAGES = {
 const FULL_RUN_PACKAGES = {
   litecoind: 'litecoind',
   gcc: 'gcc',
+  'g++': 'g++',
+  make: 'make',
+  curl: 'curl',
   'libc6-dev': '/usr/include/stdio.h',
   maven: 'mvn',
   'ansible-core': 'ansible-playbook',
