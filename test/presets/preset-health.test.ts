@@ -131,6 +131,12 @@ it.each(PRESET_NAMES.filter((name) => DOCUMENTED[name] === null))(
   },
 );
 
+it('a validator client that cannot be read is not healthy as the only component of its chain', async () => {
+  expect(await read('prysm-validator', {}, { validator_client: true })).toMatchObject({
+    application_health: 'unknown',
+  });
+});
+
 it('discovery can find every preset, with the endpoints that it requires', () => {
   expect(new Set(RECOGNITIONS.map(({ preset }) => preset))).toEqual(new Set(PRESET_NAMES));
   const lacking = PRESET_NAMES.filter((preset) => {

@@ -39,7 +39,7 @@ export class ComponentProbes {
   }
 
   get isValidatorClient(): boolean {
-    return this.#config.validator_client === true;
+    return this.#config.validator_client === true || this.endpoint('keymanager') !== null;
   }
 
   get metricsUrl(): string | null {
@@ -78,11 +78,13 @@ export class ComponentProbes {
       );
     }
     const hasSource = url !== null || probes.some((probe) => this.endpoint(probe.endpoint) !== null);
+    // A validator client's preset asks for nothing, which must not make it healthy.
+    const needsNone = names.length + probes.length === 0 && !this.isValidatorClient;
     const errors = [scrape, ...answers].flatMap(({ error }) => error || []);
     return {
       samples,
       valueErrors: Object.fromEntries(answers.flatMap(({ valueErrors }) => Object.entries(valueErrors))),
-      error: hasSource || names.length + probes.length === 0 ? errors.join('; ') : NO_PROBE,
+      error: hasSource || needsNone ? errors.join('; ') : NO_PROBE,
     };
   }
 

@@ -84,7 +84,8 @@ function validatorClient(keys: PresetEndpoint): Omit<Preset, 'title' | 'releases
       { name: 'beacon', required: false, how_to_enable: 'Needed if its beacon node is on another host.' },
     ],
     health: { healthy_expression: 'true', synced_expression: 'true' },
-    timing: {},
+    // Decrypting many keystores takes minutes.
+    timing: { startup_timeout_seconds: 900 },
     budgets: { acquire_seconds: 900, stop_seconds: 180 },
   };
 }

@@ -153,3 +153,12 @@ describe('series are chosen by their labels', () => {
     ]);
   });
 });
+
+it.each([
+  ['lists its keys', { keys: {} }, { application_health: 'ok', sync_status: 'synced', height: null }],
+  ['has validators in agent.yaml', { currentTurn: 7n }, { application_health: 'ok' }],
+  ['does not answer', { currentTurn: 7n, error: 'refused' }, { application_health: 'unknown', error: 'refused' }],
+])('judges a validator client that is alone on its host and %s', (_, signing, expected) => {
+  const client = component({}, { metricsError: NO_PROBE, signing: { unit: 'epoch', ...signing } });
+  expect(evaluate.evaluate([client])).toMatchObject(expected);
+});

@@ -27,7 +27,14 @@ export interface EvaluatedComponent extends ProbeFacts {
   readonly mainPid: number;
   readonly activating?: boolean;
   readonly metricsError?: string;
-  readonly signing?: { readonly keys?: object | undefined } | undefined;
+  readonly signing?:
+    | {
+        readonly unit?: string;
+        readonly error?: string;
+        readonly keys?: object | undefined;
+        readonly currentTurn?: bigint | undefined;
+      }
+    | undefined;
   readonly metrics: readonly {
     readonly name: string;
     readonly labels: Readonly<Record<string, string>>;
@@ -165,8 +172,19 @@ function down({ active, mainPid, activating }: EvaluatedComponent): Pick<Evaluat
 const WORST_HEALTH: readonly ApplicationHealth[] = ['degraded', 'unknown', 'ok'];
 const WORST_SYNC: readonly SyncStatus[] = ['unknown', 'syncing', 'synced'];
 
+/** An Ethereum validator client of which the profile reads nothing. */
+function isValidatorClient({ signing, metricsError }: EvaluatedComponent): boolean {
+  return signing?.unit === 'epoch' && metricsError === NO_PROBE;
+}
+
 /** For a profile with probes, the agent says which endpoint is missing. */
 function unprobed(components: readonly EvaluatedComponent[]): ComponentEvaluation {
+  const signing = components.find(isValidatorClient)?.signing;
+  // Its beacon node is on another host, so its keys or attestations are all that there is to read.
+  if (signing?.keys || (signing?.currentTurn !== undefined && !signing.error)) {
+    return { ...UNKNOWN, application_health: 'ok', sync_status: 'synced' };
+  }
+  if (signing?.error) return { ...UNKNOWN, error: signing.error.slice(0, MAX_CAUSE_LENGTH) };
   const [cause = NO_PROBE] = components.flatMap(({ valueErrors = {} }) => Object.values(valueErrors));
   return { ...UNKNOWN, error: cause.slice(0, MAX_CAUSE_LENGTH) };
 }
@@ -174,7 +192,7 @@ function unprobed(components: readonly EvaluatedComponent[]): ComponentEvaluatio
 /** The agent is checked by its heartbeats, and a validator client by its key list. */
 function unprobedMark(component: EvaluatedComponent): Pick<ComponentEvaluation, 'unprobed'> {
   if (component.binaryName === AGENT_BINARY_NAME || component.signing?.keys) return {};
-  return { unprobed: `it cannot be checked: ${unprobed([component]).error}` };
+  return { unprobed: `it cannot be checked: ${unprobed([component]).error ?? 'it has no keymanager endpoint'}` };
 }
 
 /** A node's health is that of its worst component with a probe. */

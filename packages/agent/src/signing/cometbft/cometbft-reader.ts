@@ -43,6 +43,8 @@ interface Validator {
 export function cometbftReader({ component, probes }: SigningSource): SigningReader | null {
   const probeOf = (name: string): Probe | undefined =>
     probes.find(({ method, path }) => method === name || path === `/${name}`);
+  // NEAR has a `status` too.
+  if (probeOf('network_info')) return null;
   const probe = probeOf('abci_info') ?? probeOf('status') ?? probeOf('net_info');
   if (probe === undefined && probes.some(({ endpoint }) => endpoint === 'rpc')) return null;
   const endpoint = component.probes.endpoint(probe?.endpoint ?? 'rpc');

@@ -1,5 +1,5 @@
 /** The nodes here are stand-ins with the answers of each client's documentation and source. */
-import type { PresetName } from '@hoodcloud/contracts/presets/presets';
+import { PRESETS, type PresetName } from '@hoodcloud/contracts/presets/presets';
 import { JsonServer } from '@hoodcloud/testkit/json-server';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { presetSource } from '../../testing/preset-source.ts';
@@ -27,7 +27,7 @@ beforeEach(async () => {
 });
 afterEach(() => server.close());
 
-const endpoints = () => ({ endpoints: { rpc: { url: server.url }, beacon: { url: server.url } } });
+const endpoints = (name = 'rpc') => ({ endpoints: { [name]: { url: server.url } } });
 
 async function check(newVotes: number, newBlocks: number, ms = 30_000): Promise<SigningReading | undefined> {
   [now, votes, height] = [now + ms, votes + newVotes, height + newBlocks];
@@ -144,7 +144,8 @@ it.each<[PresetName, Record<string, unknown>, string]>([
   ['celestia-node', { 'header.LocalHead': { header: { chain_id: 'mocha-4' } } }, 'mocha-4'],
   ['near', { status: { chain_id: 'testnet' } }, 'testnet'],
 ])('%s reports no signing, and the network that each process has named', async (preset, answers, network) => {
-  reader = READERS.map((factory) => factory(presetSource(preset, endpoints()))).find(Boolean);
+  const source = presetSource(preset, endpoints(PRESETS[preset].endpoints[0]?.name));
+  reader = READERS.map((factory) => factory(source)).find(Boolean);
   results = () => answers;
   expect([reader?.unit, await check(0, 0)]).toEqual([null, { network }]);
   results = () => ({});

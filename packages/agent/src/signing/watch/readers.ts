@@ -10,6 +10,7 @@ export const READERS: readonly ReaderFactory[] = [
   ethereumReader,
   solanaReader,
   polkadotReader,
-  networkReader,
   cometbftReader,
+  // Last, because a CometBFT validator may serve Ethereum's API too.
+  networkReader,
 ];
