@@ -1,6 +1,6 @@
 import type { Signing } from '../signing/signing.ts';
-import { isValidator } from '../signing/signing-status.ts';
-import { MISS_LIMIT, missedInARow, missesMost } from '../signing/turns.ts';
+import { isRemoved, isValidator } from '../signing/signing-status.ts';
+import { MARKS, MISS_LIMIT, missedInARow, missesMost } from '../signing/turns.ts';
 import { medianOf } from './agreement.ts';
 import type { HealthReading } from './health-input.ts';
 
@@ -25,7 +25,7 @@ export interface Baseline {
 }
 
 /** Who a node was before its upgrade, and whether it signed. */
-export interface SigningBaseline extends Pick<Signing, 'unit' | 'lastTurn' | 'keys' | 'signedAs'> {
+export interface SigningBaseline extends Pick<Signing, 'unit' | 'lastTurn' | 'keys' | 'signedAs' | 'standing'> {
   readonly isValidator: boolean;
   readonly mustSign: boolean;
   /** It must sign, and did not miss most of its turns. */
@@ -69,13 +69,15 @@ function signingBaseline(reports: readonly Signing[]): SigningBaseline | null {
   const last = reports.at(-1);
   if (last === undefined) return null;
   const { unit, lastTurn, turns, standing, signedAs } = last;
-  const mustSign = standing === 'active' && missedInARow(turns) < 4 * MISS_LIMIT[unit];
+  const isDue = standing === 'active' || (standing === 'slashed' && !isRemoved(last) && !turns.endsWith(MARKS.notDue));
+  const mustSign = isDue && missedInARow(turns) < 4 * MISS_LIMIT[unit];
   const keys = reports.findLast((one) => one.keys !== null)?.keys ?? (signedAs?.identity ? signedAs : null);
   return {
     unit,
     lastTurn,
     keys,
     signedAs,
+    standing,
     isValidator: isValidator(last),
     mustSign,
     wasSteady: mustSign && !missesMost(turns),

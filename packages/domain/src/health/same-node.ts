@@ -65,6 +65,7 @@ export const SAME_NODE_CRITERIA = {
     fails: ({ signing }, { baseline, policy }) =>
       !policy.isRollback &&
       baseline?.signing?.mustSign === true &&
+      baseline.signing.standing === 'active' &&
       (signing?.status === 'jailed' || signing?.status === 'slashed'),
     reasonOf: ({ signing }) => reason('stopped_signing', { cause: `it is ${signing?.status}` }),
   },

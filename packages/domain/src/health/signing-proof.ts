@@ -1,5 +1,6 @@
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { countMissed, missedText } from '../signing/missed-turns.ts';
+import { isRemoved } from '../signing/signing-status.ts';
 import { isSigned, MISS_LIMIT, missedInARow, missesMost, readTurns, turnCount, turnsFrom } from '../signing/turns.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
 
@@ -23,12 +24,12 @@ export function signingProof(answered: readonly HealthReading[], { baseline }: H
   const before = baseline?.signing;
   const last = answered.at(-1);
   const now = last?.signing;
-  if (!before?.mustSign || now?.status === 'jailed' || now?.status === 'slashed') return { kind: 'not_needed' };
+  if (!before?.mustSign || (now && isRemoved(now))) return { kind: 'not_needed' };
   if (!last || !now) return pending('its agent does not report signing');
-  if (before.keys !== null && now.keys === null) return pending(now.error ?? 'it has not named its keys');
+  const unnamed = before.keys !== null && now.keys === null ? pending(now.error ?? 'it has not named its keys') : null;
   if (now.currentTurn === null) return pending(now.cause ?? 'it is catching up');
   // It has the same keys, or a criterion would have failed. So it has lost stake, which is no fault of the release.
-  if (now.status === 'inactive') return { kind: 'not_needed' };
+  if (now.status === 'inactive') return unnamed ?? { kind: 'not_needed' };
 
   const reports = answered.flatMap(({ signing }) => signing ?? []);
   const caughtUpAt = reports.find(({ currentTurn }) => currentTurn !== null)?.currentTurn ?? now.currentTurn;
@@ -46,6 +47,7 @@ export function signingProof(answered: readonly HealthReading[], { baseline }: H
   if (before.wasSteady && missesMost(turns)) {
     return { kind: 'missed', reason: reason('stopped_signing', { cause: `it misses most ${unit}s` }), isUrgent: false };
   }
+  if (unnamed) return unnamed;
   // One signature among misses proves little, but a second epoch would cost each node minutes.
   const needed = unit === 'epoch' || !before.wasSteady ? 1 : 2;
   if ([...turns.slice(-needed)].filter(isSigned).length < needed || now.status === 'unknown') {

@@ -116,6 +116,16 @@ describe('an Ethereum validator client', () => {
   });
 });
 
+test('a validator client that hangs before it names its keys fails by its misses', () => {
+  expect(outcome(upgrade(validator(missing(0), { keys: null })))).toBe('failed stopped_signing');
+});
+
+test('one slashed key does not excuse the others from signing', () => {
+  const client = (markOf) => validator(markOf, { standing: 'slashed', keys: { identity: 'AA', count: 900 } });
+  expect(outcome(check({ before: client(), after: client(missing(0)) }))).toBe('failed stopped_signing');
+  expect(outcome(check({ before: client(), after: client() }))).toBe('healthy passed_no_worse');
+});
+
 describe('a node that did not sign', () => {
   const other = { keys: { identity: 'BB', count: 1 }, standing: 'inactive' };
   test.each([

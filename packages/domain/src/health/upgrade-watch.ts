@@ -56,7 +56,7 @@ export function watchUpgrade(input: WatchInput): WatchVerdict {
 
 const FINDERS: Readonly<Record<Trouble, (reading: HealthReading, input: WatchInput) => Reason | null>> = {
   signing: ({ signing }, { baseline }) =>
-    baseline?.signing?.wasSteady && isSigningFault(signing?.status)
+    baseline?.signing?.wasSteady && isSigningFault(signing?.status) && signing?.status !== baseline.signing.standing
       ? reason('stopped_signing', { cause: signing?.cause ?? `it is ${signing?.status}` })
       : null,
   lag: ({ syncStatus, height, receivedAt, mainPid }, { baseline, readings }) => {

@@ -35,9 +35,16 @@ export function hasLostKeys({ keys, signedAs, standing }: Pick<Signing, 'keys' |
   return standing === 'inactive' || keys.count === 0;
 }
 
+/** Whether the chain has taken away all of its turns. When one of several keys is slashed, the others must still sign. */
+export function isRemoved({ standing, keys, signedAs }: Pick<Signing, 'standing' | 'keys' | 'signedAs'>): boolean {
+  return standing === 'jailed' || (standing === 'slashed' && ((keys ?? signedAs)?.count ?? 1) <= 1);
+}
+
 function statusOf(signing: Omit<Signing, 'status' | 'cause'>, node: SignerNode): [SigningStatus, string | null] {
   const { standing, unit, turns, error, keys, signedAs } = signing;
-  if (standing === 'jailed' || standing === 'slashed') return [standing, null];
+  const missed = missedInARow(turns);
+  const othersSign = node.isRunning && missed < MISS_LIMIT[unit];
+  if ((standing === 'jailed' || standing === 'slashed') && (isRemoved(signing) || othersSign)) return [standing, null];
   if (hasLostKeys(signing)) {
     return [
       'not_signing',
@@ -45,10 +52,9 @@ function statusOf(signing: Omit<Signing, 'status' | 'cause'>, node: SignerNode):
     ];
   }
   if (standing === 'inactive') return ['inactive', null];
-  if (!node.isRunning) return [standing === 'active' ? 'not_signing' : 'unknown', 'it is not running'];
+  if (!node.isRunning) return [standing === null ? 'unknown' : 'not_signing', 'it is not running'];
   if (node.isStuck) return ['unknown', 'it sees no new blocks, so either the node or its chain has halted'];
   if (signing.currentTurn === null) return ['unknown', error ?? 'it is catching up'];
-  const missed = missedInARow(turns);
   if (missed >= MISS_LIMIT[unit]) return ['not_signing', `it missed the last ${turnCount(missed, unit)}`];
   if (missesMost(turns)) return ['not_signing', `it misses most ${unit}s`];
   // Signatures that are followed only by unread turns say nothing about now.
