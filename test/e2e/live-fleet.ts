@@ -30,6 +30,9 @@ export interface LiveFleetOptions {
   readonly quorum?: RealChain['quorum'];
   /** Overrides for the profile's `health`. */
   readonly health?: RealChain['health'];
+  /** Lines to append to each agent.yaml. */
+  readonly agentSettings?: string;
+  readonly heartbeatSeconds?: number;
   /** Changes the binaries of both releases. It may write to the folder. */
   readonly adapt?: (release: CometbftBinary, folder: string) => Promise<CometbftBinary>;
   /** Done to each running validator before its agent joins. */
@@ -39,7 +42,14 @@ export interface LiveFleetOptions {
 /** Starts the fleet on v0.38.17, publishes that and v0.38.21, and waits until every node is healthy. */
 export async function startLiveFleet(
   names: readonly string[],
-  { quorum, health, prepare, adapt = async (release) => release }: LiveFleetOptions = {},
+  {
+    quorum,
+    health,
+    prepare,
+    agentSettings = '',
+    heartbeatSeconds = 1,
+    adapt = async (release) => release,
+  }: LiveFleetOptions = {},
 ): Promise<LiveFleet> {
   const undo: (() => unknown)[] = [];
   const dispose = async () => {
@@ -60,7 +70,7 @@ export async function startLiveFleet(
     undo.push(() => programs.dispose());
     const stores: Stores = await sharedStores();
     undo.push(() => stores.dispose());
-    const plane = await ControlPlane.start({ programs, ...stores, bind: lab.controlAddress, heartbeatSeconds: 1 });
+    const plane = await ControlPlane.start({ programs, ...stores, bind: lab.controlAddress, heartbeatSeconds });
     undo.push(() => plane.dispose());
     const targets = await Promise.all(
       [old, next].map(async (release) => ({
@@ -76,7 +86,7 @@ export async function startLiveFleet(
       versionOf(old),
       targets,
     );
-    await joinFleet(nodes, plane, lab.controlAddress);
+    await joinFleet(nodes, plane, lab.controlAddress, { companion: agentSettings });
     await until('every validator to be healthy and known by its version', async () => {
       const { items } = await plane.hoodctl.get<Page<NodeView>>('/nodes');
       return items.length === nodes.length && items.every((node) => isWell(node, old.release));

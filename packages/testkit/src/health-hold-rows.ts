@@ -1,5 +1,6 @@
 import type { Database } from '@hoodcloud/controlplane/db/database';
 import { json } from '@hoodcloud/controlplane/db/json';
+import { storeRotations } from '@hoodcloud/controlplane/nodes/node-rotations';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
 import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { attemptId } from '@hoodcloud/domain/state/agent-operation';
@@ -9,9 +10,15 @@ import { checksumOf } from './rows.ts';
 export async function placeHealthHolds(
   db: Database,
   rolloutId: string,
-  { stalledChecks = [], catchingUp = [], troubled = [] }: RolloutSnapshot,
+  { stalledChecks = [], catchingUp = [], troubled = [], awaitedInRotation }: RolloutSnapshot,
   idOf: (nodeId: string) => string,
 ): Promise<void> {
+  for (const [waiting, { nodeId, why }] of awaitedInRotation ?? []) {
+    await storeRotations(db, [
+      { nodeId: idOf(waiting), state: 'in', reason: '' },
+      { nodeId: idOf(nodeId), state: 'returning', reason: why },
+    ]);
+  }
   const checks = [
     ...stalledChecks.map(({ nodeId }) => ({
       nodeId,

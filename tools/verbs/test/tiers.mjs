@@ -68,6 +68,7 @@ const DEBIAN_PACKAGES = {
 /** The same for the nodes and tools that only the long tests build and run. */
 const FULL_RUN_PACKAGES = {
   litecoind: 'litecoind',
+  haproxy: '/usr/sbin/haproxy',
   gcc: 'gcc',
   'g++': 'g++',
   make: 'make',

@@ -21,6 +21,7 @@ import { bootId } from '../host/process-table.ts';
 import { LocalRollback } from '../local-cli/rollback/local-rollback.ts';
 import { SocketServer } from '../local-cli/rollback/socket-server.ts';
 import { ComponentProbes } from '../probes/component-probes.ts';
+import { NodeRotation } from '../readiness/node-rotation.ts';
 import { CommandCredentials } from '../runtime/artifacts/download/command-credentials.ts';
 import { isOwnComponent, ownComponent } from '../self-upgrade/own-component.ts';
 import type { RestartGate } from '../self-upgrade/restart-gate.ts';
@@ -129,7 +130,12 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
     send: (message) => client.send(message),
     now: Date.now,
   });
-  const environment = { store, log, faultPoint: faultPointFromEnvironment(process.env), now: Date.now };
+  const rotation = await NodeRotation.open({
+    config,
+    components: components.filter(({ binaryName }) => binaryName !== ownComponent(config)?.binary_name),
+    log,
+  });
+  const environment = { store, log, rotation, faultPoint: faultPointFromEnvironment(process.env), now: Date.now };
   const reports: HandlerReports = {
     onProgress: (commandId, attemptId, progress) => {
       router.onProgress(commandId, attemptId, progress);
@@ -164,6 +170,7 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
     requireOther: (binaryName) => selfUpgrade.requireOther(binaryName),
   });
   const heartbeat = new Heartbeat({ components, configPathsOf: (name) => handler.configPathsOf(name), log });
+  rotation.onChange = () => heartbeat.hasten();
   const nonce = randomUUID();
   const observeOnly = config.observe === true;
   const contact = await ContactLog.open(config.state_dir, log, Date.now);
@@ -177,7 +184,9 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
         contact.connected();
         router.onSession();
         markSession(config.state_dir).catch((error) => log.warn({ err: error }, 'could not record the session'));
-        heartbeat.begin(welcome, (value) => {
+        rotation.onWelcome(welcome.metricsWanted);
+        heartbeat.begin(welcome, (beat) => {
+          const value = { ...beat, rotation: rotation.report() };
           if (client.send({ case: 'heartbeat', value })) contact.connected();
         });
       },
@@ -185,6 +194,7 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
       onPreflight: async (preflight) =>
         observeOnly ? refusePreflight(preflight) : selfUpgrade.preflight(preflight, handler),
       onGovernanceQuery: (query) => readGovernance(query, components),
+      onSyncVerdict: (verdict) => rotation.onVerdict(verdict),
       onResultAck: (commandId) => {
         const result = router.onResultAck(commandId);
         if (result !== null && changesNode(result)) heartbeat.hasten();
@@ -227,6 +237,7 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
   await activated;
   byHand.close();
   heartbeat.end();
+  await rotation.close();
   await contact.settled();
 }
 

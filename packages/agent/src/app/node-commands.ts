@@ -1,6 +1,8 @@
+import { pino } from 'pino';
 import { adapterFor, sharedByAdapters } from '../components/component-adapters.ts';
 import type { AgentConfig, ComponentConfig } from '../config/agent-config.ts';
 import { AgentError } from '../errors/agent-error.ts';
+import { needsDrain, whileDrained } from '../readiness/drain-from-command.ts';
 import type { RuntimeAdapter } from '../runtime/contract/runtime-adapter.ts';
 import { ProcessAdapter } from '../runtime/process/process-adapter.ts';
 import { AttemptStore } from '../upgrade/record/attempt-store.ts';
@@ -14,11 +16,21 @@ export async function nodeStart(config: AgentConfig, binaryName: string): Promis
 }
 
 /** Stops a component at an operator's request. Upgrades leave it stopped. */
-export async function nodeStop(config: AgentConfig, binaryName: string, supervisorToo: boolean): Promise<void> {
+export async function nodeStop(
+  config: AgentConfig,
+  binaryName: string,
+  supervisorToo: boolean,
+  say: (line: string) => void = () => undefined,
+): Promise<void> {
   const adapter = await idleComponent(config, binaryName);
-  const signal = AbortSignal.timeout(DEFAULT_BUDGETS.stopMs);
-  await adapter.stop(signal);
-  if (supervisorToo && adapter instanceof ProcessAdapter) await adapter.shutDown(signal);
+  const stop = async (): Promise<void> => {
+    const signal = AbortSignal.timeout(DEFAULT_BUDGETS.stopMs);
+    await adapter.stop(signal);
+    if (supervisorToo && adapter instanceof ProcessAdapter) await adapter.shutDown(signal);
+  };
+  if (!needsDrain(config, binaryName) || (await adapter.status()).mainPid === null) return stop();
+  say(`Draining for ${config.readiness?.drain_seconds} s before the stop.`);
+  await whileDrained(config, pino({ level: 'warn' }, pino.destination(2)), stop);
 }
 
 /** @throws AgentError `unknown_component` | `upgrade_open` */

@@ -97,7 +97,9 @@ withNode('stop-node', 'stop a component; it stays stopped, even after an upgrade
   .option('--supervisor', 'also stop its supervisor (runtime type process)', false)
   .action(async (binaryName: string, options: NodeFlags & { supervisor: boolean }) => {
     const { nodeStop } = await import('../app/node-commands.ts');
-    await nodeStop(await loadNodeConfig(options, binaryName), binaryName, options.supervisor);
+    await nodeStop(await loadNodeConfig(options, binaryName), binaryName, options.supervisor, (line) =>
+      process.stderr.write(`${line}\n`),
+    );
   });
 
 withNode('leave', 'leave the control plane: remove the credential and the holds that keep nodes stopped in upgrades')

@@ -5,7 +5,7 @@ import * as z from 'zod/mini';
 import { AgentError, errnoOf } from '../errors/agent-error.ts';
 import { componentList } from './component-fields.ts';
 import { absolutePath, described, matching, orDefault, rule, text } from './fields.ts';
-import { conflictIn, nodeFields } from './node-fields.ts';
+import { conflictIn, nodeFields, readinessFields } from './node-fields.ts';
 import { readYaml } from './read-yaml.ts';
 
 export type { ComponentConfig, ContainerComponentConfig } from './component-fields.ts';
@@ -57,6 +57,10 @@ export const agentFile = z
     components: described(
       orDefault(componentList, []),
       "The services of this host's node that the agent upgrades. Required unless there are `nodes`.",
+    ),
+    readiness: described(
+      z.optional(readinessFields),
+      'Serves `GET /ready` for load balancers, and drains the node before every planned stop.',
     ),
     nodes: described(
       z.optional(z.array(nodeFields)),

@@ -9,6 +9,7 @@ export function nodesOf({ nodes = [], ...host }: AgentConfig): AgentConfig[] {
     ...host,
     state_dir: stateDirOf(host.state_dir, entry),
     components: entry.components,
+    readiness: entry.readiness,
     node: { name: entry.name, hostStateDir: host.state_dir },
   }));
   return host.components.length === 0 ? named : [host, ...named];

@@ -1,10 +1,27 @@
+import { isIP } from 'node:net';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
 import { type ComponentConfig, componentList } from './component-fields.ts';
-import { absolutePath, described, matching, type Problem } from './fields.ts';
+import { absolutePath, described, integer, matching, orDefault, type Problem, rule, text } from './fields.ts';
 
 /** What `--node` calls the node of the top-level `components`. */
 export const DEFAULT_NODE = 'default';
+
+export const readinessFields = z.strictObject({
+  port: described(integer(1, 65_535), 'The port that load balancers check. Each node of a host needs its own.'),
+  address: described(
+    orDefault(
+      text.check(rule((value) => (isIP(value) ? null : { message: `expected an IP address, not "${value}"` }))),
+      null,
+    ),
+    'The IP address to listen on. If unset, it is every address of the host.',
+  ),
+  drain_seconds: described(
+    orDefault(integer(1, 600), 10),
+    "How long the node is reported as not ready before it is stopped. It must cover the balancer's checks and the longest request.",
+  ),
+});
+export type ReadinessConfig = z.output<typeof readinessFields>;
 
 export const nodeFields = z.strictObject({
   // Short, because the path of the local socket includes it and is limited to 107 bytes.
@@ -17,6 +34,10 @@ export const nodeFields = z.strictObject({
     "Directory for this node's credential and records. If unset, it is `nodes/NAME` in the host's `state_dir`.",
   ),
   components: described(componentList, 'The services of this node, like the top-level `components`.'),
+  readiness: described(
+    z.optional(readinessFields),
+    'The readiness endpoint of this node. The top-level one does not apply to it.',
+  ),
 });
 
 type NodeEntry = z.output<typeof nodeFields>;
@@ -24,6 +45,7 @@ type NodeEntry = z.output<typeof nodeFields>;
 interface HostFields {
   readonly state_dir: string;
   readonly components: readonly ComponentConfig[];
+  readonly readiness?: ReadinessConfig | undefined;
   readonly nodes?: readonly NodeEntry[] | undefined;
 }
 
@@ -40,13 +62,17 @@ export function stateDirOf(hostStateDir: string, { name, state_dir }: NodeEntry)
 }
 
 /** Nodes are upgraded independently and at the same time, so they must not share a service, binary or directory. */
-export function conflictIn({ state_dir, components, nodes = [] }: HostFields): Problem | null {
+export function conflictIn({ state_dir, components, readiness, nodes = [] }: HostFields): Problem | null {
   if (components.length + nodes.length === 0) return { missing: 'components' };
+  if (readiness && components.length === 0) {
+    return { path: ['readiness'], message: 'there are no top-level components: move it into an entry of nodes' };
+  }
   const claimsByNode = nodes.map((node, index): [string, Claim[]] => {
     const path = ['nodes', index];
-    return [node.name, claimsOf(node.name, stateDirOf(state_dir, node), node.components, path)];
+    return [node.name, claimsOf(node.name, stateDirOf(state_dir, node), node, path)];
   });
-  if (components.length > 0) claimsByNode.unshift([DEFAULT_NODE, claimsOf(DEFAULT_NODE, state_dir, components, [])]);
+  if (components.length > 0)
+    claimsByNode.unshift([DEFAULT_NODE, claimsOf(DEFAULT_NODE, state_dir, { components, readiness }, [])]);
   const taken = new Map<string, Claim & { readonly node: string }>();
   for (const [node, claims] of claimsByNode) {
     for (const claim of claims) {
@@ -60,10 +86,23 @@ export function conflictIn({ state_dir, components, nodes = [] }: HostFields): P
   return null;
 }
 
-function claimsOf(name: string, stateDir: string, components: readonly ComponentConfig[], at: PropertyKey[]): Claim[] {
+function claimsOf(
+  name: string,
+  stateDir: string,
+  { components, readiness }: Pick<HostFields, 'components' | 'readiness'>,
+  at: PropertyKey[],
+): Claim[] {
   return [
     { what: `the name ${name}`, path: [...at, 'name'], once: true },
     { what: `the state directory ${stateDir}`, path: [...at, 'state_dir'] },
+    ...(readiness
+      ? [
+          {
+            what: `the port ${readiness.port}${readiness.address ? ` of ${readiness.address}` : ''}`,
+            path: [...at, 'readiness', 'port'],
+          },
+        ]
+      : []),
     ...components.flatMap((component, index) => componentClaims(component, [...at, 'components', index])),
   ];
 }

@@ -13,6 +13,7 @@ import {
   type HelloSchema,
   type Preflight,
   type PreflightResult,
+  type SyncVerdict,
   type Welcome,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
@@ -33,6 +34,7 @@ export interface GatewayListener {
   readonly onPreflight: (preflight: Preflight) => Promise<PreflightResult | null>;
   /** Never rejects. */
   readonly onGovernanceQuery: (query: GovernanceQuery) => Promise<GovernanceReport>;
+  readonly onSyncVerdict: (verdict: SyncVerdict) => void;
   readonly onResultAck: (commandId: string) => void;
   /** The stream has ended; nothing can be sent until the next welcome. */
   readonly onLost: () => void;
@@ -150,6 +152,9 @@ export class GatewayClient {
         break;
       case 'governanceQuery':
         void listener.onGovernanceQuery(message.value).then((value) => this.send({ case: 'governanceReport', value }));
+        break;
+      case 'syncVerdict':
+        listener.onSyncVerdict(message.value);
         break;
       case 'resultAck':
         listener.onResultAck(message.value.commandId);

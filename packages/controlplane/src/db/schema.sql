@@ -443,6 +443,18 @@ create table node_holds (
   constraint node_holds_reason_check CHECK ((reason <> ''::text))
 );
 
+create table node_rotations (
+  node_id uuid not null,
+  state text not null,
+  reason text not null,
+  since timestamp with time zone default clock_timestamp() not null,
+  reported_at timestamp with time zone default clock_timestamp() not null,
+  constraint node_rotations_pkey PRIMARY KEY (node_id),
+  constraint node_rotations_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id) ON DELETE CASCADE,
+  constraint node_rotations_state_check CHECK ((state = ANY (ARRAY['in'::text, 'out'::text, 'returning'::text])))
+);
+CREATE INDEX node_rotations_returning ON public.node_rotations USING btree (node_id) WHERE (state = 'returning'::text);
+
 create table nodes (
   id uuid default gen_random_uuid() not null,
   name character varying(100) not null,

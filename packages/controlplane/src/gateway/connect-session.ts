@@ -77,6 +77,7 @@ export class ConnectSession {
           nodeId: this.#node.nodeId,
           sessionId: this.#stream.sessionId,
           components,
+          rotation: message.value.rotation,
           clockSkewMs: sentAtMs === null ? null : sentAtMs - Date.now(),
         });
         await this.#sayWhatIsWanted(components);

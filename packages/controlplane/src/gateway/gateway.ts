@@ -21,6 +21,7 @@ import { ProgressBuffer } from './messages/command-progress.ts';
 import { GovernanceRelay } from './messages/governance-relay.ts';
 import { type ChecksumSeen, HeartbeatBuffer } from './messages/heartbeat-buffer.ts';
 import { PreflightRelay } from './messages/preflight-relay.ts';
+import { sendSyncVerdicts } from './messages/sync-verdicts.ts';
 import type { GatewayTls } from './server-certificates.ts';
 import { enrollmentQueue } from './sessions/agent-enrollment.ts';
 import { CREDENTIAL_REVOKED, type Departure, QUARANTINED, SHUTTING_DOWN, SUPERSEDED } from './sessions/agent-stream.ts';
@@ -173,6 +174,10 @@ function assemble(options: GatewayOptions): GatewayParts {
       db,
       log,
       evaluators,
+      onRotations: (asking) =>
+        sendSyncVerdicts(db, streams, asking).catch((error: unknown) =>
+          log.warn({ err: error }, 'could not judge readiness; the next heartbeat tries again'),
+        ),
       onClosedSession: (nodeId, sessionId) =>
         streams.ofSession(nodeId, sessionId)?.goAway(SUPERSEDED, fleet.reconnectWindowMs()),
     }),

@@ -163,6 +163,10 @@ export const WAITING_REASONS = {
     from: 'gate',
     next: 'Nothing: the next batch starts when the node is synced. To continue sooner, override catching-up (hoodctl rollout override).',
   },
+  out_of_rotation: {
+    from: 'gate',
+    next: 'Nothing: the next node starts when this one has traffic again. If it does not return, repair it, or override out-of-rotation (hoodctl rollout override).',
+  },
   catch_up_timed_out: {
     from: 'gate',
     next: 'Investigate the node, then resume to wait another hour, or roll back.',

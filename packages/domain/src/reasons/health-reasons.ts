@@ -90,6 +90,7 @@ export const HEALTH_REASONS = {
     severity: 'info',
     sentence: 'Waiting up to {left} more for {node} to catch up: it was synced before its upgrade.',
   },
+  out_of_rotation: { severity: 'info', sentence: 'Waiting for {node} to return to its load balancer: {why}.' },
   catch_up_timed_out: { severity: 'warning', sentence: '{node} has not caught up in time after its upgrade.' },
   crash_looping: { severity: 'warning', sentence: 'A component of {node} keeps crashing and restarting.' },
   config_invalid: { severity: 'warning', sentence: 'Chain files could not be loaded: {error}' },

@@ -157,6 +157,7 @@ export interface SnapshotParts {
   readonly quorum?: Partial<QuorumFacts>;
   readonly stalledChecks?: RolloutSnapshot['stalledChecks'];
   readonly troubled?: RolloutSnapshot['troubled'];
+  readonly awaitedInRotation?: RolloutSnapshot['awaitedInRotation'];
   readonly catchingUp?: RolloutSnapshot['catchingUp'];
   readonly silenceCountsFrom?: number;
 }
@@ -175,6 +176,7 @@ export function aSnapshot(parts: SnapshotParts): RolloutSnapshot {
     fleet: known,
     stalledChecks: parts.stalledChecks ?? [],
     troubled: parts.troubled ?? [],
+    ...(parts.awaitedInRotation && { awaitedInRotation: parts.awaitedInRotation }),
     catchingUp: parts.catchingUp ?? [],
     overrides,
     windows,

@@ -20,7 +20,7 @@ export interface HoldingFacts {
   readonly others?: readonly RolloutNodeFacts[];
   readonly snapshot?: Pick<
     SnapshotParts,
-    'windows' | 'freezes' | 'budgets' | 'quorum' | 'trust' | 'catchingUp' | 'troubled'
+    'windows' | 'freezes' | 'budgets' | 'quorum' | 'trust' | 'catchingUp' | 'troubled' | 'awaitedInRotation'
   >;
 }
 
@@ -165,6 +165,14 @@ export const WHAT_HOLDS: Readonly<Record<StartGateName, WhatHolds>> = {
     code: 'on_duty',
     purposes: FORWARD,
     facts: () => ({ node: { duties: [{ name: 'proposer', free: false, waitSeconds: 90, missing: [] }] } }),
+  },
+  out_of_rotation: {
+    when: 'the node has traffic, and another of its type is not back from its drain',
+    code: 'out_of_rotation',
+    purposes: ALL,
+    facts: (now) => ({
+      snapshot: { awaitedInRotation: new Map([['a', { nodeId: 'y', why: 'syncing', since: now }]]) },
+    }),
   },
   disruption_budget: {
     when: 'one more unavailable node would exceed a disruption budget',

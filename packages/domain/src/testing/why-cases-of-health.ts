@@ -44,6 +44,11 @@ export const HEALTH_CASES = {
   health_check_stalled: (): WhyCase =>
     ofRollout({ nodes: [validating], stalledChecks: [{ nodeId: 'a', why: messageOf(reason('health_regressed')) }] }),
   catching_up: (now: number): WhyCase => ofRollout(behindUntil(now + 3_599_000)),
+  out_of_rotation: (now: number): WhyCase =>
+    ofRollout({
+      nodes: [ended('a', 'succeeded'), aRow('b', { batchIndex: 1 })],
+      awaitedInRotation: new Map([['b', { nodeId: 'a', why: 'syncing', since: now }]]),
+    }),
   catch_up_timed_out: (now: number): WhyCase => ofRollout(behindUntil(now - 1_000)),
   passed_syncing: endedAs('succeeded', reason('passed_syncing')),
   passed_no_worse: endedAs('succeeded', reason('passed_no_worse', { what: 'healthy_expression is false' })),

@@ -4,7 +4,9 @@ import { checkpointsFor } from '../../components/component-checkpoints.ts';
 import type { AgentConfig } from '../../config/agent-config.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { faultPointFromEnvironment } from '../../host/fault-point.ts';
+import { needsDrain, standInForAgent } from '../../readiness/drain-from-command.ts';
 import { isAgentRunning, lockAgent } from '../../state/agent-lock.ts';
+import type { Rotation } from '../../upgrade/attempt/draining.ts';
 import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
 import { UpgradeHandler } from '../../upgrade/upgrade-handler.ts';
 import { LocalRollback } from './local-rollback.ts';
@@ -35,7 +37,7 @@ export async function openLocalRollback(config: AgentConfig): Promise<OpenedRoll
       const store = AttemptStore.look(config.state_dir, () => undefined);
       return rollbackInThisProcess(config, store, log()).hand.preview(...asked);
     },
-    rollBack: async (...agreed) => {
+    rollBack: async (binaryName, agreed, onProgress) => {
       const lock = await lockAgent(config.state_dir);
       if (lock === null) {
         throw new AgentError(
@@ -43,15 +45,20 @@ export async function openLocalRollback(config: AgentConfig): Promise<OpenedRoll
           'the agent has just started: run the rollback again, and the agent will perform it',
         );
       }
+      const logger = log();
+      const rotation = needsDrain(config, binaryName) ? await standInForAgent(config, logger) : undefined;
       try {
-        const logger = log();
         const store = await AttemptStore.open(config.state_dir, (path, error) =>
           logger.error({ err: error, path }, 'could not read an attempt record; it was quarantined'),
         );
-        const { hand, prepare } = rollbackInThisProcess(config, store, logger);
+        const { hand, prepare } = rollbackInThisProcess(config, store, logger, rotation);
         await prepare();
-        return await hand.rollBack(...agreed);
+        const result = await hand.rollBack(binaryName, agreed, onProgress);
+        const step = { actionIndex: 0, action: 'drain_node', progressPct: 100, phase: 'VERIFYING' } as const;
+        await rotation?.waitUntil('back', { report: (note) => onProgress({ ...step, note }) });
+        return result;
       } finally {
+        await rotation?.close();
         lock.close();
       }
     },
@@ -66,6 +73,7 @@ function rollbackInThisProcess(
   config: AgentConfig,
   store: AttemptStore,
   log: Logger,
+  rotation?: Rotation,
 ): { hand: LocalRollback; prepare: () => Promise<void> } {
   const shared = sharedByAdapters();
   const components = config.components.map((component) => ({
@@ -74,7 +82,7 @@ function rollbackInThisProcess(
     checkpoints: checkpointsFor(config, component),
     runtime: adapterFor(config, component, shared),
   }));
-  const environment = { store, log, faultPoint: faultPointFromEnvironment(process.env), now: Date.now };
+  const environment = { store, log, rotation, faultPoint: faultPointFromEnvironment(process.env), now: Date.now };
   const handler: UpgradeHandler = new UpgradeHandler(environment, components, {
     onProgress: (_, attemptId, progress) => hand.onProgress(attemptId, progress),
     onResult: () => undefined, // stored in the record; the agent reports it at its next start

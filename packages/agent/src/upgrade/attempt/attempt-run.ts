@@ -41,7 +41,7 @@ export interface RunEnvironment {
   readonly faultPoint: FaultPoint;
   readonly now: () => number;
   /** Absent where the agent upgrades itself, which stops no node. */
-  readonly rotation?: Rotation;
+  readonly rotation?: Rotation | undefined;
 }
 
 interface RunOptions {

@@ -2,7 +2,7 @@ import { HOOK_END_MS } from '@hoodcloud/domain/attempt/activity-timeouts';
 import { hookPointOf, hookStepName, isDrainHook, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import type { Logger } from 'pino';
 import { describeError } from '../../errors/agent-error.ts';
-import { runVendorCommand } from '../actions/vendor-hook.ts';
+import { runVendorCommand, vendorHookAction } from '../actions/vendor-hook.ts';
 import type { UpgradeAction } from '../executor/action.ts';
 import { type Execution, type ExecutionOutcome, execute } from '../executor/executor.ts';
 import { withinBudget } from '../executor/time-limit.ts';
@@ -55,11 +55,12 @@ export class Draining {
   async execute(): Promise<ExecutionOutcome> {
     const { actions, undo = actions, progress, beforeUndo } = this.#execution;
     const stops = progress.direction === 'forward' && actions.some(({ name }) => name === 'stop_node');
-    if (stops && this.#isInEffect('drain_node')) this.#hold(); // resumed after a restart of the agent
+    const isPastDrain = this.#isInEffect('stop_node');
+    if (stops && (isPastDrain || this.#isInEffect('drain_node'))) this.#hold(); // resumed after a restart of the agent
     try {
       return await execute({
         ...this.#execution,
-        actions: (stops ? this.#withDrain(actions) : actions).map((action) => this.#ordered(action)),
+        actions: (stops && !isPastDrain ? this.#withDrain(actions) : actions).map((action) => this.#ordered(action)),
         undo: undo.map((action) => this.#ordered(action)),
         beforeUndo: async () => {
           if (this.#isInEffect('stop_node')) this.#hold();
@@ -98,13 +99,14 @@ export class Draining {
     const drain: UpgradeAction = {
       name: 'drain_node',
       timeoutMs: () => drainMs + MARGIN_MS,
-      leavesNothingInDoubt: () => true,
+      leavesNothingInDoubt: () => this.#execution.params.atFork === true, // saves a write there
       isAlreadyDone: async () => false,
       execute: async ({ atFork, runtime, onProgress }) => {
         this.#hold();
         if (atFork || (await runtime.status()).mainPid === null) return;
         await rotation.drained({ signal: due, report: (note) => onProgress(0, note) });
-        due?.throwIfAborted();
+        // An upgrade gives way to the swap. A restart that arms that swap must not fail.
+        if (this.#isInEffect('verify_artifact')) due?.throwIfAborted();
       },
       compensate: async () => undefined, // the hold ends with the execution
     };
@@ -117,6 +119,8 @@ export class Draining {
     const { hooks, rotation } = this.#options;
     const hook = hooks.find((one) => hookStepName(one) === action.name && isDrainHook(one, hooks));
     if (hook === undefined) return action;
+    // At a fork every node stops at once, and only the control plane's confirmation would put them back.
+    if (this.#execution.params.atFork) return { ...action, isAlreadyDone: async () => true };
     const whenCaughtUp =
       (run: UpgradeAction['execute']): UpgradeAction['execute'] =>
       async (params) => {
@@ -128,7 +132,8 @@ export class Draining {
       return {
         ...action,
         timeoutMs: (params) => action.timeoutMs(params) + CATCH_UP_MS + MARGIN_MS,
-        execute: whenCaughtUp(action.execute),
+        // An agent may restart during the wait, which is no reason to undo a healthy upgrade.
+        execute: whenCaughtUp(vendorHookAction({ ...hook, repeatable: true }).execute),
       };
     }
     return {
@@ -175,7 +180,7 @@ export class Draining {
   }
 
   #hooksAt(point: VendorHook['at']): VendorHook[] {
-    const { hooks } = this.#options;
+    const hooks = this.#execution.params.atFork ? [] : this.#options.hooks;
     return hooks.filter((hook) => hook.at === point && isDrainHook(hook, hooks));
   }
 

@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { isDrainHook } from '@hoodcloud/domain/state/vendor-hook';
 import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
 import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
 import { cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
@@ -51,7 +52,8 @@ export async function needsStoppedNode(
   { runtime, configFiles }: Pick<ActionParams, 'runtime' | 'configFiles'>,
 ): Promise<boolean> {
   if (checkpoint?.mode === 'auto' || checkpoint?.mode === 'required') return true;
-  if (hooks.some(({ at }) => at === 'before_stop' || at === 'after_install')) return true;
+  if (hooks.some((hook) => hook.at === 'after_install' || (hook.at === 'before_stop' && !isDrainHook(hook, hooks))))
+    return true;
   const written = await Promise.all(configFiles.map((file) => isConfigInPlace(runtime, file)));
   return written.includes(false);
 }

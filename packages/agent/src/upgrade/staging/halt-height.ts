@@ -19,7 +19,7 @@ import type { AttemptCommand } from '../record/attempt-command.ts';
 import { readConfigEdit } from '../record/read-config-edits.ts';
 import { beginRestart, type Restart, runRestart } from './restart-with-edit.ts';
 
-type Command = Pick<AttemptCommand, 'component' | 'payload' | 'request'>;
+type Command = Pick<AttemptCommand, 'component' | 'payload' | 'request'> & { readonly due?: AbortSignal };
 
 /** The halt height that the agent last set for a component. It outlives the staged upgrade, which a renewal replaces. */
 interface HaltRecord {
@@ -60,7 +60,7 @@ export async function setHaltHeight(environment: RunEnvironment, command: Comman
   const record = { attemptId: request.attemptId, height, cleared: isOurs ? earlier.cleared : isSet ? 0 : value };
   if (isSet && (isOurs || (await startedAfter(component, path)))) return writeRecord(component, record);
   const restart = await beginRestart(environment, command, { path, edit: setting.edit, previous: value });
-  await finish(environment, component, { ...record, open: { sets: true, restart } });
+  await finish(environment, component, { ...record, open: { sets: true, restart } }, command.due);
 }
 
 /**
@@ -88,10 +88,15 @@ export async function resumeHaltHeight(environment: RunEnvironment, component: C
   if (record !== null) await finish(environment, component, record);
 }
 
-async function finish(environment: RunEnvironment, component: Component, record: HaltRecord): Promise<void> {
+async function finish(
+  environment: RunEnvironment,
+  component: Component,
+  record: HaltRecord,
+  due?: AbortSignal,
+): Promise<void> {
   const { open, ...settled } = record;
   if (open === undefined) return;
-  const failure = await runRestart(environment, component, open.restart, () => writeRecord(component, record));
+  const failure = await runRestart(environment, component, open.restart, () => writeRecord(component, record), due);
   const wasOnDuty = hookPointOf(failure?.action ?? '') === 'duty';
   const isUntouched = phaseOfStep(failure?.action ?? '') === 'PREPARING';
   const isSet = open.sets ? failure === null : isUntouched;

@@ -44,6 +44,7 @@ export async function beginRestart(
  * Changes the key and restarts the node on its present release, after its drain and duty checks. A node that is down only
  * gets the key. If the restart fails, the key is reverted and the node is started again.
  * @param save writes `restart`, whose progress changes in place
+ * @param due ends the waits for load balancers
  * @returns null on success
  */
 export async function runRestart(
@@ -51,6 +52,7 @@ export async function runRestart(
   component: Component,
   restart: Restart,
   save: () => Promise<void>,
+  due?: AbortSignal,
 ): Promise<AttemptFailure | null> {
   const { record } = restart;
   const request = recordedRequest(record);
@@ -68,10 +70,10 @@ export async function runRestart(
     faultPoint: environment.faultPoint,
     now: environment.now,
   };
-  const draining = new Draining(execution, { ...environment, hooks });
+  const draining = new Draining(execution, { ...environment, hooks, due });
   if ((await draining.execute()) === 'completed' && isUp) await draining.tryPutBack();
   // The control plane restarts the next node as soon as this one has answered.
-  await environment.rotation?.waitUntil('back', { report: () => undefined });
+  await environment.rotation?.waitUntil('back', { signal: due, report: () => undefined });
   return record.progress.failure;
 }
 

@@ -36,7 +36,7 @@ import type { StagedCommand, StagedCommands } from './staged-commands.ts';
 const PREFETCH_KEPT_MS = 6 * 3_600_000;
 
 /** A STAGE or UNSTAGE that passed its checks. */
-export type StageCommand = Omit<AttemptCommand, 'undoes' | 'wantedRunning'>;
+export type StageCommand = Omit<AttemptCommand, 'undoes' | 'wantedRunning'> & { readonly due?: AbortSignal };
 
 type OnProgress = (commandId: string, attemptId: string, progress: ExecutionProgress) => void;
 
@@ -78,7 +78,7 @@ export class Staging {
     // Nothing counts as staged until it is verified again. Under Cosmovisor the request is kept, because only it
     // records which files are the agent's.
     if (!renewed?.cosmovisor) await this.#orders.forget(request.binaryName);
-    return this.#run(order, renewed, isPrefetch ? PREFETCH_ACTIONS : STAGE_ACTIONS);
+    return this.#run({ ...order, due }, renewed, isPrefetch ? PREFETCH_ACTIONS : STAGE_ACTIONS);
   }
 
   /** The new request is written over the armed one only once its release has been verified. */

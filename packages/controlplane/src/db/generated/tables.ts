@@ -329,6 +329,14 @@ export interface NodeHoldsTable {
   expires_at: Date | null;
 }
 
+export interface NodeRotationsTable {
+  node_id: string;
+  state: 'in' | 'out' | 'returning';
+  reason: string;
+  since: Generated<Date>;
+  reported_at: Generated<Date>;
+}
+
 export interface NodesTable {
   id: Generated<string>;
   name: string;
@@ -743,6 +751,7 @@ export interface Tables {
   node_enrollments: NodeEnrollmentsTable;
   node_heartbeats: NodeHeartbeatsTable;
   node_holds: NodeHoldsTable;
+  node_rotations: NodeRotationsTable;
   nodes: NodesTable;
   notification_channels: NotificationChannelsTable;
   notification_deliveries: NotificationDeliveriesTable;

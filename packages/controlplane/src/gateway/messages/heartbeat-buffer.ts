@@ -1,4 +1,4 @@
-import type { ComponentReport } from '@hoodcloud/contracts/wire/agent-v1';
+import type { ComponentReport, RotationReport } from '@hoodcloud/contracts/wire/agent-v1';
 import pg from 'pg';
 import { batched } from '../../db/batched.ts';
 import type { Database } from '../../db/database.ts';
@@ -6,6 +6,9 @@ import type { Logger } from '../../feature/feature.ts';
 import type { ChainEvaluators } from '../../health/chain-evaluators.ts';
 import { type ReceivedHeartbeat, storeHeartbeats } from '../../health/heartbeat-ingest.ts';
 import { countHeartbeats } from './gateway-metrics.ts';
+import type { RotationHeartbeat } from './sync-verdicts.ts';
+
+type BufferedHeartbeat = ReceivedHeartbeat & { readonly rotation?: RotationReport | undefined };
 
 /** Beyond this limit the oldest heartbeats are dropped. It is only reached in a long database outage. */
 const MOST_WAITING = 50_000;
@@ -21,19 +24,21 @@ export interface HeartbeatBufferOptions {
   readonly evaluators: ChainEvaluators;
   /** A heartbeat came on a session that another has superseded: its stream must end. */
   readonly onClosedSession: (nodeId: string, sessionId: string) => void;
+  /** Gets the stored heartbeats that ask whether their node may have traffic. Must not reject. */
+  readonly onRotations?: (heartbeats: readonly RotationHeartbeat[]) => Promise<void>;
 }
 
 /** Buffers heartbeats from many agents and stores them in batches. */
 export class HeartbeatBuffer {
   readonly #options: HeartbeatBufferOptions;
-  #waiting: ReceivedHeartbeat[] = [];
-  #storing: ReceivedHeartbeat[] = [];
+  #waiting: BufferedHeartbeat[] = [];
+  #storing: BufferedHeartbeat[] = [];
 
   constructor(options: HeartbeatBufferOptions) {
     this.#options = options;
   }
 
-  add(heartbeat: ReceivedHeartbeat): void {
+  add(heartbeat: BufferedHeartbeat): void {
     this.#waiting.push(heartbeat);
   }
 
@@ -70,7 +75,7 @@ export class HeartbeatBuffer {
    * whole batch would make the same healthy neighbors appear down.
    * @param parts consumed from the front; if this throws, the remaining parts have not been stored
    */
-  async #storeParts(parts: ReceivedHeartbeat[][]): Promise<void> {
+  async #storeParts(parts: BufferedHeartbeat[][]): Promise<void> {
     let splits = 0;
     for (let part = parts[0]; part; part = parts[0]) {
       const refusal = await this.#store(part);
@@ -89,7 +94,7 @@ export class HeartbeatBuffer {
   }
 
   /** @returns the error if the database rejected the data, in which case nothing is stored */
-  async #store(heartbeats: readonly ReceivedHeartbeat[]): Promise<pg.DatabaseError | null> {
+  async #store(heartbeats: readonly BufferedHeartbeat[]): Promise<pg.DatabaseError | null> {
     const { db, evaluators, onClosedSession } = this.#options;
     try {
       const accepted = await storeHeartbeats(db, evaluators, heartbeats);
@@ -97,6 +102,10 @@ export class HeartbeatBuffer {
       for (const { nodeId, sessionId } of late) onClosedSession(nodeId, sessionId);
       countHeartbeats('stored', heartbeats.length - late.length);
       countHeartbeats('session_over', late.length);
+      const asking = heartbeats.flatMap(({ nodeId, sessionId, rotation }) =>
+        rotation && accepted.has(sessionId) ? [{ nodeId, sessionId, rotation }] : [],
+      );
+      if (asking.length > 0) await this.#options.onRotations?.(asking);
       return null;
     } catch (error) {
       if (isRefusalOfData(error)) return error;

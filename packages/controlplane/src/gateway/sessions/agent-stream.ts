@@ -8,6 +8,7 @@ import {
   GoAway_Reason,
   type GovernanceQuery,
   type Preflight,
+  type SyncVerdict,
   type Welcome,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import type { SessionEnd } from '../../nodes/agent-session-store.ts';
@@ -86,6 +87,10 @@ export class AgentStream {
 
   governanceQuery(query: GovernanceQuery): void {
     this.#send({ case: 'governanceQuery', value: query });
+  }
+
+  syncVerdict(verdict: SyncVerdict): void {
+    this.#send({ case: 'syncVerdict', value: verdict });
   }
 
   resultAck(commandId: string): void {

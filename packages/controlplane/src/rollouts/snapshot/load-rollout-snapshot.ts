@@ -18,6 +18,7 @@ import type { RolloutControlsTable, RolloutsTable } from '../../db/generated/tab
 import { isOnline, silenceCountsFrom } from '../../nodes/liveness.ts';
 import { loadDuties } from '../../nodes/node-duties.ts';
 import { loadHolds } from '../../nodes/node-holds.ts';
+import { loadAwaitedInRotation } from '../../nodes/node-rotations.ts';
 import { VOTING_POWER } from '../../nodes/voting-power.ts';
 import { loadBudgets } from '../../policies/load-budgets.ts';
 import { loadPolicies } from '../../policies/load-policies.ts';
@@ -117,6 +118,7 @@ export async function loadRolloutSnapshot(
     chain,
     fleet: awaiting,
     overrides: await loadOverrides(db, rollout.leader_id ?? rolloutId),
+    ...(only === null && (await loadAwaitedInRotation(db, rollout, [...fleet.keys()]))),
     trust: await loadTrustOf(db, rollout, chains),
     windows: await loadPolicies(db, 'maintenance_window'),
     freezes: await loadPolicies(db, 'freeze'),

@@ -18,6 +18,7 @@ import { nodeBusy } from './node-busy.ts';
 import { nodeHeld } from './node-held.ts';
 import { nodeQuarantined } from './node-quarantined.ts';
 import { onDuty } from './on-duty.ts';
+import { outOfRotation } from './out-of-rotation.ts';
 import { quorumGuard } from './quorum-guard.ts';
 import { scheduledHeight } from './scheduled-height.ts';
 import { scheduledStart } from './scheduled-start.ts';
@@ -46,6 +47,7 @@ export const START_GATE_NAMES = [
   'agent_offline',
   'on_duty',
   'quorum_guard',
+  'out_of_rotation',
   'disruption_budget',
   'max_in_flight',
 ] as const;
@@ -67,6 +69,7 @@ const GATES_OF_AVAILABILITY: readonly StartGateName[] = [
   'upgraded_nodes',
   'on_duty',
   'quorum_guard',
+  'out_of_rotation',
   'disruption_budget',
 ];
 const GATES_AT_A_FORK = START_GATE_NAMES.filter((name) => !GATES_OF_AVAILABILITY.includes(name));
@@ -100,6 +103,7 @@ const START_GATES: Readonly<Record<StartGateName, StartGate>> = {
   agent_offline: agentOffline,
   on_duty: onDuty,
   quorum_guard: quorumGuard,
+  out_of_rotation: outOfRotation,
   disruption_budget: disruptionBudget,
   max_in_flight: maxInFlight,
 };

@@ -52,6 +52,11 @@ export interface RolloutSnapshot {
   readonly catchingUp?: readonly CatchingUp[];
   /** Upgraded nodes that went wrong after their health check; omitted if there are none. */
   readonly troubled?: readonly TroubledNode[];
+  /** By each node that has traffic: a node of its type that is not back from a drain. `since` is in epoch milliseconds. */
+  readonly awaitedInRotation?: ReadonlyMap<
+    string,
+    { readonly nodeId: string; readonly why: string; readonly since: number }
+  >;
   /** The nodes that later components of its group are staging; omitted if there are none. */
   readonly laterStaging?: readonly StagingNodeFacts[];
   /** Missing heartbeats before this time are due to a control plane outage. Omitted when no outage is known. */
