@@ -5,6 +5,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { Notifications } from '../db/notifications.ts';
 import { READINGS_CHANNEL } from '../health/heartbeat-ingest.ts';
 import { heightDisagreements } from '../health/height-disagreements.ts';
+import { loadAwaitedInRotation } from '../nodes/node-rotations.ts';
 import { eventually } from '../testing/gateway/eventually.ts';
 import { GatewayFixture } from '../testing/gateway/gateway-fixture.ts';
 import { componentReport, type WireAgent } from '../testing/gateway/wire-agent.ts';
@@ -52,6 +53,27 @@ describe('a heartbeat', () => {
     const { agent } = await connectedNode('metrics');
     const wanted = (await agent.welcome()).metricsWanted;
     expect(wanted).toMatchObject([{ binaryName: 'cometbft', metricNames: ['catching_up', 'height'] }]);
+  });
+
+  it('with a rotation is answered with a verdict, and a returning node holds only those that have traffic', async () => {
+    const report = async (state: string, height: number) => {
+      const { nodeId, agent } = await connectedNode('pool');
+      const rotation = { state, reason: 'syncing', processes: state };
+      agent.send({ case: 'heartbeat', value: { components: [withMetrics({ height, catching_up: 0 })], rotation } });
+      await eventually(async () => expect(agent.heard.at(-1)?.message.case).toBe('syncVerdict'));
+      return { nodeId, verdict: agent.heard.at(-1)?.message.value };
+    };
+    const [serving, out, returning] = [await report('in', 50), await report('out', 50), await report('returning', 40)];
+    expect(serving.verdict).toMatchObject({ processes: 'in', reason: '', behind: false });
+    expect(returning.verdict).toMatchObject({ reason: '10 blocks behind', behind: true });
+
+    const ids = [serving, out, returning].map(({ nodeId }) => nodeId);
+    const load = (at: number) =>
+      loadAwaitedInRotation(fixture.db, { chain_profile_id: 'pool', created_at: new Date(at) }, ids);
+    expect([...(await load(Date.now())).awaitedInRotation]).toMatchObject([
+      [serving.nodeId, { nodeId: returning.nodeId }],
+    ]);
+    expect(await load(Date.now() + 86_400_000)).toEqual({});
   });
 
   it('wakes health checks only if its node is in maintenance', async () => {

@@ -145,6 +145,25 @@ it('waits for a confirmation only when it runs a hook after the health check', a
   expect((await attempt()).row.status).toBe('succeeded');
 });
 
+it('a rollback runs the drain hooks, and fails if the node is not put back', async () => {
+  const hooks = JSON.stringify([{ ...JSON.parse(AFTER_HEALTH)[0], drains: true }]);
+  const { rolloutId, nodeId } = await attempt({ hooks });
+  await lab.db
+    .updateTable('nodes')
+    .set({ agent_capabilities: ['rollback_hooks'] })
+    .where('id', '=', nodeId)
+    .execute();
+  lab.script.agent = ({ operation }) =>
+    operation === 'CONFIRM' ? { outcome: 'refused', error: 'the balancer said no' } : { outcome: 'completed' };
+  await lab.order(rolloutId, 'rollback');
+  await lab.until(rolloutId, 'rolled_back', 'paused', 'failed');
+  expect(lab.commandsOf(rolloutId, 'UPGRADE')[1]?.payload.hooks).toMatchObject([{ name: 'check', inRollback: true }]);
+  expect(await lab.row(rolloutId, nodeId)).toMatchObject({
+    status: 'failed',
+    error_message: expect.stringContaining('the balancer said no'),
+  });
+});
+
 it('a health check takes as long as the rollout specifies, and is not retried (spec, Activity Profiles)', async () => {
   lab.script.health = () => UNHEALTHY;
   const { nodeId } = await attempt({ health_wait_ms: 4321 });

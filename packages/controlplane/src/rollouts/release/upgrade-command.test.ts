@@ -127,7 +127,7 @@ describe('hooks', () => {
   });
   const hooks = hooksOf(chain, 'geth', manifest);
 
-  it('come from the chain, the binary and the manifest, in that order, and are sent only for upgrades', () => {
+  it('come from the chain, the binary and the manifest, in that order, and are not repeated by a rollback', () => {
     const stored = { hooks: hooks as unknown as RolloutRow['hooks'] };
     const travelled = sent(stored, {}).hooks;
     expect(travelled.map(({ name }) => name)).toEqual(['every', 'own', 'compact']);
