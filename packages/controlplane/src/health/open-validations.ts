@@ -83,16 +83,21 @@ async function pageAfter(
            c.best_height as "bestHeight", extract(epoch from c.grew_at)::float8 * 1000 as "heightGrewAt",
            c.block_interval_ms as "blockIntervalMs", v.baseline,
            extract(epoch from v.stalled_at)::float8 * 1000 as "stalledAt", rn.attempt_direction as direction,
-           o.status as "rolloutStatus", o.migration_type as "migrationType", o.strategy, o.activation,
-           o.start_at_height as "startAtHeight", o.resync, n.node_type as "nodeType",
+           o.status as "rolloutStatus", coalesce(host.migration_type, o.migration_type) as "migrationType", o.strategy, o.activation,
+           o.start_at_height as "startAtHeight", coalesce(host.resync, o.resync) as resync, n.node_type as "nodeType",
            (select (a.result ->> 'restarts')::int from agent_commands a
-             where a.attempt_id = v.attempt_id and a.operation = 'UPGRADE') as "restartsAtStart", r.readings
+             where a.attempt_id = v.attempt_id and a.operation = 'UPGRADE'
+               -- restarts while another component of the host was changed do not count
+               and (o.leader_id is null or a.ended_at >= v.since)) as "restartsAtStart", r.readings
       from (select * from health_validations
              where ${which} and baseline is not null and ${id ? sql`id > ${id}` : sql`true`}
              order by id limit ${PAGE}) v
       join nodes n on n.id = v.node_id
       join rollouts o on o.id = v.rollout_id
       join rollout_nodes rn on rn.id = v.rollout_node_id
+      -- Components that change together are judged by the riskiest of them, and 'breaking' sorts first.
+      left join lateral (select min(p.migration_type) as migration_type, bool_or(p.resync) as resync
+                           from rollouts p where p.leader_id = o.leader_id) host on true
       left join agent_sessions s on s.node_id = v.node_id and s.ended_at is null
       left join chain_heights c on c.chain_profile_id = n.chain_profile_id
       left join lateral (${readingsOf(sql`h.received_at > greatest(v.since, ${oldest})`)}) r on true
