@@ -43,7 +43,7 @@ interface Ordered {
 const UNHARMED: readonly Fault[] = ['agent_killed', 'power_lost', 'network_cut', 'control_plane_gone'];
 /** Where the enabled service must not come up by itself: something may be half changed. */
 const HELD =
-  /^(after:stop_node|(before|during|after):(install_artifact|write_configs|reload_daemon)|before:start_node)$/;
+  /^(after:stop_node|(before|during|after):(take_checkpoint|install_artifact|write_configs|reload_daemon)|before:start_node)$/;
 
 /** Where the new version may have been started before a write fails. */
 const MAY_RUN_NEW = /^after:write_configs$|^during:write_configs$|:(reload_daemon|start_node)$/;
@@ -200,6 +200,7 @@ export class CrashLane {
     const reported = await this.#result(commandId);
     if (reported !== 'completed') throw new Error(`the upgrade that is to be recalled ended ${reported}`);
     await this.#endRow(rolloutNodeId);
+    await this.#layout?.migrate?.(this.#crash.host);
     return this.#command('COMPENSATE', to, attemptId);
   }
 
@@ -310,6 +311,7 @@ export class CrashLane {
         targetVersion: to.version,
         artifact: { kind, url: to.url, checksum: to.checksum, ...to.artifact },
         ...(this.#layout?.replacesLink && { linkPolicy: LinkPolicy.REPLACE, releaseName: to.version }),
+        ...(this.#layout?.checkpoint && { checkpoint: { mode: this.#layout.checkpoint } }),
         configFiles: RUNTIMES[this.adapter].configsOf(to.version),
         budgets: { stableMs: 200 },
       },
@@ -368,7 +370,7 @@ export class CrashLane {
  */
 function mayLieInStop(release: CrashCell['release'], point: string): boolean {
   if (release === 'recalled') return point === 'during-undo:start_node';
-  return point === 'during:verify_artifact' || point === 'during:stop_node';
+  return ['during:verify_artifact', 'during:prepare_checkpoint', 'during:stop_node'].includes(point);
 }
 
 /** The agent cleans up last, and after a disk fault only once the disk is writable. */

@@ -9,12 +9,16 @@ import { type Release, SERVICE, SERVICE_SCRIPT } from './small-service.ts';
 export const LAYOUTS = ['files', 'directory', 'linked', 'script', 'package'] as const;
 export type LayoutName = (typeof LAYOUTS)[number];
 
-/** The service under systemd as a release of several files. */
+/** The service as a release of several files, or with chain data. */
 export interface CrashLayout {
   readonly releases: Releases;
   /** The component's own lines in agent.yaml. */
   readonly component: string;
   readonly replacesLink?: boolean;
+  /** The mode of the checkpoint that each upgrade asks for. */
+  readonly checkpoint?: string;
+  /** What a release does to the data before it is recalled. */
+  readonly migrate?: (host: Host) => Promise<void>;
   /** Rearranges a host that runs the first release's binary. */
   readonly install: (host: Host) => Promise<void>;
   /** Removes what an earlier cell left of the release. */

@@ -56,6 +56,8 @@ const DEBIAN_PACKAGES = {
   iptables: 'iptables',
   'util-linux': 'nsenter',
   strace: 'strace',
+  xfsprogs: 'mkfs.xfs',
+  'btrfs-progs': 'mkfs.btrfs',
   'busybox-static': 'busybox',
   procps: 'ps',
   'docker.io': 'dockerd',

@@ -116,7 +116,13 @@ export class SavedTree {
     { to, live, isStopped }: { readonly to: string; readonly live: string; readonly isStopped: boolean },
     signal: AbortSignal,
   ): Promise<void> {
-    const options = ['-P', '--preserve=all', '--remove-destination', `--reflink=${this.#clones ? 'always' : 'auto'}`];
+    // Before the stop, a refused clone leads to a new plan. After it, a copy is the only way left.
+    const options = [
+      '-P',
+      '--preserve=all',
+      '--remove-destination',
+      `--reflink=${this.#clones && !isStopped ? 'always' : 'auto'}`,
+    ];
     for (let at = 0; at < sources.length; at += FILES_PER_COPY) {
       const batch = sources.slice(at, at + FILES_PER_COPY);
       await runTool('cp', [...options, '-t', `${to}/`, ...batch], live, signal).catch((error: unknown) => {

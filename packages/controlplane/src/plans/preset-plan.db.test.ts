@@ -1,6 +1,6 @@
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import { PRESETS } from '@hoodcloud/contracts/presets/presets';
-import { checksumOf } from '@hoodcloud/testkit/rows';
+import { checksumOf, insertNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ChainFiles } from '../manifests/chain-files.ts';
 import { budgetsOf, loadCommandSettings } from '../rollouts/release/upgrade-command.ts';
@@ -46,4 +46,23 @@ it("a command has its component's timeouts, unless runtime.yaml sets them", asyn
   expect(await budgets('plain', 'cl')).toMatchObject({ stop_node: 180_000 });
   expect(await budgets('plain', 'exporter')).toEqual({});
   expect(await budgets('tuned', 'el')).toMatchObject({ stop_node: 7000, acquire_artifact: 900_000 });
+});
+
+it('a plan keeps a node whose agent takes no checkpoint, and says so', async () => {
+  await api.writeConfig('aged/profile.yaml', 'chain_profile_id: aged\nbinaries: [{ name: cometbft, extends: geth }]');
+  const node = { chain_profile_id: 'aged', node_type: 'full' };
+  await insertNode(api.db, { ...node, name: 'older', agent_capabilities: ['json_probes'] });
+  await insertNode(api.db, { ...node, name: 'newer', agent_capabilities: ['json_probes', 'checkpoints'] });
+  const { body } = await api.call<RolloutPlanView>('POST', '/rollouts/plan', {
+    chain_profile_id: 'aged',
+    node_type: 'full',
+    binary_name: 'cometbft',
+    strategy: 'canary',
+    migration_type: 'breaking',
+    target_version: 'v2',
+    target_binary_url: 'https://example.org/v2',
+    target_binary_checksum: checksumOf('b'),
+  });
+  expect(body.ineligible).toEqual([]);
+  expect(body.warnings[0]).toMatch(/^No checkpoint is taken on older, whose agent is too old.*which damages it/);
 });
