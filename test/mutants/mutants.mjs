@@ -297,6 +297,14 @@ export const MUTANTS = [
     test: `${AGENT}/probes/component-probes.test.ts`,
   },
   {
+    name: 'restore-turns-signing-state-back',
+    guarantee: 'A restore never changes a key or turns signing state back.',
+    file: `${AGENT}/checkpoint/scope.ts`,
+    find: 'liveNames.includes(name) || isKeyOrSigningState(name)',
+    replace: 'isKeyOrSigningState(name)',
+    test: `${AGENT}/upgrade/actions/checkpoint-actions.test.ts`,
+  },
+  {
     name: 'creator-approves',
     guarantee: "With two-person approval, a rollout's creator cannot approve it through a key that they created.",
     file: `${CONTROL_PLANE}/auth/same-person.ts`,

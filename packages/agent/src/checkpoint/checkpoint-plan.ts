@@ -1,8 +1,8 @@
 import { constants } from 'node:fs';
 import { copyFile, type FileHandle, open, statfs } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
+import type { CheckpointMethod } from '@hoodcloud/domain/plan/checkpoint-policy';
 import { bytesText } from '@hoodcloud/domain/release/bytes-text';
-import type { CheckpointMethod } from '@hoodcloud/domain/release/checkpoint-policy';
 import { AgentError, errnoOf } from '../errors/agent-error.ts';
 import { namesInFolder } from '../host/read-if-there.ts';
 import { isWithin, resolveLinks } from '../host/resolve-links.ts';

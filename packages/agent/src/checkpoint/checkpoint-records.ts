@@ -1,6 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { CheckpointMethod } from '@hoodcloud/domain/release/checkpoint-policy';
+import type { CheckpointMethod } from '@hoodcloud/domain/plan/checkpoint-policy';
 import { removeDurably, renameDurably, replaceFile, syncFolder } from '../host/atomic-file.ts';
 import { namesInFolder, readTextIfThere } from '../host/read-if-there.ts';
 import { lstatIfThere } from './pinned-directory.ts';

@@ -1,4 +1,4 @@
-import { CHECKPOINT_MODES } from '@hoodcloud/domain/release/checkpoint-policy';
+import { CHECKPOINT_MODES } from '@hoodcloud/domain/plan/checkpoint-policy';
 import { RELEASE_LAYOUTS } from '@hoodcloud/domain/release/target-artifact';
 import { MIGRATION_TYPES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { z } from 'zod';

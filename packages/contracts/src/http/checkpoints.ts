@@ -1,4 +1,4 @@
-import { CHECKPOINT_METHODS } from '@hoodcloud/domain/release/checkpoint-policy';
+import { CHECKPOINT_METHODS } from '@hoodcloud/domain/plan/checkpoint-policy';
 import { z } from 'zod';
 
 /** A node's chain data as it was when an upgrade stopped the node. */

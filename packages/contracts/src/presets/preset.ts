@@ -1,4 +1,4 @@
-import type { ChainData } from '@hoodcloud/domain/release/checkpoint-policy';
+import type { ChainData } from '@hoodcloud/domain/plan/checkpoint-policy';
 import type { ChainProfile, ComponentHealthRules } from '../files/chain-profile.ts';
 import type { ChainRuntime } from '../files/chain-runtime.ts';
 import type { ReleaseSource } from '../files/release-source.ts';

@@ -1,6 +1,6 @@
 import type { CheckpointView } from '@hoodcloud/contracts/http/checkpoints';
 import { ArtifactKind, type ComponentReport, RuntimeType } from '@hoodcloud/contracts/wire/agent-v1';
-import { CHECKPOINT_METHODS } from '@hoodcloud/domain/release/checkpoint-policy';
+import { CHECKPOINT_METHODS } from '@hoodcloud/domain/plan/checkpoint-policy';
 import type { ApplicationHealth } from '@hoodcloud/domain/state/node-state';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';

@@ -15,7 +15,7 @@ import {
   CHECKPOINT_MODES,
   type CheckpointPolicy,
   DEFAULT_CHECKPOINT_MS,
-} from '@hoodcloud/domain/release/checkpoint-policy';
+} from '@hoodcloud/domain/plan/checkpoint-policy';
 import type { AgentOperation } from '@hoodcloud/domain/state/agent-operation';
 import type { VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import { checksumOf } from '../../host/file-hash.ts';

@@ -1,5 +1,5 @@
 import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
-import { DEFAULT_CHECKPOINT_MS } from '@hoodcloud/domain/release/checkpoint-policy';
+import { DEFAULT_CHECKPOINT_MS } from '@hoodcloud/domain/plan/checkpoint-policy';
 import { type AgentOperation, attemptId } from '@hoodcloud/domain/state/agent-operation';
 import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
 import { rollbackHooks } from '@hoodcloud/domain/state/rollback-hooks';

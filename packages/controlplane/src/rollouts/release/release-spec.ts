@@ -1,7 +1,7 @@
 import { type WireConfigEdit, wireConfigEdit, wireHaltConfig } from '@hoodcloud/contracts/files/config-edit';
 import { type WireArgsChange, wireArgsChange } from '@hoodcloud/contracts/files/container-change';
 import type { UpgradeManifest } from '@hoodcloud/contracts/files/upgrade-manifest';
-import type { CheckpointMode } from '@hoodcloud/domain/release/checkpoint-policy';
+import type { CheckpointMode } from '@hoodcloud/domain/plan/checkpoint-policy';
 import type { ReleaseFile, ReleaseLayout } from '@hoodcloud/domain/release/target-artifact';
 
 /**

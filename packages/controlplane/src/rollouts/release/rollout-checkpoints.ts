@@ -1,6 +1,6 @@
 import type { Preset } from '@hoodcloud/contracts/presets/preset';
+import { type CheckpointPolicy, checkpointPolicy } from '@hoodcloud/domain/plan/checkpoint-policy';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
-import { type CheckpointPolicy, checkpointPolicy } from '@hoodcloud/domain/release/checkpoint-policy';
 import type { RolloutRow } from '../store/rollout-row.ts';
 import { releaseSpecOf, type WithReleaseSpec } from './release-spec.ts';
 

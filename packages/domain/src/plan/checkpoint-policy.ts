@@ -1,5 +1,5 @@
+import { isSameMinor } from '../release/find/compare-versions.ts';
 import type { MigrationType } from '../state/rollout-strategy-name.ts';
-import { isSameMinor } from './find/compare-versions.ts';
 
 /** What a manifest may ask for. */
 export const CHECKPOINT_MODES = ['auto', 'required', 'off'] as const;
