@@ -14,6 +14,7 @@ const NAMES: Readonly<Record<KeyFileKind, readonly RegExp[]>> = {
     /^validator[.-]db$/, // Prysm, Lodestar
     /^(tower|vote_history)-.+\.bin/, // Agave
     /^secure[-_](data|storage)\.json/, // Aptos
+    /(^|[-_])sign(er|ing)?[-_]state|^last[-_]signed/,
   ],
   key: [
     /^(priv_validator|node|validator)_key\.json|^priv_validator\.json$/, // CometBFT, NEAR
