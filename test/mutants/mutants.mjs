@@ -108,7 +108,7 @@ export const MUTANTS = [
     name: 'signing-state-written',
     guarantee: 'An upgrade never writes keys or signing state.',
     file: `${AGENT}/host/confined-path.ts`,
-    find: 'REFUSED_NAMES.some((name) => name.test(basename(path))) || ',
+    find: "kind === 'signing_state' || ",
     replace: '',
     test: `${AGENT}/host/confined-path.test.ts`,
   },

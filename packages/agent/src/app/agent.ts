@@ -3,6 +3,7 @@ import { mkdir } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { type Command, type CommandResult, type HelloSchema, Operation } from '@hoodcloud/contracts/wire/agent-v1';
+import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import type { Logger } from 'pino';
 import { adapterFor, type SharedByAdapters } from '../components/component-adapters.ts';
 import { checkpointsFor } from '../components/component-checkpoints.ts';
@@ -23,6 +24,7 @@ import { SocketServer } from '../local-cli/rollback/socket-server.ts';
 import { ComponentProbes } from '../probes/component-probes.ts';
 import { NodeRotation } from '../readiness/node-rotation.ts';
 import { CommandCredentials } from '../runtime/artifacts/download/command-credentials.ts';
+import { openBackups } from '../runtime/kinds/open-backups.ts';
 import { isOwnComponent, ownComponent } from '../self-upgrade/own-component.ts';
 import type { RestartGate } from '../self-upgrade/restart-gate.ts';
 import { SelfUpgrade } from '../self-upgrade/self-upgrade.ts';
@@ -88,7 +90,11 @@ export async function openNode(config: AgentConfig, host: HostParts, log: Logger
 
 async function prepareComponents(config: AgentConfig, shared: SharedByAdapters, log: Logger) {
   const components = config.components.map((component) => {
-    const node = { dataDir: component.data_dir, runtime: adapterFor(config, component, shared) };
+    const node = {
+      dataDir: component.data_dir,
+      backupHome: component.backup_dir,
+      runtime: adapterFor(config, component, shared),
+    };
     return {
       ...node,
       binaryName: component.binary_name,
@@ -101,7 +107,13 @@ async function prepareComponents(config: AgentConfig, shared: SharedByAdapters, 
       }),
     };
   });
-  for (const { binaryName, runtime, needsPreparing } of components) {
+  for (const { binaryName, runtime, needsPreparing, dataDir } of components) {
+    // The agent's own backup may be in use by the copy that upgrades it.
+    if (needsPreparing && binaryName !== AGENT_BINARY_NAME) {
+      await openBackups(dataDir).catch((err: unknown) =>
+        log.warn({ err, component: binaryName }, 'the node may be unable to list its backups'),
+      );
+    }
     if (needsPreparing) await runtime.prepare();
     for (const warning of await runtime.warnings()) log.warn({ component: binaryName }, warning);
   }

@@ -110,7 +110,9 @@ export async function leaveHost(
 async function listBackupFolders(stateDir: string, nodes: readonly AgentConfig[]): Promise<void> {
   const path = join(stateDir, 'backup-folders');
   const listed = ((await readTextIfThere(path)) ?? '').split('\n').filter((line) => line !== '');
-  const folders = nodes.flatMap(({ components }) => components.map(({ data_dir }) => backupRoot(data_dir)));
+  const folders = nodes.flatMap(({ components }) =>
+    components.map(({ data_dir, backup_dir }) => backupRoot(backup_dir ?? data_dir)),
+  );
   await replaceFile(path, [...new Set([...listed, ...folders])].map((folder) => `${folder}\n`).join(''));
 }
 

@@ -36,7 +36,7 @@ export async function upgradeAgent(host: AgentConfig, log: Logger): Promise<void
       log.error({ err: error, path }, 'could not read an attempt record; it was quarantined'),
     );
     const runtime = adapterFor(config, own, { ...sharedByAdapters(), gateway: gatewayFiles(config) });
-    const component = { binaryName: own.binary_name, dataDir: own.data_dir, runtime };
+    const component = { binaryName: own.binary_name, dataDir: own.data_dir, backupHome: own.backup_dir, runtime };
     await carryOut(new Handovers(host.state_dir), store, component, log);
   } finally {
     lock.close();

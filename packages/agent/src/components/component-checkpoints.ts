@@ -9,6 +9,7 @@ export function checkpointsFor(config: AgentConfig, component: ComponentConfig):
   const programs = config.components.flatMap((one) => [
     one.install_path,
     one.releases_dir,
+    one.backup_dir,
     ...(one.release_files ?? []),
     ...one.hook_programs,
   ]);

@@ -1,7 +1,7 @@
-import { mkdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { removeDurably, replaceFile } from '../host/atomic-file.ts';
 import { HostError } from '../host/host-error.ts';
+import { makeListable } from '../host/listable-directory.ts';
 import { namesInFolder, readTextIfThere } from '../host/read-if-there.ts';
 import type { FileChange } from './file-change.ts';
 
@@ -41,7 +41,7 @@ export class JournalFile<Content extends Journal> {
     const encoded = (content: Buffer | null) => content && { base64: content.toString('base64') };
     const changes = journal.changes.map((one) => ({ ...one, before: encoded(one.before), after: encoded(one.after) }));
     const attributes = { mode: 0o600, uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
-    await mkdir(backupDir, { recursive: true, mode: 0o700 });
+    await makeListable(backupDir);
     await replaceFile(join(backupDir, this.#name), `${JSON.stringify({ ...journal, changes })}\n`, attributes);
   }
 

@@ -82,6 +82,10 @@ export const componentFields = z.strictObject({
     z.optional(checkpointFields),
     'What a checkpoint of the chain data covers, and how long it is kept.',
   ),
+  backup_dir: described(
+    z.optional(absolutePath),
+    'Holds `.upgrade-backup` instead of `data_dir`, for a node that reads or changes every file there. Each node needs its own.',
+  ),
   config_roots: described(
     orDefault(z.array(absolutePath), []),
     'The only directories in which an upgrade may write config files.',

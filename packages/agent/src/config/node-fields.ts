@@ -107,8 +107,10 @@ function claimsOf(
   ];
 }
 
-function componentClaims({ install_path, data_dir, runtime }: ComponentConfig, at: PropertyKey[]): Claim[] {
+function componentClaims({ install_path, data_dir, backup_dir, runtime }: ComponentConfig, at: PropertyKey[]): Claim[] {
   const claims: Claim[] = [{ what: `the data directory ${data_dir}`, path: [...at, 'data_dir'] }];
+  if (backup_dir !== undefined)
+    claims.push({ what: `the backup directory ${backup_dir}`, path: [...at, 'backup_dir'] });
   if (install_path !== null) claims.push({ what: `the binary ${install_path}`, path: [...at, 'install_path'] });
   if (runtime.type === 'docker') {
     claims.push({ what: `the container ${runtime.container} of ${runtime.socket}`, path: [...at, 'runtime'] });

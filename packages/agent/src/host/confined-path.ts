@@ -1,18 +1,9 @@
 import { realpath } from 'node:fs/promises';
-import { basename, dirname, isAbsolute, normalize, sep } from 'node:path';
+import { dirname, isAbsolute, normalize, sep } from 'node:path';
+import { keyFileKind } from '@hoodcloud/domain/node/key-files';
 import { errnoOf } from '../errors/agent-error.ts';
 import { followLinks } from './atomic-file.ts';
 import { HostError } from './host-error.ts';
-
-/** Restoring an old signing state causes double signing, and keys are not configuration. */
-const REFUSED_NAMES = [
-  /^priv_validator_(state|key)\.json$/,
-  /^(node_key|keystore.*|.*_keystore)\.json$/,
-  /^keystore(-.*)?$/,
-  /^slashing[-_]?protection.*$/,
-  /\.(sqlite|db|ldb|sst|pem|key)$/,
-];
-const REFUSED_FOLDERS = /^(keystores?|keyring-.*|slashing[-_]?protection|validator_keys|secrets)$/;
 
 /**
  * Checks that an upgrade may write a config path, and returns the real file behind it.
@@ -34,8 +25,12 @@ export async function confinePath(path: string, roots: readonly string[]): Promi
 
 /** Whether the path has a well-known name of a key, a signing state or a database. */
 export function isKeyOrState(path: string): boolean {
-  const folders = dirname(path).split(sep);
-  return REFUSED_NAMES.some((name) => name.test(basename(path))) || folders.some((name) => REFUSED_FOLDERS.test(name));
+  const kind = keyFileKind(path);
+  return kind === 'key' || kind === 'signing_state' || isDatabase(path);
+}
+
+export function isDatabase(path: string): boolean {
+  return /\.(sqlite|db|ldb|sst)$/.test(path);
 }
 
 function refuseByName(path: string): void {

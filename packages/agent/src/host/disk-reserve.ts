@@ -8,6 +8,7 @@ import { areWritable } from './disk-trouble.ts';
 import { checksumOf } from './file-hash.ts';
 import { nearestExisting } from './free-space.ts';
 import { explainingHostErrors } from './host-error.ts';
+import { lostProtection, makeListable } from './listable-directory.ts';
 import { namesInFolder, readTextIfThere } from './read-if-there.ts';
 import { keptName, spareName, withReserveIn } from './reserve-access.ts';
 
@@ -129,7 +130,7 @@ export class ReserveBuilder {
 
   /** Where `keptFor(path)` looks, on the mount of `folder`. */
   async pathFor(path: string, folder: string): Promise<string> {
-    return join(await this.#directoryOn(folder), keptName(path));
+    return join(await this.#directoryOn(folder, true), keptName(path));
   }
 
   /** Adds files that `replaceFile` can overwrite in `folder`, one for each write. */
@@ -158,16 +159,21 @@ export class ReserveBuilder {
     }
   }
 
-  async #directoryOn(wanted: string): Promise<string> {
+  /** @param holdsLinks the files of `wanted` get hard links there, which must not be easier to reach than they are */
+  async #directoryOn(wanted: string, holdsLinks = false): Promise<string> {
     const folder = await nearestExisting(wanted);
     const mount = mountOf(folder);
-    const known = this.#places.find(({ id, device }) => id === mount.id && device === mount.device);
+    const isSafe = (directory: string): boolean =>
+      !holdsLinks || directory === this.#home || lostProtection(folder, directory) === null;
+    const known = this.#places.find(
+      ({ id, device, directory }) => id === mount.id && device === mount.device && isSafe(directory),
+    );
     if (known !== undefined) return known.directory;
     // In a release's directory, names with this prefix count as the agent's and not the operator's.
     const directory = join(folder, `.download-reserve.${checksumOf(this.#home).slice(-8)}`);
     await this.#record([...this.#places.map((one) => one.directory), directory]);
     await rm(directory, { recursive: true, force: true });
-    await mkdir(directory, { mode: 0o700 });
+    await makeListable(directory);
     this.#places.push({ ...mount, directory });
     return directory;
   }

@@ -24,27 +24,36 @@ const NAMES: Readonly<Record<KeyFileKind, readonly RegExp[]>> = {
     /^(nodekey|key|discovery-secret|network-keys|peer-id\.json|secret_ed25519|node\.key\.plain)$/, // peer identities
     /keypair.*\.json$/, // Agave
     /^(private-keys|validator(-full-node)?-identity)\.yaml$/, // Aptos
-    /^wallet\.dat$/,
+    /^wallet\.dat$|^(node|staker|signer)\.key$/,
   ],
   credential: [
     /^jwt([-_.]?secret)?(\.(hex|txt))?$/,
-    /^(keys|wallets?|staker\.crt|identity\.json|validator_definitions\.yml|api-token\.txt|auth-token)$/,
+    /^(staker\.crt|identity\.json|validator_definitions\.yml|api-token\.txt|auth-token)$/,
     /(^|[-_.])(mnemonic|password|secret)(\.txt)?$/,
   ],
 };
 const KINDS = ['signing_state', 'key', 'credential'] as const;
-const KEY_EXTENSION = /\.(key|pem|p12|keystore)$/;
+/** Releases use these names too, for certificate bundles and proving keys. */
+const GENERIC: Readonly<Partial<Record<KeyFileKind, RegExp>>> = {
+  key: /\.(key|pem|p12|keystore)$/,
+  credential: /(^|\/)(keys|wallets?)(\/|$)/,
+};
 
 /**
  * What a path holds, by the well-known name of the file or of a directory above it; null for any other path.
  * Give it relative to the node's directory, so that the names above that do not count.
  */
 export function keyFileKind(path: string): KeyFileKind | null {
-  const names = path.split('/');
-  const has = (kind: KeyFileKind): boolean =>
-    (kind === 'key' && KEY_EXTENSION.test(path)) ||
-    names.some((name) => NAMES[kind].some((pattern) => pattern.test(name)));
-  return KINDS.find(has) ?? null;
+  return KINDS.find((kind) => GENERIC[kind]?.test(path) || hasName(path, kind)) ?? null;
+}
+
+/** Whether a client is known to use this very name, as opposed to a generic one such as `ca.pem`. */
+export function isClientKeyName(path: string): boolean {
+  return KINDS.some((kind) => hasName(path, kind));
+}
+
+function hasName(path: string, kind: KeyFileKind): boolean {
+  return path.split('/').some((name) => NAMES[kind].some((pattern) => pattern.test(name)));
 }
 
 /** Whether the live file must stay through every upgrade, rollback and restore. */

@@ -11,7 +11,7 @@ async function backupsOf({ records }: Patient, { config, adapter }: ExaminedComp
   const check = `${config.binary_name} backups`;
   const own = records.filter(({ binaryName }) => binaryName === config.binary_name);
   const needed = new Set(neededBackups(own));
-  const dirs = await listBackups(backupRoot(config.data_dir));
+  const dirs = await listBackups(backupRoot(config.backup_dir ?? config.data_dir));
   const whole = new Set<string>();
   for (const dir of dirs) if (await adapter.isBackedUp(dir)) whole.add(basename(dir));
   const findings = dirs

@@ -62,7 +62,7 @@ async function room({ config }: ExaminedComponent): Promise<Finding[]> {
     const target = config.install_path === null ? null : await followLinks(config.install_path);
     const size = target === null ? 0 : (await stat(target)).size;
     if (target !== null) await requireFreeSpace(dirname(target), 2 * size, FILES_OF_AN_UPGRADE);
-    await requireFreeSpace(config.data_dir, size, FILES_OF_AN_UPGRADE);
+    await requireFreeSpace(config.backup_dir ?? config.data_dir, size, FILES_OF_AN_UPGRADE);
     return [ok(check, 'there is enough space for another upgrade of this size')];
   } catch (error) {
     return [trouble(check, describeError(error).message, 'free some space before the next upgrade')];

@@ -80,6 +80,7 @@ function rollbackInThisProcess(
     binaryName: component.binary_name,
     dataDir: component.data_dir,
     checkpoints: checkpointsFor(config, component),
+    backupHome: component.backup_dir,
     runtime: adapterFor(config, component, shared),
   }));
   const environment = { store, log, rotation, faultPoint: faultPointFromEnvironment(process.env), now: Date.now };

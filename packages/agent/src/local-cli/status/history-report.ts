@@ -99,5 +99,5 @@ function outcomeOf(records: readonly AttemptRecord[], record: AttemptRecord): Pa
 /** Null for a component that is no longer configured. */
 function backupDirIn(config: AgentConfig, { binaryName, attemptId }: AttemptRecord): string | null {
   const component = config.components.find(({ binary_name }) => binary_name === binaryName);
-  return component === undefined ? null : join(backupRoot(component.data_dir), attemptId);
+  return component === undefined ? null : join(backupRoot(component.backup_dir ?? component.data_dir), attemptId);
 }

@@ -4,3 +4,11 @@ import { join } from 'node:path';
 export function backupRoot(dataDir: string): string {
   return join(dataDir, '.upgrade-backup');
 }
+
+/** The directory that holds a component's `.upgrade-backup`. */
+export function backupHomeOf(component: {
+  readonly dataDir: string;
+  readonly backupHome?: string | undefined;
+}): string {
+  return component.backupHome ?? component.dataDir;
+}

@@ -1,5 +1,5 @@
 import { constants } from 'node:fs';
-import { copyFile, mkdir, open, rm, stat } from 'node:fs/promises';
+import { copyFile, open, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { errnoOf } from '../../errors/agent-error.ts';
 import {
@@ -17,6 +17,7 @@ import { copyAttributes, type ExtendedAttributes, extendedAttributesOf } from '.
 import { type FileHashes, hashFile, hashFileIfThere } from '../../host/file-hash.ts';
 import { type RoomNeeded, requireRoom } from '../../host/free-space.ts';
 import { explainingHostErrors, HostError } from '../../host/host-error.ts';
+import { makeListable } from '../../host/listable-directory.ts';
 import { requireReplaceable } from '../../host/replaceable.ts';
 import { keptFor } from '../../host/reserve-access.ts';
 import { identifyRelease } from '../tree/inventory.ts';
@@ -29,6 +30,7 @@ import {
   readBackupManifest,
   writeBackupManifest,
 } from './backup-manifest.ts';
+import { makePrivately } from './private-copies.ts';
 
 interface FilesToBackUp {
   readonly backupDir: string;
@@ -60,9 +62,7 @@ export async function backUpFiles(wanted: FilesToBackUp): Promise<void> {
   const { backupDir, artifactPath } = wanted;
   await requireBackupPossible(wanted);
   await explainingHostErrors(`back up to ${backupDir}`, async () => {
-    for (const folder of FOLDERS) {
-      await mkdir(join(backupDir, folder), { recursive: true, mode: 0o700 });
-    }
+    for (const folder of FOLDERS) await makeListable(join(backupDir, folder));
     const artifact =
       artifactPath === null ? null : await backUp(wanted, artifactPath, join('binaries', basename(artifactPath)));
     const configs: BackedUpFile[] = [];
@@ -168,7 +168,9 @@ async function backUp(wanted: FilesToBackUp, path: string, copy: string): Promis
   const originalChecksum = await wanted.hashes.of(realPath);
   if (attributes === null || originalChecksum === null) return { path, realPath, content: null };
   const target = join(wanted.backupDir, copy);
-  await copyDurably(realPath, target, { mode: BACKUP_FILE_MODE, ...ownIds() });
+  await makePrivately(wanted.backupDir, target, (part) =>
+    copyDurably(realPath, part, { mode: BACKUP_FILE_MODE, ...ownIds() }),
+  );
   const copyChecksum = await hashFile(target, wanted.signal);
   if (copyChecksum !== originalChecksum) {
     throw new HostError('backup_failed', `${path} changed while it was copied, or the disk of ${target} is faulty`);

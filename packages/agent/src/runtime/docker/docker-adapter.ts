@@ -66,6 +66,8 @@ export interface DockerComponent extends SourceSettings {
   readonly stateDir: string;
   /** Path on the host. Without it, hooks cannot use `{data_dir}`. */
   readonly dataDir?: string | null;
+  /** `backup_dir`, which takes the place of the data directory for backups. */
+  readonly backupHome?: string | undefined;
   /** Binaries in the image, besides the container's own, that hooks may run. */
   readonly hookPrograms?: readonly string[];
 }
@@ -122,7 +124,7 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
       history,
     });
     this.#legacy = new LegacyBackups(engine, instances);
-    this.#backupRoot = dataDir === null ? null : backupRoot(dataDir);
+    this.#backupRoot = dataDir === null ? null : backupRoot(component.backupHome ?? dataDir);
     this.#preflight = new Preflight({ name, engine, swap: this.#swap, history, backupRoot: this.#backupRoot });
     const dockerConfig = parts.dockerConfig ?? defaultDockerConfig();
     this.#store = new ImageStore({

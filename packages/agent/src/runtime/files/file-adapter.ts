@@ -64,7 +64,7 @@ export abstract class FileAdapter extends ConfigFileAdapter {
 
   async cosmovisor(): Promise<Cosmovisor | null> {
     const layout = await findLayout(this.#settings.installPath);
-    return layout && new Cosmovisor(layout, this.#settings.hashes);
+    return layout && new Cosmovisor(layout, this.#settings.hashes, this.#settings.keepFiles);
   }
 
   override async warnings(): Promise<readonly string[]> {
@@ -175,7 +175,7 @@ export abstract class FileAdapter extends ConfigFileAdapter {
 
   async restoreArtifact(backupDir: string, signal = NEVER): Promise<void> {
     await this.#kind((await readReleaseBackup(backupDir)) ?? {}).restore(backupDir, signal);
-    await undoRelease(backupDir); // after the files, so that the link never points to an unverified binary
+    await undoRelease(backupDir, this.#settings.keepFiles); // after the files, so that the link never points to an unverified binary
   }
 
   override async removeBackup(backupDir: string): Promise<void> {
@@ -208,7 +208,7 @@ export abstract class FileAdapter extends ConfigFileAdapter {
 
   async #backupDirs(): Promise<string[]> {
     if (this.#settings.dataDir === undefined) return [];
-    const root = backupRoot(this.#settings.dataDir);
+    const root = backupRoot(this.#settings.backupHome ?? this.#settings.dataDir);
     return (await namesInFolder(root)).map((name) => join(root, name));
   }
 }

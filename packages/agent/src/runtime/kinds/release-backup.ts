@@ -1,12 +1,15 @@
-import { mkdir, rename } from 'node:fs/promises';
+import { rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { replaceFile, syncFolder } from '../../host/atomic-file.ts';
 import { HostError } from '../../host/host-error.ts';
+import { makeListable } from '../../host/listable-directory.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
 import { BACKUP_FILE_MODE } from '../backup/backup-manifest.ts';
+import { ownersOf, takeOwnership } from '../backup/private-copies.ts';
 import type { LinkAsFound } from '../release/release-switch.ts';
 import type { Inventory } from '../tree/inventory.ts';
 import { digestOf, lstatIfThere, type TreeEntry } from '../tree/tree-entry.ts';
+import type { KeptFile } from './package/kept-files.ts';
 
 /**
  * The `replaced.json` of a backup: what a release of several files replaces. The copies are in `replaced/`. It is
@@ -29,6 +32,8 @@ export interface TreeBackup {
   readonly added: readonly string[];
   /** The operator's versions of files that the new release also has. */
   readonly kept: readonly string[];
+  /** The contents of the new release's data files, by which an undo tells what was written since. Absent in 0.2.0. */
+  readonly samples?: Readonly<Record<string, string | null>>;
   /** `stays`: the paths in the new directory that an undo does not move back. */
   readonly link: { readonly found: LinkAsFound; readonly newRoot: string; readonly stays: readonly string[] } | null;
   /** The copies may include the operator's work, so they outlive the backup. */
@@ -43,10 +48,13 @@ export interface PackageBackup {
   /** `apt-mark hold` was set, which installing a package clears. */
   readonly isHeld: boolean;
   readonly debChecksum: string;
+  /** Absent in backups of 0.2.0. */
+  readonly kept?: readonly KeptFile[];
   readonly inventory: Inventory | null;
 }
 
 const NAME = 'replaced.json';
+export const ORIGINALS = '.upgrade-originals';
 
 export function copiesOf(backupDir: string): string {
   return join(backupDir, 'replaced');
@@ -98,10 +106,14 @@ export async function releaseBackupsOf(
 export async function saveOriginals(backupDir: string): Promise<void> {
   const backup = await readReleaseBackup(backupDir).catch(unlessCorrupt);
   if (backup?.kind !== 'tree' || !backup.isOriginal || lstatIfThere(copiesOf(backupDir)) === null) return;
-  const saved = join(backupDir, '../../.upgrade-originals', digestOf(backup.entries).slice(-12));
+  const saved = join(backupDir, '../..', ORIGINALS, digestOf(backup.entries).slice(-12));
   if (lstatIfThere(saved) !== null) return;
-  await mkdir(dirname(saved), { recursive: true, mode: 0o700 });
-  await rename(copiesOf(backupDir), saved);
+  await makeListable(dirname(saved));
+  const copies = copiesOf(backupDir);
+  await takeOwnership(copies, ownersOf(copies));
+  await rename(copies, saved);
+  await rm(ownersOf(saved), { recursive: true, force: true });
+  await rename(ownersOf(copies), ownersOf(saved));
   await syncFolder(dirname(saved));
 }
 

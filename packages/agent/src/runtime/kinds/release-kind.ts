@@ -10,6 +10,8 @@ export interface ReleaseSettings extends DownloadPolicy {
   /** Directory of the releases for a replaced symlink; by default that of the current release. */
   readonly releasesDir?: string | null;
   readonly dataDir?: string;
+  /** `backup_dir`, which takes the place of the data directory for backups. */
+  readonly backupHome?: string | undefined;
   readonly configRoots: readonly string[];
   /** Paths inside a release directory that an upgrade does not replace. */
   readonly keepFiles?: readonly string[] | undefined;

@@ -120,7 +120,10 @@ export class SingleFile implements ReleaseKind {
       if (place === null) return renameDurably(handle.location, target);
       const layout = place.inside === '' ? null : await findLayout(installPath);
       const plan = layout && (await planRecordToCarry(layout, place.oldRoot, place.newRoot));
-      await switchRelease(place, handle.location, backupDir, plan);
+      await switchRelease(place, handle.location, backupDir, plan, {
+        isRollback: handle.artifact.release?.anyWithContent ?? true,
+        keepFiles: this.#settings.keepFiles,
+      });
     });
   }
 

@@ -3,12 +3,14 @@ import { basename, dirname, join } from 'node:path';
 import { attributesOf, followLinks, renameDurably, syncFolder } from '../../host/atomic-file.ts';
 import type { FileHashes } from '../../host/file-hash.ts';
 import { explainingHostErrors } from '../../host/host-error.ts';
+import { makeListable } from '../../host/listable-directory.ts';
 import { backUpFiles } from '../backup/file-backup.ts';
 import { type RuntimeAdapter, RuntimeError } from '../contract/runtime-adapter.ts';
 import { type CosmovisorLayout, keepsCase, planDirectoryName } from '../cosmovisor/layout.ts';
 import { isSamePlanName } from '../cosmovisor/plan-file.ts';
 import { isNamedAfterPlan, readNodePlan, readPlanRecord, writePlanRecord } from '../cosmovisor/plan-record.ts';
 import { releaseChecksum } from '../tree/inventory.ts';
+import { shareLiveFiles, signingStateIn } from '../tree/live-files.ts';
 import { placeStagedTree, readStaged, withdrawStagedTree } from '../tree/staged-release.ts';
 import { type ReleasePath, releasePath } from './release-path.ts';
 import {
@@ -56,8 +58,10 @@ export async function cosmovisorOf(runtime: RuntimeAdapter & Partial<MayUseCosmo
 export class Cosmovisor {
   readonly layout: CosmovisorLayout;
   readonly #hashes: FileHashes;
+  readonly #keepFiles: readonly string[];
 
-  constructor(layout: CosmovisorLayout, hashes: FileHashes) {
+  constructor(layout: CosmovisorLayout, hashes: FileHashes, keepFiles: readonly string[] = []) {
+    this.#keepFiles = keepFiles;
     this.layout = layout;
     this.#hashes = hashes;
   }
@@ -75,6 +79,13 @@ export class Cosmovisor {
     if (isNamedAfterPlan(basename(await followLinks(current)), planName)) return { planName, move: null };
     const name = planDirectoryName(planName, await keepsCase(this.layout, pid));
     if (name === null) throw new RuntimeError('invalid_payload', `Cosmovisor has no directory for "${planName}"`);
+    const [state] = await signingStateIn(await followLinks(current));
+    if (state !== undefined) {
+      throw new RuntimeError(
+        'release_has_more',
+        `${join(current, state)} is signing state, which Cosmovisor would leave behind at its switch: move it to the data directory`,
+      );
+    }
     await this.#ensureUpgradesDirectory();
     const place = await releasePath(join(current, inside), upgrades, name);
     const fresh = await surveyRelease(place);
@@ -124,6 +135,7 @@ export class Cosmovisor {
       }
       if (staged?.kind === 'tree') await placeStagedTree(acquired, staged);
       else await installRelease(place, found, acquired);
+      if (!(await this.hasSwitched(move))) await this.#shareKeys(move);
     });
   }
 
@@ -154,7 +166,7 @@ export class Cosmovisor {
       ...(applied === null ? [] : [{ directory: place.oldRoot, text: applied }]),
       { directory: place.newRoot, text: null },
     ];
-    await mkdir(backup.backupDir, { recursive: true, mode: 0o700 });
+    await makeListable(backup.backupDir);
     await keepReleaseRecord(backup.backupDir, { ...found, plans });
     await backUpFiles({ ...backup, artifactPath: join(place.oldRoot, place.inside), hashes: this.#hashes });
   }
@@ -165,7 +177,12 @@ export class Cosmovisor {
     const previous = await readPlanRecord(move?.place.oldRoot ?? current);
     const text = (await this.#nodePlanText(planName)) ?? previous?.text ?? null;
     if (text !== null) await writePlanRecord(move?.place.newRoot ?? current, text);
+    if (move !== null && !(await this.hasSwitched(move))) await this.#shareKeys(move);
     if (move !== null) await pointLink({ ...move.found.link, text: move.place.linkText, mtimeMs: Date.now() });
+  }
+
+  #shareKeys({ place }: CosmovisorMove): Promise<void> {
+    return shareLiveFiles({ from: place.oldRoot, to: place.newRoot, keepFiles: this.#keepFiles }, false);
   }
 
   async #nodePlanText(planName: string): Promise<string | null> {

@@ -17,6 +17,7 @@ import { keptFor } from '../../host/reserve-access.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
 import { BACKUP_FILE_MODE } from '../backup/backup-manifest.ts';
 import { readPlanRecord, writePlanRecord } from '../cosmovisor/plan-record.ts';
+import { shareLiveFiles } from '../tree/live-files.ts';
 import { type ReleasePath, releasePath } from './release-path.ts';
 
 /** The `release.json` of a backup. It is written before the first change, so that an undo knows what to remove. */
@@ -52,9 +53,14 @@ export async function switchRelease(
   acquired: string,
   backupDir: string,
   plan: string | null = null,
+  {
+    isRollback = false,
+    keepFiles,
+  }: { readonly isRollback?: boolean; readonly keepFiles?: readonly string[] | undefined } = {},
 ): Promise<void> {
   const record = (await readRecord(backupDir)) ?? (await writeRecord(place, backupDir, plan !== null));
   await installRelease(place, record, acquired);
+  await shareLiveFiles({ from: place.oldRoot, to: place.newRoot, keepFiles }, isRollback);
   if (plan !== null) await writePlanRecord(place.newRoot, plan);
   const { path, uid, gid } = record.link;
   await pointLink({ path, text: place.linkText, uid, gid, mtimeMs: Date.now() });
@@ -69,12 +75,16 @@ export async function installRelease(place: ReleasePath, { folders }: ReleaseRec
 }
 
 /** Restores the symlink and removes what the switch created. Does nothing if there was no switch. */
-export async function undoRelease(backupDir: string): Promise<void> {
+export async function undoRelease(backupDir: string, keepFiles?: readonly string[]): Promise<void> {
   const record = await readRecord(backupDir);
   if (record === null) return;
   for (const { directory, text } of record.plans ?? []) await writePlanRecord(directory, text);
   await rm(tempBeside(record.link.path), { force: true });
-  if ((await textOf(record.link.path)) !== record.link.text) await pointLink(record.link);
+  const { path, text } = record.link;
+  if ((await textOf(path)) !== text) {
+    await shareLiveFiles({ from: resolveLinks(path), to: resolveLinks(resolve(dirname(path), text)), keepFiles }, true);
+    await pointLink(record.link);
+  }
   const { binary, folders } = record;
   if (binary !== null && (await attributesOf(binary)) !== null) await removeDurably(binary);
   for (const folder of folders.toReversed()) await removeIfEmpty(folder);

@@ -8,6 +8,7 @@ import { ancestorsOf, resolveLinks } from '../../host/resolve-links.ts';
 import { directoriesOf } from './copy-tree.ts';
 import { type Inventory, inventoryPath } from './inventory.ts';
 import { moveOwnFiles } from './own-files.ts';
+import { isKeyFile } from './protected-files.ts';
 import { switchTree } from './switch-tree.ts';
 import { isCode, lstatIfThere, type TreeEntry } from './tree-entry.ts';
 
@@ -107,7 +108,9 @@ export async function placeStagedTree(staging: string, staged: StagedTree): Prom
   const { tree: from, trash } = stagingPaths(staging);
   const { root: to, entries, layout } = staged;
   const binary = join(to, staged.binary);
-  const replacing = entries.filter((entry) => entry.type !== 'directory' && (layout === 'files' || isCode(entry)));
+  const replacing = entries.filter(
+    (entry) => entry.type !== 'directory' && (isCode(entry) || (layout === 'files' && !isKeyFile(entry.path))),
+  );
   const outgoing = new Set([binary, inventoryPath(binary), ...replacing.map(({ path }) => join(to, path))]);
   await switchTree({ from, to, binary, trash, outgoing, incoming: new Set(entries.map(({ path }) => join(to, path))) });
 }

@@ -1,6 +1,7 @@
-import { mkdirSync, readdirSync, renameSync } from 'node:fs';
+import { chmodSync, chownSync, mkdirSync, readdirSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { syncFolder } from '../../host/atomic-file.ts';
+import { LISTABLE, lostProtection } from '../../host/listable-directory.ts';
 import { ancestorsOf, isWithin } from '../../host/resolve-links.ts';
 import { inventoryPath } from './inventory.ts';
 import { lstatIfThere } from './tree-entry.ts';
@@ -29,7 +30,7 @@ export interface TreeSwitch {
  */
 export async function switchTree(job: TreeSwitch): Promise<void> {
   const isResumed = !job.isNew && lstatIfThere(job.trash) !== null;
-  mkdirSync(job.trash, { recursive: true, mode: 0o700 });
+  if (mkdirSync(job.trash, { recursive: true, mode: LISTABLE }) !== undefined) chmodSync(job.trash, LISTABLE);
   await new Switch(job, isResumed).run();
 }
 
@@ -38,6 +39,7 @@ class Switch {
   readonly #job: TreeSwitch;
   readonly #isResumed: boolean;
   readonly #changed = new Set<string>();
+  readonly #emptied = new Set<string>();
   #aboveOutgoing: Set<string> | null = null;
   #discarded: number;
 
@@ -101,9 +103,23 @@ class Switch {
   }
 
   #discard(path: string): void {
+    this.#protectLike(dirname(path));
     this.#discarded += 1;
     renameSync(path, join(this.#job.trash, String(this.#discarded)));
     this.#changed.add(dirname(path));
+  }
+
+  /** The trash is still there when the node starts, so it is closed only as far as its files' directory was. */
+  #protectLike(directory: string): void {
+    if (this.#emptied.has(directory)) return;
+    this.#emptied.add(directory);
+    const { trash } = this.#job;
+    const like = lostProtection(directory, trash);
+    const now = like && lstatIfThere(trash);
+    if (like === null || now === null) return;
+    const isMixed = (now.mode & 0o001) === 0 && (now.uid !== like.uid || now.gid !== like.gid);
+    chmodSync(trash, isMixed ? 0o700 : 0o700 | (now.mode & like.mode & 0o050));
+    if (process.getuid?.() === 0) chownSync(trash, isMixed && now.uid !== like.uid ? 0 : like.uid, like.gid);
   }
 
   async #flush(): Promise<void> {

@@ -4,7 +4,11 @@ import { errnoOf } from '../../errors/agent-error.ts';
 import { checksumOf, type FileHashes } from '../../host/file-hash.ts';
 
 /** A file, symlink or directory of a release. `path` is relative to the release's root. */
-export type TreeEntry = { readonly path: string } & (
+export type TreeEntry = {
+  readonly path: string;
+  /** Not the release's code, whatever its name and mode suggest. */
+  readonly isData?: true;
+} & (
   | { readonly type: 'file'; readonly checksum: string; readonly executable: boolean }
   | { readonly type: 'link'; readonly target: string }
   | { readonly type: 'directory' }
@@ -62,7 +66,7 @@ export function isDocument(path: string): boolean {
 
 /** Programs and libraries. Some archives mark every file as executable, so known types of data never count. */
 export function isCode(entry: TreeEntry): boolean {
-  if (entry.type === 'directory') return false;
+  if (entry.type === 'directory' || entry.isData) return false;
   if (isLibrary(entry.path)) return true;
   return (
     entry.type === 'file' &&

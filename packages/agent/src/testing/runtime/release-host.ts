@@ -108,9 +108,13 @@ export class ReleaseHost {
   }
 
   /** A later attempt that knows only the earlier checksum, and no URL. */
-  rollBack({ before, artifact: { release } }: Upgraded): Promise<Upgraded> {
+  rollBack(upgraded: Upgraded): Promise<Upgraded> {
+    return this.upgrade(this.previous(upgraded));
+  }
+
+  previous({ before, artifact: { release } }: Upgraded): WantedArtifact {
     const link = release && { release: { name: 'earlier', anyWithContent: true } };
-    return this.upgrade({ name: 'node', url: '', checksum: before, installedChecksum: before, member: null, ...link });
+    return { name: 'node', url: '', checksum: before, installedChecksum: before, member: null, ...link };
   }
 
   /** The last line of each file below a directory, and where each symlink points. Inventories are left out. */

@@ -1,9 +1,9 @@
-import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { MAX_COMPARED_BYTES } from '../../config-edits/config-preview.ts';
 import { changedLines, shortened, unifiedDiff } from '../../config-edits/line-diff.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { replaceFile } from '../../host/atomic-file.ts';
+import { makeListable } from '../../host/listable-directory.ts';
 import { BACKUP_FILE_MODE } from '../../runtime/backup/backup-manifest.ts';
 import type { ActionParams, ConfigFileToWrite } from '../executor/action.ts';
 import { editsToRevert } from './edited-configs.ts';
@@ -102,7 +102,7 @@ function textOf(content: Uint8Array | null): string | null {
 
 async function keepDiff({ backupDir }: ActionParams, { path, index, unified, firstWrite }: Drift): Promise<string> {
   const folder = join(backupDir, 'drift');
-  await mkdir(folder, { recursive: true, mode: 0o700 });
+  await makeListable(folder);
   const kept = join(folder, `${index + 1}.diff`);
   const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
   const header = [`--- ${path} as ${firstWrite ? 'rendered' : 'last written'}`, `+++ ${path} on the host`];

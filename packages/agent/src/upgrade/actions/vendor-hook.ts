@@ -1,10 +1,10 @@
-import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { HOOK_END_MS } from '@hoodcloud/domain/attempt/activity-timeouts';
 import { hookStepName, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import { AgentError } from '../../errors/agent-error.ts';
 import { replaceFile } from '../../host/atomic-file.ts';
 import { isDiskTrouble } from '../../host/disk-trouble.ts';
+import { makeListable } from '../../host/listable-directory.ts';
 import { type CommandEnd, lastWords } from '../../host/run-command.ts';
 import { BACKUP_FILE_MODE } from '../../runtime/backup/backup-manifest.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
@@ -72,7 +72,7 @@ export async function runVendorCommand(
 
 /** Stores a hook's output with the attempt's backup. */
 export async function keepWords(file: string, command: readonly string[], { output }: CommandEnd): Promise<void> {
-  await mkdir(dirname(file), { recursive: true, mode: 0o700 });
+  await makeListable(dirname(file));
   const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
   await replaceFile(file, `${command.join(' ')}\n${output}\n`, { mode: BACKUP_FILE_MODE, ...owner });
 }

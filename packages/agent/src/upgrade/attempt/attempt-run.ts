@@ -1,4 +1,3 @@
-import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fromJson } from '@bufbuild/protobuf';
 import { CommandResultSchema } from '@hoodcloud/contracts/wire/agent-v1';
@@ -6,9 +5,10 @@ import { hookPointOf } from '@hoodcloud/domain/state/vendor-hook';
 import type { Logger } from 'pino';
 import { replaceFile } from '../../host/atomic-file.ts';
 import type { FaultPoint } from '../../host/fault-point.ts';
+import { makeListable } from '../../host/listable-directory.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
 import { BACKUP_FILE_MODE } from '../../runtime/backup/backup-manifest.ts';
-import { backupRoot } from '../../runtime/backup/backup-root.ts';
+import { backupHomeOf, backupRoot } from '../../runtime/backup/backup-root.ts';
 import { cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
 import { errorLines } from '../../runtime/service/error-line.ts';
 import { actionsOfConfirmation, actionsWith, undoableActions } from '../actions/action-list.ts';
@@ -131,7 +131,7 @@ export async function paramsOfAttempt(
   request: UpgradeRequest,
 ): Promise<ExecutionParams> {
   const backupDir = backupDirOf(component, record.attemptId);
-  const backups = await listBackups(backupRoot(component.dataDir));
+  const backups = await listBackups(backupRoot(backupHomeOf(component)));
   const putBack = await restoredLocally(store, record);
   return {
     runtime: component.runtime,
@@ -182,7 +182,7 @@ async function restoredLocally(store: AttemptStore, record: AttemptRecord): Prom
 
 /** `{data_dir}/.upgrade-backup/{attempt_id}` (spec "Backup Directory"). */
 export function backupDirOf(component: Component, attemptId: string): string {
-  return join(backupRoot(component.dataDir), attemptId);
+  return join(backupRoot(backupHomeOf(component)), attemptId);
 }
 
 /** The content that an attempt wrote there, as its record keeps it. */
@@ -209,7 +209,7 @@ async function keepLog({ log }: RunEnvironment, component: Component, record: At
     const lines = await component.runtime.logTail(KEPT_LOG_LINES);
     record.logTail = errorLines(lines, REPORTED_LOG_LINES).map((line) => line.slice(0, REPORTED_LINE_CHARACTERS));
     const dir = backupDirOf(component, record.attemptId);
-    await mkdir(dir, { recursive: true, mode: 0o700 });
+    await makeListable(dir);
     const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
     await replaceFile(join(dir, FAILED_VERSION_LOG), `${lines.join('\n')}\n`, { mode: BACKUP_FILE_MODE, ...owner });
   } catch (error) {

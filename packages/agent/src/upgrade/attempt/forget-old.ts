@@ -1,4 +1,4 @@
-import { backupRoot } from '../../runtime/backup/backup-root.ts';
+import { backupHomeOf, backupRoot } from '../../runtime/backup/backup-root.ts';
 import type { Component } from '../executor/component.ts';
 import { neededBackups, pruneBackups } from '../record/backup-retention.ts';
 import { backupDirOf, type RunEnvironment } from './attempt-run.ts';
@@ -7,8 +7,7 @@ import { backupDirOf, type RunEnvironment } from './attempt-run.ts';
 export async function forgetOld({ store, log }: RunEnvironment, component: Component): Promise<void> {
   const records = (await store.list()).filter(({ binaryName }) => binaryName === component.binaryName);
   const protectedDirs = new Set(neededBackups(records).map((attemptId) => backupDirOf(component, attemptId)));
-  const { dataDir, runtime } = component;
-  const { removed, stayed } = await pruneBackups(backupRoot(dataDir), protectedDirs, runtime);
+  const { removed, stayed } = await pruneBackups(backupRoot(backupHomeOf(component)), protectedDirs, component.runtime);
   if (removed.length > 0) log.info({ removed }, 'old backups were removed');
   for (const { dir, error } of stayed) log.warn({ err: error, dir }, 'an old backup could not be removed yet');
   await store.prune(component.binaryName);

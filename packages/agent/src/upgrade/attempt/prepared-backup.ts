@@ -1,6 +1,7 @@
-import { mkdir, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { replaceFile } from '../../host/atomic-file.ts';
+import { makeListable } from '../../host/listable-directory.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
 import { removeBackupManifest } from '../../runtime/backup/backup-manifest.ts';
 import type { Component } from '../executor/component.ts';
@@ -15,7 +16,7 @@ const MARK = 'prepared';
 /** Call before the backup is made. */
 export async function markPrepared(component: Component, attemptId: string): Promise<void> {
   const backupDir = backupDirOf(component, attemptId);
-  await mkdir(backupDir, { recursive: true, mode: 0o700 });
+  await makeListable(backupDir);
   await replaceFile(join(backupDir, MARK), '');
 }
 

@@ -1,4 +1,5 @@
 import { DiskReserve } from '../../host/disk-reserve.ts';
+import { backupHomeOf } from '../../runtime/backup/backup-root.ts';
 import { knownArtifact } from '../actions/wanted-checksum.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import type { Component } from '../executor/component.ts';
@@ -29,7 +30,7 @@ export function withReservation(
       const { runtime, backupDir, signal } = params;
       const recordBytes = Buffer.byteLength(JSON.stringify(record, null, 2)) + RECORD_GROWTH_BYTES;
       await reserve.spares(store.stateDir, recordBytes, RECORD_WRITES);
-      await reserve.spares(component.dataDir, HOOK_LOG_BYTES, 2);
+      await reserve.spares(backupHomeOf(component), HOOK_LOG_BYTES, 2);
       await runtime.reserveForRollback?.(reserve, { artifact: knownArtifact(params), backupDir, signal });
     });
   const reserving = (action: UpgradeAction): UpgradeAction => ({

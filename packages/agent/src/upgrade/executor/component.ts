@@ -10,6 +10,8 @@ export interface Component {
   readonly dataDir: string;
   /** Absent where the agent upgrades itself. */
   readonly checkpoints?: Checkpoints;
+  /** `backup_dir`, which takes the place of the data directory for backups. */
+  readonly backupHome?: string | undefined;
   /** Absent where nothing reads the node, as in a local rollback. */
   readonly probes?: ComponentProbes;
 }

@@ -1,12 +1,13 @@
 import { constants } from 'node:fs';
-import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { makeListable } from '../../host/listable-directory.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
-import { backupRoot } from '../../runtime/backup/backup-root.ts';
+import { backupHomeOf, backupRoot } from '../../runtime/backup/backup-root.ts';
 import { PLAN_DIRECTORIES } from '../../runtime/cosmovisor/plan-file.ts';
 import type { Component } from '../executor/component.ts';
 
-type Place = Pick<Component, 'dataDir' | 'binaryName'>;
+type Place = Pick<Component, 'dataDir' | 'backupHome' | 'binaryName'>;
 
 /** What the host's disk says about the height of a node that does not answer. */
 export interface RecalledHeights {
@@ -27,14 +28,14 @@ export async function recallHeights(place: Place): Promise<RecalledHeights> {
 export async function rememberHeight(place: Place, height: number | null): Promise<void> {
   const path = pathOf(place);
   if (height === null) return rm(path, { force: true });
-  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+  await makeListable(dirname(path));
   const flag = constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW;
   // Overwritten in place, so that a killed agent leaves the height before and not an empty file.
   await writeFile(path, `${JSON.stringify({ height }).padEnd(32)}\n`, { flag, mode: 0o600 });
 }
 
-function pathOf({ dataDir, binaryName }: Place): string {
-  return join(backupRoot(dataDir), `seen-height.${encodeURIComponent(binaryName)}.json`);
+function pathOf(place: Place): string {
+  return join(backupRoot(backupHomeOf(place)), `seen-height.${encodeURIComponent(place.binaryName)}.json`);
 }
 
 /** An unreadable file is one source of evidence less. */

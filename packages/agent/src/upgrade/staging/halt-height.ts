@@ -1,4 +1,3 @@
-import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fromJson, type JsonValue } from '@bufbuild/protobuf';
 import { UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
@@ -8,9 +7,10 @@ import { hookPointOf } from '@hoodcloud/domain/state/vendor-hook';
 import type { ConfigValue, FileEdit } from '../../config-edits/formats/config-syntax.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { attributesOf, removeDurably, replaceFile } from '../../host/atomic-file.ts';
+import { makeListable } from '../../host/listable-directory.ts';
 import { ageMs } from '../../host/process-table.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
-import { backupRoot } from '../../runtime/backup/backup-root.ts';
+import { backupHomeOf, backupRoot } from '../../runtime/backup/backup-root.ts';
 import { readDocument, requireHaltKey } from '../actions/edited-configs.ts';
 import type { RunEnvironment } from '../attempt/attempt-run.ts';
 import type { Component } from '../executor/component.ts';
@@ -133,8 +133,8 @@ async function startedAfter({ runtime }: Component, path: string): Promise<boole
   );
 }
 
-function recordPath({ dataDir, binaryName }: Component): string {
-  return join(backupRoot(dataDir), `halt-height.${encodeURIComponent(binaryName)}.json`);
+function recordPath(component: Component): string {
+  return join(backupRoot(backupHomeOf(component)), `halt-height.${encodeURIComponent(component.binaryName)}.json`);
 }
 
 async function readRecord(component: Component): Promise<HaltRecord | null> {
@@ -148,7 +148,7 @@ async function readRecord(component: Component): Promise<HaltRecord | null> {
 
 async function writeRecord(component: Component, record: HaltRecord): Promise<void> {
   const path = recordPath(component);
-  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+  await makeListable(dirname(path));
   await replaceFile(path, `${JSON.stringify(record)}\n`, {
     mode: 0o600,
     uid: process.getuid?.() ?? 0,

@@ -1,8 +1,8 @@
-import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { replaceFile, syncFolder } from '../../../host/atomic-file.ts';
 import { checksumOf } from '../../../host/file-hash.ts';
 import { explainingHostErrors, HostError } from '../../../host/host-error.ts';
+import { makeListable } from '../../../host/listable-directory.ts';
 import { namesInFolder, readTextIfThere } from '../../../host/read-if-there.ts';
 import { BACKUP_FILE_MODE } from '../../backup/backup-manifest.ts';
 import type { ContainerView, ImageView } from '../api/docker-api.ts';
@@ -34,7 +34,7 @@ const NAME = 'container.json';
 export async function writeContainerBackup(backupDir: string, backup: ContainerBackup): Promise<void> {
   const path = join(backupDir, NAME);
   await explainingHostErrors(`back up to ${backupDir}`, async () => {
-    await mkdir(backupDir, { recursive: true, mode: 0o700 });
+    await makeListable(backupDir);
     await syncFolder(dirname(backupDir)); // the directory entry must be durable before its contents
     const sealed: Sealed = { checksum: sealOf(backup), backup };
     await writeBackupFile(path, sealed);

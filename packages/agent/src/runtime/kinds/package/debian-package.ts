@@ -1,10 +1,12 @@
-import { mkdir, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { removeDurably, replaceFile } from '../../../host/atomic-file.ts';
+import { removeDurably, replaceFile, syncFolder } from '../../../host/atomic-file.ts';
 import type { ReserveBuilder } from '../../../host/disk-reserve.ts';
 import { checksumOf, hashFile, hashFileIfThere } from '../../../host/file-hash.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
+import { makeListable } from '../../../host/listable-directory.ts';
 import { resolveLinks } from '../../../host/resolve-links.ts';
+import { makePrivately } from '../../backup/private-copies.ts';
 import { reserveRewrite } from '../../backup/reserve-files.ts';
 import { type ArtifactHandle, type ReservedAttempt, RuntimeError } from '../../contract/runtime-adapter.ts';
 import { type Inventory, identifyRelease, inventoryPath } from '../../tree/inventory.ts';
@@ -21,6 +23,7 @@ import type { ReleaseKind, ReleaseSettings, Trial } from '../release-kind.ts';
 import { libraryDirsOf } from '../trial-run.ts';
 import { requireStaged, verifyStaged } from '../verify-staged.ts';
 import { installPackage, packageRefused, query, requireInstallable } from './dpkg.ts';
+import { findKeptFiles, keepingFiles } from './kept-files.ts';
 import { repack } from './repack.ts';
 
 const DPKG_STATUS = '/var/lib/dpkg/status';
@@ -71,7 +74,8 @@ export class DebianPackage implements ReleaseKind {
   }
 
   async backUp(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void> {
-    const { name } = requireStaged(handle, 'package');
+    const staged = requireStaged(handle, 'package');
+    const { name } = staged;
     const status = await query('dpkg-query', ['--status', name], signal);
     const [, selection, state] = /^Status: (\S+) \S+ (\S+)/m.exec(status) ?? [];
     if (state !== 'installed')
@@ -79,8 +83,9 @@ export class DebianPackage implements ReleaseKind {
     const installed = await identifyRelease(this.#settings.installPath, this.#settings.hashes);
     const { deb } = stagingPaths(copiesOf(backupDir));
     await explainingHostErrors(`back up the package ${name} to ${backupDir}`, async () => {
-      await mkdir(dirname(deb), { recursive: true, mode: 0o700 });
-      await repack(name, deb, signal);
+      await makeListable(dirname(deb));
+      await makePrivately(backupDir, deb, (part) => repack(name, part, signal));
+      await syncFolder(dirname(deb));
       await writeReleaseBackup(backupDir, {
         format: 1,
         kind: 'package',
@@ -88,6 +93,7 @@ export class DebianPackage implements ReleaseKind {
         isHeld: selection === 'hold',
         checksum: installed?.checksum ?? '',
         inventory: installed?.inventory ?? null,
+        kept: await findKeptFiles(staged, stagingPaths(handle.location).tree, this.#settings, signal),
         debChecksum: await hashFile(deb, signal),
       });
     });
@@ -127,11 +133,15 @@ export class DebianPackage implements ReleaseKind {
       await this.#install(await debOfBackup(backupDir, backup), backup, signal);
   }
 
-  async #install(deb: string, { name, isHeld, inventory }: PackageBackup, signal: AbortSignal): Promise<void> {
+  async #install(
+    deb: string,
+    { name, isHeld, inventory, kept = [] }: PackageBackup,
+    signal: AbortSignal,
+  ): Promise<void> {
     const pathNow = () => inventoryPath(resolveLinks(this.#settings.installPath));
     const before = pathNow();
     if (lstatIfThere(dirname(before)) !== null) await replaceFile(before, JSON.stringify(UNFINISHED));
-    await installPackage(deb, name, isHeld, signal);
+    await keepingFiles(kept, () => installPackage(deb, name, isHeld, signal));
     const after = pathNow();
     if (after !== before) await rm(before, { force: true });
     await (inventory === null ? removeDurably(after) : replaceFile(after, JSON.stringify(inventory)));

@@ -1,10 +1,11 @@
-import { createHash } from 'node:crypto';
 import { chmod, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { syncFolder } from '../../../host/atomic-file.ts';
+import { BACKUP_FILE_MODE } from '../../backup/backup-manifest.ts';
 import { copyTree, setOwnerAndMode } from '../../tree/copy-tree.ts';
 import { lstatIfThere } from '../../tree/tree-entry.ts';
 import { packageRefused, query } from './dpkg.ts';
+import { md5Of } from './kept-files.ts';
 
 /** The fields of dpkg's status file that are not part of a package. */
 const STATE_FIELDS = /^(Status|Conffiles|Config-Version|Triggers-\w+):.*\n( .*\n)*/gm;
@@ -46,6 +47,7 @@ export async function repack(name: string, deb: string, signal: AbortSignal): Pr
   }
   await query('dpkg-deb', ['--nocheck', '-Znone', '--build', build, deb], signal);
   await rm(build, { recursive: true });
+  await chmod(deb, BACKUP_FILE_MODE);
   await syncFolder(deb);
 }
 
@@ -54,11 +56,7 @@ async function conffilesOf(status: string): Promise<{ unchanged: string[]; edite
   const lines = /^Conffiles:\n((?: .*\n)*)/m.exec(status)?.[1] ?? '';
   const found = { unchanged: [] as string[], edited: [] as string[] };
   for (const [, path = '', md5, flag] of lines.matchAll(/^ (.+?) ([0-9a-f]{32}|newconffile)( .+)?$/gm)) {
-    const now = lstatIfThere(path)?.isFile()
-      ? createHash('md5')
-          .update(await readFile(path))
-          .digest('hex')
-      : null;
+    const now = await md5Of(path);
     found[now === md5 && flag === undefined ? 'unchanged' : 'edited'].push(path);
   }
   return found;

@@ -9,12 +9,14 @@ import { packageOf } from '../../artifacts/package-owner.ts';
 import type { WantedArtifact } from '../../contract/runtime-adapter.ts';
 import { syncTree } from '../../tree/copy-tree.ts';
 import type { Inventory } from '../../tree/inventory.ts';
+import { markData } from '../../tree/protected-files.ts';
 import { makeStaging, type StagedPackage, stagingIn, stagingPaths, writeStaged } from '../../tree/staged-release.ts';
 import { contentOf, entryOnDisk, isCode, someOf, type TreeEntry } from '../../tree/tree-entry.ts';
 import { isReleasePath } from '../allowed-paths.ts';
 import type { PackageBackup } from '../release-backup.ts';
 import type { ReleaseSettings } from '../release-kind.ts';
 import { packageRefused, query } from './dpkg.ts';
+import { keepFilesOfPackage } from './kept-files.ts';
 
 const SCRIPTS = ['preinst', 'postinst', 'prerm', 'postrm', 'config'];
 const DOCUMENTATION = /^usr\/share\/(doc|man|info|lintian)\//;
@@ -69,8 +71,9 @@ export async function stagePackage(
     const entry = await entryOnDisk(tree, relative(tree, join(found.parentPath, found.name)), hashes);
     if (entry !== null && entry.type !== 'directory') entries.push(entry);
   }
-  const files = entries.filter(({ path }) => !path.startsWith('DEBIAN/'));
-  const binary = binaryAmong(files, installPath);
+  const shipped = entries.filter(({ path }) => !path.startsWith('DEBIAN/'));
+  const binary = binaryAmong(shipped, installPath);
+  const files = await markData(tree, { entries: shipped, binary: binary.path }, keepFilesOfPackage(settings));
   if (!isBackup) {
     const paths = files.map(({ path }) => path);
     if (from.member !== null && !paths.includes(from.member)) throw memberMissing(from.url, from.member, paths);

@@ -1,15 +1,18 @@
-import { lstat, mkdir, readlink, rm } from 'node:fs/promises';
+import { readdirSync } from 'node:fs';
+import { lstat, readlink, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { explainingHostErrors, HostError } from '../../../host/host-error.ts';
 import { requireReplaceable } from '../../../host/replaceable.ts';
 import { ancestorsOf, isWithin } from '../../../host/resolve-links.ts';
+import { makePrivately, ownersOf, takeOwnership } from '../../backup/private-copies.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 import { PLAN_FILE } from '../../cosmovisor/plan-file.ts';
 import { copyTree, firstDamaged, syncTree } from '../../tree/copy-tree.ts';
 import { type InstalledRelease, identifyRelease, inventoryPath, rootOf } from '../../tree/inventory.ts';
 import { ownFiles } from '../../tree/own-files.ts';
+import { isProtected } from '../../tree/protected-files.ts';
 import type { StagedTree } from '../../tree/staged-release.ts';
-import { entryOnDisk, lstatIfThere, someOf, type TreeEntry } from '../../tree/tree-entry.ts';
+import { contentOf, entryOnDisk, isCode, lstatIfThere, someOf, type TreeEntry } from '../../tree/tree-entry.ts';
 import { copiesOf, type TreeBackup, writeReleaseBackup } from '../release-backup.ts';
 import type { ReleaseSettings } from '../release-kind.ts';
 import { isReplaceable } from './destination.ts';
@@ -39,21 +42,33 @@ export async function planSwitch(
   const outgoing = link === null ? await replaceable(staging, staged, replaced) : [];
   if (link !== null) await requireReplaceable(link.path);
   await requireSameFileSystem(staging, staged);
+  const data = staged.entries.filter(
+    (entry) => entry.type !== 'directory' && !isCode(entry) && ![binary, inventoryPath(binary)].includes(entry.path),
+  );
   return {
     format: 1,
     kind: 'tree',
     checksum: installed?.checksum ?? '',
     ...{ layout, root, binary, ...replaced, outgoing, added },
+    samples: Object.fromEntries(data.map((entry) => [entry.path, contentOf(entry)])),
     link: link && {
       found: { path: link.path, text: await readlink(link.path), ...(await ownerAndTime(link.path)) },
       newRoot: staged.root,
       stays: [
         PLAN_FILE,
         ...[...incoming].filter((path) => !replaced.kept.includes(path)),
-        ...ownFiles(staged.root, incoming),
+        ...ownFiles(staged.root, incoming).flatMap((path) => prepared(path, root, staged.root, settings)),
       ],
     },
   };
+}
+
+/** What the new directory has at `path` and keeps through the switch. A directory that both have is merged. */
+function prepared(path: string, oldRoot: string, newRoot: string, settings: ReleaseSettings): string[] {
+  if (lstatIfThere(join(oldRoot, path)) !== null && isProtected(path, settings.keepFiles)) return [];
+  if (!lstatIfThere(join(newRoot, path))?.isDirectory()) return [path];
+  const names = readdirSync(join(newRoot, path));
+  return [path, ...names.flatMap((name) => prepared(join(path, name), oldRoot, newRoot, settings))];
 }
 
 /** Copies what the switch replaces to the backup, checks the copies, and writes the record last. */
@@ -65,9 +80,11 @@ export async function backUpTree(
 ): Promise<void> {
   const copies = copiesOf(backupDir);
   await explainingHostErrors(`back up ${backup.root} to ${backupDir}`, async () => {
-    await rm(copies, { recursive: true, force: true });
-    await mkdir(copies, { recursive: true, mode: 0o700 });
-    await copyTree(backup.root, copies, backup.entries, signal);
+    for (const path of [copies, ownersOf(copies)]) await rm(path, { recursive: true, force: true });
+    await makePrivately(backupDir, copies, async (part) => {
+      await copyTree(backup.root, part, backup.entries, signal);
+      await takeOwnership(part, ownersOf(copies));
+    });
     const damaged = await firstDamaged(copies, backup.entries, hashes, signal);
     if (damaged !== null) {
       throw new HostError(

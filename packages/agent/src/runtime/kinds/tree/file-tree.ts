@@ -1,5 +1,5 @@
 import { readlink, rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import type { ReserveBuilder } from '../../../host/disk-reserve.ts';
 import { isDiskFull } from '../../../host/disk-trouble.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
@@ -9,7 +9,9 @@ import { findLayout } from '../../cosmovisor/layout.ts';
 import { PLAN_FILE } from '../../cosmovisor/plan-file.ts';
 import { planRecordToCarry, writePlanRecord } from '../../cosmovisor/plan-record.ts';
 import { pointLink, removeIfEmpty } from '../../release/release-switch.ts';
+import { displace, shareLiveFiles, unshareLiveFiles } from '../../tree/live-files.ts';
 import { moveOwnFiles, ownFiles } from '../../tree/own-files.ts';
+import { isKeyFile, isProtected } from '../../tree/protected-files.ts';
 import { prefixOf } from '../../tree/shared-directory.ts';
 import {
   isSwitchStarted,
@@ -20,7 +22,7 @@ import {
   stagingPaths,
 } from '../../tree/staged-release.ts';
 import { switchTree } from '../../tree/switch-tree.ts';
-import { contentOf, entryOnDisk, isCode, lstatIfThere } from '../../tree/tree-entry.ts';
+import { contentOf, entryOnDisk, isCode, lstatIfThere, type TreeEntry } from '../../tree/tree-entry.ts';
 import { damagedBackup, readReleaseBackup, type TreeBackup } from '../release-backup.ts';
 import type { ReleaseKind, ReleaseSettings, Trial } from '../release-kind.ts';
 import { libraryDirsOf } from '../trial-run.ts';
@@ -41,7 +43,10 @@ export class FileTree implements ReleaseKind {
     const staged = requireStaged(handle, 'tree');
     // When a staging is renewed, the files may already be where Cosmovisor looks for them.
     const tree = isSwitchStarted(handle.location) ? staged.root : stagingPaths(handle.location).tree;
-    await verifyStaged(tree, staged, this.#settings.hashes, signal);
+    // There the operator's files take the place of the samples, and are withdrawn with them.
+    const isReleases = (entry: TreeEntry): boolean =>
+      staged.link === null || isCode(entry) || !isProtected(entry.path, this.#settings.keepFiles);
+    await verifyStaged(tree, { ...staged, entries: staged.entries.filter(isReleases) }, this.#settings.hashes, signal);
     // At staging, this is what refuses an upgrade that would lose an edit.
     await planSwitch(handle.location, staged, this.#settings, handle.artifact.overwritesEdits ?? false);
     const binary = join(tree, staged.binary);
@@ -79,10 +84,17 @@ export class FileTree implements ReleaseKind {
       if (staged.link === null || backup.link === null) return switchInPlace(handle.location, staged, backup.outgoing);
       const { root, link } = staged;
       await placeStagedTree(handle.location, staged);
+      const move = { from: link.oldRoot, to: root, keepFiles: this.#settings.keepFiles };
       if (staged.layout === 'directory') {
         const own = ownFiles(link.oldRoot, [PLAN_FILE, ...backup.entries.map(({ path }) => path)]);
-        await moveOwnFiles(link.oldRoot, root, own, backup.kept);
-      }
+        await moveOwnFiles(link.oldRoot, root, own, async (path) => {
+          const found = contentOf(await entryOnDisk(root, path, this.#settings.hashes));
+          const isSample = isProtected(path, move.keepFiles)
+            ? found === backup.samples?.[path]
+            : backup.kept.includes(path);
+          await (isSample ? rm(join(root, path)) : displace(move, path));
+        });
+      } else await shareLiveFiles(move, staged.rollback !== null);
       const layout = await findLayout(this.#settings.installPath);
       const plan = layout && (await planRecordToCarry(layout, link.oldRoot, root));
       if (plan !== null) await writePlanRecord(root, plan);
@@ -91,13 +103,13 @@ export class FileTree implements ReleaseKind {
   }
 
   async restore(backupDir: string, signal: AbortSignal): Promise<void> {
-    const backup = await requireTreeBackup(backupDir);
+    const backup = await withoutLiveFiles(await requireTreeBackup(backupDir), this.#settings);
     const { root, binary, link, added } = backup;
     const { installPath } = this.#settings;
     await explainingHostErrors(`restore ${join(root, binary)}`, async () => {
       await this.#removeStaging(backup); // first, to make room for the copies
       if (!(await this.#isAsBefore(backup))) await this.#putBack(backupDir, backup, signal);
-      if (link !== null) await leaveNewDirectory(backup, link);
+      if (link !== null) await leaveNewDirectory(backup, link, this.#settings);
       await removeAdded(added);
     });
     if (resolveLinks(installPath) === join(root, binary) && (await this.#isAsBefore(backup))) return;
@@ -137,10 +149,40 @@ export class FileTree implements ReleaseKind {
   async #isAsBefore({ root, entries, link, added }: TreeBackup): Promise<boolean> {
     for (const entry of entries) {
       const found = contentOf(await entryOnDisk(root, entry.path, this.#settings.hashes));
-      if (found === null || (found !== contentOf(entry) && (link === null || isCode(entry)))) return false;
+      if (
+        found === null ||
+        (found !== contentOf(entry) &&
+          (link === null || (isCode(entry) && !isProtected(entry.path, this.#settings.keepFiles))))
+      )
+        return false;
     }
     return link !== null || added.every((path) => lstatIfThere(path)?.isDirectory() ?? true);
   }
+}
+
+/** Takes out of an undo what has been written since the upgrade: protected files, and those that the old release lacks. */
+async function withoutLiveFiles(backup: TreeBackup, { keepFiles, hashes }: ReleaseSettings): Promise<TreeBackup> {
+  const { root, link, entries, added, outgoing, samples } = backup;
+  if (backup.layout === 'files' && link === null) return backup;
+  const current = link?.newRoot ?? root;
+  const old = new Map(entries.map((entry) => [entry.path, contentOf(entry)]));
+  const paths = samples
+    ? Object.keys(samples)
+    : [...old.keys(), ...added.map((path) => relative(current, path))].filter(isKeyFile);
+  const live = new Set<string>();
+  for (const path of paths) {
+    if (!isProtected(path, keepFiles) && (old.has(path) || backup.layout === 'files')) continue;
+    const now = contentOf(await entryOnDisk(current, path, hashes));
+    if (![null, 'directory', samples?.[path], old.get(path)].includes(now)) live.add(join(current, path));
+  }
+  const isUndone = (path: string): boolean => !live.has(resolve(current, path));
+  return {
+    ...backup,
+    entries: entries.filter(({ path }) => isUndone(path)),
+    outgoing: outgoing.filter(isUndone),
+    added: added.filter(isUndone),
+    link: link && { ...link, stays: link.stays.filter(isUndone) },
+  };
 }
 
 function switchInPlace(
@@ -157,10 +199,17 @@ function switchInPlace(
 async function leaveNewDirectory(
   { root, layout, added }: TreeBackup,
   link: NonNullable<TreeBackup['link']>,
+  { keepFiles }: ReleaseSettings,
 ): Promise<void> {
   const { newRoot, stays, found } = link;
-  if (layout === 'directory') await moveOwnFiles(newRoot, root, ownFiles(newRoot, stays));
-  if ((await readlink(found.path).catch(() => null)) !== found.text) await pointLink(found);
+  const move = { from: newRoot, to: root, keepFiles };
+  // Until the symlink has moved, what is left in the old directory is live.
+  const wasLive = (await readlink(found.path).catch(() => null)) !== found.text;
+  if (layout === 'directory') {
+    await moveOwnFiles(newRoot, root, ownFiles(newRoot, stays), wasLive ? (path) => displace(move, path) : undefined);
+  } else if (wasLive) await shareLiveFiles(move, true);
+  if (wasLive) await pointLink(found);
+  if (layout === 'files' && added.includes(newRoot)) await unshareLiveFiles(move);
   if (added.includes(newRoot)) await rm(join(newRoot, PLAN_FILE), { force: true });
 }
 

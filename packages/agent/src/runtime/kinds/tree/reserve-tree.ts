@@ -2,6 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type ReserveBuilder, tryLink } from '../../../host/disk-reserve.ts';
 import type { FileHashes } from '../../../host/file-hash.ts';
+import { makeListable } from '../../../host/listable-directory.ts';
 import { keptFor } from '../../../host/reserve-access.ts';
 import { reserveReleaseFiles } from '../../backup/reserve-files.ts';
 import { directoriesOf, firstDamaged, setOwnerAndMode } from '../../tree/copy-tree.ts';
@@ -24,7 +25,7 @@ export async function reserveTree(reserve: ReserveBuilder, backup: TreeBackup): 
   const place = await stagingPlace({ root, binary, link: null }, layout);
   await reserveReleaseFiles(reserve, place);
   const { tree, trash } = stagingPaths(await reserve.pathFor(keyOf(backup), place));
-  await mkdir(trash, { recursive: true, mode: 0o700 });
+  await makeListable(trash);
   for (const path of directoriesOf(entries)) {
     await mkdir(join(tree, path), { recursive: true });
     const like = lstatIfThere(join(root, path));

@@ -1,6 +1,8 @@
 import { join } from 'node:path';
 import { resolveLinks } from '../../../host/resolve-links.ts';
+import { ownersOf, returnOwnership } from '../../backup/private-copies.ts';
 import { copyTree, firstDamaged, syncTree } from '../../tree/copy-tree.ts';
+import { markData } from '../../tree/protected-files.ts';
 import {
   makeStaging,
   removeStaging,
@@ -36,7 +38,7 @@ export async function stageBackup(
   backupDir: string,
   backup: TreeBackup,
   destination: Destination,
-  { installPath, hashes }: ReleaseSettings,
+  { installPath, hashes, keepFiles }: ReleaseSettings,
   signal: AbortSignal,
 ): Promise<{ staging: string; staged: StagedTree }> {
   const { layout, checksum, entries } = backup;
@@ -47,6 +49,7 @@ export async function stageBackup(
   await makeStaging(staging);
   const { tree } = stagingPaths(staging);
   await copyTree(copies, tree, entries, signal);
+  await returnOwnership(tree, ownersOf(copies));
   const damaged = await firstDamaged(tree, entries, hashes, signal);
   if (damaged !== null) {
     await removeStaging(staging);
@@ -55,7 +58,8 @@ export async function stageBackup(
   await syncTree(tree, entries);
   const rollback = { removes: backup.link === null ? backup.added : [] };
   const replaces = resolveLinks(installPath);
-  const staged: StagedTree = { ...destination, kind: 'tree', layout, checksum, replaces, entries, rollback };
+  const marked = await markData(tree, backup, keepFiles);
+  const staged: StagedTree = { ...destination, kind: 'tree', layout, checksum, replaces, entries: marked, rollback };
   await writeStaged(staging, staged);
   return { staging, staged };
 }

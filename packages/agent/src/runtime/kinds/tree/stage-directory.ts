@@ -6,6 +6,7 @@ import { archiveRefused, memberMissing } from '../../artifacts/archive/archive-r
 import { unpackTree } from '../../artifacts/archive/unpack-tree.ts';
 import { RuntimeError, type WantedArtifact } from '../../contract/runtime-adapter.ts';
 import { inventoryPath } from '../../tree/inventory.ts';
+import { markData } from '../../tree/protected-files.ts';
 import { makeStaging, stagingIn, stagingPaths } from '../../tree/staged-release.ts';
 import { lstatIfThere, type TreeEntry } from '../../tree/tree-entry.ts';
 import type { ReleaseSettings } from '../release-kind.ts';
@@ -60,7 +61,8 @@ export async function stageDirectory(
     );
   }
   if (staging !== first) await rename(first, staging);
-  return stageTree({ ...destination, staging, layout: 'directory', entries }, settings, release);
+  const marked = await markData(stagingPaths(staging).tree, { entries, binary }, settings.keepFiles);
+  return stageTree({ ...destination, staging, layout: 'directory', entries: marked }, settings, release);
 }
 
 function requireMember(url: string, member: string, entries: readonly TreeEntry[]): void {

@@ -1,11 +1,13 @@
 import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
+import { keyFileKind } from '@hoodcloud/domain/node/key-files';
 import { programType } from '../../../host/file-type.ts';
 import { isWithin, resolveLinks } from '../../../host/resolve-links.ts';
 import { RuntimeError, type WantedArtifact } from '../../contract/runtime-adapter.ts';
 import { PLAN_FILE } from '../../cosmovisor/plan-file.ts';
 import { copyTree } from '../../tree/copy-tree.ts';
 import { inventoryPath } from '../../tree/inventory.ts';
+import { isKeyFile, isProtected } from '../../tree/protected-files.ts';
 import { prefixOf } from '../../tree/shared-directory.ts';
 import { makeStaging, stagingIn, stagingPaths } from '../../tree/staged-release.ts';
 import { entryOnDisk, isLibrary, lstatIfThere, type TreeEntry } from '../../tree/tree-entry.ts';
@@ -48,6 +50,9 @@ export async function destinationOfFiles(
     }
     if (lstatIfThere(path)?.isDirectory()) throw refused(path, 'it is a directory');
     await requireReleasePath(path, settings);
+    const inRelease = relative(destination.link?.oldRoot ?? prefixOf(binary), path);
+    if (await isOperators(path, inRelease, settings))
+      throw refused(path, 'it is named like a key, or keep_files in agent.yaml lists it');
     paths.push(inRoot);
   }
   return { ...destination, paths };
@@ -109,10 +114,18 @@ async function restOfDirectory(
   for (const found of await readdir(link.oldRoot, { recursive: true, withFileTypes: true })) {
     const path = relative(link.oldRoot, join(found.parentPath, found.name));
     if (skipped.has(path) || lstatIfThere(join(root, path)) !== null) continue;
+    // A copy would be out of date by the stop. The switch takes it along.
+    if (found.isFile() && isKeyFile(path) && keyFileKind(path) === 'signing_state') continue;
     const entry = await entryOnDisk(link.oldRoot, path, hashes);
     if (entry !== null) rest.push(entry);
   }
   return rest;
+}
+
+async function isOperators(path: string, inRelease: string, { keepFiles }: ReleaseSettings): Promise<boolean> {
+  if (!lstatIfThere(path)?.isFile()) return false;
+  if (keepFiles?.includes(inRelease)) return true;
+  return isProtected(inRelease, keepFiles) && !isLibrary(path) && (await programType(path)) === null;
 }
 
 function refused(path: string, why: string): RuntimeError {

@@ -1,10 +1,13 @@
 import { readdirSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
-import { isKeyOrState } from '../../../host/confined-path.ts';
+import { isClientKeyName } from '@hoodcloud/domain/node/key-files';
+import { isDatabase } from '../../../host/confined-path.ts';
 import type { FileHashes } from '../../../host/file-hash.ts';
 import { ancestorsOf, isWithin } from '../../../host/resolve-links.ts';
 import { type InstalledRelease, inventoryPath, rootOf } from '../../tree/inventory.ts';
 import { ownFiles } from '../../tree/own-files.ts';
+import { isKeyFile, isListed } from '../../tree/protected-files.ts';
+import type { StagedTree } from '../../tree/staged-release.ts';
 import { contentOf, entryOnDisk, isCode, isLibrary, lstatIfThere, type TreeEntry } from '../../tree/tree-entry.ts';
 
 /** One path of a directory that is about to be replaced. */
@@ -17,6 +20,8 @@ export interface PathFacts {
   readonly isUnknown: boolean;
   /** `keep_files` covers it. */
   readonly isProtected: boolean;
+  /** The incoming files are a backup's. */
+  readonly isRollback?: boolean;
 }
 
 /**
@@ -28,16 +33,26 @@ export interface PathFacts {
 export type Fate = 'replace' | 'preserve' | 'keep' | 'conflict';
 
 /** Decides about a file or symlink, much as dpkg does about a configuration file. */
-export function fateOf({ onDisk, shipped, incoming, isUnknown, isProtected }: PathFacts): Fate {
+export function fateOf(facts: PathFacts): Fate {
+  const { onDisk, shipped, incoming, isUnknown } = facts;
   const content = contentOf(onDisk);
-  if (content === contentOf(incoming)) return 'replace';
-  const known = incoming ?? shipped;
-  if (known !== undefined && isCode(known)) return content === contentOf(shipped) ? 'replace' : 'preserve';
-  if (isProtected) return 'keep';
-  if (content === contentOf(shipped)) return 'replace';
-  if (isKeyOrState(onDisk.path)) return 'keep';
+  if (alwaysStays(facts)) return 'keep';
+  if (content === contentOf(incoming) || content === contentOf(shipped)) return 'replace';
+  if (incoming !== undefined && isCode(incoming)) return 'preserve';
+  if (isKeyFile(onDisk.path) || isDatabase(onDisk.path)) return 'keep';
+  if (incoming === undefined && shipped !== undefined && isCode(shipped)) return 'preserve';
   if (isUnknown) return onDisk.type === 'link' && incoming?.type === 'file' ? 'keep' : 'preserve';
   return incoming === undefined || contentOf(incoming) === contentOf(shipped) ? 'keep' : 'conflict';
+}
+
+/** This holds even for a file that equals the release's sample, because the node may write to it until it stops. */
+function alwaysStays({ onDisk, shipped, incoming, isProtected, isRollback }: PathFacts): boolean {
+  if (!isProtected && !(isKeyFile(onDisk.path) && isClientKeyName(onDisk.path))) return false;
+  const isShippedCode = shipped !== undefined && isCode(shipped) && contentOf(shipped) === contentOf(onDisk);
+  if (incoming === undefined) return !(isShippedCode && isLibrary(onDisk.path));
+  // Release 0.2.0 installed executable samples over such files. Its backup has the operator's.
+  const bringsBack = isRollback === true && isShippedCode && contentOf(incoming) !== contentOf(onDisk);
+  return !isCode(incoming) && !bringsBack;
 }
 
 export interface DirectorySurvey {
@@ -62,7 +77,7 @@ export function shippedIn(root: string, installed: InstalledRelease | null): Map
 export async function surveyDirectory(
   root: string,
   installed: InstalledRelease | null,
-  next: { readonly binary: string; readonly entries: readonly TreeEntry[] },
+  next: Pick<StagedTree, 'binary' | 'entries' | 'rollback'>,
   { keepFiles, hashes }: { readonly keepFiles: readonly string[]; readonly hashes: FileHashes },
 ): Promise<DirectorySurvey> {
   const shipped = shippedIn(root, installed);
@@ -78,11 +93,20 @@ export async function surveyDirectory(
     const changesType = facts.incoming && (facts.incoming.type === 'directory') !== (onDisk.type === 'directory');
     const holdsOwn = () =>
       onDisk.type === 'directory' && ownFiles(root, shipped?.keys() ?? []).some((own) => isWithin(path, own));
-    if (changesType && (contentOf(onDisk) !== contentOf(facts.shipped) || holdsOwn())) survey.inTheWay.push(path);
+    if (
+      changesType &&
+      (contentOf(onDisk) !== contentOf(facts.shipped) ||
+        holdsOwn() ||
+        (onDisk.type !== 'directory' && isListed(path, keepFiles)))
+    )
+      survey.inTheWay.push(path);
     else if (onDisk.type === 'directory' || path === inventory) survey.old.push(onDisk);
     else {
-      const isProtected = path !== next.binary && keepFiles.some((kept) => isWithin(join(kept, '.'), path));
-      const fate = path === next.binary && facts.isUnknown ? 'preserve' : fateOf({ ...facts, isProtected });
+      const isProtected = path !== next.binary && isListed(path, keepFiles);
+      const fate =
+        path === next.binary && facts.isUnknown
+          ? 'preserve'
+          : fateOf({ ...facts, isProtected, isRollback: next.rollback !== null });
       survey.fates.set(path, fate);
       if (fate !== 'keep') survey.old.push(onDisk);
     }
