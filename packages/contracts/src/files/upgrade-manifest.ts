@@ -121,6 +121,14 @@ const manifestFields = z.strictObject({
         .describe(
           'Set true if the new version syncs from scratch. Otherwise a much lower height or another chain ID fails the node.',
         ),
+      free_space_gb: z
+        .number()
+        .min(0)
+        .max(1_000_000)
+        .optional()
+        .describe(
+          "The space that the migration needs free in `data_dir`, in GB. A node with less is not stopped. Default: the preset's, if `migration_type` is not `none`.",
+        ),
       notes: z.string().optional().describe('Free text about the migration, for operators. Optional.'),
     })
     .default({ migration_type: 'none' })

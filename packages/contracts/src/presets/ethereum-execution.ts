@@ -30,6 +30,8 @@ function executionClient(how_to_enable: string): Omit<Preset, 'title' | 'release
 export const geth: Preset = {
   ...executionClient('Start geth with --http. It listens on port 8545.'),
   title: 'go-ethereum',
+  // geth shuts itself down below twice its dirty trie cache, which is at least this much by default.
+  migration_free_space_gb: 0.5,
   binary: 'geth',
   chain_data: { paths: ['geth'], downgrade_damages_data: true },
   tested_with: ['geth v1.16.9', 'geth v1.17.10'],

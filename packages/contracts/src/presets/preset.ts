@@ -23,6 +23,8 @@ export interface Preset {
   readonly timing: PresetTiming;
   /** Defaults for the `budgets` of runtime.yaml. */
   readonly budgets: ChainRuntime['budgets'];
+  /** The default of `free_space_gb` for a release that declares a migration. */
+  readonly migration_free_space_gb?: number;
   readonly releases: ReleaseSource;
   /** What a checkpoint covers. Without it, the client gets none by default. */
   readonly chain_data?: ChainData;

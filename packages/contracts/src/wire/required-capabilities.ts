@@ -15,6 +15,7 @@ const NEEDED_IF: Readonly<
     (artifact.files.length > 0 || [ReleaseLayout.DIRECTORY, ReleaseLayout.PACKAGE].includes(artifact.layout)),
   config_edits: ({ configEdits, haltConfig }) => configEdits.length > 0 || haltConfig !== undefined,
   container_args: ({ containerArgs }) => containerArgs !== undefined,
+  free_space: ({ freeBytes }) => freeBytes > 0n,
   openpgp: usesOpenPgp,
   json_probes: ({ healthProbes }) => (healthProbes?.probes.length ?? 0) > 0,
   beacon_duties: ({ hooks }) => hooks.some(({ beacon }) => beacon !== undefined),

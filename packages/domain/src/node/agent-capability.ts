@@ -7,6 +7,7 @@ const CAPABILITIES = {
   release_layouts: 'releases of several files, directories and packages',
   config_edits: 'config edits by key',
   container_args: "changes to a container's arguments",
+  free_space: 'checks of the free space for a migration',
   openpgp: 'OpenPGP signatures and signed checksum lists',
   json_probes: 'HTTP JSON and JSON-RPC probes',
   beacon_duties: 'duty checks by the Beacon API',

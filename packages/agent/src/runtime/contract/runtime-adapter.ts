@@ -38,6 +38,8 @@ export interface RuntimeAdapter {
    * @throws RuntimeError with the reason
    */
   requireReady(): Promise<void>;
+  /** Only the check for another instance, where the others are too slow for a halted chain. */
+  requireOnlyInstance?(): Promise<void>;
   /** Warnings for the operator about anything that could interfere with an upgrade or reinstall an old version. */
   warnings(): Promise<readonly string[]>;
 
@@ -83,6 +85,14 @@ export interface RuntimeAdapter {
   ): Promise<readonly string[]>;
   /** Adds what a release of several files will replace to the backup. Only the download shows which files those are. */
   backUpReplaced?(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void>;
+  /** Repeats `backUpReplaced` if a file that it copied has been edited since. */
+  refreshBackup?(artifact: WantedArtifact, backupDir: string, signal: AbortSignal): Promise<void>;
+  /**
+   * Takes the lock that the attempt's install or restore needs, if any, and keeps it until that has run. Idempotent.
+   * @throws RuntimeError `package_failed` after the longest wait
+   */
+  lockInstaller?(backupDir: string, wait: LockWait): Promise<void>;
+  unlockInstaller?(): Promise<void>;
   /** Reserves everything that restoring this backup and starting the service would write. Called before the stop. */
   reserveForRollback?(reserve: ReserveBuilder, attempt: ReservedAttempt): Promise<void>;
   /**
@@ -193,6 +203,12 @@ export interface RuntimeStatus {
   readonly otherInstances?: readonly string[];
   /** The runtime's own health check; absent when the service has none. */
   readonly healthCheck?: { readonly status: 'starting' | 'healthy' | 'unhealthy'; readonly startPeriodMs: number };
+}
+
+export interface LockWait {
+  readonly longestMs: number;
+  /** Called after each failed try. It may throw to end the wait. */
+  readonly onWait: (note: string) => void;
 }
 
 export interface StartOptions {

@@ -19,6 +19,7 @@ const SAMPLES: Readonly<Record<string, RegExp>> = {
   contract: /adapter the (hold|backup) |is installed once|is refused when|is not started|never killed|says why/,
   trouble: /leaves one container|Docker itself was killed|data would be lost|requires credentials/,
   backups: /after a prune|power loss cut short/,
+  layer: /never go backwards/,
   steps: /runs hooks in the old image/,
   compose: /has one container after an upgrade/,
   status: /has crashed when it exited|names its copy/,
@@ -61,6 +62,7 @@ describe.skipIf(!dockerAvailable())('the Docker adapter inside a host', () => {
       'status',
       '../../testing/docker/docker-status.inside.ts',
     ],
+    ['keeps the files outside the mounts', 'layer', '../../testing/docker/container-layer.inside.ts'],
     ['refuses an unfit image before the stop', 'preflight', '../../testing/docker/preflight.inside.ts'],
   ] as const)('%s', { timeout: 600_000 }, async (_, host, file) => {
     const only = byRun({ sample: SAMPLES[host], full: undefined });

@@ -32,11 +32,13 @@ import {
 import { LegacyBackups } from './backup/legacy-backups.ts';
 import { reserveContainer } from './backup/reserve-engine.ts';
 import { removeStagedImage, stageImage } from './backup/saved-image.ts';
+import { noteOverwritten, savedLayerHasFiles } from './backup/saved-layer.ts';
 import { ImageHistory } from './images/image-history.ts';
 import type { PullBackoff } from './images/image-pull.ts';
 import { ImageStore } from './images/image-store.ts';
 import { NodeImages } from './images/node-images.ts';
 import { defaultDockerConfig } from './images/registry-credentials.ts';
+import { layerConflicts } from './preflight/layer-checks.ts';
 import { Preflight } from './preflight/preflight.ts';
 import { ExitRecord } from './service/container-exit.ts';
 import { ContainerHold } from './service/container-hold.ts';
@@ -158,10 +160,13 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
   }
 
   override async requireReady(): Promise<void> {
+    await this.requireOnlyInstance();
+    await this.#preflight.requireReplaceable(await this.#container(), AbortSignal.timeout(CHECK_MS));
+  }
+
+  async requireOnlyInstance(): Promise<void> {
     const { otherInstances = [] } = await this.status();
-    if (otherInstances.length === 0) {
-      return this.#preflight.requireReplaceable(await this.#container(), AbortSignal.timeout(CHECK_MS));
-    }
+    if (otherInstances.length === 0) return;
     throw new RuntimeError(
       'fence_violated',
       `a second instance of ${this.#service.name} is running: ${otherInstances.join(', ')}; stop and remove it, then try again`,
@@ -208,7 +213,7 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
 
   async checkArtifact(artifact: WantedArtifact): Promise<readonly string[]> {
     await this.#store.check(artifact);
-    return [];
+    return this.#preflight.checkFiles(await this.#container(), artifact);
   }
 
   async acquireArtifact(artifact: WantedArtifact, options: AcquireOptions): Promise<ArtifactHandle> {
@@ -267,6 +272,15 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
     await saveContents(this.#engine, kept, signal);
     await this.#installer.noteBackup(kept);
     await backUpFiles({ backupDir, artifactPath: null, configPaths, hashes: this.#hashes, signal });
+  }
+
+  /** Conflicts that the verification has let pass go to the image. */
+  async backUpReplaced({ location }: ArtifactHandle, dir: string): Promise<void> {
+    if (!(await savedLayerHasFiles(dir))) return;
+    await noteOverwritten(
+      dir,
+      await layerConflicts(this.#engine, this.#swap, await requireContainerBackup(dir), location),
+    );
   }
 
   async reserveForRollback(reserve: ReserveBuilder, { artifact, backupDir, signal }: ReservedAttempt): Promise<void> {

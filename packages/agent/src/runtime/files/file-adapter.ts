@@ -4,7 +4,7 @@ import type { ReserveBuilder } from '../../host/disk-reserve.ts';
 import { fingerprintOf, pathsBelow } from '../../host/file-fingerprint.ts';
 import { partBeside } from '../../host/part-file.ts';
 import { namesInFolder } from '../../host/read-if-there.ts';
-import { resolveLinks } from '../../host/resolve-links.ts';
+import { isWithin, resolveLinks } from '../../host/resolve-links.ts';
 import { trialNotes } from '../artifacts/dry-start.ts';
 import { packageOf } from '../artifacts/package-owner.ts';
 import { backupRoot } from '../backup/backup-root.ts';
@@ -14,6 +14,7 @@ import { knownChecksum } from '../contract/known-checksum.ts';
 import {
   type AcquireOptions,
   type ArtifactHandle,
+  type LockWait,
   type ReservedAttempt,
   RuntimeError,
   type WantedArtifact,
@@ -43,7 +44,7 @@ export abstract class FileAdapter extends ConfigFileAdapter {
   readonly artifactKind = 'file';
   readonly #settings: ReleaseSettings;
   readonly #single: SingleFile;
-  readonly #kinds: Readonly<Record<NonNullable<ArtifactHandle['kind']>, ReleaseKind>>;
+  readonly #kinds: { readonly tree: FileTree; readonly package: DebianPackage };
 
   constructor(settings: ReleaseSettings) {
     super(settings.configRoots);
@@ -71,7 +72,16 @@ export abstract class FileAdapter extends ConfigFileAdapter {
     const path = resolveLinks(this.#settings.installPath);
     const owner = await packageOf(path);
     const sentence = `${path} belongs to the package ${owner}: the next upgrade of that package overwrites it`;
-    return owner === null ? [] : [sentence];
+    return [...(owner === null ? [] : [sentence]), ...(await this.#cosmovisorWarnings())];
+  }
+
+  async #cosmovisorWarnings(): Promise<string[]> {
+    const { installPath, dataDir, backupHome = dataDir } = this.#settings;
+    const layout = await findLayout(installPath);
+    if (layout === null || backupHome === undefined || !isWithin(join(layout.home, 'data'), backupHome)) return [];
+    return [
+      `Cosmovisor copies ${backupHome} before its switch, and cannot read the agent's backups there unless it runs as root: set backup_dir in agent.yaml, or UNSAFE_SKIP_BACKUP=true for Cosmovisor`,
+    ];
   }
 
   async checkArtifact(
@@ -147,6 +157,21 @@ export abstract class FileAdapter extends ConfigFileAdapter {
 
   backUpReplaced(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void> {
     return this.#kind(handle).backUp(handle, backupDir, signal);
+  }
+
+  async refreshBackup(artifact: WantedArtifact, backupDir: string, signal: AbortSignal): Promise<void> {
+    const backup = await readReleaseBackup(backupDir);
+    if (backup?.kind !== 'tree' || !(await this.#kinds.tree.wasEditedSince(backup))) return;
+    const handle = await this.findAcquiredArtifact(artifact);
+    if (handle !== null) await this.backUpReplaced(handle, backupDir, signal);
+  }
+
+  async lockInstaller(backupDir: string, wait: LockWait): Promise<void> {
+    if ((await readReleaseBackup(backupDir))?.kind === 'package') await this.#kinds.package.lock.take(wait);
+  }
+
+  unlockInstaller(): Promise<void> {
+    return this.#kinds.package.lock.release();
   }
 
   async reserveForRollback(reserve: ReserveBuilder, attempt: ReservedAttempt): Promise<void> {

@@ -1,6 +1,8 @@
 import { AgentError } from '../../errors/agent-error.ts';
 import type { UpgradeAction } from '../executor/action.ts';
+import { withinBudget } from '../executor/time-limit.ts';
 import { ensureStopped } from './ensure-stopped.ts';
+import { lockInstaller } from './stop-conditions.ts';
 import { knownArtifact, requireWantedChecksum } from './wanted-checksum.ts';
 
 /** Swaps the artifact. */
@@ -16,5 +18,13 @@ export const installArtifact: UpgradeAction = {
     }
     await params.runtime.installArtifact(handle, params.backupDir, params.signal);
   },
-  compensate: ({ runtime, backupDir, signal }) => runtime.restoreArtifact(backupDir, signal),
+  compensate: async (params) => {
+    const { runtime, backupDir, budgets } = params;
+    // The node is down, and giving up would leave it down when the lock is free again.
+    await lockInstaller(params, Number.POSITIVE_INFINITY);
+    await withinBudget('undo of install_artifact', budgets.installMs, (signal) =>
+      runtime.restoreArtifact(backupDir, signal),
+    );
+  },
+  undoTimeoutMs: () => null,
 };

@@ -1,6 +1,7 @@
 import { AgentError } from '../../errors/agent-error.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { startAndWatch, startTimeoutMs } from './start-and-watch.ts';
+import { LOCK_WAIT_MS, lockInstaller } from './stop-conditions.ts';
 import { waitOutStop } from './wait-out-stop.ts';
 import { requireWantedChecksum } from './wanted-checksum.ts';
 
@@ -24,6 +25,8 @@ export const startNode: UpgradeAction = {
   },
   compensate: async (params) => {
     const { runtime, budgets } = params;
+    // The failed version may still serve meanwhile. If the wait ends in vain, the restore waits again.
+    await lockInstaller(params, LOCK_WAIT_MS).catch(() => undefined);
     await runtime.hold(); // files are about to change again
     try {
       await runtime.stop(AbortSignal.timeout(budgets.stopMs));

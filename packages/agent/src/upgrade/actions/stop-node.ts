@@ -1,6 +1,7 @@
 import { AgentError } from '../../errors/agent-error.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { startAndWatch, startTimeoutMs } from './start-and-watch.ts';
+import { requireStopConditions } from './stop-conditions.ts';
 import { waitOutStop } from './wait-out-stop.ts';
 
 /** Stops the node so that its files can be replaced, and keeps it stopped across a power loss. */
@@ -12,6 +13,7 @@ export const stopNode: UpgradeAction = {
     const { state, held } = await runtime.status();
     return state === 'stopped' && held;
   },
+  precondition: requireStopConditions,
   execute: async ({ runtime, signal }) => {
     await runtime.hold(); // first, so that only a deliberate start can bring it up
     await runtime.stop(signal);

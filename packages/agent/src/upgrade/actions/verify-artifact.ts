@@ -2,6 +2,7 @@ import { AgentError } from '../../errors/agent-error.ts';
 import type { ArtifactHandle } from '../../runtime/contract/runtime-adapter.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { withinBudget } from '../executor/time-limit.ts';
+import { requireMigrationSpace } from './stop-conditions.ts';
 import { knownArtifact, requireWantedChecksum } from './wanted-checksum.ts';
 
 /** Checks the new artifact as far as possible before the node is stopped. Staging uses it, and makes no backup. */
@@ -10,8 +11,9 @@ export const verifyOnly: UpgradeAction = {
   timeoutMs: ({ budgets }) => budgets.verifyMs,
   // safe to repeat, and worth it
   isAlreadyDone: async () => false,
-  check: async ({ runtime }) => {
-    await runtime.requireReady();
+  check: async (params) => {
+    await params.runtime.requireReady();
+    await requireMigrationSpace(params);
     return {};
   },
   execute: async (params) => {
@@ -39,6 +41,8 @@ export const verifyArtifact: UpgradeAction = {
 async function verify(params: ActionParams): Promise<ArtifactHandle | null> {
   const { runtime, artifact, signal } = params;
   await runtime.requireReady();
+  // A shortage that may pass must not disarm a fork. The stop checks again.
+  if (!params.atFork) await requireMigrationSpace(params);
   const handle = await runtime.findAcquiredArtifact(knownArtifact(params));
   if (handle !== null) await runtime.verifyArtifact(handle, signal);
   if (handle !== null || (await runtime.isArtifactInstalled(requireWantedChecksum(params)))) return handle;

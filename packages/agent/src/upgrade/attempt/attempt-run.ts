@@ -14,6 +14,7 @@ import { errorLines } from '../../runtime/service/error-line.ts';
 import { actionsOfConfirmation, actionsWith, undoableActions } from '../actions/action-list.ts';
 import { withCheckpoint } from '../actions/checkpoint-actions.ts';
 import { givingWay } from '../actions/giving-way.ts';
+import { withInstallReady } from '../actions/stop-conditions.ts';
 import { hookLogName } from '../actions/vendor-hook.ts';
 import { underCosmovisor } from '../cosmovisor/cosmovisor-actions.ts';
 import { artifactFor } from '../cosmovisor/cosmovisor-fork.ts';
@@ -69,7 +70,12 @@ export async function runAttempt(
   const params = { ...(await paramsOfAttempt(environment, component, record, request)), atFork: request.isFork };
   const { hooks } = request;
   const execution: Execution = {
-    actions: withReservation(inRollback(actions, hooks, record, store), store, component, record),
+    actions: withReservation(
+      inRollback(withInstallReady(actions, due), hooks, record, store),
+      store,
+      component,
+      record,
+    ),
     reserve: reserveOf(store, component),
     undo: inRollback(adapted(undoableActions(hooks)), hooks, record, store),
     params,
@@ -98,7 +104,7 @@ export async function runAttempt(
     await draining.putBack();
     return 'completed';
   }
-  const outcome = await draining.execute();
+  const outcome = await draining.execute().finally(() => component.runtime.unlockInstaller?.());
   if (outcome === 'completed' && record.undoes !== undefined) await draining.tryPutBack();
   return outcome;
 }
@@ -154,6 +160,7 @@ export async function paramsOfAttempt(
     },
     backupDir,
     earlierBackupDirs: backups.filter((dir) => dir !== backupDir),
+    ...(request.freeBytes > 0 && { freeSpace: { dataDir: component.dataDir, bytes: request.freeBytes } }),
     budgets: request.budgets,
     before: record.before,
   };

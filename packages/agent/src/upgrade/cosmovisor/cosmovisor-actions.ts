@@ -46,6 +46,8 @@ const VARIANTS: Readonly<Partial<Record<UpgradeAction['name'], Variant>>> = {
   verify_artifact: (_, fork) => ({ isAlreadyDone: (params) => isPlaced(fork, params) }),
   stop_node: (action, fork) => ({
     timeoutMs: () => TWO_WEEKS_MS,
+    // A refusal would not keep Cosmovisor from starting a binary that it already has.
+    precondition: async (params) => ((await isPlaced(fork, params)) ? undefined : action.precondition?.(params)),
     execute: async (params) => {
       if (await letCosmovisorSwitch(fork, params)) return;
       await withinBudget(action.name, action.timeoutMs(params), (signal) => action.execute({ ...params, signal }));

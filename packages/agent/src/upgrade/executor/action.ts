@@ -23,6 +23,11 @@ export interface UpgradeAction {
    * @throws AgentError to refuse the upgrade
    */
   readonly check?: (params: ActionParams) => Promise<Findings>;
+  /**
+   * What must hold at the moment of `execute`. It may wait, outside the action's timeout.
+   * @throws AgentError to refuse; the action has then not begun, and is not undone
+   */
+  readonly precondition?: (params: ActionParams) => Promise<void>;
   readonly execute: (params: ActionParams) => Promise<void>;
   /** Safe when `execute` ran fully, partly, twice or not at all. A no-op says why. */
   readonly compensate: (params: ActionParams) => Promise<void>;
@@ -60,6 +65,8 @@ export interface ActionParams {
   readonly backupDir: string;
   /** Backups of earlier attempts, newest first. */
   readonly earlierBackupDirs: readonly string[];
+  /** What the new version needs free for its migration; absent if nothing is stated. */
+  readonly freeSpace?: { readonly dataDir: string; readonly bytes: number };
   readonly budgets: ActionBudgets;
   /** The service's state before the upgrade, recorded first. */
   readonly before: BeforeState;

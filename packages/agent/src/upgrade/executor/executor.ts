@@ -117,6 +117,13 @@ function foundDone(inDoubt: boolean): StepState {
 }
 
 async function run(execution: Execution, action: UpgradeAction, inDoubt: boolean): Promise<StepState> {
+  try {
+    await action.precondition?.(paramsOf(execution, action, new AbortController().signal, inDoubt));
+  } catch (error) {
+    const { progress } = execution;
+    if (!inDoubt) progress.steps = progress.steps.filter(({ name }) => name !== action.name);
+    throw error;
+  }
   return withinBudget<StepState>(action.name, action.timeoutMs(execution.params), async (signal) => {
     void execution.faultPoint(`during:${action.name}`);
     await action.execute(paramsOf(execution, action, signal, inDoubt));

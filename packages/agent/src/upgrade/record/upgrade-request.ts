@@ -54,6 +54,8 @@ export interface UpgradeRequest {
   readonly driftPolicy: 'fail' | 'overwrite';
   /** The chain allows what was edited on the host to be shown, not only where. */
   readonly showDrift: boolean;
+  /** What the data directory must have free at the stop. */
+  readonly freeBytes: number;
   readonly budgets: ActionBudgets;
   /** The hooks, in order. */
   readonly hooks: readonly VendorHook[];
@@ -129,6 +131,7 @@ export function readPayload(payload: UpgradePayload): UpgradeRequest {
     configFiles: [...readConfigFiles(payload), ...readConfigEdits(payload)],
     driftPolicy: payload.driftPolicy === DriftPolicy.OVERWRITE ? 'overwrite' : 'fail',
     showDrift: payload.showDrift,
+    freeBytes: Number(payload.freeBytes || payload.presetFreeBytes),
     budgets: readBudgets(payload),
     checkpoint: readCheckpoint(payload),
     hooks: readHooks(payload.hooks),

@@ -115,6 +115,14 @@ describe('a swap that was prepared', () => {
     expect(existsSync(join(backupDir(), 'prepared'))).toBe(false);
   });
 
+  test('leaves the node alone if a second instance has started since', async () => {
+    const { swap } = await prepared();
+    failing = 'requireReady';
+    await swap();
+    expect(last).toMatchObject({ outcome: Outcome.ROLLED_BACK, failedAction: 'stop_node' });
+    expect(['hold', 'stop', 'start'].map(count)).toEqual([0, 0, 0]);
+  });
+
   test('is rolled back from its backup, which the end of the preparation leaves alone', async () => {
     const { swap, send, handler, reserve } = await prepared();
     await swap();
@@ -209,4 +217,18 @@ describe('a prefetch', () => {
     await send(Operation.STAGE);
     expect(await acquiredAfter(100)).toBe(target);
   });
+});
+
+test.each([
+  ['staging', Operation.STAGE, ARMED, 'verify_artifact'],
+  ['an upgrade', Operation.UPGRADE, {}, 'verify_artifact'],
+  ['the stop at a fork', Operation.UPGRADE, { fork: { height: 500n } }, 'stop_node'],
+] as const)('too little space for the migration refuses %s', async (_, operation, fields, failedAction) => {
+  await (await agent()).send(operation, { ...fields, freeBytes: 10n ** 15n });
+  expect(last).toMatchObject({
+    errorCode: 'disk_full',
+    failedAction,
+    errorMessage: expect.stringContaining('needs 1000000 GB'),
+  });
+  expect(count('stop')).toBe(0);
 });

@@ -16,6 +16,7 @@ export interface ReleaseSpec {
   readonly target_files?: readonly ReleaseFile[];
   readonly config_edits?: readonly WireConfigEdit[];
   readonly halt_config?: WireConfigEdit;
+  readonly free_space_gb?: number;
   readonly container_args?: WireArgsChange;
   /** The manifest has `drift: fail` written out. */
   readonly refuse_first_write?: true;
@@ -30,6 +31,7 @@ export interface WithReleaseSpec {
 export function releaseSpecOfManifest(manifest: UpgradeManifest): ReleaseSpec | null {
   const { layout, target_files, config_edits = [], container, drift, fork } = manifest;
   const { checkpoint, downgrade_damages_data } = manifest.state_compatibility;
+  const { free_space_gb } = manifest.state_compatibility;
   const spec: ReleaseSpec = {
     ...(checkpoint && { checkpoint }),
     ...(downgrade_damages_data !== undefined && { downgrade_damages_data }),
@@ -37,6 +39,7 @@ export function releaseSpecOfManifest(manifest: UpgradeManifest): ReleaseSpec | 
     ...(target_files && { target_files }),
     ...(config_edits.length > 0 && { config_edits: config_edits.map(wireConfigEdit) }),
     ...(fork?.halt_config && fork.halt_height && { halt_config: wireHaltConfig(fork.halt_config, fork.halt_height) }),
+    ...(free_space_gb !== undefined && { free_space_gb }),
     ...(container && { container_args: wireArgsChange(container.args) }),
     ...(drift === 'fail' && { refuse_first_write: true }),
   };

@@ -282,22 +282,29 @@ export function capabilitiesFor(
 
 type NewVersionFields = Pick<
   MessageInitShape<typeof UpgradePayloadSchema>,
-  'hooks' | 'configEdits' | 'haltConfig' | 'containerArgs' | 'healthProbes'
+  'hooks' | 'configEdits' | 'haltConfig' | 'containerArgs' | 'healthProbes' | 'freeBytes' | 'presetFreeBytes'
 >;
 
 /** A rollback gets none of these, because they were not written for the version that it installs. */
 function forNewVersion(
-  rollout: Pick<CommandRollout, 'hooks' | 'release_spec'> & { readonly skip_validation?: boolean },
-  { healthProbes }: CommandSettings,
+  rollout: Pick<CommandRollout, 'hooks' | 'release_spec'> & {
+    readonly skip_validation?: boolean;
+    readonly migration_type?: string | null;
+  },
+  { healthProbes, preset }: CommandSettings,
   lastWritten: CommandInput['lastWritten'],
 ): NewVersionFields {
-  const { config_edits = [], halt_config, container_args } = releaseSpecOf(rollout);
+  const { config_edits = [], halt_config, container_args, free_space_gb } = releaseSpecOf(rollout);
+  const usesPreset = free_space_gb === undefined && (rollout.migration_type ?? 'none') !== 'none';
+  const bytes = (gigabytes = 0): bigint => BigInt(Math.round(gigabytes * 1e9));
   const wireEdit = (edit: (typeof config_edits)[number]) => ({
     ...edit,
     lastWrittenChecksum: lastWritten[edit.path] ?? '',
   });
   return {
     hooks: wireHooks(storedHooks(rollout)),
+    freeBytes: bytes(free_space_gb),
+    presetFreeBytes: usesPreset ? bytes(preset?.migration_free_space_gb) : 0n,
     configEdits: config_edits.map(wireEdit),
     ...(halt_config && { haltConfig: wireEdit(halt_config) }),
     ...(container_args && { containerArgs: container_args }),

@@ -37,8 +37,35 @@ export class ContainerFiles {
 
   /** Whether the path is there and is no directory. */
   async isFile(path: string): Promise<boolean> {
+    return (await this.typeOf(path)) === 'file';
+  }
+
+  /** Null when the path isn't there. A symbolic link counts as a file. */
+  async typeOf(path: string): Promise<'file' | 'directory' | null> {
     const stat = await this.#ask(path, (container) => pathStat(container, path));
-    return stat !== null && stat.mode < IS_FOLDER;
+    return stat && (stat.mode < IS_FOLDER ? 'file' : 'directory');
+  }
+
+  /** The size of the writable layer. Unlike `changes`, it does not take longer for a larger image. */
+  async writtenBytes(): Promise<number> {
+    const found = await this.#ask('the size', (container) => container.inspect({ size: true } as object));
+    return (found as { SizeRw?: number } | null)?.SizeRw ?? 0;
+  }
+
+  /** Unpacks what `archive` returned for the path. Missing directories above it get its owner. */
+  async put(path: string, archive: Buffer): Promise<void> {
+    const parent = posix.dirname(path);
+    const unpack = (): Promise<unknown> =>
+      this.#engine.call(`copy ${path} into ${this.#view.Name.slice(1)}`, null, (docker) =>
+        docker.getContainer(this.#view.Id).putArchive(archive, { path: parent }),
+      );
+    try {
+      await unpack();
+    } catch (error) {
+      if (!hasStatus(error, 404) || parent === '/') throw error;
+      await this.put(parent, await directoryArchive(posix.basename(parent), archive));
+      await unpack();
+    }
   }
 
   /** The path with every symbolic link in it resolved. */
@@ -75,7 +102,7 @@ export class ContainerFiles {
     for (let at = 0; archive !== null && at + TAR_BLOCK <= archive.length; ) {
       const size = Number.parseInt(archive.toString('ascii', at + 124, at + 136), 8) || 0;
       const isRegular = archive.toString('ascii', at + 156, at + 157) === '0';
-      if (isRegular) return archive.toString('utf8', at + TAR_BLOCK, at + TAR_BLOCK + size);
+      if (isRegular) return archive.toString('latin1', at + TAR_BLOCK, at + TAR_BLOCK + size);
       at += TAR_BLOCK * (1 + Math.ceil(size / TAR_BLOCK));
     }
     return '';
@@ -106,4 +133,18 @@ export async function pathStat(container: Docker.Container, path: string): Promi
   answer.resume?.(); // an unread response keeps its socket open
   const header = answer.headers?.['x-docker-container-path-stat'] ?? '';
   return JSON.parse(Buffer.from(header, 'base64').toString('utf8'));
+}
+
+async function directoryArchive(name: string, ownedLike: Buffer): Promise<Buffer> {
+  const { Header } = await import('tar'); // loaded on demand, to keep the agent's memory low
+  const first = new Header(ownedLike);
+  const { uid = 0, gid = 0 } =
+    first.type === 'ExtendedHeader'
+      ? new Header(ownedLike, TAR_BLOCK * (1 + Math.ceil((first.size ?? 0) / TAR_BLOCK)))
+      : first;
+  const archive = Buffer.alloc(3 * TAR_BLOCK);
+  new Header({ path: `${name}/`, type: 'Directory', mode: 0o755, uid, gid, size: 0, mtime: new Date() }).encode(
+    archive,
+  );
+  return archive;
 }

@@ -128,7 +128,7 @@ function lostFiles({ container, written, writableLayerLimit = WRITABLE_LAYER_LIM
   const bytes = lost.reduce((sum, file) => sum + file.bytes, 0);
   if (bytes <= writableLayerLimit) return [];
   const biggest = lost.slice(0, 3).map(({ path }) => path);
-  const reason = `Container ${nameOf(container)} keeps ${bytes} bytes in its writable layer, which an upgrade would lose (largest: ${biggest.join(', ')}). Put that data on a volume, or allow the loss in the chain’s policy.`;
+  const reason = `Container ${nameOf(container)} keeps ${bytes} bytes in its writable layer, which an upgrade would lose (largest: ${biggest.join(', ')}). Put that data on a volume.`;
   return [{ code: 'writable_layer', reason }];
 }
 

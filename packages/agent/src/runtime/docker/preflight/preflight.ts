@@ -1,4 +1,5 @@
-import { type ArtifactHandle, RuntimeError } from '../../contract/runtime-adapter.ts';
+import { type ArtifactHandle, RuntimeError, type WantedArtifact } from '../../contract/runtime-adapter.ts';
+import { someOf } from '../../tree/tree-entry.ts';
 import { commandOf } from '../api/command-line.ts';
 import { ContainerFiles } from '../api/container-files.ts';
 import type { ContainerView, DockerApi, ImageView } from '../api/docker-api.ts';
@@ -9,6 +10,7 @@ import type { ContainerSwap } from '../swap/container-swap.ts';
 import { commandWith } from './image-change.ts';
 import { requireSameSetUp } from './image-refusals.ts';
 import { ImageTrial, trialSubject } from './image-trial.ts';
+import { checkLayer, layerConflicts } from './layer-checks.ts';
 
 export interface PreflightParts {
   /** Name of the node's container. */
@@ -56,6 +58,7 @@ export class Preflight {
   ): Promise<void> {
     const { engine, swap } = this.#parts;
     const { container } = node;
+    await this.#requireFilesKept(node, handle);
     if (await this.#isRollback(handle, image)) return swap.rehearse(node, handle.location, async () => undefined);
     const next = await swap.rehearse(node, handle.location, async (placeholder) => {
       await requireSameSetUp(engine, node, { container: placeholder, image });
@@ -63,6 +66,22 @@ export class Preflight {
     });
     const present = await trialSubject(node.image, commandOf(container.Config), new ContainerFiles(engine, container));
     await this.#trial.require({ node: container, present, next, wanted: handle.artifact.dryStart }, signal);
+  }
+
+  /** The notes on the files outside the container's mounts. They never block a rollback. */
+  async checkFiles(container: ContainerView, artifact: WantedArtifact): Promise<string[]> {
+    return reverts(artifact) ? [] : checkLayer(this.#parts.engine, container);
+  }
+
+  async #requireFilesKept(node: ContainerBackup, { artifact, location }: ArtifactHandle): Promise<void> {
+    const { engine, swap, name } = this.#parts;
+    const hasFiles = (await this.checkFiles(node.container, artifact)).length > 0;
+    const conflicts = hasFiles && !artifact.overwritesEdits ? await layerConflicts(engine, swap, node, location) : [];
+    if (conflicts.length === 0) return;
+    throw new RuntimeError(
+      'writable_layer',
+      `${someOf(conflicts)} was changed inside ${name}, and the new image has another version: mount your file to keep it, or set "drift: overwrite" in the manifest`,
+    );
   }
 
   /** Removes the containers that an interrupted check or swap left. */
@@ -78,4 +97,8 @@ export class Preflight {
     const kept = backupRoot === null ? [] : await keptBackups(backupRoot);
     return kept.some(({ backup }) => backup.container.Image === Id);
   }
+}
+
+function reverts({ url, definition }: WantedArtifact): boolean {
+  return url === '' || Boolean(definition?.undoesAttemptId);
 }

@@ -1,8 +1,11 @@
+import { basename } from 'node:path';
 import type { DockerApi } from '../api/docker-api.ts';
 import { type KeptBackup, readableBackup, withArgs } from '../backup/container-backup.ts';
+import { carryLayer, lacksLayer } from '../backup/saved-layer.ts';
 import { hasLostNetwork } from '../backup/saved-networks.ts';
 import type { ImageHistory } from '../images/image-history.ts';
 import type { ContainerService } from '../service/container-service.ts';
+import { attemptOf } from '../service/instances.ts';
 import { isNo, policyOf } from '../service/restart-policy.ts';
 import type { ServiceRecordFile } from '../service/service-record.ts';
 import type { ContainerSwap } from './container-swap.ts';
@@ -77,6 +80,15 @@ export class ContainerInstaller {
     const { heldPolicy, source } = await record.read();
     if (heldPolicy === null || source === undefined) return;
     const view = await engine.container(service.name);
+    if (
+      view !== null &&
+      attemptOf(view) === basename(source.backupDir) &&
+      (await lacksLayer(view.Id, source.backupDir))
+    ) {
+      // The agent died between creating it and copying the files.
+      await service.stopIfStarted(signal);
+      await carryLayer(engine, view.Id, source.backupDir);
+    }
     if (view !== null && (view.State.Running || !(await hasLostNetwork(engine, view)))) return;
     const backup = await readableBackup(source.backupDir);
     if (backup === null) return;

@@ -1,12 +1,13 @@
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
+import { ContainerFiles } from '../api/container-files.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
 import { hasStatus } from '../api/docker-error.ts';
 import { completeBackup } from '../backup/complete-backup.ts';
 import type { ContainerBackup, KeptBackup } from '../backup/container-backup.ts';
 import { loadImage } from '../backup/saved-image.ts';
-import { restoreLayer, savedLayerHasFiles, saveLayer } from '../backup/saved-layer.ts';
+import { carryLayer, restoreLayer, savedLayerHasFiles, saveLatestLayer, saveLayer } from '../backup/saved-layer.ts';
 import { restoreNetworks } from '../backup/saved-networks.ts';
 import { type ContainerClone, cloneOf, createClone } from '../clone/container-clone.ts';
 import { isSameComposeService } from '../clone/same-node.ts';
@@ -52,7 +53,7 @@ export class ContainerSwap {
     const attemptId = basename(dir);
     const here = await settledContainer(this.#engine, this.#instances.name);
     const isOurs = here !== null && attemptOf(here) === attemptId;
-    if (isOurs && here.Config.Image === image && isComplete(here)) return;
+    if (isOurs && here.Config.Image === image && isComplete(here)) return carryLayer(this.#engine, here.Id, dir);
     if (here !== null && !isOurs && here.Id !== backup.container.Id) throw changedByOthers(nameOf(here));
     if (here?.State.Running) {
       throw new RuntimeError(
@@ -64,7 +65,11 @@ export class ContainerSwap {
     if (original !== null) await this.#saveFinalState(kept, original, signal);
     signal.throwIfAborted();
     const container = await restoreNetworks(this.#engine, backup.container, dir);
-    await this.#replace([original, isOurs ? here : null], this.#clone({ ...backup, container }, image, attemptId));
+    const id = await this.#replace(
+      [original, isOurs ? here : null],
+      this.#clone({ ...backup, container }, image, attemptId),
+    );
+    await carryLayer(this.#engine, id, dir);
   }
 
   /**
@@ -90,8 +95,9 @@ export class ContainerSwap {
       const image = await this.#oldImage(kept, signal);
       const container = await restoreNetworks(this.#engine, withNamespaceOf(here, backup.container), dir);
       await stop();
+      if (here !== null && attemptOf(here) === basename(dir)) await saveLatestLayer(this.#engine, here, dir);
       const id = await this.#replace([here], this.#clone({ ...backup, container }, image, undoOf(dir)));
-      await restoreLayer(this.#engine, id, dir);
+      await restoreLayer(this.#engine, (await this.#engine.container(id)) ?? fail(name), dir);
     }
     await this.removePlaceholder();
   }
@@ -164,7 +170,8 @@ export class ContainerSwap {
   async #saveFinalState(kept: KeptBackup, original: ContainerView, signal: AbortSignal): Promise<void> {
     const hasFiles = await savedLayerHasFiles(kept.dir);
     if (hasFiles === null) await completeBackup(this.#engine, kept, signal);
-    else if (hasFiles) await saveLayer(this.#engine, original, kept.dir);
+    else if (hasFiles || (await new ContainerFiles(this.#engine, original).writtenBytes()) > 0)
+      await saveLayer(this.#engine, original, kept.dir);
   }
 
   /** @returns the id of the new container */

@@ -23,6 +23,7 @@ import type { ReleaseKind, ReleaseSettings, Trial } from '../release-kind.ts';
 import { libraryDirsOf } from '../trial-run.ts';
 import { requireStaged, verifyStaged } from '../verify-staged.ts';
 import { installPackage, packageRefused, query, requireInstallable } from './dpkg.ts';
+import { DpkgLock } from './dpkg-lock.ts';
 import { findKeptFiles, keepingFiles } from './kept-files.ts';
 import { repack } from './repack.ts';
 
@@ -53,6 +54,7 @@ export async function debOfBackup(backupDir: string, { debChecksum }: PackageBac
 
 /** A release that is a .deb. dpkg installs it and rolls it back, so its database stays true. */
 export class DebianPackage implements ReleaseKind {
+  readonly lock = new DpkgLock();
   readonly #settings: ReleaseSettings;
 
   constructor(settings: ReleaseSettings) {
@@ -141,7 +143,9 @@ export class DebianPackage implements ReleaseKind {
     const pathNow = () => inventoryPath(resolveLinks(this.#settings.installPath));
     const before = pathNow();
     if (lstatIfThere(dirname(before)) !== null) await replaceFile(before, JSON.stringify(UNFINISHED));
-    await keepingFiles(kept, () => installPackage(deb, name, isHeld, signal));
+    await keepingFiles(kept, () => installPackage(deb, name, isHeld, this.lock, signal));
+    // Hooks and the node's unit may use apt. After a failure the lock stays, for the undo.
+    await this.lock.release();
     const after = pathNow();
     if (after !== before) await rm(before, { force: true });
     await (inventory === null ? removeDurably(after) : replaceFile(after, JSON.stringify(inventory)));

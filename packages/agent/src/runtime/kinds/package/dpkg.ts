@@ -1,11 +1,10 @@
-import { readFile, stat } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errnoOf } from '../../../errors/agent-error.ts';
 import { callProgram } from '../../../host/program-call.ts';
 import { runCommand } from '../../../host/run-command.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
+import type { DpkgLock } from './dpkg-lock.ts';
 
-const LOCK = '/var/lib/dpkg/lock-frontend';
 const LOCK_POLL_MS = 250;
 const IS_LOCKED = /locked by another process/;
 /** Only the signal ends dpkg. */
@@ -38,8 +37,8 @@ export async function query(program: string, args: readonly string[], signal: Ab
 }
 
 /**
- * Checks that dpkg alone can install the package, and that it is not in use.
- * @throws RuntimeError `package_refused` naming unmet dependencies and conflicts, `package_failed`
+ * Checks that dpkg alone can install the package.
+ * @throws RuntimeError `package_refused` naming unmet dependencies and conflicts
  */
 export async function requireInstallable(deb: string, name: string, signal: AbortSignal): Promise<void> {
   const withoutSources = ['Etc::sourcelist=/dev/null', 'Etc::sourceparts=-', 'Cache::pkgcache=', 'Cache::srcpkgcache='];
@@ -60,20 +59,22 @@ export async function requireInstallable(deb: string, name: string, signal: Abor
       .trim();
     throw packageRefused(`the package ${name} cannot be installed alone (${why}): fix this with apt, then try again`);
   }
-  if (!(await isLocked())) return;
-  throw new RuntimeError(
-    'package_failed',
-    'dpkg is in use by another program, such as apt: try again when it has finished',
-  );
 }
 
 /**
  * Installs a package, also over a newer or half-installed one. Edited configuration files and a hold are kept.
  * @throws RuntimeError `package_failed`
  */
-export async function installPackage(deb: string, name: string, isHeld: boolean, signal: AbortSignal): Promise<void> {
-  await changePackages('dpkg', ['--force-confdef', '--force-confold', '--install', deb], name, signal);
-  if (isHeld) await changePackages('apt-mark', ['hold', name], name, signal);
+export async function installPackage(
+  deb: string,
+  name: string,
+  isHeld: boolean,
+  lock: DpkgLock,
+  signal: AbortSignal,
+): Promise<void> {
+  await changePackages('dpkg', ['--force-confdef', '--force-confold', '--install', deb], name, lock, signal);
+  // apt-mark would want the lock for itself.
+  if (isHeld) await changePackages('sh', ['-c', 'echo "$0 hold" | dpkg --set-selections', name], name, lock, signal);
 }
 
 /** Waits for the lock, which the dpkg of a killed agent may still have. */
@@ -81,26 +82,26 @@ async function changePackages(
   program: string,
   args: readonly string[],
   name: string,
+  lock: DpkgLock,
   signal: AbortSignal,
 ): Promise<void> {
   for (;;) {
     const { code, output } = await runCommand(
-      { program, args, env: ENVIRONMENT, cwd: '/', timeoutMs: NO_TIMEOUT_MS },
+      {
+        program,
+        args,
+        env: { ...ENVIRONMENT, ...(lock.isHeld && { DPKG_FRONTEND_LOCKED: '1' }) },
+        cwd: '/',
+        timeoutMs: NO_TIMEOUT_MS,
+      },
       signal,
     );
     if (code === 0) return;
     signal.throwIfAborted();
     if (!IS_LOCKED.test(output)) {
       const said = output.trim().split('\n').slice(-6).join(' ').replaceAll(/\s+/g, ' ');
-      throw new RuntimeError('package_failed', `${program} could not install the package ${name}: ${said}`);
+      throw new RuntimeError('package_failed', `dpkg could not install the package ${name}: ${said}`);
     }
     await sleep(LOCK_POLL_MS, undefined, { signal });
   }
-}
-
-async function isLocked(): Promise<boolean> {
-  const lock = await stat(LOCK).catch(() => null);
-  if (lock === null) return false;
-  const minor = ((lock.dev & 0xff) | ((lock.dev >> 12) & 0xfff00)).toString(16).padStart(2, '0');
-  return (await readFile('/proc/locks', 'utf8')).includes(`:${minor}:${lock.ino} `);
 }

@@ -73,6 +73,13 @@ export class FileTree implements ReleaseKind {
     await backUpTree(backup, backupDir, this.#settings, signal);
   }
 
+  async wasEditedSince({ root, entries }: TreeBackup): Promise<boolean> {
+    for (const entry of entries) {
+      if (contentOf(await entryOnDisk(root, entry.path, this.#settings.hashes)) !== contentOf(entry)) return true;
+    }
+    return false;
+  }
+
   async reserve(reserve: ReserveBuilder, { backupDir }: ReservedAttempt): Promise<void> {
     await reserveTree(reserve, await requireTreeBackup(backupDir));
   }

@@ -1650,6 +1650,20 @@ export declare type UpgradePayload = Message<"hoodcloud.agent.v1.UpgradePayload"
   refuseFirstWrite: boolean;
 
   /**
+   * The space that the manifest wants free in the data directory at the stop. 0: none is stated.
+   *
+   * @generated from field: uint64 free_bytes = 70;
+   */
+  freeBytes: bigint;
+
+  /**
+   * The same from the preset. It needs no capability, so older agents still take the upgrade.
+   *
+   * @generated from field: uint64 preset_free_bytes = 71;
+   */
+  presetFreeBytes: bigint;
+
+  /**
    * For a rollback: the attempt that it reverts. Its backup has what was there before.
    *
    * @generated from field: string undoes_attempt_id = 25;

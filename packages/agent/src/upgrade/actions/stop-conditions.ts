@@ -1,0 +1,87 @@
+import { hookPointOf } from '@hoodcloud/domain/state/vendor-hook';
+import { requireFreeSpace } from '../../host/free-space.ts';
+import { HostError } from '../../host/host-error.ts';
+import type { ActionParams, UpgradeAction } from '../executor/action.ts';
+import { withinBudget } from '../executor/time-limit.ts';
+import { knownArtifact } from './wanted-checksum.ts';
+
+/** How long a running node waits for dpkg's lock. Most automatic updates end sooner. */
+export const LOCK_WAIT_MS = 180_000;
+
+/** Hooks, duties or the wait for a height lie between the first checks and the stop, so they are made again. */
+export async function requireStopConditions(params: ActionParams): Promise<void> {
+  const { runtime, budgets, atFork } = params;
+  if (await isStopUnderWay(params)) return;
+  await withinBudget('stop_node', budgets.verifyMs, async () => {
+    await Promise.all([
+      atFork && runtime.requireOnlyInstance ? runtime.requireOnlyInstance() : runtime.requireReady(),
+      requireMigrationSpace(params),
+    ]);
+  });
+}
+
+/** @throws HostError `disk_full` */
+export async function requireMigrationSpace({ freeSpace }: ActionParams): Promise<void> {
+  if (freeSpace === undefined) return;
+  await requireFreeSpace(freeSpace.dataDir, freeSpace.bytes).catch((cause: unknown) => {
+    if (!(cause instanceof HostError)) throw cause;
+    throw new HostError(
+      cause.code,
+      `the migration needs ${freeSpace.bytes / 1e9} GB of free space, but ${cause.message}`,
+      { cause },
+    );
+  });
+}
+
+/**
+ * Makes the stop wait until the install can follow at once. The caller must call `unlockInstaller` when the attempt ends.
+ * @param due ends the wait
+ */
+export function withInstallReady(
+  actions: readonly UpgradeAction[],
+  due: AbortSignal | undefined,
+): readonly UpgradeAction[] {
+  const duties = actions.filter(({ name }) => hookPointOf(name) === 'duty');
+  const prepare = async (params: ActionParams): Promise<void> => {
+    const { runtime, backupDir, budgets } = params;
+    if (!params.atFork && !(await isStopUnderWay(params))) {
+      await withinBudget('backup_state', budgets.backupMs, async (signal) =>
+        runtime.refreshBackup?.(knownArtifact(params), backupDir, signal),
+      );
+    }
+    const hasWaited = await lockInstaller(params, LOCK_WAIT_MS, due);
+    // The gap between duties that was found before the wait may be over.
+    for (const duty of hasWaited ? duties : []) {
+      if (!(await duty.isAlreadyDone(params)))
+        await withinBudget(duty.name, duty.timeoutMs(params), (signal) => duty.execute({ ...params, signal }));
+    }
+  };
+  return actions.map((action) => {
+    if (action.name !== 'stop_node') return action;
+    const precondition = async (params: ActionParams): Promise<void> => {
+      await prepare(params);
+      await action.precondition?.(params);
+    };
+    return { ...action, precondition };
+  });
+}
+
+/** @returns whether it had to wait */
+export async function lockInstaller(
+  { runtime, backupDir, onProgress }: ActionParams,
+  longestMs: number,
+  due?: AbortSignal,
+): Promise<boolean> {
+  let hasWaited = false;
+  const onWait = (note: string): void => {
+    due?.throwIfAborted();
+    if (!hasWaited) onProgress(0, note);
+    hasWaited = true;
+  };
+  await runtime.lockInstaller?.(backupDir, { longestMs, onWait });
+  return hasWaited;
+}
+
+async function isStopUnderWay({ inDoubt, runtime }: ActionParams): Promise<boolean> {
+  return inDoubt && (await runtime.status()).held;
+}
