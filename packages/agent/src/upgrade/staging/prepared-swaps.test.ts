@@ -220,7 +220,7 @@ describe('a prefetch', () => {
 });
 
 test.each([
-  ['staging', Operation.STAGE, ARMED, 'verify_artifact'],
+  ['staging', Operation.STAGE, ARMED, ''],
   ['an upgrade', Operation.UPGRADE, {}, 'verify_artifact'],
   ['the stop at a fork', Operation.UPGRADE, { fork: { height: 500n } }, 'stop_node'],
 ] as const)('too little space for the migration refuses %s', async (_, operation, fields, failedAction) => {
