@@ -97,6 +97,26 @@ describe('a directory in place', () => {
     expect(await host.read('opt/node')).toEqual({ ...lines('2'), ...own });
   });
 
+  it('leaves a script that keep_files names, but not the libraries in a directory that it lists', async () => {
+    const host = await installed({ 'bin/start.sh': '#!/bin/sh\nmine', 'lib/vm.so': '1' }, ['bin/start.sh', 'lib']);
+    await host.upgrade(await offer(host, await release('2', { 'bin/start.sh': '#!/bin/sh\n2', 'lib/vm.so': '2' })));
+    expect(await host.read('opt/node')).toMatchObject({ 'bin/start.sh': 'mine', 'lib/vm.so': '2' });
+  });
+
+  it('notices an edit between the checks and the stop', async () => {
+    const host = await installed();
+    await host.upgrade(await offer(host, await release('2')));
+    const { handle, backupDir, artifact } = await host.prepare(await offer(host, await release('3')));
+    await writeFile(join(host.root, 'opt/node/conf/node.conf'), 'edited');
+    await host.files.refreshBackup(
+      { ...artifact, installedChecksum: handle.installedChecksum },
+      backupDir,
+      new AbortController().signal,
+    );
+    await host.files.installArtifact(handle, backupDir);
+    expect(await host.read('opt/node')).toMatchObject({ 'bin/node': '3', 'conf/node.conf': 'edited' });
+  });
+
   it('keeps an edit of a file that the release leaves alone, and refuses if both change it', async () => {
     const host = await installed();
     await host.upgrade(await offer(host, await release('2')));

@@ -9,7 +9,6 @@ import { ownersOf, takeOwnership } from '../backup/private-copies.ts';
 import type { LinkAsFound } from '../release/release-switch.ts';
 import type { Inventory } from '../tree/inventory.ts';
 import { digestOf, lstatIfThere, type TreeEntry } from '../tree/tree-entry.ts';
-import type { KeptFile } from './package/kept-files.ts';
 
 /**
  * The `replaced.json` of a backup: what a release of several files replaces. The copies are in `replaced/`. It is
@@ -51,6 +50,13 @@ export interface PackageBackup {
   /** Absent in backups of 0.2.0. */
   readonly kept?: readonly KeptFile[];
   readonly inventory: Inventory | null;
+}
+
+/** A path of the old or the new package that is the operator's. dpkg itself spares only edited conffiles. */
+export interface KeptFile {
+  readonly path: string;
+  /** The MD5 sums, as dpkg records them, with which it is still just the package's file. */
+  readonly samples: readonly string[];
 }
 
 const NAME = 'replaced.json';

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { errnoOf } from '../../errors/agent-error.ts';
 import { checksumOf, type FileHashes } from '../../host/file-hash.ts';
+import { programType } from '../../host/file-type.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
 import { isKeyFile } from './protected-files.ts';
 import { contentOf, entryOnDisk, isCode, lstatIfThere, type TreeEntry } from './tree-entry.ts';
@@ -70,7 +71,9 @@ async function checked(release: InstalledRelease, hashes: FileHashes): Promise<I
     if (inventory.layout === 'directory' && !isCode(entry)) continue;
     if (entry.type === 'file' && hashes.cached(`${root}/${entry.path}`) === entry.checksum) continue;
     // Inventories of release 0.2.0 took an executable sample of a key for code.
-    if (inventory.layout !== 'files' && isKeyFile(entry.path)) continue;
+    const isKey =
+      inventory.layout !== 'files' && isKeyFile(entry.path) && lstatIfThere(join(root, entry.path))?.isFile();
+    if (isKey && (await programType(join(root, entry.path))) === null) continue;
     const now = contentOf(await entryOnDisk(root, entry.path, hashes));
     if (now !== contentOf(entry)) changes.push(entry.path, now);
   }

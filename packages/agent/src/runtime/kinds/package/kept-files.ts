@@ -10,15 +10,9 @@ import { isKeyFile, isListed } from '../../tree/protected-files.ts';
 import { prefixOf } from '../../tree/shared-directory.ts';
 import type { StagedPackage } from '../../tree/staged-release.ts';
 import { isCode, isLibrary, lstatIfThere } from '../../tree/tree-entry.ts';
+import type { KeptFile } from '../release-backup.ts';
 import type { ReleaseSettings } from '../release-kind.ts';
 import { query } from './dpkg.ts';
-
-/** A path of the old or the new package that is the operator's. dpkg itself spares only edited conffiles. */
-export interface KeptFile {
-  readonly path: string;
-  /** The MD5 sums, as dpkg records them, with which it is still just the package's file. */
-  readonly samples: readonly string[];
-}
 
 /** `keep_files` as a package's paths. An entry may start at the node's installation or at `/`. */
 export function keepFilesOfPackage({ keepFiles = [], installPath }: ReleaseSettings): string[] {
